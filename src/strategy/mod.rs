@@ -20,6 +20,7 @@
 //! | a [`Cluster`](crate::testing::Cluster) that you drive | [`seeds()`], then your own strategies | your assertions |
 //! | a protocol of yours on [`sim_core`] | [`fault_plan`] | [`play`] and your assertions |
 
+mod blocks;
 mod calls;
 mod check;
 mod compat;

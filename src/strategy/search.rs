@@ -1,5 +1,6 @@
 //! The search of `seaworthy fuzz` as a strategy for proptest.
 
+use super::blocks::Blocks;
 use super::calls::Calls;
 use super::repeats::Repeats;
 use super::seeds::{DrawnFrom, draw_seed};
@@ -43,6 +44,7 @@ pub struct Search<M = Store> {
     created_at: &'static Location<'static>,
     summary: Arc<Summary>,
     repeats: Repeats,
+    blocks: Blocks,
 }
 
 impl<M> Builder<M> {
@@ -67,6 +69,7 @@ impl<M> Builder<M> {
             created_at: Location::caller(),
             summary: Arc::default(),
             repeats: Repeats::default(),
+            blocks: Blocks::default(),
         }
     }
 }
@@ -164,7 +167,7 @@ impl<M> Strategy for Search<M> {
         let settings = &self.builder.settings;
         let node = settings.code.node.as_ref().map(Implementation::declaration);
 
-        let seed = draw_seed(runner);
+        let seed = draw_seed(runner, |drawn, runner| self.blocks.next_seed(drawn, node, runner));
         let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
         scenario.events_max = Some(node.map_or(fuzz::LIMITS, fuzz::limits_for).events_max);
         if settings.code.machine.is_some() || settings.code.service.is_some() {

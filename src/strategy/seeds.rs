@@ -22,13 +22,13 @@ impl Strategy for Seeds {
     type Value = u64;
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
-        Ok(Just(draw_seed(runner)))
+        Ok(Just(draw_seed(runner, |drawn, _| drawn)))
     }
 }
 
-/// Draws a seed, and restarts the generator of proptest from it.
-pub(super) fn draw_seed(runner: &mut TestRunner) -> u64 {
-    let seed = environment::seed().unwrap_or_else(|| runner.rng().next_u64());
+/// Draws a seed, and restarts the generator of proptest from it. `choose` makes the seed of a random number.
+pub(super) fn draw_seed(runner: &mut TestRunner, choose: impl FnOnce(u64, &TestRunner) -> u64) -> u64 {
+    let seed = environment::seed().unwrap_or_else(|| choose(runner.rng().next_u64(), runner));
     used_seeds::note_drawn(seed);
     *runner.rng() = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     seed

@@ -46,10 +46,28 @@ impl Abilities {
         if self.shares_starts { 4 } else { 1 }
     }
 
+    /// Returns the number of seeds in a *block*: consecutive seeds that share no start with any others.
+    #[must_use]
+    pub const fn seeds_per_block(self) -> u64 {
+        if self.shares_starts { 64 } else { 1 }
+    }
+
     /// Returns the seed with which the cluster of a run starts. The run's own seed takes over after that.
+    ///
+    /// The four starts of a block take turns, so that a few runs still see several settings. For example,
+    /// the seeds 4 to 7, 20 to 23, 36 to 39 and 52 to 55 have the start seed 4.
     #[must_use]
     pub const fn start_seed(self, seed: u64) -> u64 {
-        seed - seed % self.seeds_per_start()
+        const STARTS: u64 = 4;
+        let in_block = seed % self.seeds_per_block();
+        seed - in_block + in_block / self.seeds_per_start() % STARTS * self.seeds_per_start()
+    }
+
+    /// Returns the seed for the run with this number, in the block of the seed `drawn`. A search draws again
+    /// after each [`Self::seeds_per_block`] runs.
+    #[must_use]
+    pub const fn seed_in_block(self, drawn: u64, run: u64) -> u64 {
+        drawn - drawn % self.seeds_per_block() + run % self.seeds_per_block()
     }
 
     /// Returns whether the simulator decides the order of all that the node does, as `explore` requires.

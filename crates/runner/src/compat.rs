@@ -1,6 +1,6 @@
 //! Old names of public items, kept so that existing programs compile. New code uses the current names.
 
-use crate::{Evaluator, How, Manner};
+use crate::{Evaluator, How, Manner, Run};
 use seaworthy_scenario::Predicate;
 
 /// Old names at the root of the crate.
@@ -14,6 +14,10 @@ pub(crate) mod root {
         Inspection as Sight, Inspector as Looking, Reseed as Turn, RunStats as Happened,
         Unavailable as UnknownMutation, unknown_name as unknown_mutation,
     };
+
+    /// Has no effect: all runs of a process share their starts.
+    #[derive(Default)]
+    pub struct KeptStart(());
 
     /// Use [`Run`].
     ///
@@ -99,6 +103,14 @@ pub(crate) mod build {
     pub use crate::build::{
         Unavailable as UnknownMutation, injected_bug as planted, unknown_name as unknown_mutation,
     };
+}
+
+#[doc(hidden)]
+impl<'a> Run<'a> {
+    /// Has no effect: all runs of a process share their starts.
+    pub const fn sharing(self, _: &'a root::KeptStart) -> Self {
+        self
+    }
 }
 
 #[doc(hidden)]

@@ -1,6 +1,6 @@
 //! The parts of the runner on which other crates of the workspace build. They may change in any version.
 
-pub use crate::branch::{BranchPoint, BranchState, pair_hash};
+pub use crate::branch::{BranchPoint, BranchState, pair_hash, start_recording};
 pub use crate::build::{Choices, ForeignProgram, Inside, InvalidTiming, implementation_of, own_timing};
 pub use crate::driver::advance::SLEEP_MIN;
 pub use crate::driver::cluster_kind::{ClusterKind, Confinement};

@@ -41,7 +41,7 @@
 //! |---|---|
 //! | `fit/` | fits a scenario to a node, by the rules of `seaworthy-fit` |
 //! | `run.rs` | builds the cluster, executes the steps and ends the run |
-//! | `branch/` | copies and hashes a cluster, for a search; keeps a start for other runs |
+//! | `branch/` | copies and hashes a cluster, for a search; keeps starts for other runs |
 //! | `ending/` | what follows the steps: the liveness check, the `drills/` and the outcome |
 //! | `executor/` | executes `steps/`, and the reactive faults of `provoke/` |
 //! | `build/` | chooses the kind of each node and of the cluster, and makes the simulation |
@@ -94,7 +94,6 @@ pub use unavailable::Unavailable;
 // For the other crates of the workspace.
 #[doc(hidden)]
 pub use {
-    branch::KeptStart,
     driver::inspector::{Inspection, Inspector},
     driver::predicates::Evaluator,
     driver::user_code::{Invariant, ServiceCheck, UserCode},

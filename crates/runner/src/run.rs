@@ -1,7 +1,7 @@
 //! Configures and starts a run.
 
 use crate::adapter::program::Repeater;
-use crate::branch::KeptStart;
+use crate::branch::start_or_copy;
 use crate::build::{self, Purpose};
 use crate::driver::advance::Reseed;
 use crate::driver::inspector::Inspector;
@@ -48,7 +48,8 @@ pub struct Run<'a> {
     steps: Option<&'a mut Vec<Done>>,
     reseed: Option<Reseed>,
     inspector: Option<Inspector<'a>>,
-    kept_start: Option<&'a KeptStart>,
+    /// Whether it must not begin with a copy, because it repeats another run with a prepared notebook.
+    is_repetition: bool,
     failure: Option<Facts>,
     invalid: Option<InvalidScenario>,
 }
@@ -73,7 +74,7 @@ impl<'a> Run<'a> {
             steps: None,
             reseed: None,
             inspector: None,
-            kept_start: None,
+            is_repetition: false,
             failure: None,
             invalid: None,
         }
@@ -133,14 +134,6 @@ impl<'a> Run<'a> {
         self
     }
 
-    /// Begins with a copy of the cluster in `kept` if that fits, and otherwise leaves its own start there.
-    /// This does not change the run.
-    #[doc(hidden)]
-    pub fn sharing(mut self, kept: &'a KeptStart) -> Self {
-        self.kept_start = Some(kept);
-        self
-    }
-
     /// Fails the run with `facts` after its last step, instead of running its end. Has no effect if the run
     /// ends earlier.
     #[doc(hidden)]
@@ -188,7 +181,7 @@ impl<'a> Run<'a> {
         let scenario = self.scenario.clone();
         let kinds = kinds.clone();
         Some(Arc::new(move |prepare| {
-            let run = Run { seed, limits, manner, reseed, ..Run::unchecked(&scenario) };
+            let run = Run { seed, limits, manner, reseed, is_repetition: true, ..Run::unchecked(&scenario) };
             // The engine notices if the run has not given it what it needs.
             run.play(&kinds, &|driver| prepare(driver.sim.notebook_mut())).ok();
         }))
@@ -208,9 +201,10 @@ impl<'a> Run<'a> {
         prepare(&mut driver);
 
         let mut executor = Executor::new(driver);
-        let started = match self.kept_start {
-            Some(kept) => kept.start(&mut executor, scenario),
-            None => executor.start_cluster(&scenario.steps),
+        let started = if self.is_repetition {
+            executor.start_cluster(&scenario.steps)
+        } else {
+            start_or_copy(&mut executor, &scenario.steps, purpose)
         };
         let mut played = started.and_then(|()| executor.go_on_from_start(&scenario.steps));
         if played.is_ok()

@@ -5,7 +5,7 @@ use crate::node::ServerNode;
 use core::fmt;
 use seaworthy_node::ClientOperation;
 use seaworthy_program::Death;
-use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx};
+use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, KeptStarts};
 use sim_core::DiskView;
 use std::sync::Arc;
 
@@ -32,6 +32,11 @@ pub trait Engine: Send + Sync {
     /// Returns whether runs on it [share starts](seaworthy_node::Abilities::shares_starts).
     fn shares_starts(&self) -> bool {
         false
+    }
+
+    /// Returns where those starts are kept. Without that, each run forms its cluster again.
+    fn kept_starts(&self) -> Option<&KeptStarts> {
+        None
     }
 }
 

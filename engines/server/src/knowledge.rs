@@ -8,6 +8,7 @@ use crate::tallies::{Tallies, last_error};
 use crate::task::{LEASE_PREFIX, Reply, bytes};
 use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
 use seaworthy_checker::violation::Facts;
+use seaworthy_kv::Workload;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, page};
 use seaworthy_text::escaped;
@@ -70,6 +71,11 @@ pub(crate) struct Knowledge {
     pub(crate) reachable: Vec<ProcessId>,
     /// The `call` steps that ended without a connection, by client and number.
     pub(crate) unconnected: SmallSet<(ProcessId, u64)>,
+
+    /// What the clients of the workload do. They take it when they begin, so it is no part of a shared start.
+    pub(crate) workload: Workload,
+    /// The clients whose programs have started, and are not ready for a task yet.
+    pub(crate) loading: SmallSet<ProcessId>,
 
     pub(crate) is_set_up: bool,
     /// Whether the liveness check has begun.

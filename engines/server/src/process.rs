@@ -10,7 +10,7 @@ use core::fmt::Debug;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_linux::{FileResult, SocketEvent};
 use seaworthy_program::Thread;
-use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx};
+use seaworthy_runner::adapter::program::{ClientStatus, Footprint, ForeignProcess, Fx};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use sim_core::tcp::{Event, SocketId};
 use sim_core::{DiskError, ProcessId, WriteId};
@@ -29,6 +29,11 @@ pub trait Program: Clone + Debug + Send + Sync + 'static {
     /// Returns whether a clone can be made now.
     fn can_copy(&self) -> bool {
         true
+    }
+
+    /// Returns what it takes of the real machine, or `None` if it is a clone that this machine has refused.
+    fn footprint(&self) -> Option<Footprint> {
+        Some(Footprint::default())
     }
 
     /// Returns what its threads do.
@@ -132,6 +137,10 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
         self.program.can_copy()
     }
 
+    fn footprint(&self) -> Option<Footprint> {
+        self.program.footprint()
+    }
+
     fn node(&self) -> Option<&dyn RunningNode> {
         Some(self)
     }
@@ -214,6 +223,10 @@ impl<P: ClientProgram> ForeignProcess for ClientProcess<P> {
 
     fn can_copy(&self) -> bool {
         self.program.can_copy()
+    }
+
+    fn footprint(&self) -> Option<Footprint> {
+        self.program.footprint()
     }
 
     fn client_status(&self) -> Option<ClientStatus> {

@@ -18,6 +18,7 @@ mod runs;
 mod service;
 mod settings;
 mod setup;
+mod starts;
 mod store_model;
 mod strace;
 mod tables;

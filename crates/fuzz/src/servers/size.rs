@@ -54,9 +54,7 @@ pub(super) fn nodes(stream: &mut RandomStream, server: &ServerOffer) -> u16 {
 
 impl Drawing<'_> {
     /// Draws the length of the run, and fits the pace of its workload to that.
-    ///
-    /// A busy or long run has another workload than its neighbours, and so shares no start with them. That
-    /// start is a small part of its cost.
+    /// The pace takes effect only after the start, so busy and long runs share that too.
     pub(super) fn length(&mut self) {
         let timeout = self.of_timeout(Percent(100));
         match weighted(&mut self.stream, Length::WEIGHTS) {

@@ -134,6 +134,13 @@ impl Implementation {
         Self { start: Arc::new(start), ..self }
     }
 
+    /// Returns whether both are clones of one value. Two implementations may have equal declarations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_clone_of(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.declaration, &other.declaration) && Arc::ptr_eq(&self.start, &other.start)
+    }
+
     /// Returns whether its nodes can be in one cluster with those of `other`: both have the same type of
     /// message.
     #[must_use]

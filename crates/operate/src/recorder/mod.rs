@@ -11,7 +11,9 @@ use past::Past;
 use seaworthy_checker::record;
 use seaworthy_node::ServerOffer;
 use seaworthy_runner::build::{self, Purpose};
-use seaworthy_runner::internals::{Driver, Executor, Halt, Numbering, SLEEP_MIN, allow_repetition, finish};
+use seaworthy_runner::internals::{
+    Driver, Executor, Halt, Numbering, SLEEP_MIN, allow_repetition, finish, start_recording,
+};
 use seaworthy_runner::{DynObserver, Evaluator, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Name, Predicate, Scenario, Sleep, Step};
 use serde_json::json;
@@ -67,8 +69,8 @@ impl Recorder {
         numbering.extend(&mut BTreeMap::new(), &scenario.steps);
 
         allow_repetition(&mut driver, &scenario);
-        let halt = driver.boot().err();
-        let executor = Executor::new(driver);
+        let mut executor = Executor::new(driver);
+        let halt = start_recording(&mut executor).err();
         let mut recorder =
             Self { scenario, executor, numbering, past: Past::default(), halt, has_refused: false };
         for index in 0..count {

@@ -11,7 +11,8 @@ mod start;
 
 pub use hash::pair_hash;
 pub use point::BranchPoint;
-pub use start::KeptStart;
+pub(crate) use start::start_or_copy;
+pub use start::start_recording;
 
 use crate::adapter::{AnyProcess, Message};
 use crate::driver::Driver;

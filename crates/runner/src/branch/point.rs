@@ -5,7 +5,7 @@
 
 use super::{BranchState, PartHashes};
 use crate::adapter::AnyProcess;
-use crate::adapter::program::Notebook;
+use crate::adapter::program::{Footprint, Notebook};
 use crate::driver::damage::Damages;
 use crate::driver::operated::Operated;
 use crate::driver::{Driver, Kinds};
@@ -16,15 +16,17 @@ use crate::observers::idle::IdleTracker;
 use crate::observers::requests::RequestTracker;
 use crate::observers::stats::StatsCollector;
 use crate::observers::{Cluster, Observers};
+use core::mem::{replace, swap};
 use seaworthy_checker::oracles::Judge;
+use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_scenario::Scenario;
 use sim_core::small_map::SmallSet;
-use sim_core::{ProcessId, Simulation};
+use sim_core::{Observer, ProcessId, Simulation};
 use std::borrow::Cow;
 
 /// The state of a run between two steps, in a form that threads can share.
 pub struct BranchPoint {
-    sim: Simulation<AnyProcess>,
+    pub(super) sim: Simulation<AnyProcess>,
     /// The oracles, as they were then.
     pub judge: Judge,
     requests: RequestTracker,
@@ -54,32 +56,41 @@ impl BranchPoint {
         }
     }
 
-    fn cluster<'w>(&self, idle: IdleTracker) -> Cluster<'w> {
+    fn cluster<'w>(&self, idle: IdleTracker, caller: DynObserver<'w>) -> Cluster<'w> {
         self.sim.watched_by(Observers {
             judge: self.judge.clone(),
             requests: self.requests.clone(),
             stats: self.stats.clone(),
             idle,
-            caller: DynObserver::new(()),
+            caller,
         })
     }
 
-    /// Puts a run that has not begun into this state. It loses the caller's observer.
-    pub(super) fn restore(&self, executor: &mut Executor<'_>) {
+    /// Puts a run that has not begun into this state. Returns false, and leaves the run as it is, if the real
+    /// machine refuses the copy.
+    pub(super) fn restore(&self, executor: &mut Executor<'_>) -> bool {
         let driver = &mut executor.driver;
+        let Observers { idle, caller, .. } = driver.sim.observer_mut();
+        let mut sim = self.cluster(idle.clone(), replace(caller, DynObserver::new(())));
+        if footprint(&sim).is_none() {
+            swap(caller, &mut sim.observer_mut().caller);
+            return false;
+        }
+
         let repeater = driver.sim.notebook::<Notebook>().and_then(|notebook| notebook.repeater.clone());
-        driver.sim = self.cluster(core::mem::take(driver.idle()));
+        driver.sim = sim;
         driver.set_repeater(repeater);
         driver.damages.clone_from(&self.damages);
         driver.operated.clone_from(&self.operated);
         driver.kinds.clone_from(&self.kinds);
         executor.held_applies.clone_from(&self.held_applies);
+        true
     }
 
     /// Returns the first state of a new branch.
     #[must_use]
     pub fn state(&self) -> BranchState<'_> {
-        let sim = self.cluster(IdleTracker::default());
+        let sim = self.cluster(IdleTracker::default(), DynObserver::new(()));
         BranchState { parts: PartHashes::of(&sim), sim, damages: self.damages.clone() }
     }
 
@@ -88,7 +99,7 @@ impl BranchPoint {
     pub fn executor<'s>(&'s self, scenario: &'s Scenario) -> Executor<'s> {
         let seed = scenario.seed.0;
         let limits = Limits::of(scenario);
-        let sim = self.cluster(IdleTracker::default());
+        let sim = self.cluster(IdleTracker::default(), DynObserver::new(()));
         let driver = Driver::new(Cow::Borrowed(scenario), seed, limits, self.kinds.clone(), sim);
 
         let mut executor = Executor::new(driver);
@@ -96,4 +107,17 @@ impl BranchPoint {
         executor.driver.operated.clone_from(&self.operated);
         executor
     }
+}
+
+/// Returns what the programs of a simulation take of the real machine, unless the copy of one has failed.
+pub(super) fn footprint(
+    sim: &Simulation<AnyProcess, impl Observer<MessageFacts, Note>>,
+) -> Option<Footprint> {
+    let mut sum = Footprint::default();
+    for process in ProcessId::all(sim.count()) {
+        if let Some(AnyProcess::Program(program)) = sim.process(process) {
+            sum += program.footprint()?;
+        }
+    }
+    Some(sum)
 }

@@ -1,91 +1,137 @@
-//! Keeps a cluster that has started, so that other runs can begin with a copy of it.
+//! Keeps clusters that have formed, so that other runs can begin with a copy.
 //!
-//! A start depends on the options of a scenario and on its start seed. The steps add only their clients, what
-//! the observers must track, and the version with which the nodes begin. A run with the same [`Conditions`]
-//! has the same outcome with a copy as without one.
+//! A start depends only on its [`Conditions`]. A run has the same outcome and the same records with a copy as
+//! without one, so no caller needs to know.
+//!
+//! A replay from the same copy as its run would hide a program that forms differently each time. So a start
+//! has two copies, which have formed apart, and the runs of one scenario and seed take them in turn. The
+//! second one forms at the first replay.
 
 use super::BranchPoint;
+use super::point::footprint;
 use crate::adapter::AnyProcess;
-use crate::driver::Halt;
+use crate::adapter::program::{Footprint, Kept, Notebook};
+use crate::build::Purpose;
+use crate::driver::{Driver, Halt, hash_of};
 use crate::executor::Executor;
 use crate::observers::Cluster;
+use crate::observers::caller::Records;
 use crate::setup::clients::binds_an_answering_node;
-use seaworthy_scenario::{Scenario, Seed};
-use sim_core::{Interest, Observer, ProcessId};
-use std::sync::{Mutex, PoisonError};
-
-/// The latest start of runs on one node, if that [shares starts](seaworthy_node::Abilities::shares_starts).
-#[derive(Default)]
-pub struct KeptStart(Mutex<Option<Start>>);
-
-struct Start {
-    conditions: Conditions,
-    point: BranchPoint,
-    events: u64,
-}
+use seaworthy_kv::Workload;
+use seaworthy_node::Implementation;
+use seaworthy_scenario::{Scenario, Seed, Step};
+use sim_core::ProcessId;
+use sim_core::small_map::SmallSet;
+use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// All that decides a start.
-#[derive(PartialEq, Eq)]
 struct Conditions {
-    /// The scenario with its start seed, and with no step but one that takes effect before the start.
+    node: Implementation,
+    /// The scenario with its start seed, and without what takes effect only after the start.
     scenario: Scenario,
+    purpose: Purpose,
     processes: u16,
     tracks_servers: bool,
     tracks_links: bool,
 }
 
-impl Conditions {
-    /// Returns those of a run that has not begun, unless it must make its own start.
-    fn of(executor: &Executor<'_>) -> Option<Self> {
-        let driver = &executor.driver;
-        let observers = driver.sim.observer();
-        if !driver.kinds.share_starts()
-            || observers.caller.interest() != Interest::NONE
-            || driver.inspector.is_some()
-            || driver.reseed.is_some()
-            || !driver.scenario.test_code.invariants.is_empty()
-        {
-            return None;
-        }
-
-        let mut scenario = Scenario::clone(&driver.scenario);
-        let tracks_servers = binds_an_answering_node(&scenario.steps);
-        scenario.seed = Seed(driver.kinds.start_seed(driver.seed));
-        scenario.steps.truncate(1);
-        scenario.steps.retain(|first| driver.kinds.cluster.restart_before_start(first).is_some());
-
-        let tracks_links = observers.stats.links.is_some();
-        Some(Self { scenario, processes: driver.sim.count(), tracks_servers, tracks_links })
-    }
+struct Start {
+    conditions: Conditions,
+    /// Each is `None` if its programs cannot be copied. A run waits here while another one forms its copy.
+    copies: [OnceLock<Option<Formed>>; 2],
+    /// The hashes of the runs that take the second copy next.
+    made_once: Mutex<SmallSet<u64>>,
 }
 
-impl KeptStart {
-    /// Starts the cluster of a run, or copies the one that is kept.
-    pub(crate) fn start(&self, executor: &mut Executor<'_>, scenario: &Scenario) -> Result<(), Halt> {
-        let Some(conditions) = Conditions::of(executor) else {
-            return executor.start_cluster(&scenario.steps);
-        };
+/// A cluster that has formed.
+struct Formed {
+    point: BranchPoint,
+    /// The records of its start, for the observers of later runs.
+    records: Records,
+    progress: Progress,
+    footprint: Footprint,
+}
 
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(start) = &*kept
-            && start.conditions == conditions
-            && start.events < executor.driver.limits.events_max
-        {
-            start.point.restore(executor);
-            executor.has_begun_with_step = !conditions.scenario.steps.is_empty();
+/// The numbers of events and of records so far.
+#[derive(Clone, Copy)]
+struct Progress {
+    events: u64,
+    records: u64,
+}
+
+/// Starts the processes for a caller that executes further steps one by one.
+pub fn start_recording(executor: &mut Executor<'_>) -> Result<(), Halt> {
+    start_or_copy(executor, &[], Purpose::Recording)?;
+    executor.driver.leave_start()
+}
+
+/// Starts the cluster for these steps, or copies one that has formed in the same way.
+pub(crate) fn start_or_copy(
+    executor: &mut Executor<'_>,
+    steps: &[Step],
+    purpose: Purpose,
+) -> Result<(), Halt> {
+    let cluster = executor.driver.cluster_kind();
+    let wanted =
+        cluster.kept_starts().and_then(|kept| Some((kept, Start::of(&executor.driver, steps, purpose)?)));
+    let Some((kept, (wanted, run))) = wanted else { return executor.start_cluster(steps) };
+
+    let start = kept.find_or_add(wanted, Start::is_equal);
+    executor.kept_start = Some(start.clone());
+
+    let mut own = None;
+    let copy = start.copy_for(run).get_or_init(|| {
+        let (started, records) = form(executor, steps);
+        let driver = &mut executor.driver;
+        let has_verdict = driver.sim.notebook_mut::<Notebook>().unsupported.is_none();
+        let is_usable = started.is_ok() && has_verdict && can_skip(driver, progress(&driver.sim));
+        own = Some(started);
+
+        let may_copy = can_copy(&driver.sim);
+        let formed = if is_usable && may_copy { Formed::of(executor, records) } else { None };
+        // The cause may lie in this run or in the real machine, so the next run tries again.
+        if formed.is_none() && may_copy {
+            kept.remove(&*start);
+        }
+        formed
+    });
+    if let Some(started) = own {
+        kept.trim();
+        return started;
+    }
+
+    if let Some(formed) = copy.as_ref().filter(|formed| can_skip(&executor.driver, formed.progress)) {
+        if formed.point.restore(executor) {
+            executor.driver.sim.observer_mut().caller.show(&formed.records);
+            executor.has_begun_with_step = !start.conditions.scenario.steps.is_empty();
             return Ok(());
         }
-
-        // Its processes end before the new ones begin.
-        *kept = None;
-        executor.start_cluster(&scenario.steps)?;
-
-        let sim = &executor.driver.sim;
-        if can_copy(sim) {
-            *kept = Some(Start { conditions, point: BranchPoint::of(executor), events: sim.stats().events });
-        }
-        Ok(())
+        kept.remove(&*start);
     }
+    executor.start_cluster(steps)
+}
+
+/// Starts the cluster, and also returns all records of that.
+fn form(executor: &mut Executor<'_>, steps: &[Step]) -> (Result<(), Halt>, Records) {
+    let sim = &mut executor.driver.sim;
+    let mut observers = sim.observer().clone();
+    core::mem::swap(&mut observers.caller, &mut sim.observer_mut().caller);
+    observers.caller.keep_records();
+    // A simulation asks only a new observer what it wants. No process runs yet, so this copy is cheap.
+    *sim = sim.watched_by(observers);
+
+    let started = executor.start_cluster(steps);
+    (started, executor.driver.sim.observer_mut().caller.take_records())
+}
+
+fn progress(sim: &Cluster<'_>) -> Progress {
+    Progress { events: sim.stats().events, records: sim.records() }
+}
+
+/// Returns whether a run makes this many events and records before it meets its limit or changes its seed.
+fn can_skip(driver: &Driver<'_>, Progress { events, records }: Progress) -> bool {
+    let keeps_seed = driver.reseed.map_or(!driver.is_reseeded, |reseed| records < reseed.after);
+    keeps_seed && events < driver.limits.events_max
 }
 
 fn can_copy(sim: &Cluster<'_>) -> bool {
@@ -93,4 +139,82 @@ fn can_copy(sim: &Cluster<'_>) -> bool {
         Some(AnyProcess::Program(program)) => program.can_copy(),
         _ => true,
     })
+}
+
+impl Start {
+    /// Returns the start of a run that has not begun, and the hash of that run. Returns `None` if the run
+    /// must see the cluster while it forms, or has different implementations.
+    fn of(driver: &Driver<'_>, steps: &[Step], purpose: Purpose) -> Option<(Self, u64)> {
+        let node = driver.kinds.implementation.clone()?;
+        if driver.inspector.is_some() || !driver.scenario.test_code.invariants.is_empty() {
+            return None;
+        }
+
+        // The attachments of a test must not outlive it.
+        let Scenario { schema, name, shows, expect, events_max, origin, attachments, end, .. } =
+            Scenario::new("start", 1);
+        let own = Scenario { seed: Seed(driver.seed), ..Scenario::clone(&driver.scenario) };
+        let mut scenario = Scenario { schema, name, shows, expect, events_max, origin, attachments, ..own };
+        let run = hash_of(&scenario.to_json());
+
+        let first = steps.first().filter(|first| driver.kinds.cluster.restart_before_start(first).is_some());
+        scenario.seed = Seed(driver.kinds.start_seed(driver.seed));
+        scenario.steps = Vec::from_iter(first.cloned());
+        scenario.end = end;
+        scenario.workload = scenario.workload.map(|Workload { clients, server, .. }| Workload {
+            clients,
+            server,
+            ..Workload::default()
+        });
+
+        let conditions = Conditions {
+            node,
+            scenario,
+            purpose,
+            processes: driver.sim.count(),
+            tracks_servers: binds_an_answering_node(steps),
+            tracks_links: driver.sim.observer().stats.links.is_some(),
+        };
+        Some((Self { conditions, copies: Default::default(), made_once: Mutex::default() }, run))
+    }
+
+    fn is_equal(&self, other: &Self) -> bool {
+        let [one, other] = [&self.conditions, &other.conditions];
+        let rest = |it: &Conditions| (it.purpose, it.processes, it.tracks_servers, it.tracks_links);
+        one.node.is_clone_of(&other.node) && rest(one) == rest(other) && one.scenario == other.scenario
+    }
+
+    /// Returns the copy that the last run with this hash has not had.
+    fn copy_for(&self, run: u64) -> &OnceLock<Option<Formed>> {
+        let mut made_once = self.made_once.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_replay = made_once.remove(&run);
+        if !is_replay {
+            made_once.insert(run);
+        }
+        &self.copies[usize::from(is_replay)]
+    }
+}
+
+impl Kept for Start {
+    fn footprint(&self) -> Footprint {
+        let mut sum = Footprint::default();
+        for formed in self.copies.iter().filter_map(|copy| copy.get()?.as_ref()) {
+            sum += formed.footprint;
+        }
+        sum
+    }
+}
+
+impl Formed {
+    /// Copies the cluster of a run, unless the real machine refuses that.
+    fn of(executor: &mut Executor<'_>, records: Records) -> Option<Self> {
+        // The repeater has the scenario of this run, with its attachments.
+        let repeater = executor.driver.sim.notebook_mut::<Notebook>().repeater.take();
+        let point = BranchPoint::of(executor);
+        executor.driver.set_repeater(repeater);
+
+        let mut footprint = footprint(&point.sim)?;
+        footprint.bytes += size_of_val(records.as_slice()) as u64;
+        Some(Self { point, records, progress: progress(&executor.driver.sim), footprint })
+    }
 }

@@ -36,7 +36,8 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         None if tampering.is_some() || !own.is_empty() => Builtin::implementation(),
         None => {
             let builtin: Arc<dyn NodeKind> = Arc::new(InServer::Builtin);
-            return Ok(Kinds { nodes: vec![builtin; scenario.nodes.into()], cluster: Arc::new(Inside), bug });
+            let nodes = vec![builtin; scenario.nodes.into()];
+            return Ok(Kinds { nodes, cluster: Arc::new(Inside), bug, implementation: None });
         }
     };
     let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
@@ -75,5 +76,5 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         Some(program) => program.cluster_kind(),
         None => Arc::new(Inside),
     };
-    Ok(Kinds { nodes: kinds, cluster, bug })
+    Ok(Kinds { nodes: kinds, cluster, bug, implementation: own.is_empty().then_some(usual) })
 }

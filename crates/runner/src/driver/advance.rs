@@ -185,6 +185,7 @@ impl Driver<'_> {
             return false;
         };
         self.seed = next;
+        self.is_reseeded = true;
         self.sim.reseed(next);
         self.reseed_stalls(next);
         true

@@ -8,6 +8,7 @@
 //!
 //! A run chooses its kind once. No other code asks which one it has: a new difference is a new method here.
 
+use crate::adapter::program::KeptStarts;
 use crate::adapter::{ClientConfig, ProcessConfig};
 use crate::driver::liveness::{Core, Liveness};
 use crate::driver::predicates::Evaluator;
@@ -34,6 +35,17 @@ pub trait ClusterKind: Send + Sync {
 
     /// Starts the processes.
     fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt>;
+
+    /// Returns where the result of that is kept for other runs, unless the next run must make its own start.
+    /// A kept start must depend only on `clients` and `server` of the workload.
+    fn kept_starts(&self) -> Option<&KeptStarts> {
+        None
+    }
+
+    /// Starts the workload, if [`start`](Self::start) has not. The run has its own seed by now.
+    fn start_workload(&self, _: &mut Driver<'_>) -> Result<(), Halt> {
+        Ok(())
+    }
 
     // What predicates and targets see.
 

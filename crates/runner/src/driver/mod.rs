@@ -55,7 +55,7 @@ use operated::Operated;
 use predicates::{Evaluator, Memo};
 use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::{Declaration, Difference, Feature, Implementation};
 use seaworthy_scenario::{BoundNodes, Key, Name, Scenario, Step};
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
@@ -152,6 +152,8 @@ pub struct Driver<'s> {
     pub(crate) log: Option<Log>,
     /// When to switch to another seed.
     pub(crate) reseed: Option<Reseed>,
+    /// Whether it has switched.
+    pub(crate) is_reseeded: bool,
     pub(crate) inspector: Option<Inspector<'s>>,
     pub(crate) invariants: Invariants,
 }
@@ -191,28 +193,23 @@ impl<'s> Driver<'s> {
             result: PartialResult::SETTLED,
             log: None,
             reseed: None,
+            is_reseeded: false,
             inspector: None,
         }
     }
 
-    /// Starts the processes.
-    pub fn boot(&mut self) -> Result<(), Halt> {
-        self.start_cluster()?;
-        self.leave_start();
-        Ok(())
-    }
-
-    /// Does the part of [`Self::boot`] that runs with other seeds may share.
+    /// Starts the processes. Runs with other seeds may share this.
     pub(crate) fn start_cluster(&mut self) -> Result<(), Halt> {
         self.waive_unlisted();
         self.cluster_kind().start(self)
     }
 
-    /// Lets the run's own seed take over from that of a shared start.
-    pub(crate) fn leave_start(&mut self) {
+    /// Lets the run's own seed take over from that of a shared start, and starts the workload.
+    pub(crate) fn leave_start(&mut self) -> Result<(), Halt> {
         if self.kinds.share_starts() {
             self.sim.reseed(self.seed);
         }
+        self.cluster_kind().start_workload(self)
     }
 
     /// Returns the kind of the cluster, in a form that can change the driver.
@@ -337,6 +334,8 @@ pub struct Kinds {
     pub(crate) nodes: Vec<Arc<dyn NodeKind>>,
     pub(crate) cluster: Arc<dyn ClusterKind>,
     pub(crate) bug: OptionalBug,
+    /// The implementation that the scenario names, unless a node begins with another one.
+    pub(crate) implementation: Option<Implementation>,
 }
 
 impl Index<ProcessId> for Kinds {

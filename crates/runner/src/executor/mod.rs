@@ -7,12 +7,14 @@ pub(crate) mod schedule;
 pub(crate) mod steps;
 
 use crate::driver::{Driver, Halt};
+use core::any::Any;
 use seaworthy_checker::record;
 use seaworthy_scenario::Target;
 use seaworthy_scenario::{If, Predicate, Step};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Stamp};
 use std::borrow::Cow;
+use std::sync::Arc;
 
 /// A step that has begun.
 pub struct BegunStep {
@@ -40,6 +42,8 @@ pub struct Executor<'s> {
     pub(crate) stopped_at: Option<String>,
     /// Whether the next step is a `restart_with` that the nodes have started with already.
     pub(crate) has_begun_with_step: bool,
+    /// The start of the run, which stays available to other runs while this one lasts.
+    pub(crate) kept_start: Option<Arc<dyn Any + Send + Sync>>,
     /// The round of the innermost `repeat`, from 1; 0 outside.
     round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
@@ -57,6 +61,7 @@ impl<'s> Executor<'s> {
             provoked_commands: 0,
             stopped_at: None,
             has_begun_with_step: false,
+            kept_start: None,
             round: 0,
             begun: None,
         }
@@ -80,7 +85,7 @@ impl<'s> Executor<'s> {
 
     /// Executes the steps of a scenario on a cluster that has just started.
     pub(crate) fn go_on_from_start(&mut self, steps: &[Step]) -> Result<(), Halt> {
-        self.driver.leave_start();
+        self.driver.leave_start()?;
         self.all(steps, "steps")
     }
 

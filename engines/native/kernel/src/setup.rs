@@ -17,6 +17,8 @@ pub struct Setup {
     /// The path and the contents of files that are not on the disk, and can only be read or run. A relative
     /// path begins at `/`.
     pub files: Vec<(String, String)>,
+    /// The same for files that are no text, and cannot be run.
+    pub data_files: Vec<(String, Arc<[u8]>)>,
     /// The real files and folders that programs may read, besides the system's programs and libraries.
     pub mounts: Vec<Mount>,
     /// The number of the machine, which gives it its name and its address: 0 is `node0` at 10.0.0.1.
@@ -52,6 +54,7 @@ impl Setup {
             directory: None,
             environment: Vec::new(),
             files: Vec::new(),
+            data_files: Vec::new(),
             mounts: Vec::new(),
             machine: 0,
             nodes: 1,

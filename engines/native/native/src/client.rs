@@ -2,13 +2,15 @@
 
 use crate::installation::{Installation, Position};
 use crate::protocol::{Conversation, Line, SILENT};
+use crate::python::CompiledModules;
 use crate::refusals::{Change, hinders_client};
 use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
 use core::fmt::Display;
 use seaworthy_kernel::Setup;
 use seaworthy_program::{Death, DeathKind};
-use seaworthy_runner::adapter::program::Fx;
+use seaworthy_runner::LoadedFiles;
+use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_server::{
     Caller, ClientDescription, ClientProgram, Launch, Machine, NoDescription, ServerNode,
 };
@@ -26,17 +28,18 @@ pub(crate) struct NativeClient {
     pub(crate) installation: Installation,
     pub(crate) program: String,
     pub(crate) arguments: Vec<String>,
+    pub(crate) modules: CompiledModules,
 }
 
 impl NativeClient {
     fn setup(&self, at: Position) -> Setup {
         let launch = Launch { environment: vec![(MARK.into(), "1".into())], ..Launch::default() };
         let setup = self.installation.setup(&self.program, &self.arguments, &launch, at);
-        Setup { has_input: true, ..setup }
+        Setup { has_input: true, data_files: self.modules.files.clone(), ..setup }
     }
 
-    /// Runs the client until it has answered the greeting.
-    pub(crate) fn describe(&self) -> Result<ClientDescription, NoDescription> {
+    /// Runs the client until it has answered the greeting. Also returns the real files that it has used.
+    pub(crate) fn describe(&self) -> Result<(ClientDescription, LoadedFiles), NoDescription> {
         let mut conversation = Conversation::begin(&[], &[]);
         let mut trial = Trial::start(self.setup(Position::ALONE), conversation.take_input());
         let mut log = Vec::new();
@@ -44,7 +47,7 @@ impl NativeClient {
             let lines = conversation.receive(&output);
             for line in lines.map_err(|mistake| NoDescription::Invalid(mistake.to_string()))? {
                 match line {
-                    Line::Description(description) => return Ok(description),
+                    Line::Description(description) => return Ok((description, trial.used_files())),
                     Line::Log(line) => log.push(line),
                     Line::Output(_) => {}
                 }
@@ -71,6 +74,8 @@ impl NativeClient {
 
     pub(crate) fn start(&self, caller: &Caller, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Conversation> {
         let (machine, _) = Machine::start(false, life, fx);
+        Caller::set_loading(true, fx);
+        fx.notebook::<Notebook>().files.extend(self.modules.sources.iter().cloned());
         let mut program = RunningKernel::new(machine, Conversation::begin(caller.founders(), caller.users()));
         program.begin(self.setup(Position { machine: fx.id().0, nodes: caller.node_count() }).into());
         program
@@ -131,7 +136,7 @@ impl RunningKernel<Conversation> {
             match line {
                 Line::Output(output) => caller.on_output(output, self.machine.now(), fx),
                 Line::Log(line) => self.log.add(line.as_bytes(), self.machine.now(), fx),
-                Line::Description(_) => {}
+                Line::Description(_) => Caller::set_loading(false, fx),
             }
         }
     }

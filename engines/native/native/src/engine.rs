@@ -2,7 +2,8 @@
 
 use crate::client::NativeClient;
 use crate::node::NativeServer;
-use seaworthy_runner::adapter::program::{ForeignProcess, Fx};
+use crate::starts;
+use seaworthy_runner::adapter::program::{ForeignProcess, Fx, KeptStarts};
 use seaworthy_server::{
     Caller, ClientDescription, Engine, NoDescription, ServerNode, client_process, node_process,
 };
@@ -11,11 +12,12 @@ use seaworthy_server::{
 pub(crate) struct NativeEngine {
     pub(crate) server: NativeServer,
     pub(crate) client: NativeClient,
+    pub(crate) description: Result<ClientDescription, NoDescription>,
 }
 
 impl Engine for NativeEngine {
     fn describe_client(&self) -> Result<ClientDescription, NoDescription> {
-        self.client.describe()
+        self.description.clone()
     }
 
     fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
@@ -34,5 +36,9 @@ impl Engine for NativeEngine {
 
     fn shares_starts(&self) -> bool {
         true
+    }
+
+    fn kept_starts(&self) -> Option<&KeptStarts> {
+        Some(&starts::KEPT)
     }
 }

@@ -11,8 +11,10 @@
 //! |---|---|
 //! | `table/` | finds and checks the files that a table names, and makes a node of it |
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
+//! | `starts.rs` | how much of the real machine the copies of formed clusters may take |
 //! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
 //! | `client.rs`, `protocol/` | the program of a client; its JSON lines |
+//! | `python/` | compiles the modules of a client in Python, once for all runs |
 //! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
 //! | `refusals.rs` | the refused calls that a program has not worked around |
 //! | `trial.rs` | runs one program outside any run, also for `seaworthy exec` |
@@ -29,8 +31,10 @@ mod installation;
 mod log;
 mod node;
 mod protocol;
+mod python;
 mod refusals;
 mod running;
+mod starts;
 mod table;
 mod trial;
 mod udp;

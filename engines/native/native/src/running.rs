@@ -10,7 +10,7 @@ use seaworthy_kernel::{Boot, Kernel, Setup, Step};
 use seaworthy_linux::{FileResult, SocketEvent};
 use seaworthy_program::{Death, Thread};
 use seaworthy_runner::adapter::Message;
-use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_runner::adapter::program::{Footprint, Fx, page};
 use seaworthy_server::{Machine, Program};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
@@ -123,6 +123,11 @@ impl<R: Clone + Debug + Send + Sync + 'static> Program for RunningKernel<R> {
 
     fn can_copy(&self) -> bool {
         self.kernel.as_ref().is_none_or(Kernel::can_copy)
+    }
+
+    fn footprint(&self) -> Option<Footprint> {
+        let (bytes, processes) = self.kernel.as_ref().map_or(Some((0, 0)), Kernel::real_size)?;
+        Some(Footprint { bytes, processes })
     }
 
     fn threads(&self) -> Vec<Thread> {

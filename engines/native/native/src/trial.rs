@@ -6,6 +6,7 @@ use core::ops::ControlFlow;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_kernel::Setup;
 use seaworthy_program::{Death, Thread};
+use seaworthy_runner::LoadedFiles;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, Notebook, Repeater, page};
 use seaworthy_runner::adapter::{AnyProcess, Message, ProcessConfig, Request};
 use seaworthy_server::exec::{Ending, Finished, Print, Printed};
@@ -78,6 +79,25 @@ impl Trial {
         let ending = trial.run_to_end(print);
         let refused_calls = trial.sim.notebook_mut::<Notebook>().refused_calls.iter().cloned().collect();
         Finished { ending, refused_calls, digest: trial.sim.digest() }
+    }
+
+    /// Runs a command without input to its end. Also returns its standard output, and the real files that it
+    /// has used.
+    pub(crate) fn output_of(setup: Setup) -> (Ending, Vec<u8>, LoadedFiles) {
+        let mut trial = Self::start(setup, Vec::new());
+        let mut output = Vec::new();
+        let ending = trial.run_to_end(&mut |printed| {
+            if let Printed::Output(bytes) = printed {
+                output.extend(bytes);
+            }
+            ControlFlow::Continue(())
+        });
+        (ending, output, trial.used_files())
+    }
+
+    /// Returns the real files that the program has used so far.
+    pub(crate) fn used_files(&self) -> LoadedFiles {
+        self.sim.notebook::<Notebook>().map(|notebook| notebook.files.clone()).unwrap_or_default()
     }
 
     fn run_to_end(&mut self, print: Print<'_>) -> Ending {

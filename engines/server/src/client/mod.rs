@@ -124,9 +124,7 @@ impl Caller {
         config: Option<&ClientConfig>,
     ) -> Self {
         let source = match config {
-            Some(ClientConfig::Workload { workload, .. }) => {
-                Source::Workload(Box::new(Worker::new(id, workload.clone(), &server)))
-            }
+            Some(ClientConfig::Workload { .. }) => Source::Workload(Box::new(Worker::new(id))),
             Some(ClientConfig::Scripted { .. }) => Source::Scripts(VecDeque::new()),
             None => Source::Operator,
         };
@@ -170,6 +168,16 @@ impl Caller {
         core::mem::take(&mut self.new_tasks)
     }
 
+    /// Notes whether the program of a client is still loading, if that takes time on its engine.
+    pub fn set_loading(is_loading: bool, fx: Fx<'_, '_>) {
+        let client = fx.id();
+        if is_loading {
+            knowledge(fx).loading.insert(client);
+        } else {
+            knowledge(fx).loading.remove(&client);
+        }
+    }
+
     /// Ends the process of a client whose program has died. The run then has no verdict.
     pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
         withhold_verdict(&death, fx);
@@ -207,7 +215,7 @@ impl Caller {
             // A client that was paused gets this request late, and must not write during the final reads.
             (Request::Start, Source::Workload(_)) if knowledge(fx).is_ending => {}
             (Request::Start, Source::Workload(worker)) => {
-                worker.start(now, fx);
+                worker.start(now, &self.server, fx);
                 self.start_watches(now);
             }
             (Request::Start, Source::Operator) => self.invariants.due = Some(now),

@@ -58,21 +58,11 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    /// Creates a client that puts in place of each operation that the server lacks.
-    pub(super) fn new(id: u16, mut workload: Workload, server: &ConnectedServer) -> Self {
-        let mix = &mut workload.mix;
-        mix.put += take(&mut mix.append) + take(&mut mix.put_empty);
-        if !server.offer.offers(ClientOperation::CompareAndSwap) {
-            mix.put += take(&mut mix.cas);
-        }
-        if !server.offer.offers(ClientOperation::Delete) {
-            mix.put += take(&mut mix.delete);
-        }
-        workload.server = server.offered(workload.server);
-
+    /// Creates a client that gets its workload when it first starts.
+    pub(super) fn new(id: u16) -> Self {
         Self {
             id,
-            workload,
+            workload: Workload::default(),
             last_seen: LastSeen::default(),
             further: FurtherCalls::default(),
             begun: 0,
@@ -83,7 +73,10 @@ impl Worker {
         }
     }
 
-    pub(super) fn start(&mut self, now: u64, fx: Fx<'_, '_>) {
+    pub(super) fn start(&mut self, now: u64, server: &ConnectedServer, fx: Fx<'_, '_>) {
+        if !self.has_started {
+            self.workload = offered(knowledge(fx).workload.clone(), server);
+        }
         if !self.is_running {
             let delay = if self.has_started { 0 } else { self.workload.start.nanos() };
             self.due = now.saturating_add(delay + self.pause(fx));
@@ -181,6 +174,20 @@ impl Worker {
         let key = Key(call.key.try_into().expect("the workload has drawn the key"));
         self.last_seen.set(key, seen.map(|Bytes(bytes)| Value::new(&bytes)));
     }
+}
+
+/// Returns a workload that puts in place of each operation that the server lacks.
+fn offered(mut workload: Workload, server: &ConnectedServer) -> Workload {
+    let mix = &mut workload.mix;
+    mix.put += take(&mut mix.append) + take(&mut mix.put_empty);
+    if !server.offer.offers(ClientOperation::CompareAndSwap) {
+        mix.put += take(&mut mix.cas);
+    }
+    if !server.offer.offers(ClientOperation::Delete) {
+        mix.put += take(&mut mix.delete);
+    }
+    workload.server = server.offered(workload.server);
+    workload
 }
 
 /// Returns the member whose turn it is.

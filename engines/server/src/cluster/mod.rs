@@ -13,6 +13,7 @@ mod service;
 mod shutdown;
 mod start;
 
+use crate::call_log;
 use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::knowledge::{Knowledge, Standing};
@@ -21,6 +22,7 @@ use operator::{knowledge, known, reachable};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
+use seaworthy_runner::adapter::program::KeptStarts;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Cluster, Evaluator};
@@ -83,6 +85,15 @@ impl ClusterKind for ThroughClients {
             driver.warn(format!("the client offers less than `workload.server` asks for: {lacking}"));
         }
         start::start(driver, &self.server)
+    }
+
+    /// The log of calls needs those of the start too.
+    fn kept_starts(&self) -> Option<&KeptStarts> {
+        if call_log::is_open() { None } else { self.engine.kept_starts() }
+    }
+
+    fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
+        start::start_workload(driver)
     }
 
     fn leads(&self, sim: &Cluster<'_>, node: ProcessId) -> bool {

@@ -6,7 +6,7 @@
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
 use super::health::begins_healthy;
-use super::operator::{knowledge, page, start_invariants};
+use super::operator::{knowledge, known, page, start_invariants};
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::knowledge::Standing;
 use crate::node::Forming;
@@ -17,7 +17,7 @@ use seaworthy_runner::internals::{Driver, Halt, all_nodes};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
 
-/// Starts the clients and the founders, waits for a first write, and starts the workload.
+/// Starts the clients and the founders, and waits for a first write.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     let founders = adapter::members(&driver.founders());
     let is_forming = driver.scenario.program.while_forming;
@@ -32,6 +32,12 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
         driver.inject(&Fault::Restart { process })?;
     }
+    // The start ends before any call, and should still spare its runs the loading of their clients.
+    if is_forming {
+        let within = patience(driver, server);
+        driver.await_state(within, &|sim| known(sim).is_some_and(|known| known.loading.is_empty()))?;
+    }
+
     let mut starting = knowledge(driver).serving();
     starting.retain(|node| !driver.scenario.down.contains(&node.0));
     let interval = server.server.start_interval;
@@ -53,6 +59,16 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     if !server.invariants.is_empty() {
         start_invariants(driver, &server.invariants);
     }
+    driver.check()
+}
+
+/// Gives the clients the workload of this run, and starts it unless a step must do that.
+pub(super) fn start_workload(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    knowledge(driver).workload = driver.scenario.workload.clone().unwrap_or_default();
+    if driver.scenario.program.while_forming {
+        return Ok(());
+    }
+
     for client in driver.memory.clients.workers() {
         driver.request(client, Request::Start);
     }

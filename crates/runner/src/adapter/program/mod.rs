@@ -6,12 +6,15 @@
 //! [`Notebook`]. This module must not know an engine.
 
 mod deaths;
+mod kept;
 mod notebook;
 
 pub use super::client::{ClientStatus, KeyedDraws, call, scripted_call};
 pub use super::notes::{answer, effect, process, read_kind};
 pub use super::service::{Reader, answer_to};
 pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
+pub(crate) use kept::Kept;
+pub use kept::{Footprint, KeptStarts};
 pub use notebook::{Installs, Notebook, Repeater, page};
 
 use super::{AnyProcess, Message, Request, RunningNode};
@@ -40,6 +43,11 @@ pub trait ForeignProcess: Debug + Send + Sync {
     /// Returns whether a [copy](Self::copy) can be made now.
     fn can_copy(&self) -> bool {
         true
+    }
+
+    /// Returns what it takes of the real machine, or `None` if it is a copy that this machine has refused.
+    fn footprint(&self) -> Option<Footprint> {
+        Some(Footprint::default())
     }
 
     /// Returns the node, if this is one.

@@ -111,6 +111,9 @@ impl Current<'_> {
         for (path, text) in &setup.files {
             self.mount(path, Source::Text { bytes: text.as_bytes().into(), is_executable: true })?;
         }
+        for (path, bytes) in &setup.data_files {
+            self.mount(path, Source::Text { bytes: bytes.clone(), is_executable: false })?;
+        }
         Ok(())
     }
 

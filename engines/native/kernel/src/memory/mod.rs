@@ -106,6 +106,17 @@ impl Kernel {
     }
 }
 
+impl Kernel {
+    /// Returns the bytes of real memory that its programs have written, and the number of their real
+    /// processes. Returns `None` for a clone that the real machine has refused.
+    #[must_use]
+    pub fn real_size(&self) -> Option<(u64, u64)> {
+        let written: Option<u64> = self.spaces.all.values().map(AddressSpace::resident_bytes).sum();
+        let mapped: u64 = self.spaces.files.values().filter_map(|file| file.memory.resident_bytes()).sum();
+        Some((written? + mapped, self.spaces.all.len() as u64))
+    }
+}
+
 system_calls! {
     include calls;
 }

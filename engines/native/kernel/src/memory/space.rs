@@ -80,6 +80,12 @@ impl AddressSpace {
         self.real = Mutex::new(Err(why));
     }
 
+    /// Returns the bytes that the real process has written, if there is one.
+    pub(super) fn resident_bytes(&self) -> Option<u64> {
+        let real = self.real.lock().unwrap_or_else(PoisonError::into_inner);
+        Some(real.as_ref().ok()?.resident_bytes().unwrap_or(0))
+    }
+
     pub(super) fn has_shared_memory(&self) -> bool {
         self.regions.iter().any(|region| matches!(region.contents, Contents::Shared))
     }

@@ -12,6 +12,7 @@ use crate::client::NativeClient;
 use crate::engine::NativeEngine;
 use crate::installation::{Installation, NAMED};
 use crate::node::NativeServer;
+use crate::python::CompiledModules;
 use mounts::{Located, Mounts};
 use seaworthy_kernel::{Kernel, Library, Setup};
 use seaworthy_node::Implementation;
@@ -52,13 +53,19 @@ pub fn load(
 
     let mounts = Mounts::new(surroundings.directory, FOLDERS, &table.files);
     let (server, programs) = server(native, mounts, &bare, &templates.first_launch())?;
-    let (client, client_program) = client(native, &mut surroundings, &bare)?;
+    let (mut client, client_program) = client(native, &mut surroundings, &bare)?;
 
     let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
     let mounts: Vec<_> = server.installation.mounts.iter().chain(&client.installation.mounts).collect();
     let digest = digest::of(table, native, &programs, &mounts, &bare.library)?;
 
-    let node = implementation(table.server(templates, None), Arc::new(NativeEngine { server, client }));
+    let described = client.describe();
+    if let Ok((_, used)) = &described {
+        client.modules = CompiledModules::of(&client.installation, &client.arguments, used)?;
+    }
+
+    let engine = NativeEngine { server, client, description: described.map(|(description, _)| description) };
+    let node = implementation(table.server(templates, None), Arc::new(engine));
     let node = node.map_err(|error| match (&error, &native.client) {
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
         _ => ServerError::Build(error.to_string()),
@@ -169,5 +176,6 @@ fn client(
         let checked = programs::check(&program, &installation, &Launch::default(), CLIENT_FOLDERS);
         checked.map_err(|why| command.program.error(why.to_string()))?;
     }
-    Ok((NativeClient { installation, program: program.path.clone(), arguments }, program))
+    let modules = CompiledModules::default();
+    Ok((NativeClient { installation, program: program.path.clone(), arguments, modules }, program))
 }

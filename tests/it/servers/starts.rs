@@ -1,0 +1,114 @@
+//! Runs begin with a copy of a cluster that has formed, and with the compiled modules of their clients.
+
+use super::{Project, has_python};
+use crate::support::{program, succeeds, text};
+use serde_json::Value;
+use std::process::Command;
+
+/// A client that keeps the values itself, and prints each module that Python compiles.
+const PYTHON_CLIENT: &str = r#"
+import json, sys
+from importlib.machinery import SourceFileLoader
+
+def source_to_code(self, data, path, **options):
+    print("compiles", path, file=sys.stderr)
+    return compile(data, path, "exec")
+
+SourceFileLoader.source_to_code = source_to_code
+import early
+
+sys.stdin.readline()
+print(json.dumps({"protocol": 1, "operations": ["put", "get"]}), flush=True)
+for task in map(json.loads, sys.stdin):
+    from package import late
+
+    print("imported", early.NAME, late.NAME, file=sys.stderr)
+    answer = {"task": task["task"], "result": "ok"}
+    if task["operation"] == "put":
+        late.values[task["key"]] = task["value"]
+    else:
+        answer["value"] = late.values.get(task["key"])
+    print(json.dumps(answer), flush=True)
+"#;
+
+/// Returns the digest of all runs of the project's scenario, which one process makes.
+fn digest(project: &Project, options: &str) -> u64 {
+    let mut command = program();
+    command.current_dir(project.path()).args(["run", "story.json", "--format", "json"]);
+    let output = command.args(options.split(' ')).output().expect("the program starts");
+    assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
+
+    let report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+    let digest = report["runs"][0]["digest"].as_str().expect("it has a digest");
+    u64::from_str_radix(digest, 16).expect("a digest is a number")
+}
+
+#[test]
+fn a_run_from_a_copy_repeats_in_a_new_process() {
+    let project = Project::raft_store("copies", "", "");
+    for program in ["{}", r#"{ "while_forming": true }"#] {
+        let story = format!(
+            r#"{{ "name": "story", "nodes": 3, "program": {program}, "workload": {{ "clients": 2, "operations": 9 }},
+                "steps": [{{ "start_clients": {{}} }}, {{ "sleep": "50ms" }}, {{ "crash": 0 }}, {{ "restart": 0 }}] }}"#
+        );
+        project.write("story.json", &story);
+
+        let mut alone = sim_core::Digest::new();
+        for seed in 2..7 {
+            alone.word(digest(&project, &format!("--seed {seed}")));
+        }
+        assert_eq!(digest(&project, "--seeds 2..7 --jobs 2"), alone.value());
+    }
+}
+
+#[test]
+fn no_client_of_a_run_compiles_its_modules_or_sees_a_real_cache() {
+    if !has_python() {
+        return;
+    }
+    let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";
+    let project = Project::new("compiled", keys);
+    project.write("client.py", PYTHON_CLIENT);
+    project.write("early.py", "NAME = 'early'\n");
+    project.write("package/__init__.py", "");
+    project.write("package/late.py", "NAME = 'late'\nvalues = {}\n");
+    project.write("package/invalid.py", "not Python at all\n");
+    project.write_scenario(r#""steps": [{ "sleep": "10ms" }]"#);
+
+    let output = project.ends("run story.json --seed 1 --view full", 0, &["imported early late"]);
+    assert!(!output.contains("compiles"), "{output}");
+    let first = digest(&project, "--seed 1");
+
+    let mut python = Command::new("/usr/bin/python3");
+    python.args(["-E", "-c", "import early, package.late"]).current_dir(project.path());
+    assert!(succeeds(&mut python) && project.path().join("package/__pycache__").exists());
+    assert_eq!(digest(&project, "--seed 1"), first);
+
+    project.write("package/late.py", "NAME = 'edit'\nvalues = {}\n");
+    project.ends("run story.json --seed 1 --view full", 0, &["imported early edit"]);
+}
+
+#[test]
+fn a_capsule_knows_the_source_of_a_compiled_module() {
+    if !has_python() {
+        return;
+    }
+    let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";
+    let project = Project::new("compiled-capsule", keys);
+    project.write("client.py", PYTHON_CLIENT);
+    project.write("early.py", "NAME = 'early'\n");
+    project.write("package/late.py", "NAME = 'late'\nvalues = {}\n");
+
+    // The operator does not have the value of another client.
+    project.write_scenario(r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }]"#);
+    project.ends(
+        "fuzz story.json --seeds 1..2 --no-shrink --no-harm --capsules found",
+        1,
+        &["linearizability"],
+    );
+    let mut files =
+        std::fs::read_dir(project.path().join("found")).unwrap().flatten().map(|file| file.path());
+    let capsule = files.find(|path| path.extension().is_some_and(|it| it == "json")).unwrap();
+    let capsule = std::fs::read_to_string(capsule).unwrap();
+    assert!(capsule.contains("/opt/early.py"), "{capsule}");
+}
