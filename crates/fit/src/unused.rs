@@ -66,6 +66,12 @@ fn of_abilities(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys
     if program.while_forming && node.server().is_none() {
         unused.add("program.while_forming", &on(node, "is no whole server"));
     }
+    for (key, is_set) in [("poll_interval", program.poll_interval.is_some()), ("one_core", program.one_core)]
+    {
+        if is_set && !abilities.may_diverge {
+            unused.add(format!("program.{key}"), &on(node, "is no Linux server"));
+        }
+    }
     if program.call_timeout.is_some() && (abilities.is_opaque || !abilities.can_stall) {
         unused.add("program.call_timeout", &on(node, "makes no calls through the simulator"));
     }

@@ -77,6 +77,12 @@ impl ServerNode {
         self.choices.nodes
     }
 
+    /// Returns what the scenario has chosen for the server.
+    #[must_use]
+    pub fn choices(&self) -> &Choices {
+        &self.choices
+    }
+
     /// Prepares the disk of a machine that has started, and returns what the program starts with. If the
     /// launcher fails, the run ends without a verdict.
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {

@@ -27,6 +27,8 @@ retry_after | "retry_after": "1s" | "steps": [{ "call": { "op": { "get": { "key"
 workload.server | "workload": { "server": { "range": 1 } }
 program.settings | "program": { "settings": { "sync": false } }
 program.while_forming | "program": { "while_forming": true }
+program.poll_interval | "program": { "poll_interval": "1ms" }
+program.one_core | "program": { "one_core": true }
 program.call_timeout | "program": { "call_timeout": "1s" }
 may_do_nothing[0] | "may_do_nothing": ["restart"] | "steps": [{ "restart": 0 }]
 check_anyway | "check_anyway": ["convergence"], "end": { "stop": "done" }

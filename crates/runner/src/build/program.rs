@@ -51,6 +51,10 @@ pub struct Choices {
     pub bug: Option<String>,
     /// The time after which a call without a reply fails, unless that is the default.
     pub call_timeout: Option<Span>,
+    /// The least time for which a thread waits if it only polls.
+    pub poll_interval: Option<Span>,
+    /// Whether it may use only one core.
+    pub one_core: bool,
 }
 
 /// Returns the implementation whose nodes run a program.
@@ -112,6 +116,8 @@ pub(super) fn program_kind(
         settings: settings.collect(),
         bug: scenario.mutation.clone(),
         call_timeout: scenario.program.call_timeout,
+        poll_interval: scenario.program.poll_interval,
+        one_core: scenario.program.one_core,
     });
     Ok(Some(Arc::new(ProgramKind { implementation: implementation.clone(), program, choices })))
 }

@@ -146,6 +146,8 @@ struct Thread {
     idle_rounds: u32,
     /// The loop in which it has paused, unless that is a cycle.
     busy_wait: Option<BusyWait>,
+    /// How many short timeouts it has asked for since it last did more than wait.
+    short_timeouts: u32,
     /// How often it has printed since its last other call.
     prints: u32,
     stall: ThreadStall,
@@ -158,8 +160,12 @@ struct Thread {
 }
 
 impl Thread {
-    fn first(id: TaskId) -> Self {
-        Self::new(id, Vec::new(), Context::default(), ThreadSignals::default())
+    fn first(id: TaskId, setup: &Setup) -> Self {
+        let mut thread = Self::new(id, Vec::new(), Context::default(), ThreadSignals::default());
+        if setup.has_one_core {
+            thread.priorities.cores = 1;
+        }
+        thread
     }
 
     fn new(process: TaskId, name: Vec<u8>, context: Context, signals: ThreadSignals) -> Self {
@@ -174,6 +180,7 @@ impl Thread {
             parked_until: None,
             idle_rounds: 0,
             busy_wait: None,
+            short_timeouts: 0,
             prints: 0,
             stall: ThreadStall::default(),
             futex: None,
@@ -316,6 +323,7 @@ impl Kernel {
 
         // The first run may have the same `step.random`, so this stream has a name of its own.
         let mut random = RandomStream::new(step.random, "boot", 0);
+        let thread = Thread::first(first, &setup);
         let mut kernel = Self {
             setup,
             now,
@@ -324,7 +332,7 @@ impl Kernel {
             wall_offset: boot.wall_offset(step),
             scheduler: Scheduler::new(first, &mut random),
             random,
-            threads: SmallMap::from([(first, Thread::first(first))]),
+            threads: SmallMap::from([(first, thread)]),
             processes: SmallMap::from([(first, Process::first(first, now))]),
             first,
             spaces: Spaces::default(),

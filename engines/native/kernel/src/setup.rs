@@ -33,6 +33,10 @@ pub struct Setup {
     /// The most real processor time that a thread may take between two system calls. A loop that takes longer
     /// counts as a busy wait.
     pub computation_max: Span,
+    /// The least timeout of a thread that only polls.
+    pub poll_interval: Span,
+    /// Whether the first program begins with only one of the cores, as under `taskset`.
+    pub has_one_core: bool,
     /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched in all files.
     pub traps_cpuid: bool,
     /// The real files that earlier machines have read.
@@ -61,6 +65,8 @@ impl Setup {
             has_input: false,
             memory_max: Self::MEMORY_MAX,
             computation_max: Self::COMPUTATION_MAX,
+            poll_interval: Span::ZERO,
+            has_one_core: false,
             traps_cpuid: true,
             library,
         }

@@ -88,14 +88,22 @@ impl NativeServer {
         let launch = node.launch(is_new_disk, fx);
         let at = Position { machine: id.0, nodes: node.node_count() };
 
+        let setup = |program: &str, arguments: &[String]| {
+            Arc::new(Setup {
+                poll_interval: node.choices().poll_interval.unwrap_or_default(),
+                has_one_core: node.choices().one_core,
+                ..self.installation.setup(program, arguments, &launch, at)
+            })
+        };
+
         let mut waiting = VecDeque::new();
         if is_new_disk {
             page::<History>(fx).unprepared.insert(id);
             for (program, arguments) in self.before.iter().zip(&launch.before) {
-                waiting.push_back(Arc::new(self.installation.setup(program, arguments, &launch, at)));
+                waiting.push_back(setup(program, arguments));
             }
         }
-        waiting.push_back(Arc::new(self.installation.setup(&self.program, &launch.arguments, &launch, at)));
+        waiting.push_back(setup(&self.program, &launch.arguments));
 
         let role = Node {
             waiting,

@@ -273,6 +273,7 @@ impl Current<'_> {
             thread.signals.restore_mask();
         }
         thread.end_prints(call);
+        thread.note_work(call, result);
         if !matches!(call, Sysno::sched_yield | Sysno::clock_gettime) {
             thread.idle_rounds = 0;
         }

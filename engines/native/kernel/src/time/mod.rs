@@ -3,6 +3,7 @@
 //! A timeout ends 50 to 100 µs late, as on Linux, and the seed decides how late. The clocks of processor time
 //! show the time since the start of the first program, so they never stand still.
 
+mod pollers;
 mod timers;
 
 pub(crate) use timers::Timers;
@@ -137,6 +138,7 @@ impl Current<'_> {
     pub(crate) fn timeout(&mut self, span: Option<u64>) -> Option<u64> {
         let time = match span {
             Some(span) if span > 0 && !self.thread().attempt.is_repeated => {
+                let span = self.lengthen(span);
                 let slack = self.kernel.random.between(SLACK, 2 * SLACK);
                 Some(self.kernel.now.saturating_add(span).saturating_add(slack))
             }

@@ -14,6 +14,7 @@ mod ipv6;
 mod linux;
 mod log;
 mod machine;
+mod pollers;
 mod prints;
 mod programs;
 mod refusals;
