@@ -15,12 +15,22 @@ impl Timeline {
         self.steps.push((at, step));
     }
 
-    /// Returns the steps in order, with sleeps between them and up to `horizon`.
-    #[must_use]
-    pub fn steps(mut self, horizon: Span) -> Vec<Step> {
+    fn sort(&mut self) {
         // The sort is stable: steps with equal times stay in the order in which they were added. It moves
         // each step only once.
         self.steps.sort_by_cached_key(|(at, _)| *at);
+    }
+
+    /// Returns the steps so far with their times, in order.
+    pub(crate) fn in_order(&mut self) -> Vec<(Span, Step)> {
+        self.sort();
+        self.steps.clone()
+    }
+
+    /// Returns the steps in order, with sleeps between them and up to `horizon`.
+    #[must_use]
+    pub fn steps(mut self, horizon: Span) -> Vec<Step> {
+        self.sort();
         let mut steps = Vec::with_capacity(2 * self.steps.len() + 1);
         let mut now = Span::ZERO;
         for (at, step) in self.steps {

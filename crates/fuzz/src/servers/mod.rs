@@ -5,8 +5,8 @@
 //! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model.
 //!
 //! If the server shares starts, all that decides a start is drawn from the start seed: the size, the
-//! settings, the version, the environment and the workload. Its runs differ only in their steps and seeds,
-//! except the few that are busy or long.
+//! settings, the version, the environment and the workload. Its runs differ only in their steps, their seeds
+//! and the pace of their clients.
 
 mod callers;
 mod faults;
@@ -15,6 +15,7 @@ mod operations;
 mod size;
 #[cfg(test)]
 mod tests;
+mod thrift;
 mod workload;
 
 pub use callers::replace_workload;
@@ -80,6 +81,10 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
         drawing.upgrade(previous.declaration());
     }
 
+    if node.abilities().shares_starts {
+        drawing.thrift(&mut stream_for(start_seed, "thrift"));
+    }
+
     let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));
     drawing.environment();
     drawing.workload();
@@ -127,6 +132,7 @@ impl<'a> Drawing<'a> {
         self.replacement(first);
         self.add_faults(first.max(back));
         self.lulls(first.max(back));
+        self.rests(first.max(back));
 
         let forming = if self.scenario.program.while_forming { self.forming() } else { Vec::new() };
         let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);

@@ -11,6 +11,10 @@ use std::collections::BTreeSet;
 const RUNS: u64 = 1_000;
 
 fn server(operations: &[ClientOperation], administration: &[&str]) -> Declaration {
+    Declaration::new("server", "1").with_program(program(operations, administration))
+}
+
+fn program(operations: &[ClientOperation], administration: &[&str]) -> Program {
     let mut program = Program::default();
     program.has_files = true;
     program.has_sockets = true;
@@ -22,7 +26,7 @@ fn server(operations: &[ClientOperation], administration: &[&str]) -> Declaratio
         ..ServerOffer::default()
     });
 
-    Declaration::new("server", "1").with_program(program)
+    program
 }
 
 fn drawn(node: &Declaration) -> Vec<Scenario> {
@@ -263,4 +267,33 @@ fn some_runs_end_with_a_kill_of_all_nodes() {
     let kill = Step::Kill(Nodes { nodes: Target::All });
     let count = with_everything().iter().filter(|scenario| scenario.steps.last() == Some(&kill)).count();
     assert!((130..230).contains(&count), "{count}");
+}
+
+#[test]
+fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
+    let mut program = program(&[ClientOperation::Put, ClientOperation::Get], &[]);
+    program.shares_starts = true;
+    let node = Declaration::new("server", "1").with_program(program);
+    let scenarios = drawn(&node);
+    assert_eq!(scenarios, drawn(&node));
+
+    for (seed, scenario) in (0..).zip(&scenarios) {
+        assert_valid(scenario);
+        assert_eq!(
+            scenario.program,
+            scenarios[usize::try_from(node.abilities().start_seed(seed)).unwrap()].program
+        );
+        let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));
+        assert_ne!(last, Some("stop_clients"));
+    }
+
+    let (thrifty, usual): (Vec<_>, Vec<_>) =
+        scenarios.into_iter().partition(|it| it.program.poll_interval.is_some());
+    assert!((650..920).contains(&thrifty.len()), "{}", thrifty.len());
+    assert!(thrifty.iter().any(|it| it.program.one_core) && thrifty.iter().any(|it| !it.program.one_core));
+    assert!(usual.iter().all(|it| !it.program.one_core));
+
+    let percent_that_stop = |all: &[Scenario]| 100 * count(&texts(all), "stop_clients") / all.len();
+    assert!(percent_that_stop(&thrifty) > percent_that_stop(&usual) + 10);
+    assert!(with_everything().iter().all(|it| it.program.poll_interval.is_none()));
 }

@@ -1,0 +1,80 @@
+//! Makes the idle time of most runs cheap, on an engine that pays for each system call.
+//!
+//! Most calls of a server come from threads that look for work, and from clients between two faults. Each
+//! saving can hide a bug, so some starts have none of them.
+
+use super::Drawing;
+use crate::shares::{Percent, weighted};
+use seaworthy_scenario::Step;
+use sim_core::{RandomStream, Span};
+
+/// The least timeout of a thread that only polls, as a share of the election timeout and at most.
+const POLL_INTERVAL: Percent = Percent(1);
+const POLL_INTERVAL_MAX: Span = Span::from_millis(10);
+
+/// The clients work for this long after the end of a fault, and before the next step.
+const AFTER_REPAIR: Percent = Percent(125);
+const BEFORE_STEP: Percent = Percent(40);
+
+/// The shortest rest.
+const REST_MIN: Percent = Percent(30);
+
+/// What a start and its runs save.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Thrift {
+    Nothing,
+    /// Pollers wake less often, and clients rest.
+    IdleTime,
+    /// The server also has only one core.
+    Threads,
+}
+
+impl Thrift {
+    const WEIGHTS: [(Self, u32); 3] = [(Self::Nothing, 1), (Self::IdleTime, 2), (Self::Threads, 2)];
+}
+
+impl Drawing<'_> {
+    /// Draws the options with which the servers save calls.
+    pub(super) fn thrift(&mut self, stream: &mut RandomStream) {
+        let thrift = weighted(stream, Thrift::WEIGHTS);
+        let interval = self.of_timeout(POLL_INTERVAL).min(POLL_INTERVAL_MAX);
+
+        let program = &mut self.scenario.program;
+        program.poll_interval = (thrift != Thrift::Nothing).then_some(interval);
+        program.one_core = thrift == Thrift::Threads;
+    }
+
+    /// Lets the clients of a usual run rest between the repair of one fault and the next step, from `first` on.
+    pub(super) fn rests(&mut self, first: Span) {
+        if self.scenario.program.poll_interval.is_none() || self.stretch > 1 {
+            return;
+        }
+
+        let steps = self.timeline.in_order();
+        let ends = steps.iter().skip(1).map(|(at, _)| *at).chain([self.horizon]);
+        let mut rests = Vec::new();
+        let mut is_stopped = false;
+        for ((at, step), next) in steps.iter().zip(ends) {
+            match step {
+                Step::StopClients(_) => is_stopped = true,
+                Step::StartClients(_) => is_stopped = false,
+                _ => {}
+            }
+
+            let begin = at.plus(self.of_timeout(AFTER_REPAIR));
+            let end = Span::from_nanos(next.nanos().saturating_sub(self.of_timeout(BEFORE_STEP).nanos()));
+            let is_long = end >= begin.plus(self.of_timeout(REST_MIN));
+            if is_repair(step) && is_long && !is_stopped && *at >= first {
+                rests.push((begin, end));
+            }
+        }
+
+        for (begin, end) in rests {
+            self.lull(begin, end);
+        }
+    }
+}
+
+const fn is_repair(step: &Step) -> bool {
+    matches!(step, Step::Restart(_) | Step::Resume(_) | Step::Heal | Step::Reconnect(_))
+}
