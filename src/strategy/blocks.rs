@@ -27,3 +27,31 @@ impl Blocks {
         abilities.seed_in_block(*block, *cases - 1)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::Program;
+    use proptest::test_runner::{Config, FileFailurePersistence};
+
+    /// Returns the seeds of 66 cases, for which proptest draws 1,000, 2,000 and so on.
+    fn seeds(shares_starts: bool, has_file: bool) -> Vec<u64> {
+        let mut program = Program::default();
+        program.shares_starts = shares_starts;
+        let node = Declaration::new("server", "1").with_program(program);
+
+        let failure_persistence = has_file.then(|| Box::new(FileFailurePersistence::default()) as _);
+        let runner = TestRunner::new(Config { failure_persistence, ..Config::default() });
+        let blocks = Blocks::default();
+        (1..=66).map(|case| blocks.next_seed(case * 1_000, Some(&node), &runner)).collect()
+    }
+
+    #[test]
+    fn cases_get_the_seeds_of_a_block_only_if_that_helps_and_no_file_must_repeat_them() {
+        assert_eq!(seeds(true, false), Vec::from_iter((960..1_024).chain(64_960..64_962)));
+
+        let drawn = Vec::from_iter((1..=66).map(|case| case * 1_000));
+        assert_eq!(seeds(true, true), drawn);
+        assert_eq!(seeds(false, false), drawn);
+    }
+}
