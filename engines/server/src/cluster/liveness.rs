@@ -54,8 +54,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let has_quorum = serving.len() * 2 > members.len();
     let mut service = Service::new(driver, server, serving, within);
-    service.hurry();
-    let written = service.await_write();
+    let written = service.hurry(Service::await_write);
     if written.is_ok() {
         service.driver.note_recovery();
         knowledge(service.driver).note_service();

@@ -132,14 +132,18 @@ impl<'r, 's> Service<'r, 's> {
         }
     }
 
-    /// Gives tasks short time limits, up to the first write and at most for the time of one usual task.
+    /// Gives the tasks of `wait` short time limits, for the time of one usual task. It must try again after
+    /// any error.
     ///
-    /// A server without a leader may drop a write in silence, and have a leader a moment later. No verdict
+    /// A server without a leader may drop a request in silence, and have a leader a moment later. No verdict
     /// rests on such a task, because most of the patience remains for usual ones.
-    pub(super) fn hurry(&mut self) {
+    pub(super) fn hurry<T>(&mut self, wait: impl FnOnce(&mut Self) -> T) -> T {
         if self.limit.times(TASKS_MIN) < self.patience {
             self.hurries_until = self.driver.sim.now().after(self.limit);
         }
+        let result = wait(self);
+        self.hurries_until = VirtualTime::ZERO;
+        result
     }
 
     /// Waits until the cluster is set up and takes a write.
@@ -150,7 +154,6 @@ impl<'r, 's> Service<'r, 's> {
         knowledge(self.driver).is_set_up = true;
 
         let probe = self.write()?;
-        self.hurries_until = VirtualTime::ZERO;
         knowledge(self.driver).false_start = None;
         Ok(probe)
     }

@@ -49,7 +49,7 @@ impl Service<'_, '_> {
     }
 
     pub(super) fn compare_replicas(&mut self) -> Result<(), Outage> {
-        self.await_agreement()?;
+        self.hurry(Self::await_agreement)?;
         self.driver.direct(Directive::CompareReplicas(self.nodes.clone()));
         Ok(self.driver.check()?)
     }
