@@ -74,7 +74,8 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 #[test]
 fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     let project = Project::new("kinds", WITH_SETTING);
-    let search = "fuzz --seed 1 --runs 32 --no-capsule";
+    // Few starts draw the setting, and enough passes must lack its value.
+    let search = "fuzz --seeds 128..160 --no-capsule";
     let all = project.json(&format!("{search} --max-fail 32"));
     assert_eq!(all["runs_done"], 32);
     assert!(all["failed"].as_u64() > Some(2), "{all}");

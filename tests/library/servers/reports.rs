@@ -21,7 +21,9 @@ fn with_steps(steps: &str) -> Builder {
 
 #[test]
 fn a_search_on_a_server_that_is_down_passes() {
-    let search = with_steps(r#"[{ "kill": 0 }, { "sleep": "1s" }]"#).search();
+    // A call that is open at the end could reach the server after its restart.
+    let steps = r#"[{ "kill": 0 }, { "sleep": "1s" }, { "stop_clients": {} }, { "sleep": "1s" }]"#;
+    let search = with_steps(steps).search();
     runner(3).run(&search, |scenario| check(&scenario)).unwrap();
 }
 
