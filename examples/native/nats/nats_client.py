@@ -32,7 +32,7 @@ NO_MEMBER = 10044
 SECOND = 10**9
 
 # A watch asks for a sign of life at this interval, and ends after three intervals without one.
-HEARTBEAT_SECONDS = 5
+HEARTBEAT_SECONDS = 2
 
 
 class Message:
