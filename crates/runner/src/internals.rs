@@ -8,7 +8,7 @@ pub use crate::driver::fault_model::NEEDS_LEASES;
 pub use crate::driver::liveness::{Core, Liveness};
 pub use crate::driver::open_calls::OpenCalls;
 pub use crate::driver::{Driver, Halt, Kinds, Memory, hash_of};
-pub use crate::ending::finish;
+pub use crate::ending::{finish, require_verdict};
 pub use crate::executor::schedule::is_flow;
 pub use crate::executor::{BegunStep, Executor};
 pub use crate::kind::{Files, NodeKind, Recovered, RunningNode, running};

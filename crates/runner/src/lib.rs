@@ -50,6 +50,7 @@
 //! | `kind/` | the one interface to every kind of node |
 //! | `observers/` | reads the records: the oracles, requests, statistics and idle steps |
 //! | `adapter/` | the simulated processes: our server around a node, and the clients |
+//! | `watcher.rs` | shows the progress of a slow run to its caller, which may abandon it |
 //!
 //! Every build optimises this crate, so it holds only what a run needs while it runs. Data and sentences
 //! belong in `seaworthy-outcome` or `seaworthy-scenario`, and code that chooses steps in `seaworthy-operate`.
@@ -74,6 +75,7 @@ mod observers;
 mod run;
 mod setup;
 mod unavailable;
+mod watcher;
 
 pub use build::unknown_name;
 pub use driver::advance::Reseed;
@@ -106,6 +108,7 @@ pub use {
     observers::{Cluster, Observers},
     seaworthy_fit::misdeclared,
     seaworthy_outcome::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall},
+    watcher::{Position, Watcher, Watching},
 };
 
 #[doc(hidden)]

@@ -12,6 +12,7 @@ use crate::executor::Executor;
 use crate::limits::Limits;
 use crate::observers::caller::DynObserver;
 use crate::unavailable::Unavailable;
+use crate::watcher::{self, WatchedRun};
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::Facts;
 use seaworthy_node::Implementation;
@@ -175,7 +176,13 @@ impl<'a> Run<'a> {
 
         let kinds = build::kinds(self.scenario, &self.implementations)?;
         let repeater = self.repeater(&kinds);
-        self.play(&kinds, &|driver| driver.set_repeater(repeater.clone()))
+        let name = &self.scenario.name;
+        let watched = kinds.nodes.iter().any(|kind| kind.abilities().is_opaque).then(WatchedRun::begin);
+        let outcome = self.play(&kinds, &|driver| driver.set_repeater(repeater.clone()));
+        if watched.is_some() && watcher::is_abandoned() {
+            return Err(Unavailable { name: name.clone(), message: "the run was abandoned".into() });
+        }
+        outcome
     }
 
     /// Returns what makes this run again, if a node may need that.

@@ -5,6 +5,7 @@ use crate::driver::predicates::{Evaluator, reads_clock_or_traffic};
 use crate::driver::{Driver, Halt};
 use crate::limits::Limits;
 use crate::observers::Cluster;
+use crate::watcher::{self, Position};
 use seaworthy_checker::violation::Facts;
 use seaworthy_scenario::Predicate;
 use sim_core::{Span, VirtualTime};
@@ -142,6 +143,7 @@ impl Driver<'_> {
         mut stop: impl FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<bool, Halt> {
         let limits = self.limits;
+        let is_watched = watcher::is_watched();
         let mut stopped = false;
 
         // What a step did before it lets time pass counts as an event, and so does a timer that it fired.
@@ -151,12 +153,17 @@ impl Driver<'_> {
             let reseeds_after = self.reseed.map_or(u64::MAX, |reseed| reseed.after);
             let pauses_after = reseeds_after.min(self.inspects_after()).min(self.invariants.due);
             let mut is_over = false;
-            let Self { sim, kinds, memory, .. } = self;
+            let Self { sim, kinds, memory, seed, .. } = self;
             sim.run(until, |sim| {
                 stopped = stop(&Evaluator { sim, kinds, memory });
-                is_over = stopped || must_halt(sim, limits);
+                let is_abandoned = is_watched && watcher::report(Position { seed: *seed, now: sim.now() });
+                is_over = stopped || is_abandoned || must_halt(sim, limits);
                 is_over || sim.records() >= pauses_after
             });
+            // No step and no check goes on after this halt, and a start that ends with it is not kept.
+            if is_watched && watcher::is_abandoned() {
+                return Err(Halt::Found);
+            }
             let has_paused = self.check_invariants_if_due() | self.reseed_if_due() | self.inspect_if_due()?;
             if is_over || !has_paused || must_halt(&self.sim, limits) {
                 return Ok(stopped);

@@ -113,7 +113,7 @@ pub struct Memory {
 /// Why a run ends early.
 #[derive(Debug)]
 pub enum Halt {
-    /// A check found a violation.
+    /// A check found a violation, or the watcher has abandoned the run.
     Found,
     /// An expectation of the scenario was not met.
     /// It is boxed, because nearly every function of the runner passes a halt on.

@@ -4,7 +4,7 @@ mod drills;
 mod requests;
 mod verdict;
 
-pub(crate) use verdict::require_verdict;
+pub use verdict::require_verdict;
 
 use crate::adapter::program::Notebook;
 use crate::driver::liveness::{Core, Deviations, Liveness};

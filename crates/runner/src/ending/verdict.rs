@@ -66,7 +66,7 @@ pub(super) fn of(expect: Expect, violations: &[Violation], has_given_up: bool) -
 }
 
 /// Fails if a run has no verdict.
-pub(crate) fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
+pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
     let Some(finding) = outcome.violation() else { return Ok(()) };
     let Some(Facts::NoVerdict { hindrance, what }) = finding.facts.as_deref() else { return Ok(()) };
 
