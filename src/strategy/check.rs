@@ -14,7 +14,7 @@ use crate::testing::{FOLDER, environment, folder, used_seeds, warnings};
 use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
-use seaworthy_failure::determinism::confirm;
+use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
 
 /// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after
@@ -72,6 +72,7 @@ fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Re
     let failure = Failure {
         scenario: &scenario,
         limits: Limits::of(&scenario),
+        recordings: Recordings::default(),
         source,
         number: used_seeds::count_run(scenario.seed.0),
         folder,
@@ -80,7 +81,7 @@ fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Re
 
     let no_verdict = |why| failed(format!("{why}\nreplay: {}", failure.line_without_file()));
     let outcome = Run::unchecked(&scenario).run().map_err(no_verdict)?;
-    confirm(&scenario, Limits::of(&scenario), &outcome).map_err(no_verdict)?;
+    failure.confirm(&outcome).map_err(no_verdict)?;
 
     if outcome.verdict.as_expected() {
         failure.check_determinism(&outcome).map_err(failed)?;

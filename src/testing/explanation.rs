@@ -10,6 +10,7 @@ use crate::scenario::{Scenario, Step};
 use crate::shrink::DiskTrial;
 use crate::view::Kept;
 use crate::violation::{RuleId, Violation};
+use seaworthy_failure::recordings::Recordings;
 
 /// The most events in a message. With the longest finding, the message then has less than 40 lines.
 const EVENTS_MAX: usize = 14;
@@ -26,8 +27,12 @@ pub(super) struct ExplainedRun {
 }
 
 impl ExplainedRun {
-    pub(super) fn of(scenario: &Scenario, limits: Limits) -> Result<Self, Unavailable> {
-        let (recorded, journal) = Journal::of(|| page::record(scenario, scenario.seed.0, limits));
+    pub(super) fn of(
+        scenario: &Scenario,
+        limits: Limits,
+        recordings: &Recordings,
+    ) -> Result<Self, Unavailable> {
+        let (recorded, journal) = Journal::of(|| page::read(scenario, scenario.seed.0, limits, recordings));
         let (outcome, kept) = recorded?;
         let is_call_or_wait = |step: &Step| matches!(step, Step::Call(_) | Step::Sleep(_) | Step::Until(_));
         Ok(Self { outcome, kept, journal, has_only_calls: scenario.steps.iter().all(is_call_or_wait) })

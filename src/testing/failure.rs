@@ -13,13 +13,15 @@ use crate::fuzz::Scope;
 use crate::report::page::Heading;
 use crate::report::{self, Replay, page};
 use crate::scenario::{Scenario, Seed};
-use crate::shrink::Progress;
+use crate::shrink::{EVENTS_MAX, Progress};
 use crate::text::escaped;
 use crate::view::Kept;
 use crate::violation::{Facts, Property, Violation};
 use core::cell::Cell;
 use core::fmt::Display;
 use core::panic::Location;
+use seaworthy_failure::determinism::needs_replay;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{Destination, Saved, save};
 use std::path::{Path, PathBuf};
 
@@ -39,6 +41,8 @@ pub(super) struct SkipsShrinking;
 pub(crate) struct Failure<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) limits: Limits,
+    /// The runs of a native server that need not be made again.
+    pub(crate) recordings: Recordings,
     pub(crate) source: Source,
     pub(crate) number: RunNumber,
     pub(crate) folder: &'a Path,
@@ -72,6 +76,24 @@ thread_local! {
 }
 
 impl Failure<'_> {
+    /// Replays the run of a native server if its verdict needs that. Prints a violation first.
+    ///
+    /// # Errors
+    ///
+    /// If the replay differs. The run then has no verdict.
+    pub(crate) fn confirm(&self, outcome: &Outcome) -> Result<(), Unavailable> {
+        if let Some(violation) = outcome.violation()
+            && outcome.verdict.is_failure()
+            && needs_replay(self.scenario, outcome)
+        {
+            let property = violation.property;
+            environment::warn(&format!(
+                "provisional verdict: the run violates {property}; replaying it to confirm that"
+            ));
+        }
+        self.recordings.confirm(self.scenario, self.limits, outcome)
+    }
+
     /// Runs some of a test's passing cases again.
     ///
     /// # Errors
@@ -95,7 +117,7 @@ impl Failure<'_> {
 
         // The further seed would draw another case, but the same line leads to it again.
         replay::first_failure(self.source, expected);
-        let failure = Failure { scenario: &found.scenario, ..*self };
+        let failure = Failure { scenario: &found.scenario, recordings: found.recordings.clone(), ..*self };
         Err(format!("{}\n{}", found.heading(), failure.of_outcome(&found.outcome)))
     }
 
@@ -161,7 +183,7 @@ impl Failure<'_> {
             Some(Heading { replay: self.replay_of(capsule), warning: None })
         };
         let destination = Destination { folder: self.folder, name: None, heading };
-        let saved = save(self.scenario, outcome, self.limits, destination, shrink)?;
+        let saved = save(self.scenario, outcome, self.limits, &self.recordings, destination, shrink)?;
         let Saved { capsule, path, page } = saved.expect("the run has a violation");
 
         let mut line = file_line("capsule", path);
@@ -215,13 +237,14 @@ impl Failure<'_> {
             environment::warn(&format!("shrinking takes at most about {runs} runs; {variable}=0 skips it"));
         }
 
-        let is_repeated = Run::unchecked(self.scenario).limits(self.limits).run()?.digest == outcome.digest;
+        let is_repeated = self.recordings.run(self.scenario, self.limits)?.digest == outcome.digest;
         let is_of_machine = self.scenario.test_code.machine && violation.may_come_from_test_machine();
         let may_vary = is_between_replicas(violation) || is_of_machine && !is_repeated;
         let attempts = if may_vary { ATTEMPTS_MAX } else { 1 };
         for _ in 0..attempts {
             // A shrink ends at once if its first run fails in another way.
-            if capsule.shrink_with_progress(move |progress| print_progress(progress, runs_max))? {
+            let print = move |progress| print_progress(progress, runs_max);
+            if capsule.shrink_until(Default::default(), EVENTS_MAX, &self.recordings, print)? {
                 break;
             }
         }
@@ -243,7 +266,7 @@ impl Failure<'_> {
         let name = if capsule.story.is_some() { "the minimal reproduction" } else { "the run" };
 
         for _ in 0..2 * ATTEMPTS_MAX {
-            let run = ExplainedRun::of(&shown, self.limits)?;
+            let run = ExplainedRun::of(&shown, self.limits, &self.recordings)?;
             if let Some(found) = run.outcome.violation().filter(|found| capsule.is_same_failure(found)) {
                 let conditions = conditions(&shown, &run.outcome, capsule.milder_disk());
                 return Ok([self.finding(found), run.lines(name), conditions].concat());

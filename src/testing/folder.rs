@@ -13,7 +13,7 @@ use crate::scenario::{Scenario, Seed};
 use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
-use seaworthy_failure::determinism::confirm;
+use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
 
 /// The most files that a message lists after the first, which it explains.
@@ -98,7 +98,8 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     }
 
     let outcome = Run::unchecked(&scenario).run()?;
-    confirm(&scenario, Limits::of(&scenario), &outcome)?;
+    let recordings = &Recordings::default();
+    recordings.confirm(&scenario, Limits::of(&scenario), &outcome)?;
     if outcome.verdict.as_expected()
         && let Some(lines) = determinism::finding(&scenario, Limits::of(&scenario), &outcome)
     {
@@ -112,13 +113,13 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
         }
         let digest = Some(outcome.digest);
         let mut lines = report::verdict_lines(&scenario, &outcome);
-        lines.extend(explanation(path, &scenario, Limits::of(&scenario), digest)?);
+        lines.extend(explanation(path, &scenario, Limits::of(&scenario), recordings, digest)?);
         return Ok(FileResult::Failed(lines, digest));
     }
     if let Some(found) = replay::after_pass(&scenario, &outcome, expected) {
         let mut lines = vec![found.heading()];
         lines.extend(report::verdict_lines(&found.scenario, &found.outcome));
-        lines.extend(explanation(path, &found.scenario, Limits::of(&scenario), expected)?);
+        lines.extend(explanation(path, &found.scenario, Limits::of(&scenario), &found.recordings, expected)?);
         return Ok(FileResult::Failed(lines, expected));
     }
 
@@ -132,7 +133,8 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
         reproduction.scenario.attachments = test.attachments.clone();
     }
 
-    let regression = capsule.regress_with(|| search_nearby(&capsule))?;
+    let recordings = &Recordings::default();
+    let regression = capsule.regress_with(recordings, || search_nearby(&capsule))?;
     if regression.standing == Standing::AsExpected {
         if regression.replayed.answer == Answer::Fixed {
             warnings::print(path.display(), &capsule.scenario, &regression.replayed.outcome, |_| false);
@@ -150,7 +152,7 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
 
     let mut lines = vec![format!("{} {}", regression.standing.verdict().word(), capsule.violation.label())];
     lines.extend(regression.reason.lines().take(1).map(|line| format!("  {line}")));
-    lines.extend(explanation_with_finding(path, &capsule)?);
+    lines.extend(explanation_with_finding(path, &capsule, recordings)?);
     Ok(FileResult::Failed(lines, None))
 }
 
@@ -173,15 +175,23 @@ fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
 }
 
 /// Explains the failure of a capsule, if its shortest run still has it.
-fn explanation_with_finding(path: &Path, capsule: &Capsule) -> Result<Vec<String>, Unavailable> {
+fn explanation_with_finding(
+    path: &Path,
+    capsule: &Capsule,
+    recordings: &Recordings,
+) -> Result<Vec<String>, Unavailable> {
     let scenario = page::shown_run(capsule);
-    let outcome = Run::unchecked(&scenario).limits(capsule.limits()).run_for_report()?;
+    let outcome = recordings.outcome(&scenario, scenario.seed.0, capsule.limits())?;
     let Some(violation) = outcome.violation().filter(|found| capsule.is_same_failure(found)) else {
         return Ok(Vec::new());
     };
     let conditions = conditions(&scenario, &outcome, capsule.milder_disk());
-    Ok([report::finding(violation), conditions, explanation(path, &scenario, capsule.limits(), None)?]
-        .concat())
+    Ok([
+        report::finding(violation),
+        conditions,
+        explanation(path, &scenario, capsule.limits(), recordings, None)?,
+    ]
+    .concat())
 }
 
 /// Writes the report of a failing run. Returns its decisive events and the path of the report.
@@ -190,9 +200,10 @@ fn explanation(
     path: &Path,
     scenario: &Scenario,
     limits: Limits,
+    recordings: &Recordings,
     digest: Option<u64>,
 ) -> Result<Vec<String>, Unavailable> {
-    let run = ExplainedRun::of(scenario, limits)?;
+    let run = ExplainedRun::of(scenario, limits, recordings)?;
     let mut lines = run.lines("the run");
     let ExplainedRun { outcome, kept, .. } = run;
 

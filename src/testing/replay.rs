@@ -10,8 +10,8 @@ use super::environment::{self, NamedRun};
 use crate::execute::{Limits, Outcome, Run, build};
 use crate::scenario::{Scenario, Seed};
 use core::cell::Cell;
-use seaworthy_failure::determinism::confirm;
 use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
+use seaworthy_failure::recordings::Recordings;
 use std::collections::BTreeMap;
 
 /// What replays a failure.
@@ -129,6 +129,7 @@ fn other_run(expected: u64, digest: u64) -> String {
 pub(super) struct NearbyFailure {
     pub(super) scenario: Scenario,
     pub(super) outcome: Outcome,
+    pub(super) recordings: Recordings,
 }
 
 impl NearbyFailure {
@@ -185,13 +186,14 @@ fn search_nearby(original: &Scenario) -> Option<NearbyFailure> {
     for seed in further_seeds(original.seed.0) {
         let scenario = Scenario { seed: Seed(seed), ..original.clone() };
         let Ok(outcome) = Run::unchecked(&scenario).run() else { continue };
+        let recordings = Recordings::default();
 
         if outcome.verdict.as_expected() {
             passed += 1;
         } else if outcome.violation().is_some_and(|found| !found.is_failed_step())
-            && confirm(&scenario, Limits::of(&scenario), &outcome).is_ok()
+            && recordings.confirm(&scenario, Limits::of(&scenario), &outcome).is_ok()
         {
-            return Some(NearbyFailure { scenario, outcome });
+            return Some(NearbyFailure { scenario, outcome, recordings });
         }
     }
 

@@ -65,8 +65,8 @@ use reports::{junit, output_paths};
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use terminal::interrupt;
 use terminal::output::Output;
+use terminal::{interrupt, progress};
 
 /// Runs the program with the arguments of this process.
 #[must_use]
@@ -86,9 +86,11 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     let context = Context::new(edition);
     let result = sim_core::catch(|| {
         output_paths::check(&cli.command, &mut output)?;
+        let _progress = progress::Progress::of_single_runs(&output);
         commands::dispatch(&cli.command, &context, &mut output)
     });
     context.disconnect();
+    progress::print_server_runs(&mut output);
 
     let exit = match result.map(|done| done.and_then(|exit| output.take_unwritten().map_or(Ok(exit), Err))) {
         Ok(Ok(exit)) => exit,

@@ -4,6 +4,9 @@
 //! intercept. So each of its failures is replayed before it is reported, and so is a sample of its passes.
 //! The seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has
 //! no verdict. A replay makes its own start, so it also checks a run that began with a copy.
+//!
+//! `recordings.rs` makes that replay only once. A campaign leaves it out for most failures of a
+//! kind that is confirmed already (`search/examples.rs`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
 use core::fmt;
@@ -14,8 +17,8 @@ use seaworthy_scenario::{Scenario, Seed};
 use seaworthy_text::escaped;
 use sim_core::{RandomStream, Stamp};
 
-/// One in this many passes is replayed.
-const PASSES_PER_REPLAY: u64 = 20;
+/// One in this many runs is replayed although no report needs that.
+const RUNS_PER_REPLAY: u64 = 20;
 
 /// Advice for a node that gives different runs for one seed.
 pub(crate) const ADVICE: &str =
@@ -82,37 +85,17 @@ impl From<Nondeterminism> for Unavailable {
 #[must_use]
 pub fn needs_replay(scenario: &Scenario, outcome: &Outcome) -> bool {
     let has_failed = outcome.violation().is_some() || outcome.verdict.is_failure();
-    let is_sampled = || RandomStream::new(outcome.seed, "replayed passes", 0).one_in(PASSES_PER_REPLAY);
-    abilities(scenario).may_diverge && !outcome.lacks_verdict() && (has_failed || is_sampled())
+    abilities(scenario).may_diverge && !outcome.lacks_verdict() && (has_failed || is_sampled(outcome.seed))
 }
 
-/// Replays a run if its verdict [needs that](needs_replay).
-///
-/// # Errors
-///
-/// If the replay differs, or cannot be made. The run then has no verdict.
-pub fn confirm(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<(), Unavailable> {
-    if needs_replay(scenario, outcome) { confirm_always(scenario, limits, outcome) } else { Ok(()) }
+/// Returns whether the run with this seed is replayed whatever its verdict.
+pub(crate) fn is_sampled(seed: u64) -> bool {
+    RandomStream::new(seed, "replayed passes", 0).one_in(RUNS_PER_REPLAY)
 }
 
-/// Replays a run if its node may diverge, whatever its verdict.
-///
-/// # Errors
-///
-/// As [`confirm`].
-pub fn confirm_always(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<(), Unavailable> {
-    if !abilities(scenario).may_diverge || outcome.lacks_verdict() {
-        return Ok(());
-    }
-    let again = Run::unchecked(scenario).seed(outcome.seed).limits(limits).run()?;
-    compare(scenario, outcome, &again)
-}
-
-/// Replays a run as [`confirm_always`] does, and withholds its verdict if the replay differs.
-pub fn confirm_or_withhold(scenario: &Scenario, limits: Limits, outcome: &mut Outcome) {
-    if let Err(difference) = confirm_always(scenario, limits, outcome) {
-        withhold(outcome, difference);
-    }
+/// Returns the run that confirms an outcome.
+pub(crate) fn replay<'a>(scenario: &'a Scenario, limits: Limits, outcome: &Outcome) -> Run<'a> {
+    Run::unchecked(scenario).seed(outcome.seed).limits(limits)
 }
 
 /// Takes the verdict from a run whose replay has differed.
@@ -123,7 +106,7 @@ pub(crate) fn withhold(outcome: &mut Outcome, difference: Unavailable) {
     outcome.verdict = Verdict::Withheld;
 }
 
-/// Does the same as [`confirm`] for a run with other options, which `again` has too.
+/// Replays a run with other options, which `again` has too, if its verdict [needs that](needs_replay).
 pub(crate) fn confirm_by(again: Run<'_>, scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
     if needs_replay(scenario, outcome) { compare(scenario, outcome, &again.run()?) } else { Ok(()) }
 }

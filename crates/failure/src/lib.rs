@@ -12,7 +12,8 @@
 // | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
 // | `comparison/` | how a campaign differs from that of an earlier build |
 // | `replay/` | one run with its records |
-// | `determinism.rs` | two runs of one seed; the replay that confirms a verdict |
+// | `determinism.rs` | two runs of one seed; which verdicts need a replay |
+// | `recordings.rs` | the replay that confirms a verdict, and the records that all analyses share |
 // | `undecided.rs` | how many runs of a search may be undecided |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
@@ -43,6 +44,8 @@ pub mod harm;
 pub mod parallel;
 #[doc(hidden)]
 pub mod point_of_no_return;
+#[doc(hidden)]
+pub mod recordings;
 #[cfg(feature = "campaigns")]
 #[doc(hidden)]
 pub mod replay;

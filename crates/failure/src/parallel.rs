@@ -2,6 +2,7 @@
 //!
 //! The results do not depend on which thread did which piece of work.
 
+use seaworthy_runner::Watcher;
 use std::collections::BTreeMap;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError, mpsc};
 
@@ -17,7 +18,7 @@ pub enum Flow {
 /// Calls `work` for each index below `count` on `jobs` threads, and passes the results to `take` in order.
 ///
 /// Starts no more work once `take` returns [`Flow::Stop`], or `work` returns `None` because its time is up.
-/// `take` always sees the first results without a gap.
+/// `take` always sees the first results without a gap. All threads have the [`Watcher`] of the caller.
 pub fn in_order<R: Send>(
     count: u64,
     jobs: usize,
@@ -43,7 +44,9 @@ pub fn in_order<R: Send>(
             let sender = sender.clone();
             let queue = &queue;
             let work = &work;
+            let watcher = Watcher::current();
             scope.spawn(move || {
+                let _watching = watcher.install();
                 let _stops = StopsWhenDropped(queue);
                 while let Some(index) = queue.next() {
                     let result = sim_core::catch(|| work(index));

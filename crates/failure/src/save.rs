@@ -6,8 +6,9 @@
 
 use crate::capsule::{self, Capsule, KeepError};
 use crate::fingerprint::Fingerprint;
+use crate::recordings::Recordings;
 use crate::report::page::{self, Heading};
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 
@@ -44,7 +45,7 @@ pub struct Saved {
 }
 
 /// Makes the capsule of a run, lets `shrink` add a minimal reproduction, and writes the files. Returns `None`
-/// for a run without a violation.
+/// for a run without a violation. Makes only the runs that `recordings` lack.
 ///
 /// # Errors
 ///
@@ -53,19 +54,22 @@ pub fn save(
     scenario: &Scenario,
     outcome: &Outcome,
     limits: Limits,
+    recordings: &Recordings,
     destination: Destination<'_>,
     shrink: impl FnOnce(&mut Capsule) -> Result<(), Unavailable>,
 ) -> Result<Option<Saved>, Unavailable> {
-    let Some(mut capsule) = Capsule::of(scenario, outcome, limits)? else { return Ok(None) };
-    capsule.keep_reproduction_in(&destination.folder.join(destination.name_of(&capsule)));
+    let Some(mut capsule) = Capsule::of_recorded(scenario, outcome, limits, recordings)? else {
+        return Ok(None);
+    };
+    capsule.keep_reproduction_in(&destination.folder.join(destination.name_of(&capsule)), recordings);
     shrink(&mut capsule)?;
-    Ok(Some(write(capsule, destination)))
+    Ok(Some(write(capsule, recordings, destination)))
 }
 
 impl Capsule {
     /// Takes the minimal reproduction from an earlier capsule of the same run, if it still gives its run. A
     /// command that does not shrink would otherwise overwrite it.
-    fn keep_reproduction_in(&mut self, path: &Path) {
+    fn keep_reproduction_in(&mut self, path: &Path, recordings: &Recordings) {
         // A pipe would wait for a writer.
         if !path.is_file() {
             return;
@@ -76,7 +80,7 @@ impl Capsule {
             return;
         }
 
-        let again = Run::unchecked(&minimal.scenario).limits(self.limits()).run();
+        let again = recordings.run(&minimal.scenario, self.limits());
         if again.is_ok_and(|outcome| Fingerprint::of(&outcome) == minimal.digest) {
             self.functions.extend(functions);
             self.story = Some(minimal);
@@ -85,13 +89,13 @@ impl Capsule {
 }
 
 /// Writes the files of a capsule that is already shrunk.
-pub fn write(capsule: Capsule, destination: Destination<'_>) -> Saved {
+pub fn write(capsule: Capsule, recordings: &Recordings, destination: Destination<'_>) -> Saved {
     let Destination { folder, heading, .. } = destination;
     let name = destination.name_of(&capsule);
     let path = capsule::write(folder, &name, &capsule.to_json());
 
     let page = match heading(&capsule, path.as_deref().ok()) {
-        Some(heading) => page::next_to(&folder.join(name), &capsule, heading),
+        Some(heading) => page::next_to(&folder.join(name), &capsule, recordings, heading),
         None => Ok(None),
     };
     Saved { capsule, path, page }

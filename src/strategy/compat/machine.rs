@@ -58,6 +58,7 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     let failure = Failure {
         scenario,
         limits: Limits::of(scenario),
+        recordings: Default::default(),
         source,
         number: used_seeds::count_run(scenario.seed.0),
         folder: Path::new(FOLDER),

@@ -24,7 +24,7 @@ use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
 use core::panic::Location;
-use seaworthy_failure::determinism::confirm;
+use seaworthy_failure::recordings::Recordings;
 use sim_core::{RandomStream, Span};
 use std::path::Path;
 
@@ -245,11 +245,12 @@ impl<M> Cluster<M> {
         let Some(recorder) = self.recorder.take() else { return };
         let has_ended = recorder.has_ended();
         let (scenario, outcome) = recorder.try_finish();
-        let confirmed = |outcome| confirm(&scenario, Limits::of(&scenario), &outcome).map(|()| outcome);
+        let failure = self.failure(&scenario);
+        let confirmed = |outcome| failure.confirm(&outcome).map(|()| outcome);
         let outcome = match outcome.and_then(confirmed) {
             Ok(outcome) => outcome,
             Err(no_verdict) => {
-                panic!("{no_verdict}\nreplay: {}", self.failure(&scenario).line_without_file())
+                panic!("{no_verdict}\nreplay: {}", failure.line_without_file())
             }
         };
         if !outcome.verdict.as_expected() {
@@ -258,14 +259,12 @@ impl<M> Cluster<M> {
             } else {
                 format!("in the final checks of the cluster from {}:\n", self.started_at)
             };
-            panic!("{heading}{}", self.failure(&scenario).of_outcome(&outcome));
+            panic!("{heading}{}", failure.of_outcome(&outcome));
         }
-        if let Err(message) = self.failure(&scenario).check_determinism(&outcome) {
+        if let Err(message) = failure.check_determinism(&outcome) {
             panic!("{message}");
         }
-        if let Err(message) =
-            self.failure(&scenario).check_nearby(&outcome, self.registration.number.expected())
-        {
+        if let Err(message) = failure.check_nearby(&outcome, self.registration.number.expected()) {
             panic!("{message}");
         }
 
@@ -280,6 +279,7 @@ impl<M> Cluster<M> {
         Failure {
             scenario,
             limits: Limits::of(scenario),
+            recordings: Recordings::default(),
             source: self.registration.source(),
             number: self.registration.number,
             folder: Path::new(FOLDER),

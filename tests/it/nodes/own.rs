@@ -138,7 +138,9 @@ fn a_setting_of_a_restart_is_evidence_only_before_the_failure() {
     let failing = Scenario { implementation: Some(node.label()), ..scenario(steps) };
     let outcome = run(&node, &failing).unwrap();
 
-    let found = evidence::collect(&failing, &outcome, LIMITS, outcome.violation().unwrap()).unwrap();
+    let found =
+        evidence::collect(&failing, &outcome, LIMITS, outcome.violation().unwrap(), &Default::default())
+            .unwrap();
     let has = |name| found.values().any(|names| names.contains_key(name));
     assert!(has("cache=off") && !has("colour=blue"), "{found:?}");
 }

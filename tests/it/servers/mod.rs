@@ -13,6 +13,7 @@ mod libraries;
 mod no_verdict;
 mod raft_store;
 mod refusals;
+mod repetitions;
 mod reports;
 mod runs;
 mod service;

@@ -2,9 +2,12 @@
 
 use super::server;
 use crate::support::{assert_has, capsule, found, runner};
+use seaworthy::execute::Watcher;
 use seaworthy::prelude::*;
 use seaworthy::scenario::{Step, document};
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Runs another test of this file, and returns what it prints past the harness.
 fn printed_by(test: &str, shrinks: &str) -> String {
@@ -43,6 +46,20 @@ fn a_failure_is_reported_without_shrinking_on_request() {
         &["on 1 node, with the injected bug no_sync", "crash node 0", "disk: power is lost"],
     );
     assert_eq!(capsule(&message).story, None);
+}
+
+#[test]
+fn a_failure_that_is_not_shrunk_is_made_twice() {
+    let steps = r#"[{ "call": { "put": { "key": "a", "value": "1" } } },
+        { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
+    let runs = Arc::new(AtomicU64::new(0));
+    let counted = Arc::clone(&runs);
+    let _watching = Watcher::show_with(move |position| {
+        counted.fetch_add(position.is_none().into(), Ordering::Relaxed);
+    });
+
+    let message = found(with_steps(steps).bug("no_sync").shrink(false).search());
+    assert_eq!(runs.load(Ordering::Relaxed), 2, "{message}");
 }
 
 #[test]

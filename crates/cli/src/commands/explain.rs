@@ -10,12 +10,12 @@ use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_checker::violation::{Hindrance, Violation};
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
-use seaworthy_failure::determinism::confirm_or_withhold;
 use seaworthy_failure::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
 };
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
-use seaworthy_failure::report::page::record;
+use seaworthy_failure::report::page;
 use seaworthy_failure::report::{self, Conditions, Replay, title};
 use seaworthy_failure::shrink::DiskTrial;
 use seaworthy_failure::words::{counted, shown};
@@ -36,8 +36,9 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         is_reproduced(path, capsule)?;
     }
 
+    let recordings = &Recordings::default();
     let shrunk = if seed_in(path).is_some() && !args.run.whole {
-        shrunk(&subject, output).map_err(unknown)?
+        shrunk(&subject, recordings, output).map_err(unknown)?
     } else {
         None
     };
@@ -49,10 +50,11 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let whole = || Scenario { seed: Seed(subject.seed), ..subject.scenario.clone() };
     let scenario = shrunk.map_or_else(whole, |shrunk| shrunk.scenario);
 
-    let (mut outcome, kept) = record(&scenario, scenario.seed.0, subject.limits).map_err(unknown)?;
+    let (mut outcome, kept) =
+        page::read(&scenario, scenario.seed.0, subject.limits, recordings).map_err(unknown)?;
     // What there is to explain may be that the run does not repeat.
     if subject.capsule.as_ref().is_none_or(Capsule::lacks_verdict) && !is_minimal {
-        confirm_or_withhold(&scenario, subject.limits, &mut outcome);
+        recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome);
     }
 
     let violation = match (outcome.violation(), &subject.capsule) {
@@ -234,14 +236,20 @@ fn newest(folder: &Path) -> Result<PathBuf, Failure> {
 }
 
 /// Returns the minimal reproduction of a run, if it fails and can be shrunk.
-fn shrunk(subject: &Subject, output: &mut Output) -> Result<Option<MinimalReproduction>, Unavailable> {
-    let Some(mut capsule) = Capsule::of(&subject.scenario, &subject.run()?, subject.limits)? else {
+fn shrunk(
+    subject: &Subject,
+    recordings: &Recordings,
+    output: &mut Output,
+) -> Result<Option<MinimalReproduction>, Unavailable> {
+    let Subject { scenario, seed, limits, .. } = subject;
+    let outcome = recordings.outcome(scenario, *seed, *limits)?;
+    let Some(mut capsule) = Capsule::of_recorded(scenario, &outcome, *limits, recordings)? else {
         return Ok(None);
     };
     if capsule.shrinking_runs_max().is_some() && !capsule.lacks_verdict() {
         output.info("--whole explains the run at once, without shrinking it");
     }
-    shrink_with_spinner(&mut capsule, output)?;
+    shrink_with_spinner(&mut capsule, recordings, output)?;
     Ok(capsule.story)
 }
 

@@ -8,6 +8,7 @@ use crate::input::results::{self, Baseline};
 use crate::nodes::Nodes;
 use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
 use crate::reports::junit;
+use crate::reports::provisional::{Announced, Announcer};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::{Progress, rate};
@@ -20,7 +21,7 @@ use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignR
 use seaworthy_failure::search::{CANNOT_START, Ending, Plan, Seeds, Shard, Summary, Watch, scenario_of};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::{IS_OPTIMISED, build};
+use seaworthy_runner::{IS_OPTIMISED, Outcome, build};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::Span;
 use std::path::Path;
@@ -108,10 +109,14 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     plan.check_determinism()?;
 
     let watch = Watch::start();
-    let mut progress = Progress::new(bound.map(|bound| bound / shard.count), output);
-    let on_progress = |runs, failed| progress.at(runs, failed, &watch);
-    let ended = sim_core::catch(|| Ok(plan.run(&mut results, file, &watch, on_progress)?));
-    progress.finish();
+    let progress = Progress::of_search(bound.map(|bound| bound / shard.count), output);
+    let line = progress.line();
+    line.at(earlier_runs, 0);
+    let announcer = Announcer::new(progress.line(), output);
+    let on_progress = |runs, failed| line.at(runs, failed);
+    let announce = &|outcome: &Outcome| announcer.announce(outcome);
+    let ended = sim_core::catch(|| Ok(plan.run(&mut results, file, &watch, on_progress, announce)?));
+    drop(progress);
     // The failures of a server took too long to be dropped for an error, even for a bug of ours.
     let has_failed = || results.failed().any(|run| !plan.accepted.accepts(run));
     let (summary, error) = match ended.unwrap_or_else(|panic| Err(Failure::from(panic))) {
@@ -127,7 +132,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
             Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
         }
         (None, None) if summary.cannot_start => Extent::Incomplete(CANNOT_START.to_string()),
-        (None, None) => extent(plan.ending(&results, summary.chunks), args),
+        (None, None) => extent(plan.ending(&results, summary.chunks), &campaign, args),
     };
     // Before the report: a failure is the last thing on the screen.
     if summary.chunks > 0 {
@@ -152,7 +157,9 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         nodes: &nodes,
         accepted: &plan.accepted.within_rates(&results),
         stop: plan.stop,
+        examples: &summary.examples,
     };
+    warn_of_unconfirmed(&announcer.finish(), &results, &input, output);
     let result = campaign::print_report(&results, &input, &args.report, output);
     if matches!(extent, Extent::Interrupted) && args.results.is_some() {
         output.info("interrupted; run the same command again to resume");
@@ -162,6 +169,25 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         return Ok(bug.exit);
     }
     result
+}
+
+/// Names the failures whose replay was abandoned. They are in no result, but the user has seen them.
+fn warn_of_unconfirmed(
+    announced: &[Announced],
+    results: &CampaignResults,
+    input: &ReportInput<'_>,
+    output: &mut Output,
+) {
+    let replay = campaign::replay_command(results.campaign(), input);
+    for Announced { signature, seed, digest } in announced {
+        if results.failed().all(|run| run.signature != *signature && run.seed.0 != *seed) {
+            output.warn(&format!(
+                "warning: the campaign ended with a provisional verdict for seed {}; to confirm it: {}",
+                Seed(*seed),
+                replay.line(*seed, &output.digest(digest))
+            ));
+        }
+    }
 }
 
 /// Returns whether a campaign goes on after its first failure, although no option says so. One with a
@@ -321,10 +347,14 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
 }
 
 /// Puts the ending of a campaign into words.
-fn extent(ending: Ending, args: &Fuzz) -> Extent {
+fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
     let reason = match ending {
         Ending::Complete => return Extent::Complete,
         Ending::Interrupted => return Extent::Interrupted,
+        Ending::NoTime if campaign.is_of_opaque_node() => {
+            "no run has ended within the time limit: raise --time, or use --runs, which has no limit"
+                .to_string()
+        }
         Ending::NoTime => "nothing was run: the time limit was reached before the first run".to_string(),
         Ending::EmptyShard => {
             "nothing to run: the campaign has fewer chunks than shards, and none for this one".to_string()

@@ -11,7 +11,7 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::capsule;
-use seaworthy_failure::search::{Accepted, StopFlag};
+use seaworthy_failure::search::{Accepted, Examples, StopFlag};
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{adapt_written, build};
@@ -118,6 +118,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         nodes: &nodes,
         accepted: &accepted,
         stop: &StopFlag::default(),
+        examples: &Examples::default(),
     };
     campaign::print_report(&merged, &input, &args.report, output)
 }

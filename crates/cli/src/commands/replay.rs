@@ -14,6 +14,7 @@ use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{
     Answer, Capsule, NearbySearch, RegressError, Regression, Replayed, Standing,
 };
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{ReplayError, Subject};
 use seaworthy_failure::report;
 use seaworthy_failure::search::failed_run;
@@ -77,7 +78,12 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
 }
 
 /// Returns how to write and draw a run, and writes its scenario if that is asked for.
-fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Result<Play<'a>, Failure> {
+fn prepare<'a>(
+    subject: &'a Subject,
+    recordings: &'a Recordings,
+    args: &'a Args,
+    output: &mut Output,
+) -> Result<Play<'a>, Failure> {
     if let Some(path) = &args.save {
         // Keeps the limit, so that a livelock is one in the saved scenario too.
         let saved = Scenario { events_max: Some(subject.limits.events_max), ..subject.scenario.clone() };
@@ -89,6 +95,7 @@ fn prepare<'a>(subject: &'a Subject, args: &'a Args, output: &mut Output) -> Res
     let expected = args.digest.as_ref();
     Ok(Play {
         subject,
+        recordings,
         trace,
         strace: args.strace.as_deref(),
         html,
@@ -104,7 +111,8 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     let subject = subject::of_line(args.digest.as_ref(), &args.overrides, |overrides| {
         subject::of_seed(seed, args.scenario.as_deref(), args.strategy, overrides, &nodes, output)
     })?;
-    let play = prepare(&subject, args, output)?;
+    let recordings = &Recordings::default();
+    let play = prepare(&subject, recordings, args, output)?;
     let played = play.play(context, output)?;
     let outcome = &played.outcome;
 
@@ -140,7 +148,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     play.print(&played, &notes, next, context, output)?;
 
     let compared = match &args.digest {
-        Some(expected) if !outcome.lacks_verdict() => subject.compare(outcome, expected),
+        Some(expected) if !outcome.lacks_verdict() => subject.compare(outcome, expected, recordings),
         _ => Ok(()),
     };
     let further = match &compared {
@@ -177,14 +185,23 @@ struct Finding {
 }
 
 /// Replays a capsule. One with binaries is checked as by `regress`, because any build changes its run.
-fn look_for_failure(capsule: &Capsule, args: &Args, output: &mut Output) -> Result<Finding, RegressError> {
+fn look_for_failure(
+    capsule: &Capsule,
+    recordings: &Recordings,
+    args: &Args,
+    output: &mut Output,
+) -> Result<Finding, RegressError> {
     if capsule.files.is_empty() {
-        let replayed = if args.approximate { capsule.replay_approximately() } else { capsule.replay() }?;
+        let replayed = if args.approximate {
+            capsule.replay_approximately()
+        } else {
+            capsule.replay_recorded(recordings)
+        }?;
         return Ok(Finding { what: replayed.answer.describe(capsule), replayed, search: None });
     }
 
     let search = || nearby::search_in_parallel(capsule, &NearbyOptions::default(), output);
-    let Regression { reason, replayed, search, .. } = capsule.regress_with(search)?;
+    let Regression { reason, replayed, search, .. } = capsule.regress_with(recordings, search)?;
     let what = if replayed.answer == Answer::Reproduced { replayed.answer.describe(capsule) } else { reason };
     Ok(Finding { replayed, what, search })
 }
@@ -193,7 +210,9 @@ fn look_for_failure(capsule: &Capsule, args: &Args, output: &mut Output) -> Resu
 fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let nodes = Nodes::new(&args.node, context, output)?;
     let capsule = files::read_capsule(path, &nodes)?;
-    let finding = look_for_failure(&capsule, args, output).map_err(|error| Failure::file(path, error))?;
+    let recordings = &Recordings::default();
+    let finding =
+        look_for_failure(&capsule, recordings, args, output).map_err(|error| Failure::file(path, error))?;
     let Finding { replayed, what, search } = finding;
     let standing = Standing::of(&replayed, search.as_ref(), false);
     let exit = capsules::exit_of(standing);
@@ -204,15 +223,15 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let has_bug = mutation.is_some() && written.is_none();
     let accepted = nodes.accepted(implementation.as_deref(), written, false).without_entries();
     let entry = if replayed.answer == Answer::Reproduced && !has_bug && accepted.is_in_use() {
-        let run = failed_run(0, &capsule.scenario, capsule.limits(), &replayed.outcome, false)?;
-        accepted.entry_for(&run, accepted.minimal_run(&capsule)?.as_ref(), None)
+        let run = failed_run(0, &capsule.scenario, capsule.limits(), &replayed.outcome, false, recordings)?;
+        accepted.entry_for(&run, accepted.minimal_run(&capsule, recordings)?.as_ref(), None)
     } else {
         None
     };
 
     let mut subject = Subject::of_capsule(capsule.clone(), context.replay_of(path), false);
     subject.scenario.expect = Expect::Pass;
-    let play = prepare(&subject, args, output)?;
+    let play = prepare(&subject, recordings, args, output)?;
     let is_drawn = replayed.answer == Answer::Reproduced && args.format == Format::Text;
     let needs_run = is_drawn || args.trace.is_some() || args.strace.is_some() || args.html.is_some();
     let played = if needs_run { Some(play.play(context, output)?) } else { None };

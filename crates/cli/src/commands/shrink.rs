@@ -5,17 +5,18 @@ use crate::context::Context;
 use crate::edition::program;
 use crate::input::subject::no_violation;
 use crate::reports::capsules::{self, length, shrink_until};
-use crate::reports::{harm, pages};
+use crate::reports::{harm, pages, provisional};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{self, Answer, Capsule, MinimalReproduction};
-use seaworthy_failure::determinism;
+use seaworthy_failure::determinism::needs_replay;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::{Replay, milder_disk, page};
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::{self as execute, Unavailable};
-use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_runner::Unavailable;
+use seaworthy_scenario::{Expect, Scenario, Seed};
 use seaworthy_text::escaped;
 use seaworthy_view::printable;
 use std::path::Path;
@@ -23,6 +24,7 @@ use std::path::Path;
 pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let path = &args.file;
     let Subject { scenario, seed, limits, capsule, .. } = args.run.open(path, context, output)?;
+    let recordings = &Recordings::default();
     if let Some(mut capsule) = capsule {
         if capsule.lacks_verdict() {
             return Err(Failure::file(path, "a run without a verdict cannot be shrunk; `explain` shows it"));
@@ -33,7 +35,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
             ));
         }
 
-        let replayed = capsule.replay().map_err(|error| Failure::file(path, error))?;
+        let replayed = capsule.replay_recorded(recordings).map_err(|error| Failure::file(path, error))?;
         if let Some(note) = capsule.binary_note(&replayed.outcome) {
             output.info(&escaped(&note));
         }
@@ -52,11 +54,14 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
 
         let why = "the run does not fail in this build (see `replay`), ";
-        let exit = find_reproduction(&mut capsule, why, args, output)?;
+        let exit = find_reproduction(&mut capsule, recordings, why, args, output)?;
         // If the capsule came from a pipe, there is no file to update.
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
-            capsules::written(page::next_to(path, &capsule, pages::heading(path, context)), output);
+            capsules::written(
+                page::next_to(path, &capsule, recordings, pages::heading(path, context)),
+                output,
+            );
         }
 
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;
@@ -71,13 +76,17 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
     }
 
     let unknown = |error: Unavailable| Failure::file(path, error);
-    let outcome = execute::Run::unchecked(&scenario).seed(seed).limits(limits).run().map_err(unknown)?;
-    determinism::confirm(&scenario, limits, &outcome).map_err(unknown)?;
-    let Some(mut capsule) = Capsule::of(&scenario, &outcome, limits).map_err(unknown)? else {
+    let outcome = recordings.run(&scenario.clone().seeded(Seed(seed)), limits).map_err(unknown)?;
+    if needs_replay(&scenario, &outcome) {
+        provisional::print(&outcome, output);
+    }
+    recordings.confirm(&scenario, limits, &outcome).map_err(unknown)?;
+    let Some(mut capsule) = Capsule::of_recorded(&scenario, &outcome, limits, recordings).map_err(unknown)?
+    else {
         return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, no_violation(path, seed)) });
     };
 
-    let exit = find_reproduction(&mut capsule, "", args, output)?;
+    let exit = find_reproduction(&mut capsule, recordings, "", args, output)?;
     let expected = Some(scenario.expect).filter(|it| *it == Expect::Violation(capsule.violation.property));
     print_reproduction(&capsule, expected.unwrap_or(Expect::Pass), args, context, output)?;
     Ok(exit)
@@ -86,13 +95,14 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
 /// Shrinks a capsule until a signal comes. `why` is a further reason for a failure to shrink.
 fn find_reproduction(
     capsule: &mut Capsule,
+    recordings: &Recordings,
     why: &str,
     args: &Shrink,
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     let stop = interrupt::listen();
     let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
-    let result = stop.unless_abandoned(shrink_until(&stop, capsule, output));
+    let result = stop.unless_abandoned(shrink_until(&stop, capsule, recordings, output));
     interrupt::stop_listening();
     let found = result.map_err(|error| Failure::file(&args.file, error))? == Some(true);
 

@@ -9,6 +9,7 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::{self as fuzz, Strategy};
@@ -82,7 +83,7 @@ impl SubjectArgs {
         subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
         self.overrides.to_overrides().apply(&mut subject.scenario);
         if let Some(expected) = &self.digest {
-            subject.compare(&subject.run()?, expected)?;
+            subject.compare(&subject.run()?, expected, &Recordings::default())?;
         }
         Ok(subject)
     }

@@ -3,14 +3,14 @@
 use crate::context::Context;
 use crate::reports::pages;
 use crate::terminal::output::Output;
-use crate::terminal::progress::Lines;
+use crate::terminal::progress::Progress;
 use crate::{Exit, Failure};
-use indicatif::ProgressBar;
 use seaworthy_failure::capsule::{Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::Saved;
-use seaworthy_failure::search::{Accepted, StopFlag, Watch};
-use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
+use seaworthy_failure::search::{Accepted, StopFlag};
+use seaworthy_failure::shrink::EVENTS_MAX;
 use seaworthy_failure::words::counted;
 use seaworthy_runner::Unavailable;
 use seaworthy_scenario::Scenario;
@@ -126,22 +126,25 @@ pub(crate) fn word(answer: &Answer, standing: Standing) -> &'static str {
 
 /// Shrinks a capsule with a spinner on a terminal, and elsewhere with a line now and then. Returns whether it
 /// has shrunk.
-pub(crate) fn shrink_with_spinner(capsule: &mut Capsule, output: &mut Output) -> Result<bool, Unavailable> {
+pub(crate) fn shrink_with_spinner(
+    capsule: &mut Capsule,
+    recordings: &Recordings,
+    output: &mut Output,
+) -> Result<bool, Unavailable> {
     if capsule.lacks_verdict() {
         return Ok(false);
     }
-    shrink_until(&StopFlag::default(), capsule, output)
+    shrink_until(&StopFlag::default(), capsule, recordings, output)
 }
 
 /// Shrinks as [`shrink_with_spinner`] does, and keeps the best result so far once `stop` is set.
 pub(crate) fn shrink_until(
     stop: &StopFlag,
     capsule: &mut Capsule,
+    recordings: &Recordings,
     output: &mut Output,
 ) -> Result<bool, Unavailable> {
     let runs_max = capsule.shrinking_runs_max();
-    let text = move |progress: Progress| progress.line(runs_max);
-
     if !output.draws_progress() {
         output.info(&match runs_max {
             Some(runs) => {
@@ -149,19 +152,10 @@ pub(crate) fn shrink_until(
             }
             None => "shrinking the failure; this may take some seconds".to_string(),
         });
-        let mut lines = Lines::new(output);
-        let watch = Watch::start();
-        let print = move |progress| lines.print_if_due(&watch, || text(progress));
-        return capsule.shrink_until(stop.0.clone(), EVENTS_MAX, print);
     }
 
-    let spinner = ProgressBar::new_spinner().with_message("shrinking the failure");
-    spinner.tick();
-    let shown = spinner.clone();
-    let found = capsule.shrink_until(stop.0.clone(), EVENTS_MAX, move |progress| {
-        shown.set_message(text(progress));
-        shown.tick();
-    });
-    spinner.finish_and_clear();
-    found
+    let progress = Progress::described("shrinking the failure", output);
+    let line = progress.line();
+    capsule
+        .shrink_until(stop.0.clone(), EVENTS_MAX, recordings, move |done| line.describe(done.line(runs_max)))
 }

@@ -8,6 +8,7 @@ use crate::reports::capsules::{self, SavedCapsule};
 use crate::terminal::output::Output;
 use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::harm::{self, Harm, Searched};
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{self, Destination, Saved};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::{Outcome, Unavailable};
@@ -44,7 +45,7 @@ pub(crate) fn search(
         let name = failure.file_name();
         let heading = &capsules::headings(context);
         let destination = Destination { folder: &folder(path), name: Some(&name), heading };
-        let Saved { capsule, path, page } = save::write(capsule, destination);
+        let Saved { capsule, path, page } = save::write(capsule, &Recordings::default(), destination);
 
         // Only a warning, so that the search never changes the exit code of a command.
         if let Err(KeepError { path, error }) = &path {

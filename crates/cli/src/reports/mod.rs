@@ -9,6 +9,7 @@ pub(crate) mod output_paths;
 pub(crate) mod overview;
 pub(crate) mod pages;
 pub(crate) mod play;
+pub(crate) mod provisional;
 pub(crate) mod seeds;
 pub(crate) mod strace;
 pub(crate) mod suite;

@@ -6,8 +6,8 @@ use crate::reports::capsules::{self, SavedCapsule, shrink_with_spinner};
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use seaworthy_failure::capsule::{Capsule, NearbySearch};
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{Destination, save};
-use seaworthy_failure::search::Watch;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Unavailable};
 use serde_json::{Value, json};
@@ -33,8 +33,9 @@ pub(crate) fn search(
     {
         let heading = &capsules::headings(context);
         let destination = Destination { folder: &options.capsules, name: Some(&name), heading };
-        let shrink = |new: &mut Capsule| shrink_with_spinner(new, output).map(drop);
-        if let Some(saved) = save(scenario, outcome, capsule.limits(), destination, shrink)? {
+        let recordings = &Recordings::default();
+        let shrink = |new: &mut Capsule| shrink_with_spinner(new, recordings, output).map(drop);
+        if let Some(saved) = save(scenario, outcome, capsule.limits(), recordings, destination, shrink)? {
             written.extend(SavedCapsule::of(saved, output).path);
         }
     }
@@ -54,13 +55,9 @@ pub(crate) fn search_in_parallel(
         output.info(&format!("the seed of the capsule gives another run; trying up to {runs} similar ones"));
     }
 
-    let mut progress = Progress::new(Some(runs), output);
-    let watch = Watch::start();
-
-    let show = |runs| progress.at(runs, 0, &watch);
-    let search = capsule.search_nearby_in_parallel(runs, options.jobs.count(), show);
-    progress.finish();
-    search
+    let progress = Progress::of_search(Some(runs), output);
+    let line = progress.line();
+    capsule.search_nearby_in_parallel(runs, options.jobs.count(), |runs| line.at(runs, 0))
 }
 
 /// Adds the result of a search, and the binaries of a run that are not those of its capsule.

@@ -3,11 +3,12 @@
 use crate::Failure;
 use crate::args::{Explain, Format, View};
 use crate::context::Context;
-use crate::reports::{pages, strace};
+use crate::reports::{pages, provisional, strace};
 use crate::terminal::output::{Output, print_result};
 use core::ops::RangeInclusive;
 use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report::{self, Likelihood, Replay, Sentences};
 use seaworthy_failure::words::shown;
@@ -22,6 +23,8 @@ use std::path::Path;
 /// A single run, and what to write and draw of it.
 pub(crate) struct Play<'a> {
     pub(crate) subject: &'a Subject,
+    /// Gets the run, unless it has that already.
+    pub(crate) recordings: &'a Recordings,
     pub(crate) trace: Option<&'a Path>,
     pub(crate) strace: Option<&'a Path>,
     pub(crate) html: Option<&'a Path>,
@@ -149,8 +152,10 @@ impl Play<'_> {
         };
         let trace = self.trace.map(File::create).transpose().map_err(file)?;
         let keeps_records = self.draws(output) || self.html.is_some();
-        let mut run =
-            strace::record(self.strace, output, |_| RecordedRun::of(self.subject, keeps_records, trace))??;
+        // A recording has no system calls.
+        let recordings = if self.strace.is_some() { Recordings::default() } else { self.recordings.clone() };
+        let record = |_: &mut Output| RecordedRun::of(self.subject, &recordings, keeps_records, trace);
+        let mut run = strace::record(self.strace, output, record)??;
         self.confirm(&mut run.outcome, output);
 
         let likelihood = match self.html.or(self.trace) {
@@ -197,8 +202,8 @@ impl Play<'_> {
             return;
         }
 
-        output.info("replaying the run to confirm its verdict");
-        determinism::confirm_or_withhold(scenario, *limits, outcome);
+        provisional::print(outcome, output);
+        self.recordings.confirm_or_withhold(scenario, *limits, outcome);
     }
 
     /// Writes the whole logs of a run without a verdict, if its records were kept. Returns a line about them.

@@ -4,14 +4,16 @@ use crate::Failure;
 use crate::args::NearbyOptions;
 use crate::context::Context;
 use crate::reports::capsules::{self, SavedCapsule};
+use crate::reports::provisional::Announcer;
 use crate::terminal::output::{Output, print_result};
 use crate::terminal::progress::Progress;
 use core::ops::Range;
 use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::save::{Destination, save};
-use seaworthy_failure::search::{Accepted, Sweep, Watch};
+use seaworthy_failure::search::{Accepted, Sweep};
 use seaworthy_failure::words::shown;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Unavailable, Verdict};
@@ -28,14 +30,13 @@ pub(crate) fn run(
     output: &Output,
 ) -> Result<(), Unavailable> {
     if !abilities(&sweep.subject.scenario).is_opaque {
-        return sweep.run(seeds, jobs, observe, |_, _| {});
+        return sweep.run(seeds, jobs, observe, |_, _| {}, &|_| {});
     }
 
-    let mut progress = Progress::new(Some(seeds.end - seeds.start), output);
-    let watch = Watch::start();
-    let result = sweep.run(seeds, jobs, observe, |runs, failed| progress.at(runs, failed, &watch));
-    progress.finish();
-    result
+    let progress = Progress::of_search(Some(seeds.end - seeds.start), output);
+    let line = progress.line();
+    let announcer = Announcer::new(progress.line(), output);
+    sweep.run(seeds, jobs, observe, |runs, failed| line.at(runs, failed), &|run| announcer.announce(run))
 }
 
 /// What further seeds show about the scenario of a replay line.
@@ -64,7 +65,9 @@ impl FurtherSeeds {
         if let Some(outcome) = &first {
             let heading = &capsules::headings(context);
             let destination = Destination { folder: &options.capsules, name: None, heading };
-            let saved = save(&subject.scenario, outcome, subject.limits, destination, |_| Ok(()))?;
+            let recordings = &Recordings::default();
+            let saved =
+                save(&subject.scenario, outcome, subject.limits, recordings, destination, |_| Ok(()))?;
             capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
         }
         Ok(Self { runs: sweep.runs(), first, capsule })

@@ -12,6 +12,7 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use quick_junit::TestCase;
 use seaworthy_failure::capsule::{Answer, Capsule, Regression, Replayed};
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Replay, Sentences};
 use seaworthy_failure::search::Watch;
 use seaworthy_failure::words::{counted, shown};
@@ -155,7 +156,8 @@ fn check(
     output: &mut Output,
 ) -> Result<CapsuleResult, Failure> {
     let capsule = files::read_capsule(path, nodes)?;
-    let regression = capsule.regress_with(|| nearby::search(&capsule, options, written, context, output));
+    let search = || nearby::search(&capsule, options, written, context, output);
+    let regression = capsule.regress_with(&Recordings::default(), search);
     let Regression { standing, reason: result, replayed, search } =
         regression.map_err(|error| Failure::file(path, error))?;
     let exit = exit_of(standing);

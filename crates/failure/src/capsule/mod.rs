@@ -34,10 +34,12 @@ pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
 use crate::fingerprint::Fingerprint;
+use crate::recordings::Recordings;
 use crate::shrink::{
     DiskTrial, EVENTS_MAX, Progress, SERVER_RUNS_MAX, Shrunk, Size, shrink_within, stalling_functions,
 };
 use basis::Basis;
+use schedule::Rerun;
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, LoadedFiles, Outcome, Unavailable};
@@ -134,12 +136,23 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn of(scenario: &Scenario, outcome: &Outcome, limits: Limits) -> Result<Option<Self>, Unavailable> {
+        Self::of_recorded(scenario, outcome, limits, &Recordings::default())
+    }
+
+    /// Does the same as [`Capsule::of`], but makes the run only if `recordings` lack it.
+    #[doc(hidden)]
+    pub fn of_recorded(
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+        recordings: &Recordings,
+    ) -> Result<Option<Self>, Unavailable> {
         let Some(violation) = outcome.violation() else { return Ok(None) };
         let seed = outcome.seed;
         let mut scenario = scenario.clone();
         scenario.seed = Seed(seed);
-        let (schedule, size) =
-            if outcome.lacks_verdict() { Default::default() } else { Schedule::of(&scenario, seed, limits)? };
+        let rerun = (!outcome.lacks_verdict()).then(|| Rerun::of(&scenario, seed, limits, recordings));
+        let (schedule, size) = rerun.transpose()?.map(|run| (run.schedule, run.size)).unwrap_or_default();
 
         Ok(Some(Self {
             capsule_version: CAPSULE_VERSION,
@@ -155,7 +168,7 @@ impl Capsule {
             size,
             schedule,
             functions: if abilities(&scenario).can_stall && !outcome.lacks_verdict() {
-                stalling_functions(&scenario, limits)?
+                stalling_functions(&scenario, limits, recordings)?
             } else {
                 BTreeMap::new()
             },
@@ -221,7 +234,7 @@ impl Capsule {
         events: u64,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        self.shrink_until(Arc::default(), events, observer)
+        self.shrink_until(Arc::default(), events, &Recordings::default(), observer)
     }
 
     /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` is set, it keeps the best result so far.
@@ -230,9 +243,11 @@ impl Capsule {
         &mut self,
         stop: Arc<AtomicBool>,
         events: u64,
+        recordings: &Recordings,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        let shrunk = shrink_within(events, stop, &self.scenario, self.seed.0, self.limits(), observer)?;
+        let shrunk =
+            shrink_within(events, stop, &self.scenario, self.seed.0, self.limits(), recordings, observer)?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));
@@ -240,7 +255,7 @@ impl Capsule {
 
         // Its stalls were drawn again, and may be at other lines than those of the whole run.
         if Basis::of(&found.scenario) == Basis::Scenario {
-            self.functions.extend(stalling_functions(&found.scenario, self.limits())?);
+            self.functions.extend(stalling_functions(&found.scenario, self.limits(), recordings)?);
         }
         self.story = Some(found);
         Ok(true)

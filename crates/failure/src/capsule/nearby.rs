@@ -7,6 +7,7 @@
 use super::Capsule;
 use super::basis::Basis;
 use crate::determinism;
+use crate::recordings::Recordings;
 use crate::shrink::as_it_ran;
 use core::fmt;
 use seaworthy_checker::violation::Property;
@@ -156,7 +157,7 @@ impl Capsule {
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
         let scenario = self.nearby(number);
         if self.lacks_verdict() {
-            let outcome = self.replay_without_verdict(&scenario)?.outcome;
+            let outcome = self.replay_without_verdict(&scenario, &Recordings::default())?.outcome;
             if !self.breaks(&outcome) {
                 return Ok(Nearby::of_other(&outcome));
             }
@@ -166,19 +167,31 @@ impl Capsule {
         let limits = self.limits();
         let run = || Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest));
         let outcome = run().run_for_report()?;
-        determinism::confirm_by(run(), &scenario, &outcome)?;
         if !self.breaks(&outcome) {
+            determinism::confirm_by(run(), &scenario, &outcome)?;
             return Ok(Nearby::of_other(&outcome));
         }
 
-        // A capsule needs a scenario that fails when it runs to the letter.
-        for scenario in [Some(scenario.clone()), as_it_ran(&scenario, limits)?].into_iter().flatten() {
-            let outcome = Run::unchecked(&scenario).limits(limits).run()?;
-            if self.breaks(&outcome) {
-                determinism::confirm(&scenario, limits, &outcome)?;
-                return Ok(Nearby::StillFails(Box::new((outcome, Some(scenario)))));
+        // A capsule needs a scenario that fails when it runs to the letter. Mostly that is the same run, and
+        // so confirms it.
+        let to_the_letter = |scenario: Scenario| -> Result<_, Unavailable> {
+            let strict = determinism::replay(&scenario, limits, &outcome).run()?;
+            if !self.breaks(&strict) {
+                return Ok(None);
             }
+            if strict.digest != outcome.digest {
+                determinism::confirm_by(determinism::replay(&scenario, limits, &strict), &scenario, &strict)?;
+            }
+            Ok(Some(Nearby::StillFails(Box::new((strict, Some(scenario))))))
+        };
+        if let Some(found) = to_the_letter(scenario.clone())? {
+            return Ok(found);
         }
+        if let Some(found) = as_it_ran(&scenario, limits)?.map(to_the_letter).transpose()?.flatten() {
+            return Ok(found);
+        }
+
+        determinism::confirm_by(run(), &scenario, &outcome)?;
         Ok(Nearby::StillFails(Box::new((outcome, None))))
     }
 

@@ -1,6 +1,7 @@
 //! Checks a capsule as a regression test: a fixed bug must stay fixed, and an injected bug must still fail.
 
 use super::{Answer, Capsule, NearbySearch, Replayed};
+use crate::recordings::Recordings;
 use crate::undecided::why_undecided;
 use core::fmt;
 use seaworthy_checker::violation::Property;
@@ -106,20 +107,21 @@ impl Capsule {
     ///
     /// When this build lacks the node or the injected bug, or no longer checks the property.
     pub fn regress(&self) -> Result<Regression, RegressError> {
-        self.regress_with(|| self.search_nearby(self.nearby_runs()))
+        self.regress_with(&Recordings::default(), || self.search_nearby(self.nearby_runs()))
     }
 
     /// Does the same, and calls `search` if the failure of a whole program must be looked for in nearby runs.
     #[doc(hidden)]
     pub fn regress_with(
         &self,
+        recordings: &Recordings,
         search: impl FnOnce() -> Result<NearbySearch, Unavailable>,
     ) -> Result<Regression, RegressError> {
         if !self.is_still_checked() {
             return Err(RegressError::NotChecked(self.violation.property));
         }
 
-        let mut replayed = self.replay_after_changes()?;
+        let mut replayed = self.replay_after_changes(recordings)?;
         let binary_note = self.binary_note(&replayed.outcome);
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
         let needs_search = abilities(&self.scenario).is_sensitive_to_edits
@@ -166,8 +168,8 @@ impl Capsule {
     }
 
     /// Replays the seed, and then the recorded schedule if a fix may have given the seed another run.
-    fn replay_after_changes(&self) -> Result<Replayed, Unavailable> {
-        let exact = self.replay()?;
+    fn replay_after_changes(&self, recordings: &Recordings) -> Result<Replayed, Unavailable> {
+        let exact = self.replay_recorded(recordings)?;
         let is_sensitive_to_edits = abilities(&self.scenario).is_sensitive_to_edits;
         let may_be_fixed = match exact.answer {
             // An edit of a program also moves the lines in its capsule.
@@ -179,7 +181,7 @@ impl Capsule {
             return Ok(exact);
         }
 
-        let approximate = self.replay_approximately()?;
+        let approximate = self.replay_by_nearest_match(recordings)?;
         let is_possible = !matches!(approximate.answer, Answer::NotPossible { .. });
         Ok(if is_sensitive_to_edits || is_possible { approximate } else { exact })
     }

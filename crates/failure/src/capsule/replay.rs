@@ -11,6 +11,7 @@ use super::schedule::Rerun;
 use crate::SIM_VERSION;
 use crate::determinism;
 use crate::fingerprint::Divergence;
+use crate::recordings::Recordings;
 use crate::shrink::run_reproduction;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Hindrance, Property, Violation};
@@ -105,20 +106,26 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn replay(&self) -> Result<Replayed, Unavailable> {
+        self.replay_recorded(&Recordings::default())
+    }
+
+    /// Does the same as [`Capsule::replay`], and leaves its runs in `recordings`.
+    #[doc(hidden)]
+    pub fn replay_recorded(&self, recordings: &Recordings) -> Result<Replayed, Unavailable> {
         if self.version_note().is_some() || self.lacks_verdict() {
-            return self.replay_approximately();
+            return self.replay_by_nearest_match(recordings);
         }
 
-        let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits())?;
+        let rerun = Rerun::of(&self.scenario, self.seed.0, self.limits(), recordings)?;
         let answer = match self.digest.check(&rerun.outcome) {
             // The violation in the file was edited.
             Ok(()) if !self.breaks(&rerun.outcome) => Answer::OtherViolation,
             Ok(()) => match self.edited_field(&rerun) {
                 Some(field) => Answer::Edited { field },
-                None => self.replay_reproduction()?,
+                None => self.replay_reproduction(recordings)?,
             },
             Err(divergence) => {
-                determinism::confirm_always(&self.scenario, self.limits(), &rerun.outcome)?;
+                recordings.confirm_always(&self.scenario, self.limits(), &rerun.outcome)?;
                 let has_one = !self.has_no_schedule();
                 let event = has_one.then(|| self.schedule.first_difference(&rerun.schedule)).flatten();
                 Answer::Differs { divergence, event }
@@ -141,9 +148,9 @@ impl Capsule {
     }
 
     /// Replays the minimal reproduction after the run itself was reproduced.
-    fn replay_reproduction(&self) -> Result<Answer, Unavailable> {
+    fn replay_reproduction(&self, recordings: &Recordings) -> Result<Answer, Unavailable> {
         let Some(reproduction) = &self.story else { return Ok(Answer::Reproduced) };
-        let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits())?;
+        let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits(), recordings)?;
         let found = outcome.violation().filter(|found| found.has_same_facts(&reproduction.violation));
         Ok(match reproduction.digest.check(&outcome) {
             Ok(()) if !self.breaks(&outcome) => Answer::OtherViolation,
@@ -151,7 +158,7 @@ impl Capsule {
             Ok(()) if size != reproduction.size => Answer::Edited { field: "story.size" },
             Ok(()) => Answer::Reproduced,
             Err(divergence) => {
-                determinism::confirm_always(&reproduction.scenario, self.limits(), &outcome)?;
+                recordings.confirm_always(&reproduction.scenario, self.limits(), &outcome)?;
                 Answer::StoryDiffers { divergence }
             }
         })
@@ -164,8 +171,12 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn replay_approximately(&self) -> Result<Replayed, Unavailable> {
+        self.replay_by_nearest_match(&Recordings::default())
+    }
+
+    pub(super) fn replay_by_nearest_match(&self, recordings: &Recordings) -> Result<Replayed, Unavailable> {
         if self.lacks_verdict() {
-            return self.replay_without_verdict(&self.scenario.clone().seeded(self.seed));
+            return self.replay_without_verdict(&self.scenario.clone().seeded(self.seed), recordings);
         }
 
         let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
@@ -187,9 +198,9 @@ impl Capsule {
         }
 
         // Liveness violations and failed expectations may depend on more than the schedule.
-        let scenario = self.expecting_nothing(&self.scenario);
-        let whole = Run::unchecked(&scenario).seed(self.seed.0).limits(self.limits()).run()?;
-        determinism::confirm(&scenario, self.limits(), &whole)?;
+        let scenario = Scenario { seed: self.seed, ..self.expecting_nothing(&self.scenario) };
+        let whole = recordings.run(&scenario, self.limits())?;
+        recordings.confirm(&scenario, self.limits(), &whole)?;
         if self.breaks(&whole) {
             return Ok(Replayed { answer: Answer::StillFails, outcome: whole });
         }
@@ -238,13 +249,17 @@ impl Capsule {
     }
 
     /// Runs a scenario, to see whether it lacks a verdict for the same reason as the run of the capsule.
-    pub(super) fn replay_without_verdict(&self, scenario: &Scenario) -> Result<Replayed, Unavailable> {
+    pub(super) fn replay_without_verdict(
+        &self,
+        scenario: &Scenario,
+        recordings: &Recordings,
+    ) -> Result<Replayed, Unavailable> {
         let scenario = self.expecting_nothing(scenario);
-        let mut outcome = Run::unchecked(&scenario).limits(self.limits()).run_for_report()?;
+        let mut outcome = recordings.outcome(&scenario, scenario.seed.0, self.limits())?;
         if self.violation.hindrance() == Some(Hindrance::Replay)
             || determinism::needs_replay(&scenario, &outcome)
         {
-            determinism::confirm_or_withhold(&scenario, self.limits(), &mut outcome);
+            recordings.confirm_or_withhold(&scenario, self.limits(), &mut outcome);
         }
 
         let answer = match outcome.violation() {

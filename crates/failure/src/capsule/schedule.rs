@@ -2,6 +2,7 @@
 //! scenario.
 
 use super::basis::Basis;
+use crate::recordings::Recordings;
 use crate::shrink::{ByHand, Size, by_hand};
 use core::fmt::{self, Write};
 use core::str::FromStr;
@@ -36,8 +37,13 @@ pub(super) struct Rerun {
 }
 
 impl Rerun {
-    pub(super) fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
-        let (ByHand { events, .. }, size, outcome) = by_hand(scenario, seed, limits)?;
+    pub(super) fn of(
+        scenario: &Scenario,
+        seed: u64,
+        limits: Limits,
+        recordings: &Recordings,
+    ) -> Result<Self, Unavailable> {
+        let (ByHand { events, .. }, size, outcome) = by_hand(scenario, seed, limits, recordings)?;
         let is_kept = events.len() <= EVENTS_MAX && Basis::of(scenario) == Basis::Schedule;
         let events = if is_kept { events } else { Vec::new() };
         let schedule = Schedule(events.into_iter().map(|(at, step)| Entry { at, step }).collect());
@@ -52,7 +58,7 @@ impl Schedule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn of(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Self, Size), Unavailable> {
-        let Rerun { schedule, size, .. } = Rerun::of(scenario, seed, limits)?;
+        let Rerun { schedule, size, .. } = Rerun::of(scenario, seed, limits, &Recordings::default())?;
         Ok((schedule, size))
     }
 

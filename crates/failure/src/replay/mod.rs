@@ -9,11 +9,13 @@ pub use error::ReplayError;
 pub use record::RecordedRun;
 
 use crate::capsule::Capsule;
-use crate::determinism::{self, Nondeterminism};
+use crate::determinism::Nondeterminism;
 use crate::fingerprint::Fingerprint;
+use crate::recordings::Recordings;
 use crate::report::Replay;
 use seaworthy_checker::violation::Property;
 use seaworthy_fuzz::{self as fuzz, Strategy};
+use seaworthy_runner::build::abilities;
 use seaworthy_runner::{self as execute, Limits, Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
 
@@ -91,12 +93,20 @@ impl Subject {
     }
 
     /// Fails if the run does not have the expected digest. A second run shows whether the node is to blame.
-    pub fn compare(&self, outcome: &Outcome, expected: &Fingerprint) -> Result<(), ReplayError> {
+    pub fn compare(
+        &self,
+        outcome: &Outcome,
+        expected: &Fingerprint,
+        recordings: &Recordings,
+    ) -> Result<(), ReplayError> {
         let Err(divergence) = expected.check(outcome) else { return Ok(()) };
 
-        let again = self.run()?;
-        determinism::compare(&self.scenario, outcome, &again)?;
-        let cause = Nondeterminism::between(&self.scenario, outcome, &again);
+        let cause = if abilities(&self.scenario).may_diverge {
+            recordings.confirm_always(&self.scenario, self.limits, outcome)?;
+            None
+        } else {
+            Nondeterminism::between(&self.scenario, outcome, &self.run()?)
+        };
         Err(ReplayError::OtherDigest { found: outcome.digest, expected: expected.digest, divergence, cause })
     }
 }

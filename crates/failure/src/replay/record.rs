@@ -1,10 +1,11 @@
 //! Makes a run, keeps its records for drawing, and writes its trace.
 
+use crate::recordings::Recordings;
 use crate::replay::Subject;
 use crate::report::page::keeper;
 use crate::report::{Likelihood, Sentences};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_runner::{self as execute, Outcome, Unavailable};
+use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_scenario::Seed;
 use seaworthy_view::{Keeper, Kept};
 use serde_json::json;
@@ -45,8 +46,13 @@ pub struct RecordedRun {
 }
 
 impl RecordedRun {
-    /// Makes the run. A `trace` is complete only after [`Self::finish_trace`].
-    pub fn of(subject: &Subject, keeps_records: bool, trace: Option<File>) -> Result<Self, Unavailable> {
+    /// Makes the run, unless `recordings` have it. A `trace` is complete only after [`Self::finish_trace`].
+    pub fn of(
+        subject: &Subject,
+        recordings: &Recordings,
+        keeps_records: bool,
+        trace: Option<File>,
+    ) -> Result<Self, Unavailable> {
         let Subject { scenario, seed, limits, .. } = subject;
         let trace = trace.map(|file| {
             let about = json!({ "scenario": scenario, "seed": Seed(*seed).to_string() });
@@ -55,11 +61,7 @@ impl RecordedRun {
         });
 
         let mut recorder = Recorder { keeper: keeps_records.then(|| keeper(scenario)), trace };
-        let outcome = execute::Run::unchecked(scenario)
-            .seed(*seed)
-            .limits(*limits)
-            .observer(&mut recorder)
-            .run_for_report()?;
+        let outcome = recordings.read(scenario, *seed, *limits, &mut recorder, None)?;
         let kept = recorder.keeper.unwrap_or_else(|| keeper(scenario)).finish();
         Ok(Self { outcome, kept, trace: recorder.trace })
     }

@@ -3,9 +3,9 @@
 use super::Likelihood;
 use super::logs::{logs_of, write_logs};
 use crate::capsule::{self, Capsule, KeepError};
-use crate::determinism::confirm_or_withhold;
+use crate::recordings::Recordings;
 use seaworthy_runner::build::disks::beginnings;
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_view::{About, Keeper, Kept};
 use std::fs::File;
@@ -25,9 +25,18 @@ pub fn keeper(scenario: &Scenario) -> Keeper {
 
 /// Runs a scenario and keeps its records. The run may have no verdict.
 pub fn record(scenario: &Scenario, seed: u64, limits: Limits) -> Result<(Outcome, Kept), Unavailable> {
+    read(scenario, seed, limits, &Recordings::default())
+}
+
+/// Does the same as [`record`], but makes the run only if `recordings` lack it.
+pub fn read(
+    scenario: &Scenario,
+    seed: u64,
+    limits: Limits,
+    recordings: &Recordings,
+) -> Result<(Outcome, Kept), Unavailable> {
     let mut keeper = keeper(scenario);
-    let outcome =
-        Run::unchecked(scenario).seed(seed).limits(limits).observer(&mut keeper).run_for_report()?;
+    let outcome = recordings.read(scenario, seed, limits, &mut keeper, None)?;
     Ok((outcome, keeper.finish()))
 }
 
@@ -52,7 +61,12 @@ pub struct Heading {
 
 /// Writes the report of a capsule next to it, and returns its path; none if the run is too long to look at.
 /// A run without a verdict also gets its [logs](logs_of) there.
-pub fn next_to(path: &Path, capsule: &Capsule, heading: Heading) -> Result<Option<PathBuf>, KeepError> {
+pub fn next_to(
+    path: &Path,
+    capsule: &Capsule,
+    recordings: &Recordings,
+    heading: Heading,
+) -> Result<Option<PathBuf>, KeepError> {
     let page_path = path.with_extension("html");
     let size = capsule.story.as_ref().map_or(capsule.size, |reproduction| reproduction.size);
     if size.events() > EVENTS_MAX || page_path == path {
@@ -61,9 +75,9 @@ pub fn next_to(path: &Path, capsule: &Capsule, heading: Heading) -> Result<Optio
 
     let unknown = |error: Unavailable| KeepError { path: page_path.clone(), error: io::Error::other(error) };
     let shown = shown_run(capsule);
-    let (mut outcome, kept) = record(&shown, shown.seed.0, capsule.limits()).map_err(unknown)?;
+    let (mut outcome, kept) = read(&shown, shown.seed.0, capsule.limits(), recordings).map_err(unknown)?;
     if capsule.lacks_verdict() {
-        confirm_or_withhold(&shown, capsule.limits(), &mut outcome);
+        recordings.confirm_or_withhold(&shown, capsule.limits(), &mut outcome);
         write_logs(&logs_of(path), shown.nodes, &kept)?;
     }
 

@@ -8,9 +8,10 @@ use super::toml::toml_line;
 use super::{Rate, failed_run};
 use crate::campaign_results::{CampaignResults, FailedRun};
 use crate::capsule::Capsule;
-use seaworthy_checker::violation::{Property, RuleId, Signature};
+use crate::recordings::Recordings;
+use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::{Run, Unavailable};
+use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -222,19 +223,23 @@ impl Accepted {
     }
 
     /// Describes the run of a capsule's minimal reproduction, if an entry could be about it.
-    pub fn minimal_run(&self, capsule: &Capsule) -> Result<Option<FailedRun>, Unavailable> {
+    pub fn minimal_run(
+        &self,
+        capsule: &Capsule,
+        recordings: &Recordings,
+    ) -> Result<Option<FailedRun>, Unavailable> {
         if !self.is_in_use() {
             return Ok(None);
         }
         let Some(minimal) = &capsule.story else { return Ok(None) };
-        let outcome = Run::unchecked(&minimal.scenario).limits(capsule.limits()).run()?;
-        failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug).map(Some)
+        let outcome = recordings.run(&minimal.scenario, capsule.limits())?;
+        failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug, recordings).map(Some)
     }
 
     /// Checks the minimal reproduction of a new failure, and removes it if an entry accepts it. Shrinking
     /// keeps the signature, but may arrive at another cause of it.
-    pub fn review(&self, capsule: &mut Capsule) -> Result<Review, Unavailable> {
-        match self.minimal_run(capsule)? {
+    pub fn review(&self, capsule: &mut Capsule, recordings: &Recordings) -> Result<Review, Unavailable> {
+        match self.minimal_run(capsule, recordings)? {
             Some(minimal) if self.covers(&minimal, minimal.signature.as_ref()) => {
                 capsule.story = None;
                 Ok(Review::Removed)
@@ -263,6 +268,13 @@ impl Accepted {
     pub fn covers(&self, run: &FailedRun, signature: Option<&Signature>) -> bool {
         let finding = self.finding_of(run, signature).map(|index| &self.findings[index]);
         finding.is_some_and(|finding| !self.too_frequent.contains_key(&finding.line))
+    }
+
+    /// Returns whether entries have all signatures of a run, so that only its evidence can make it new.
+    pub(super) fn may_accept(&self, outcome: &Outcome) -> bool {
+        let has_entry = |signature| self.findings.iter().any(|finding| finding.pattern.covers(signature));
+        let signatures = Vec::from_iter(outcome.violations.iter().map(Violation::signature));
+        has_entry(signatures.first()) && signatures.iter().map(Some).all(has_entry)
     }
 
     /// Returns whether every violation of a run is accepted.

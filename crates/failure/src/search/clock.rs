@@ -2,12 +2,15 @@
 
 use core::time::Duration;
 use seaworthy_fuzz::run_seed;
-use seaworthy_runner::Unavailable;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Unavailable, Watcher, Watching};
+use seaworthy_scenario::Scenario;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// A stopwatch for progress and `--time`. A run never sees wall time.
 #[expect(clippy::disallowed_types, reason = "a campaign may be bounded by wall time; no run ever sees it")]
+#[derive(Clone, Copy)]
 pub struct Watch(std::time::Instant);
 
 #[expect(clippy::disallowed_types, reason = "see Watch")]
@@ -32,7 +35,7 @@ impl Watch {
 }
 
 /// Whether the user has asked a search to end early.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct StopFlag(pub Arc<AtomicBool>);
 
 impl StopFlag {
@@ -41,7 +44,14 @@ impl StopFlag {
         self.0.load(Ordering::Relaxed)
     }
 
-    /// Returns the result of a run, or `None` if its node stayed silent after the request and was given up.
+    /// Abandons the runs of a native server once the user asks to stop. Other nodes are fast enough to let a
+    /// report repeat their runs.
+    pub fn watch(&self, scenario: &Scenario) -> Option<Watching> {
+        let stop = self.clone();
+        abilities(scenario).may_diverge.then(|| Watcher::abandon_when(move || stop.is_set()))
+    }
+
+    /// Returns the result of a run, or `None` if the run or its silent node was given up after the request.
     pub fn unless_abandoned<T>(&self, result: Result<T, Unavailable>) -> Result<Option<T>, Unavailable> {
         result.map(Some).or_else(|error| if self.is_set() { Ok(None) } else { Err(error) })
     }
@@ -52,9 +62,9 @@ impl StopFlag {
 const GRACE: Duration = Duration::from_secs(5);
 
 /// Says when to end a campaign.
-pub(super) struct Clock<'a> {
-    watch: &'a Watch,
-    stop: &'a StopFlag,
+pub(super) struct Clock {
+    watch: Watch,
+    stop: StopFlag,
     /// The time limit.
     bound: Option<Duration>,
     /// When a signal was first noticed.
@@ -65,8 +75,8 @@ pub(super) struct Clock<'a> {
     begun: Mutex<u64>,
 }
 
-impl<'a> Clock<'a> {
-    pub(super) const fn new(watch: &'a Watch, stop: &'a StopFlag, bound: Option<Duration>) -> Self {
+impl Clock {
+    pub(super) const fn new(watch: Watch, stop: StopFlag, bound: Option<Duration>) -> Self {
         Self {
             watch,
             stop,
@@ -90,6 +100,22 @@ impl<'a> Clock<'a> {
             *begun = (position + 1).max(*begun);
         }
         position < *begun
+    }
+
+    /// Returns whether the runs in progress are of no use, even if they have a new failure.
+    pub(super) fn is_over(&self) -> bool {
+        self.stop.is_set() || self.is_done.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether the runs of a whole server are abandoned. That is never undone.
+    pub(super) fn abandons_runs(&self) -> bool {
+        self.is_over() || self.is_urgent()
+    }
+
+    /// Abandons the runs of a whole server on this thread once `is_due` holds.
+    pub(super) fn abandon_when(self: &Arc<Self>, is_due: fn(&Self) -> bool) -> Watching {
+        let clock = Arc::clone(self);
+        Watcher::abandon_when(move || is_due(&clock))
     }
 
     /// Returns whether the chunks in progress must end now.

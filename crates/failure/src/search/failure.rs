@@ -4,28 +4,33 @@ use crate::SIM_VERSION;
 use crate::campaign_results::{Campaign, Evidence, FailedRun};
 use crate::determinism;
 use crate::fingerprint::Fingerprint;
+use crate::recordings::Recordings;
 use crate::replay::ReplayError;
 use crate::search::{StopFlag, evidence, scenario_of};
 use seaworthy_checker::violation::Violation;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{IdleSteps, Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{IdleSteps, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 
-/// Describes a failed run. It repeats the run for the evidence, which also confirms its verdict. With
-/// `has_bug` it runs without the injected bug first, and needs evidence only if that fails too.
+/// Gets a failure that is not accepted, before the replay that confirms it. Any thread may call it.
+pub type OnProvisional<'a> = &'a (dyn Fn(&Outcome) + Sync);
+
+/// Describes a failed run. It repeats the run for the evidence, unless `recordings` have it. With `has_bug`
+/// it runs without the injected bug first, and needs evidence only if that fails too.
 pub fn failed_run(
     run: u64,
     scenario: &Scenario,
     limits: Limits,
     outcome: &Outcome,
     has_bug: bool,
+    recordings: &Recordings,
 ) -> Result<FailedRun, Unavailable> {
     let signatures =
         |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
     let fails_without_bug = has_bug && {
         let plain = Scenario { mutation: None, ..scenario.clone() };
-        let plain = Run::unchecked(&plain).seed(outcome.seed).limits(limits).run_for_report()?;
+        let plain = recordings.outcome(&plain, outcome.seed, limits)?;
         plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
     };
 
@@ -33,7 +38,7 @@ pub fn failed_run(
     let evidence = match violation {
         _ if outcome.lacks_verdict() => Evidence::new(),
         Some(violation) if !has_bug || fails_without_bug => {
-            evidence::collect(scenario, outcome, limits, violation)?
+            evidence::collect(scenario, outcome, limits, violation, recordings)?
         }
         _ => Evidence::new(),
     };
@@ -78,15 +83,16 @@ pub(super) fn finding_of(
     limits: Limits,
     outcome: &mut Outcome,
     has_bug: bool,
+    recordings: &Recordings,
 ) -> Result<Option<FailedRun>, Unavailable> {
     if !outcome.verdict.is_failure() && !outcome.lacks_verdict() {
         return Ok(None);
     }
 
-    match failed_run(run, scenario, limits, outcome, has_bug) {
+    match failed_run(run, scenario, limits, outcome, has_bug, recordings) {
         Err(difference) if abilities(scenario).may_diverge => {
             determinism::withhold(outcome, difference);
-            failed_run(run, scenario, limits, outcome, has_bug).map(Some)
+            failed_run(run, scenario, limits, outcome, has_bug, recordings).map(Some)
         }
         described => described.map(Some),
     }
@@ -100,10 +106,12 @@ pub struct ReplayedFailure {
     pub limits: Limits,
     /// The result of the replay.
     pub outcome: Outcome,
+    /// Its runs, for its capsule and its reports.
+    pub recordings: Recordings,
 }
 
 impl ReplayedFailure {
-    /// Makes a failed run again, which must be the same as before.
+    /// Makes a failed run again, which must be the same as before, unless `recordings` have it.
     ///
     /// Returns `None` if the run was abandoned, or if its seed had another meaning in the campaign's version.
     /// Also returns `None` if the run differs now, and either it or its replay has no verdict.
@@ -111,6 +119,7 @@ impl ReplayedFailure {
         found: &FailedRun,
         campaign: &Campaign,
         strategy: Strategy,
+        recordings: Recordings,
         stop: &StopFlag,
     ) -> Result<Option<Self>, ReplayError> {
         if campaign.sim_version != SIM_VERSION {
@@ -118,11 +127,12 @@ impl ReplayedFailure {
         }
 
         let (scenario, limits) = scenario_of(campaign, strategy, found.seed.0);
-        let outcome = Run::unchecked(&scenario).seed(found.seed.0).limits(limits).run_for_report();
+        let _watching = stop.watch(&scenario);
+        let outcome = recordings.outcome(&scenario, found.seed.0, limits);
         let Some(mut outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
 
         if found.digest.check(&outcome).is_err() {
-            determinism::confirm_or_withhold(&scenario, limits, &mut outcome);
+            recordings.confirm_or_withhold(&scenario, limits, &mut outcome);
         }
         if let Err(divergence) = found.digest.check(&outcome) {
             if found.lacks_verdict() || outcome.lacks_verdict() {
@@ -131,13 +141,13 @@ impl ReplayedFailure {
             let node = scenario.implementation;
             return Err(ReplayError::OtherRun { run: found.run, seed: found.seed, node, divergence });
         }
-        Ok(Some(Self { scenario, limits, outcome }))
+        Ok(Some(Self { scenario, limits, outcome, recordings }))
     }
 
     /// Removes the injected bug if another node fails in the same way without it, and returns whether it did.
     /// A regression suite expects a capsule with an injected bug to fail, so that capsule would hide a real
     /// bug.
-    pub fn drop_needless_bug(&mut self) -> bool {
+    pub fn drop_needless_bug(&mut self, stop: &StopFlag) -> bool {
         let signature = |outcome: &Outcome| outcome.violation().map(Violation::signature);
         if self.scenario.implementation.is_none()
             || self.scenario.mutation.is_none()
@@ -145,9 +155,11 @@ impl ReplayedFailure {
         {
             return false;
         }
+        let _watching = stop.watch(&self.scenario);
         let plain = Scenario { mutation: None, ..self.scenario.clone() };
-        match Run::unchecked(&plain).seed(self.outcome.seed).limits(self.limits).run_for_report() {
-            Ok(outcome) if signature(&outcome) == signature(&self.outcome) => {
+        let is_confirmed = |outcome: &Outcome| self.recordings.confirm(&plain, self.limits, outcome).is_ok();
+        match self.recordings.outcome(&plain, self.outcome.seed, self.limits) {
+            Ok(outcome) if signature(&outcome) == signature(&self.outcome) && is_confirmed(&outcome) => {
                 self.scenario = plain;
                 self.outcome = outcome;
                 true

@@ -4,10 +4,11 @@ use crate::campaign_results::FailedRun;
 use crate::determinism;
 use crate::fingerprint::Fingerprint;
 use crate::parallel::{Flow, in_order};
+use crate::recordings::Recordings;
 use crate::replay::Subject;
 use crate::search::failure::finding_of;
 use crate::search::start::TrialStart;
-use crate::search::{Accepted, AcceptedRuns};
+use crate::search::{Accepted, AcceptedRuns, OnProvisional};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
@@ -122,17 +123,29 @@ impl<'a> Sweep<'a> {
     }
 
     /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.
-    pub fn add(&mut self, mut outcome: Outcome, observe: impl FnOnce(&Outcome)) -> Result<(), Unavailable> {
+    pub fn add(
+        &mut self,
+        mut outcome: Outcome,
+        recordings: &Recordings,
+        observe: impl FnOnce(&Outcome),
+    ) -> Result<(), Unavailable> {
         let Subject { scenario, limits, .. } = self.subject;
         let has_bug = self.known.accepted.needs_plain_run();
-        let finding = finding_of(self.runs(), scenario, *limits, &mut outcome, has_bug)?;
+        let finding = finding_of(0, scenario, *limits, &mut outcome, has_bug, recordings)?;
+        self.count(outcome, finding, observe);
+        Ok(())
+    }
+
+    /// Adds the next run with its finding, which gets its number here.
+    fn count(&mut self, outcome: Outcome, finding: Option<FailedRun>, observe: impl FnOnce(&Outcome)) {
+        let finding = finding.map(|finding| FailedRun { run: self.runs(), ..finding });
         self.digest.word(Fingerprint::of(&outcome).digest);
         self.recognition.clone_from(&outcome.recognition);
         if let Some(run) = &finding
             && self.known.add(run)
         {
             self.caveats.merge(&Caveats::from(&run.idle_steps));
-            return Ok(());
+            return;
         }
 
         observe(&outcome);
@@ -154,7 +167,6 @@ impl<'a> Sweep<'a> {
                 self.caveats.add(&outcome);
             }
         }
-        Ok(())
     }
 
     fn add_withheld(&mut self, outcome: Outcome, finding: FailedRun) {
@@ -171,8 +183,10 @@ impl<'a> Sweep<'a> {
         jobs: usize,
         mut observe: impl FnMut(&Outcome),
         mut on_progress: impl FnMut(u64, u64),
+        on_provisional: OnProvisional<'_>,
     ) -> Result<(), Unavailable> {
         let subject = self.subject;
+        let accepted = self.known.accepted;
         let abilities = abilities(&subject.scenario);
         let first = abilities.start_seed(seeds.start);
         let size = abilities.seeds_per_start();
@@ -180,13 +194,18 @@ impl<'a> Sweep<'a> {
         // One thread makes all runs of a start.
         let work = |index: u64| {
             let start = first + index * size;
-            Some(runs_of_start(subject, start.max(seeds.start)..start.saturating_add(size).min(seeds.end)))
+            let seeds = start.max(seeds.start)..start.saturating_add(size).min(seeds.end);
+            Some(runs_of_start(subject, seeds, accepted, on_provisional))
         };
 
         let start = TrialStart::of_scenario(&subject.scenario);
         let mut result = Ok(());
         in_order((seeds.end - first).div_ceil(size), jobs, work, |_, runs| {
-            result = runs.and_then(|runs| runs.into_iter().try_for_each(|run| self.add(run, &mut observe)));
+            result = runs.map(|runs| {
+                for (outcome, finding) in runs {
+                    self.count(outcome, finding, &mut observe);
+                }
+            });
             on_progress(self.runs(), self.failed());
 
             let has_more = self.runs() < seeds.end - seeds.start;
@@ -199,19 +218,30 @@ impl<'a> Sweep<'a> {
     }
 }
 
-/// Makes and confirms the runs of seeds that share a start.
-fn runs_of_start(subject: &Subject, seeds: Range<u64>) -> Result<Vec<Outcome>, Unavailable> {
+/// Makes, confirms and describes the runs of seeds that share a start.
+fn runs_of_start(
+    subject: &Subject,
+    seeds: Range<u64>,
+    accepted: &Accepted,
+    on_provisional: OnProvisional<'_>,
+) -> Result<Vec<(Outcome, Option<FailedRun>)>, Unavailable> {
     let Subject { scenario, limits, .. } = subject;
     let kept = KeptStart::default();
 
     let run = |seed| {
         let mut outcome =
             Run::unchecked(scenario).seed(seed).limits(*limits).sharing(&kept).run_for_report()?;
+        let recordings = Recordings::default();
         if determinism::needs_replay(scenario, &outcome) {
-            determinism::confirm_or_withhold(scenario, *limits, &mut outcome);
+            if outcome.verdict.is_failure() && !accepted.may_accept(&outcome) {
+                on_provisional(&outcome);
+            }
+            recordings.confirm_or_withhold(scenario, *limits, &mut outcome);
         }
+        let finding =
+            finding_of(0, scenario, *limits, &mut outcome, accepted.needs_plain_run(), &recordings)?;
         // Many outcomes may wait for an earlier one.
-        Ok(Outcome { system_calls: CallLog::default(), ..outcome })
+        Ok((Outcome { system_calls: CallLog::default(), ..outcome }, finding))
     };
     seeds.map(run).collect()
 }

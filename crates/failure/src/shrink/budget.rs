@@ -1,7 +1,7 @@
 //! The budget of a shrink. It counts runs and events, not time, so that every machine gives the same result.
 
 use crate::cost::{Meter, SET_UP};
-use seaworthy_runner::Outcome;
+use seaworthy_runner::{Outcome, Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -52,6 +52,12 @@ impl Budget {
 
     pub(super) fn is_stopped(&self) -> bool {
         self.stop.load(Ordering::Relaxed)
+    }
+
+    /// Abandons the runs of a whole server once the user wants the best result so far.
+    pub(super) fn watch(&self) -> Watching {
+        let stop = Arc::clone(&self.stop);
+        Watcher::abandon_when(move || stop.load(Ordering::Relaxed))
     }
 
     /// Gives up all of the budget except this many events.

@@ -34,6 +34,7 @@ pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, run_reproduction, stalling_functions, up_to};
 
+use crate::recordings::Recordings;
 use crate::words::counted;
 use passes::{Method, Reproduction};
 use plan::Plan;
@@ -139,7 +140,7 @@ pub fn shrink_with_progress(
     limits: Limits,
     observer: impl FnMut(Progress) + 'static,
 ) -> Result<Option<Shrunk>, Unavailable> {
-    shrink_within(EVENTS_MAX, Arc::default(), scenario, seed, limits, observer)
+    shrink_within(EVENTS_MAX, Arc::default(), scenario, seed, limits, &Recordings::default(), observer)
 }
 
 /// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`, which `stop` ends.
@@ -149,10 +150,11 @@ pub(crate) fn shrink_within(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
+    recordings: &Recordings,
     observer: impl FnMut(Progress) + 'static,
 ) -> Result<Option<Shrunk>, Unavailable> {
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
-    let run = Recorded::run(&scenario, seed, limits)?;
+    let run = Recorded::read(&scenario, seed, limits, recordings)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
 
     // The steps of a candidate are generated, and need not have an effect.
@@ -170,6 +172,7 @@ pub(crate) fn shrink_within(
 
     let mut reducer = Reducer::new(&scenario, violation, limits);
     reducer.observer = Box::new(observer);
+    reducer.recordings = recordings.clone();
     reducer.budget.stop = stop;
     reducer.budget.keep(events);
     reducer.lead_up = (!scenario.check_only.is_empty()).then(|| LeadUp::of(&run.outcome, violation));

@@ -1,7 +1,9 @@
 //! A recorded run with everything that a plan needs, and its size.
 
 use super::plan::{self, Counts, FailedRun, Form, Plan, RecordedStall, Recorder, TimedStep};
+use crate::recordings::Recordings;
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_runner::internals::require_verdict;
 use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
 use seaworthy_scenario::{InitialState, Scenario, Step};
 use sim_core::{Span, Stamp};
@@ -40,6 +42,20 @@ pub(super) struct Recorded {
 impl Recorded {
     pub(super) fn run(scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
         Self::run_in(Manner::default(), scenario, seed, limits)
+    }
+
+    /// Does the same as [`Self::run`], but makes the run only if `recordings` lack it.
+    pub(super) fn read(
+        scenario: &Scenario,
+        seed: u64,
+        limits: Limits,
+        recordings: &Recordings,
+    ) -> Result<Self, Unavailable> {
+        let mut recorder = Recorder::of(scenario);
+        let mut done = Vec::new();
+        let outcome = recordings.read(scenario, seed, limits, &mut recorder, Some(&mut done))?;
+        require_verdict(scenario, &outcome)?;
+        Ok(Self { outcome, recorder, done, begins_with: initial_size(scenario) })
     }
 
     fn run_in(manner: Manner, scenario: &Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
@@ -118,8 +134,9 @@ pub(crate) fn by_hand(
     scenario: &Scenario,
     seed: u64,
     limits: Limits,
+    recordings: &Recordings,
 ) -> Result<(ByHand, Size, Outcome), Unavailable> {
-    let run = Recorded::run(scenario, seed, limits)?;
+    let run = Recorded::read(scenario, seed, limits, recordings)?;
     let over = Stamp { number: run.outcome.records, at: run.outcome.at };
     let nothing = Violation::new(Property::Expectation, over, None, String::new());
     let failed = run.failed_run(run.outcome.violation().unwrap_or(&nothing));
@@ -133,8 +150,9 @@ pub(crate) fn by_hand(
 pub(crate) fn stalling_functions(
     scenario: &Scenario,
     limits: Limits,
+    recordings: &Recordings,
 ) -> Result<BTreeMap<String, String>, Unavailable> {
-    let run = Recorded::run(scenario, scenario.seed.0, limits)?;
+    let run = Recorded::read(scenario, scenario.seed.0, limits, recordings)?;
     let frames = run.stalls().iter().flat_map(|one| &one.stall.site.frames);
     Ok(frames.map(|frame| (frame.to_string(), frame.function.clone())).collect())
 }
@@ -157,8 +175,12 @@ pub(crate) fn up_to(
 }
 
 /// Runs a minimal reproduction. Returns its outcome and size.
-pub(crate) fn run_reproduction(scenario: &Scenario, limits: Limits) -> Result<(Outcome, Size), Unavailable> {
-    let run = Recorded::run(scenario, scenario.seed.0, limits)?;
+pub(crate) fn run_reproduction(
+    scenario: &Scenario,
+    limits: Limits,
+    recordings: &Recordings,
+) -> Result<(Outcome, Size), Unavailable> {
+    let run = Recorded::read(scenario, scenario.seed.0, limits, recordings)?;
     let size = run.size_as_reproduction();
     Ok((run.outcome, size))
 }

@@ -3,6 +3,7 @@
 use super::engine::Fake;
 use super::{RESTART, run, scenario};
 use crate::capsule::{Answer, Capsule, Standing};
+use crate::recordings::Recordings;
 use seaworthy_runner::Limits;
 
 #[test]
@@ -14,7 +15,7 @@ fn another_build_is_named_and_counts_as_a_fix_only_after_further_seeds() {
     let capsule = Capsule::parse(&capsule.to_json()).unwrap();
     assert_eq!(Vec::from_iter(capsule.files.files().map(|file| &*file.name)), ["libc.so.6", "server"]);
 
-    let regress = || capsule.regress_with(|| capsule.search_nearby(8)).unwrap();
+    let regress = || capsule.regress_with(&Recordings::default(), || capsule.search_nearby(8)).unwrap();
     let same = regress();
     assert_eq!(same.replayed.answer, Answer::Reproduced);
     assert!(same.search.is_none() && !same.reason.contains("build"), "{}", same.reason);

@@ -2,19 +2,23 @@
 
 mod binaries;
 mod engine;
+mod repetitions;
 mod replays;
 mod shrinks;
 mod starts;
+mod stops;
 
 use crate::campaign_results::{Campaign, CampaignResults};
 use crate::replay::Subject;
 use crate::report::Replay;
-use crate::search::{Accepted, Plan, Seeds, Shard, StopFlag, Sweep, Watch};
+use crate::search::{Accepted, Ending, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Watch};
+use core::cell::Cell;
 use core::num::NonZeroU8;
 use core::ops::Range;
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Watcher};
 use seaworthy_scenario::Scenario;
+use std::sync::{Arc, Mutex};
 
 const IDLE: &str = r#"{ "sleep": "200ms" }"#;
 
@@ -49,7 +53,8 @@ fn sweep(scenario: &Scenario, seeds: Range<u64>, jobs: usize) -> Result<Vec<Outc
     let accepted = Accepted::default();
 
     let mut outcomes = Vec::new();
-    Sweep::new(&subject, &accepted).run(seeds, jobs, |outcome| outcomes.push(outcome.clone()), |_, _| {})?;
+    let observe = |outcome: &Outcome| outcomes.push(outcome.clone());
+    Sweep::new(&subject, &accepted).run(seeds, jobs, observe, |_, _| {}, &|_| {})?;
     Ok(outcomes)
 }
 
@@ -58,31 +63,108 @@ type Progress = Vec<(u64, u64)>;
 
 /// Returns the results of eight drawn runs, and their progress.
 fn campaign(name: &str, threads: usize) -> Result<(CampaignResults, Progress), Unavailable> {
-    let campaign = Campaign {
-        implementation: Some(format!("{name}@1")),
-        within_model: true,
-        chunk_runs: NonZeroU8::new(4),
-        ..Campaign::new("0x1".into(), Strategy::Portfolio.to_string(), None, None)
-    };
-    let plan = Plan {
-        campaign: &campaign,
-        strategy: Strategy::Portfolio,
-        seeds: Seeds::DerivedFrom(1),
-        shard: Shard { index: 0, count: 1 },
-        bound: Some(8),
-        time_limit: None,
-        failures_max: 1,
-        counts_kinds: false,
-        accepted: &Accepted::default(),
-        counts_states: false,
-        threads,
-        program: None,
-        stop: &StopFlag::default(),
-    };
+    let ended = Search { threads, ..Search::of_node(format!("{name}@1"), 8) }.run()?;
+    Ok((ended.results, ended.progress))
+}
 
-    let mut results = CampaignResults::new(campaign.clone(), plan.bound);
-    let mut progress = Vec::new();
-    plan.run(&mut results, None, &Watch::start(), |runs, failed| progress.push((runs, failed)))?;
-    progress.dedup();
-    Ok((results, progress))
+/// What tests vary in a campaign.
+#[derive(Clone)]
+struct Search {
+    campaign: Campaign,
+    seeds: Seeds,
+    runs: u64,
+    failures_max: u64,
+    threads: usize,
+    /// The index of the shard, and their number.
+    shard: (u64, u64),
+    stop: StopFlag,
+}
+
+/// A campaign that has ended.
+struct Ended {
+    results: CampaignResults,
+    summary: Summary,
+    ending: Ending,
+    progress: Progress,
+    /// The seeds of the failures that were announced before their replays.
+    provisional: Vec<u64>,
+}
+
+impl Search {
+    fn of_node(label: String, runs: u64) -> Self {
+        let campaign = Campaign {
+            implementation: Some(label),
+            within_model: true,
+            chunk_runs: NonZeroU8::new(4),
+            ..Campaign::new("0x1".into(), Strategy::Portfolio.to_string(), None, None)
+        };
+        let seeds = Seeds::DerivedFrom(1);
+        Self { campaign, seeds, runs, failures_max: 1, threads: 1, shard: (0, 1), stop: StopFlag::default() }
+    }
+
+    /// Returns the runs of a scenario with the seeds from 1 on.
+    fn of_scenario(scenario: &Scenario, runs: u64) -> Self {
+        let mut search = Self::of_node(scenario.implementation.clone().expect("it has a server"), runs);
+        search.campaign.scenario = Some(Box::new(scenario.clone()));
+        Self { seeds: Seeds::CountedFrom(1), ..search }
+    }
+
+    fn run(&self) -> Result<Ended, Unavailable> {
+        self.resume(CampaignResults::new(self.campaign.clone(), Some(self.runs)))
+    }
+
+    fn resume(&self, mut results: CampaignResults) -> Result<Ended, Unavailable> {
+        let plan = Plan {
+            campaign: &self.campaign,
+            strategy: Strategy::Portfolio,
+            seeds: self.seeds,
+            shard: Shard { index: self.shard.0, count: self.shard.1 },
+            bound: Some(self.runs),
+            time_limit: None,
+            failures_max: self.failures_max,
+            counts_kinds: false,
+            accepted: &Accepted::default(),
+            counts_states: false,
+            threads: self.threads,
+            program: None,
+            stop: &self.stop,
+        };
+
+        let mut progress = Vec::new();
+        let provisional = Mutex::new(Vec::new());
+        let announce = |outcome: &Outcome| provisional.lock().expect(UNPOISONED).push(outcome.seed);
+        let on_progress = |runs, failed| progress.push((runs, failed));
+        let summary = plan.run(&mut results, None, &Watch::start(), on_progress, &announce)?;
+
+        progress.dedup();
+        let ending = plan.ending(&results, summary.chunks);
+        Ok(Ended {
+            results,
+            summary,
+            ending,
+            progress,
+            provisional: provisional.into_inner().expect(UNPOISONED),
+        })
+    }
+}
+
+const UNPOISONED: &str = "no test panics under this lock";
+
+/// Returns the result of `work`, and the sorted seeds of the runs that it has made on any thread.
+fn runs_in<T>(work: impl FnOnce() -> T) -> (T, Vec<u64>) {
+    thread_local! {
+        static SEED: Cell<Option<u64>> = const { Cell::new(None) };
+    }
+
+    let seeds = Arc::new(Mutex::new(Vec::new()));
+    let ended = Arc::clone(&seeds);
+    let _watching = Watcher::show_with(move |position| match position {
+        Some(position) => SEED.set(Some(position.seed)),
+        None => ended.lock().expect(UNPOISONED).extend(SEED.take()),
+    });
+
+    let result = work();
+    let mut seeds = seeds.lock().expect(UNPOISONED).clone();
+    seeds.sort_unstable();
+    (result, seeds)
 }

@@ -17,6 +17,7 @@ use crate::{Exit, Failure};
 use core::time::Duration;
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::search::{Accepted, AcceptedRuns, SHOWN_MAX, Sweep, Watch};
@@ -214,8 +215,10 @@ fn run_one(
     } else {
         let trace = args.trace.as_deref();
         let html = args.html.as_deref();
+        let recordings = &Recordings::default();
         let play = Play {
             subject,
+            recordings,
             trace,
             strace: args.strace.as_deref(),
             html,
@@ -225,7 +228,7 @@ fn run_one(
             expected: None,
         };
         let mut played = play.play(context, output)?;
-        sweep.add(played.outcome.clone(), observe)?;
+        sweep.add(played.outcome.clone(), recordings, observe)?;
         // The replay for the evidence of a failure may have differed.
         if let Some(kind) = sweep.withheld.first() {
             played.outcome.clone_from(&kind.first);

@@ -15,6 +15,7 @@ use crate::{Exit, Failure};
 use core::ops::RangeInclusive;
 use held::HeldWriter;
 use seaworthy_checker::cluster_state::ClusterState;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::KEPT_MAX;
 use seaworthy_text::escaped;
 use seaworthy_view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, record_to_mark, state_of};
@@ -86,6 +87,7 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
 
     Play {
         subject: &subject,
+        recordings: &Recordings::default(),
         trace: Some(&path),
         strace: None,
         html: None,

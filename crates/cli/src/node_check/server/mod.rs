@@ -7,7 +7,7 @@ use super::steps::{START, Step};
 use super::{Report, Verdict};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::{Property, RuleId, Violation};
-use seaworthy_failure::determinism::confirm_always;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{ClientOperation, Declaration, IdleChoice, ServerOffer};
 use seaworthy_runner::{Limits, Run, Unavailable, adapt_written};
@@ -221,7 +221,7 @@ impl Attempt<'_> {
         };
 
         if step.name == CLIENTS {
-            confirm_always(&scenario, Limits::default(), &outcome)?;
+            Recordings::default().confirm_always(&scenario, Limits::default(), &outcome)?;
         }
 
         // What the client gets is the subject of the next step.

@@ -14,11 +14,13 @@ use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Conditions, Replay};
 use seaworthy_failure::save::{self, Destination};
 use seaworthy_failure::search::{Accepted, ReplayedFailure, Review};
 use seaworthy_failure::words::shown;
-use seaworthy_runner::{self as execute, Limits, Verdict};
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::{Limits, Verdict};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 use seaworthy_view::Records;
@@ -193,7 +195,7 @@ impl<'a> FailureKind<'a> {
     fn minimal_conditions(&self) -> Option<Value> {
         let run = self.replayed.as_ref().filter(|run| run.outcome.happened.server.is_some())?;
         let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
-        let outcome = execute::Run::unchecked(scenario).limits(run.limits).run().ok()?;
+        let outcome = run.recordings.run(scenario, run.limits).ok()?;
         Some(Conditions::of(scenario, &outcome)?.json())
     }
 
@@ -265,11 +267,12 @@ pub(super) fn replay<'a>(
 ) -> Result<FailureKind<'a>, Failure> {
     let found = group.shortest;
     let mut replay = replay_command(campaign, input);
-    if campaign.abilities().may_diverge {
+    let recordings = input.examples.recordings_of(found);
+    if campaign.abilities().may_diverge && recordings.is_empty() && !input.stop.is_set() {
         let what = if found.lacks_verdict() { "run without a verdict" } else { "failure" };
         output.info(&format!("replaying the {what} with seed {}", found.seed));
     }
-    let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, input.stop)? else {
+    let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, recordings, input.stop)? else {
         return Ok(FailureKind::recorded(group, &replay, input.accepted));
     };
 
@@ -277,7 +280,9 @@ pub(super) fn replay<'a>(
     if let Some(written) = input.written {
         run.scenario.attachments.clone_from(&written.attachments);
     }
-    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none()) && run.drop_needless_bug() {
+    if campaign.scenario.as_ref().is_none_or(|file| file.mutation.is_none())
+        && run.drop_needless_bug(input.stop)
+    {
         output.warn(if found.lacks_verdict() {
             "warning: this run has no verdict without the injected bug either"
         } else {
@@ -316,15 +321,16 @@ pub(super) fn save(
         if !shrinks(args, input, one) {
             return Ok(());
         }
-        match capsules::shrink_until(input.stop, capsule, output) {
+        match capsules::shrink_until(input.stop, capsule, &run.recordings, output) {
             // A replay has confirmed the whole run, and other kinds are still to be reported.
-            Err(error) if execute::build::abilities(&run.scenario).may_diverge => {
+            Err(error) if abilities(&run.scenario).may_diverge => {
                 output.warn(&format!("the failure was not shrunk: {error}"));
             }
             Err(error) => return Err(error),
             Ok(_) => {}
         }
-        match input.stop.unless_abandoned(input.accepted.review(capsule))? {
+        let _watching = input.stop.watch(&run.scenario);
+        match input.stop.unless_abandoned(input.accepted.review(capsule, &run.recordings))? {
             Some(Review::Kept(run)) => minimal = run,
             Some(Review::Removed) => {
                 output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
@@ -336,7 +342,10 @@ pub(super) fn save(
 
     let heading = &capsules::headings(input.nodes.context);
     let destination = Destination { folder: &args.capsules, name: None, heading };
-    let saved = save::save(&run.scenario, &run.outcome, run.limits, destination, shrink)?;
+    // After a signal, a run that is too long to be recorded gets no capsule.
+    let _watching = input.stop.is_set().then(|| input.stop.watch(&run.scenario));
+    let saved = save::save(&run.scenario, &run.outcome, run.limits, &run.recordings, destination, shrink);
+    let saved = input.stop.unless_abandoned(saved)?.flatten();
     one.saved = saved.map(|saved| SavedCapsule::of(saved, output));
     one.minimal = minimal;
     Ok(())
@@ -358,7 +367,7 @@ fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failu
     let Some(run) = &one.replayed else { return Ok(()) };
     let lines = if let Some(reproduction) = one.shrunk() {
         let scenario = Scenario { expect: Expect::Pass, ..reproduction.scenario.clone() };
-        let outcome = execute::Run::unchecked(&scenario).limits(run.limits).run()?;
+        let outcome = run.recordings.run(&scenario, run.limits)?;
         report::verdict_lines(&scenario, &outcome)
     } else {
         output.line("in the whole run, which was not shrunk:")?;
@@ -388,8 +397,13 @@ pub(super) fn find_harm(
 }
 
 /// Prints the stalls that a minimal reproduction needs.
-fn print_stalls(scenario: &Scenario, limits: Limits, output: &mut Output) -> Result<(), Failure> {
-    let outcome = execute::Run::unchecked(scenario).limits(limits).run()?;
+fn print_stalls(
+    scenario: &Scenario,
+    limits: Limits,
+    recordings: &Recordings,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    let outcome = recordings.run(scenario, limits)?;
     let Some(violation) = outcome.violation() else { return Ok(()) };
     let records = Records::whole(scenario.nodes, &outcome.happened.evidence);
     for line in records.last_stalls(violation, outcome.happened.stalls) {
@@ -428,8 +442,10 @@ pub(super) fn print_saved(
         }
         if let Some(reproduction) = &capsule.story {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
-            if !defers_finding && one.replayed.as_ref().is_some_and(|run| run.outcome.happened.stalls > 0) {
-                print_stalls(&reproduction.scenario, capsule.limits(), output)?;
+            if let Some(run) = one.replayed.as_ref().filter(|run| run.outcome.happened.stalls > 0)
+                && !defers_finding
+            {
+                print_stalls(&reproduction.scenario, capsule.limits(), &run.recordings, output)?;
             }
             if path.is_none() {
                 output.raw(reproduction.scenario.to_text().as_bytes())?;

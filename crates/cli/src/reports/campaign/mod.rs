@@ -23,7 +23,7 @@ use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::{self, Replay};
-use seaworthy_failure::search::{Accepted, AcceptedRuns, StopFlag};
+use seaworthy_failure::search::{Accepted, AcceptedRuns, Examples, StopFlag};
 use seaworthy_failure::undecided;
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
@@ -64,6 +64,8 @@ pub(crate) struct ReportInput<'a> {
     pub(crate) extent: &'a Extent,
     pub(crate) nodes: &'a Nodes<'a>,
     pub(crate) stop: &'a StopFlag,
+    /// The runs that need not be made again.
+    pub(crate) examples: &'a Examples,
     pub(crate) accepted: &'a Accepted,
     /// The comparison with `--baseline`.
     pub(crate) compared: Option<&'a Compared>,
@@ -293,7 +295,7 @@ fn recognition(results: &CampaignResults) -> Option<Recognition> {
     results.tally().recognition.or_else(declared)
 }
 
-fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
+pub(crate) fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
     Replay {
         capsule: None,
         program: program(),

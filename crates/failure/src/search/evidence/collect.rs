@@ -1,14 +1,15 @@
-//! Replays a failed run, and collects what led up to its first violation.
+//! Collects what led up to the first violation of a failed run.
 
 use super::event::{Event, EventFinder};
 use crate::campaign_results::{Evidence, EvidenceKind};
 use crate::determinism;
+use crate::recordings::Recordings;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
 use seaworthy_checker::violation::{RuleId, Violation};
 use seaworthy_node::{Program, Setting};
-use seaworthy_runner::internals::is_flow;
-use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, build};
+use seaworthy_runner::internals::{is_flow, require_verdict};
+use seaworthy_runner::{Done, Limits, Outcome, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::BTreeMap;
@@ -35,12 +36,14 @@ pub const CLOCK_JUMP: &str = "set_clock jump";
 const LINES_MAX: usize = 32;
 const CHARACTERS_MAX: usize = 160;
 
-/// Returns the evidence of a run with this violation. Fails if the replay of a native program differs.
+/// Returns the evidence of a run with this violation. Replays the run unless `recordings` have it, and fails
+/// if the replay of a native program differs.
 pub fn collect(
     scenario: &Scenario,
     outcome: &Outcome,
     limits: Limits,
     violation: &Violation,
+    recordings: &Recordings,
 ) -> Result<Evidence, Unavailable> {
     let mut cluster = ClusterState::new(scenario.nodes);
     for (node, disk) in build::disks::beginnings(scenario) {
@@ -55,8 +58,8 @@ pub fn collect(
         stalled: Vec::new(),
     };
     let mut log = Vec::new();
-    let run = Run::unchecked(scenario).seed(outcome.seed).limits(limits);
-    let again = run.observer(&mut collector).log(&mut log).run()?;
+    let again = recordings.read(scenario, outcome.seed, limits, &mut collector, Some(&mut log))?;
+    require_verdict(scenario, &again)?;
     determinism::compare(scenario, outcome, &again)?;
 
     for ((node, event), age) in core::mem::take(&mut collector.events) {

@@ -13,6 +13,7 @@ use super::lead_up::LeadUp;
 use super::plan::{Form, Plan, since_begin};
 use super::{DiskTrial, Progress, Recorded, Size};
 use crate::determinism;
+use crate::recordings::Recordings;
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
 use seaworthy_node::{Abilities, Declaration};
@@ -76,6 +77,8 @@ pub(super) struct Reducer {
     pub(super) nearest: Nearest,
     pub(super) from: End,
     pub(super) budget: Budget,
+    /// Gets the runs of the reproductions, for their reports.
+    pub(super) recordings: Recordings,
     /// Learns the progress after each candidate.
     pub(super) observer: Box<dyn FnMut(Progress)>,
     progress: Progress,
@@ -113,6 +116,7 @@ impl Reducer {
             nearest: Nearest::Oldest,
             from: End::Last,
             budget: Budget::of(scenario),
+            recordings: Recordings::default(),
             observer: Box::new(|_| {}),
             progress: Progress::default(),
             kept_start: KeptStart::default(),
@@ -234,6 +238,7 @@ impl Reducer {
         limits: Limits,
         observer: &mut dyn Observer<MessageFacts, Note>,
     ) -> Option<(Outcome, Vec<Done>)> {
+        let _watching = self.budget.watch();
         let manner = match form {
             Form::ByHand | Form::Timed => Manner::AsNear(self.nearest),
             Form::Written => Manner::Strict,
@@ -269,6 +274,7 @@ impl Reducer {
         scenario: &Scenario,
         mut observer: W,
     ) -> Option<W> {
+        let _watching = self.budget.watch();
         let outcome = Run::unchecked(scenario).limits(self.limits).observer(&mut observer).run().ok()?;
         self.budget.pay(&outcome);
         Some(observer)
@@ -279,6 +285,7 @@ impl Reducer {
         if self.budget.is_spent() || limits.events_max > self.budget.left() {
             return None;
         }
+        let _watching = self.budget.watch();
         let run = Recorded::run(scenario, scenario.seed.0, limits).ok()?;
         self.budget.pay(&run.outcome);
         Some(run)
@@ -317,8 +324,8 @@ impl Reducer {
             .filter(|read| *read == reproduction)?;
         let read = Scenario { origin: reproduction.origin, attachments: reproduction.attachments, ..read };
 
-        let once = Recorded::run(&read, read.seed.0, self.limits).ok()?;
-        let again = Run::unchecked(&read).limits(self.limits).run().ok()?;
+        let once = Recorded::read(&read, read.seed.0, self.limits, &self.recordings).ok()?;
+        let again = determinism::replay(&read, self.limits, &once.outcome).run().ok()?;
         self.budget.runs += 2;
         if let Err(divergence) = determinism::compare(&read, &once.outcome, &again) {
             self.divergence = Some(divergence);

@@ -3,25 +3,32 @@
 //! A chunk is a fixed number of consecutive runs, and depends only on the campaign and its own number. Chunks
 //! finish in any order, and join the results in order. So threads, interruptions and shards change no result.
 //!
+//! A signal or the time limit cuts the chunks in progress. The runs of a whole server are slow, so those in
+//! progress are abandoned, all finished ones are kept, and a later command goes on within each chunk.
+//!
 //! The results list a run without a verdict among the failures. It does not count as one, and ends the
 //! campaign only if the node cannot start at all.
 
+mod chunk;
+
 use crate::campaign_results::file::{FileError, ResultsFile};
-use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun, MEASURED_RUNS_MAX, RunFigures};
-use crate::determinism::{self, Nondeterminism};
+use crate::campaign_results::{Campaign, CampaignResults, Chunk, FailedRun};
+use crate::determinism::Nondeterminism;
 use crate::parallel::{Flow, in_order};
+use crate::recordings::Recordings;
 use crate::replay::ReplayError;
 use crate::search::clock::Clock;
 use crate::search::counter::{Count, RunCounter};
+use crate::search::examples::ConfirmedKinds;
 use crate::search::failure::finding_of;
 use crate::search::shard::PendingChunks;
 use crate::search::start::TrialStart;
-use crate::search::{Accepted, Shard, StopFlag, Watch, scenario_of};
+use crate::search::{Accepted, Examples, OnProvisional, Shard, StopFlag, Watch, scenario_of};
+use chunk::{FinishedChunk, Worker};
 use core::time::Duration;
-use seaworthy_fuzz::{Coverage, States, Strategy, run_seed};
-use seaworthy_process::{Pipeline, Program};
-use seaworthy_runner::{self as execute, KeptStart, Unavailable, Verdict};
-use seaworthy_scenario::End;
+use seaworthy_fuzz::{States, Strategy, run_seed};
+use seaworthy_process::Program;
+use seaworthy_runner::{self as execute, Unavailable};
 use sim_core::order::set_of;
 use std::sync::Arc;
 
@@ -78,6 +85,8 @@ pub struct Summary {
     pub write_error: Option<FileError>,
     /// Whether it has ended because the node cannot start.
     pub cannot_start: bool,
+    /// The recorded runs that its report will show.
+    pub examples: Examples,
 }
 
 /// How far a campaign has come.
@@ -87,29 +96,12 @@ pub enum Ending {
     Complete,
     /// It was asked to stop before its last run.
     Interrupted,
-    /// The time limit came before the first run.
+    /// The time limit came before the end of the first run.
     NoTime,
     /// It has no chunk for this shard.
     EmptyShard,
     /// The results had every planned run already.
     DoneEarlier,
-}
-
-/// What a chunk needs of one run.
-struct FinishedRun {
-    outcome: execute::Outcome,
-    ends_live: bool,
-    failed: Option<FailedRun>,
-    /// The states that it reached, if they are counted.
-    states: Option<States>,
-}
-
-/// The runs of a chunk.
-struct FinishedChunk {
-    chunk: Chunk,
-    states: States,
-    /// Why its next run cannot be made.
-    error: Option<Unavailable>,
 }
 
 impl Plan<'_> {
@@ -123,9 +115,10 @@ impl Plan<'_> {
         mut file: Option<ResultsFile>,
         watch: &Watch,
         on_progress: impl FnMut(u64, u64) + Send,
+        on_provisional: OnProvisional<'_>,
     ) -> Result<Summary, Unavailable> {
-        let clock = Clock::new(watch, self.stop, self.time_limit);
-        let mut summary = self.run_chunks(results, &mut file, &clock, on_progress)?;
+        let clock = Arc::new(Clock::new(*watch, self.stop.clone(), self.time_limit));
+        let mut summary = self.run_chunks(results, &mut file, &clock, on_progress, on_provisional)?;
 
         if let Some(file) = file
             && summary.write_error.is_none()
@@ -140,8 +133,9 @@ impl Plan<'_> {
         &self,
         results: &mut CampaignResults,
         file: &mut Option<ResultsFile>,
-        clock: &Clock<'_>,
+        clock: &Arc<Clock>,
         mut on_progress: impl FnMut(u64, u64) + Send,
+        on_provisional: OnProvisional<'_>,
     ) -> Result<Summary, Unavailable> {
         let mut summary = Summary::default();
         let mut failed = self.count_new(results.failed());
@@ -149,60 +143,72 @@ impl Plan<'_> {
             return Ok(summary);
         }
 
-        let start = TrialStart::of_campaign(self.campaign);
+        let start = &TrialStart::of_campaign(self.campaign);
         let mut runs = results.runs();
-        let counter = RunCounter::new(Count { runs, failed }, &mut on_progress);
+        let counter = &RunCounter::new(Count { runs, failed }, &mut on_progress);
+        let confirmed = ConfirmedKinds::default();
+        let worker = Worker { plan: self, clock, counter, start, confirmed, on_provisional };
+
+        let is_slow = self.campaign.is_of_opaque_node();
         let (wanted, pending) = self.pending(results);
         let work = |position: u64| {
-            let chunk = pending.chunk(position);
-            clock
-                .may_begin(position)
-                .then(|| self.chunk(chunk, wanted.length(chunk), clock, &counter, &start))
+            let number = pending.chunk(position);
+            let begun = match wanted.chunk(number) {
+                Some(begun) if is_slow => begun.clone(),
+                _ => Chunk { number, ..Chunk::default() },
+            };
+            clock.may_begin(position).then(|| worker.complete(begun, wanted.length(number)))
         };
 
         let mut unavailable = None;
         let mut was_cut = false;
-        in_order(pending.count, self.threads, work, |_, FinishedChunk { chunk, states: reached, error }| {
+        in_order(pending.count, self.threads, work, |_, finished| {
+            let FinishedChunk { chunk, added, states: reached, examples, error } = finished;
             unavailable = error;
             // The failures of a server before such an error took too long to be dropped.
-            if unavailable.is_some()
-                && !(self.campaign.is_of_opaque_node() && self.count_new(&chunk.failed) > 0)
-            {
+            if unavailable.is_some() && !(is_slow && added.failed > 0) {
+                clock.finish();
                 return Flow::Stop;
             }
+            let follows_gap = was_cut;
             // Its first run was abandoned.
-            if chunk.runs == 0 {
-                return Flow::Stop;
+            if added.runs == 0 {
+                was_cut = true;
+                return if is_slow { Flow::Continue } else { Flow::Stop };
             }
-            // A chunk after one that was cut leaves a gap in the results. Only a new finding is worth that.
-            if was_cut && chunk.failed.iter().all(|run| self.accepted.accepts(run)) {
+            // A gap in the results is worth only a new finding, or the slow runs of a server.
+            if follows_gap && !is_slow && chunk.failed.iter().all(|run| self.accepted.accepts(run)) {
                 return Flow::Continue;
             }
 
             summary.states.add(&reached);
+            summary.examples.merge(examples, self.accepted);
             summary.chunks += 1;
             // This may replace a chunk that an earlier command did not finish.
             let before = results.chunk(chunk.number);
             let (runs_before, failed_before) =
                 before.map_or((0, 0), |it| (it.runs, self.count_new(&it.failed)));
-            let added = Count { runs: chunk.runs, failed: self.count_new(&chunk.failed) };
-            runs = runs - runs_before + added.runs.max(runs_before);
-            failed = failed - failed_before + added.failed.max(failed_before);
+            runs = runs - runs_before + chunk.runs.max(runs_before);
+            failed = failed - failed_before + self.count_new(&chunk.failed).max(failed_before);
             counter.add_chunk(added, Count { runs, failed });
 
             was_cut |= chunk.runs < wanted.length(chunk.number);
             // Cannot fail: the results do not have this chunk, or another part of it.
             let _ = results.add(chunk.clone());
-            if let Some(file) = file {
+
+            // An interrupted campaign is no pass, and a failure after the gap would end it too early when it
+            // is resumed. That of a server is reported, but stays out of the file.
+            let is_interrupted = was_cut && self.stop.is_set();
+            let is_enough = self.is_enough(failed, results.failed());
+            if let Some(file) = file
+                && !(is_slow && is_interrupted && follows_gap && is_enough)
+            {
                 summary.write_error = file.add(&chunk, results).err();
             }
 
-            // An interrupted campaign is no pass, and a failure after the gap would end it too early when it
-            // is resumed.
-            let is_interrupted = was_cut && self.stop.is_set();
-            summary.cannot_start = self.cannot_start(&chunk, &start);
+            summary.cannot_start = worker.cannot_start(&chunk);
             let has_error = unavailable.is_some() || summary.write_error.is_some() || summary.cannot_start;
-            if self.is_enough(failed, results.failed()) || is_interrupted || has_error {
+            if is_enough || (is_interrupted && !is_slow) || has_error {
                 clock.finish();
                 return Flow::Stop;
             }
@@ -228,12 +234,6 @@ impl Plan<'_> {
         !run.lacks_verdict() && !self.accepted.accepts(run)
     }
 
-    /// Returns whether a chunk has only runs without a verdict so far, because the node cannot start.
-    fn cannot_start(&self, chunk: &Chunk, start: &TrialStart) -> bool {
-        let is_new = |run: &FailedRun| run.lacks_verdict() && !self.accepted.accepts(run);
-        chunk.tally.runs == 0 && chunk.failed.iter().all(is_new) && start.fails()
-    }
-
     /// Returns how many of these failures are not accepted.
     fn count_new<'a>(&self, failed: impl IntoIterator<Item = &'a FailedRun>) -> u64 {
         failed.into_iter().filter(|run| self.is_new_failure(run)).count() as u64
@@ -256,31 +256,6 @@ impl Plan<'_> {
         let wanted = results.with_bound(self.bound);
         let pending = PendingChunks::of(&wanted, self.shard);
         (wanted, pending)
-    }
-
-    /// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program
-    /// that declares `pipelining` serves several at once. If it fails there, the remaining ones are made one
-    /// by one.
-    fn run_in_order<R: Send>(
-        &self,
-        count: u64,
-        run: impl Fn(u64) -> Option<R> + Sync,
-        mut take: impl FnMut(R) -> Flow,
-    ) {
-        let mut taken = 0;
-        let mut flow = Flow::Continue;
-
-        if let Some(pipeline) = self.program.and_then(|program| program.pipeline()) {
-            let shared = |index| pipeline.run(|| run(index)).flatten();
-            in_order(count, Pipeline::RUNS, shared, |_, result| {
-                taken += 1;
-                flow = take(result);
-                flow
-            });
-        }
-        if flow == Flow::Continue {
-            in_order(count - taken, 1, |index| run(taken + index), |_, result| take(result));
-        }
     }
 
     /// Returns how far the campaign came with a command that ran `chunks` chunks.
@@ -323,7 +298,7 @@ impl Plan<'_> {
 
             let Some(mut first) = run()? else { break };
             // A new failure is replayed anyway, before it is reported.
-            let finding = finding_of(0, &scenario, limits, &mut first, false)?;
+            let finding = finding_of(0, &scenario, limits, &mut first, false, &Recordings::default())?;
             let is_new = finding.is_some_and(|run| !self.accepted.accepts(&run));
             if is_new || self.stop.is_set() {
                 break;
@@ -335,86 +310,5 @@ impl Plan<'_> {
             }
         }
         Ok(())
-    }
-
-    /// Runs a chunk, until it has enough new failures, no run can be made, or `clock` ends it.
-    fn chunk(
-        &self,
-        number: u64,
-        length: u64,
-        clock: &Clock<'_>,
-        counter: &RunCounter<'_>,
-        start: &TrialStart,
-    ) -> FinishedChunk {
-        let mut chunk = Chunk { number, ..Chunk::default() };
-        let mut states = States::default();
-        let mut new = 0;
-        let mut error = None;
-
-        let first = number * self.campaign.runs_per_chunk();
-        let is_slow = self.campaign.is_of_opaque_node();
-        let kept = KeptStart::default();
-        let run = |offset| {
-            let finished =
-                (offset == 0 || !clock.is_urgent()).then(|| self.run_one(first + offset, &kept))?;
-            // The signal may have reached the program too.
-            if self.stop.is_set() && finished.as_ref().is_ok_and(|run| run.outcome.lacks_verdict()) {
-                return None;
-            }
-            self.stop.unless_abandoned(finished).transpose()
-        };
-
-        self.run_in_order(length, run, |finished| {
-            let finished = match finished {
-                Ok(finished) => finished,
-                Err(unavailable) => {
-                    error = Some(unavailable);
-                    return Flow::Stop;
-                }
-            };
-
-            if let Some(reached) = &finished.states {
-                states.add(reached);
-            }
-            let is_new = self.count_new(&finished.failed) > 0;
-            new += u64::from(is_new);
-            if finished.failed.is_none() && first + chunk.runs < MEASURED_RUNS_MAX {
-                chunk.figures.push(RunFigures::of(&finished.outcome));
-            }
-            match finished.failed {
-                None => chunk.tally.add(&finished.outcome, finished.ends_live),
-                Some(found) => chunk.failed.push(found),
-            }
-            chunk.runs += 1;
-            if is_slow {
-                counter.add_run(is_new);
-            }
-            let is_over = self.is_enough(new, &chunk.failed) || self.cannot_start(&chunk, start);
-            if is_over { Flow::Stop } else { Flow::Continue }
-        });
-
-        FinishedChunk { chunk, states, error }
-    }
-
-    fn run_one(&self, run: u64, kept: &KeptStart) -> Result<FinishedRun, Unavailable> {
-        let seed = self.seed_of(run);
-        let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
-        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits).sharing(kept);
-        let (mut outcome, states) = if self.counts_states {
-            let mut coverage = Coverage::new(scenario.nodes);
-            (plain.observer(&mut coverage).run_for_report()?, Some(coverage.states()))
-        } else {
-            (plain.run_for_report()?, None)
-        };
-
-        // The replay for its evidence confirms a failure, unless that comes from the injected bug.
-        let has_bug = self.campaign.mutation.is_some();
-        let needs_replay = run == 0 || determinism::needs_replay(&scenario, &outcome);
-        if needs_replay && (has_bug || outcome.verdict != Verdict::Failed) {
-            determinism::confirm_or_withhold(&scenario, limits, &mut outcome);
-        }
-
-        let failed = finding_of(run, &scenario, limits, &mut outcome, has_bug)?;
-        Ok(FinishedRun { outcome, ends_live: matches!(scenario.end, End::Live(_)), failed, states })
     }
 }

@@ -1,0 +1,249 @@
+//! Keeps the records of slow runs, so that no analysis makes such a run again.
+//!
+//! The evidence of a failure, its capsule, its HTML report and its shrink all read the records of one run. A
+//! Raft is so fast that each of them makes the run again. A node that may diverge is a native server, whose
+//! run can take minutes: it is recorded once, and replayed once to confirm it.
+//!
+//! Recordings last only for the work on one failure, because a binary may change between two commands.
+
+use crate::determinism;
+use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_checker::violation::Property;
+use seaworthy_runner::build::abilities;
+use seaworthy_runner::internals::require_verdict;
+use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, Verdict};
+use seaworthy_scenario::{Expect, Scenario, Seed};
+use sim_core::{Interest, Observer, Stamp};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+/// The most records of a run that are kept, to bound memory. A longer run is made again for each reader.
+pub const RECORDS_MAX: usize = 1_000_000;
+
+/// The recorded runs of one failure. Clones share them.
+#[derive(Clone, Default)]
+pub struct Recordings(Arc<Mutex<Vec<Recording>>>);
+
+struct Recording {
+    scenario: Scenario,
+    limits: Limits,
+    outcome: Outcome,
+    tape: Tape,
+    /// What the comparison with a second run has shown.
+    comparison: Option<Result<(), Unavailable>>,
+}
+
+/// The records and the steps of a run.
+#[derive(Default)]
+pub(crate) struct Tape {
+    records: Records,
+    steps: Vec<Done>,
+}
+
+/// All records of a run, or `None` if they are too many.
+struct Records(Option<Vec<(Stamp, Record)>>);
+
+impl Default for Records {
+    fn default() -> Self {
+        Self(Some(Vec::new()))
+    }
+}
+
+impl Observer<MessageFacts, Note> for Records {
+    fn observe(&mut self, stamp: Stamp, record: &Record) {
+        match &mut self.0 {
+            Some(records) if records.len() < RECORDS_MAX => records.push((stamp, record.clone())),
+            too_many => *too_many = None,
+        }
+    }
+}
+
+impl Tape {
+    /// Returns a run that fills this tape.
+    pub(crate) fn attach<'a>(&'a mut self, run: Run<'a>) -> Run<'a> {
+        run.observer(&mut self.records).log(&mut self.steps)
+    }
+}
+
+impl Recording {
+    /// Returns whether this is the run of a scenario, except perhaps for its verdict.
+    fn is_of(&self, scenario: &Scenario, seed: u64, limits: Limits) -> bool {
+        let events_max = [self.limits, limits].map(|limits| limits.within(scenario).events_max);
+        let has_same_end =
+            events_max[0] == events_max[1] || events_max.iter().all(|max| self.outcome.stats.events < *max);
+
+        // Reports show a demanded violation as a failure. A demand for a failed step also changes caveats.
+        let Scenario { expect, shows, .. } = &self.scenario;
+        let drops_demand = scenario.expect == Expect::Pass
+            && *expect != Expect::Violation(Property::Expectation)
+            && self.outcome.violation().is_some();
+
+        self.outcome.seed == seed
+            && has_same_end
+            && (scenario.expect == *expect || drops_demand)
+            && self.scenario
+                == Scenario { seed: Seed(seed), expect: *expect, shows: shows.clone(), ..scenario.clone() }
+    }
+
+    /// Returns the outcome for a scenario that [has this run](Self::is_of).
+    fn outcome_for(&self, scenario: &Scenario) -> Outcome {
+        let verdict = match self.outcome.verdict {
+            Verdict::FailedAsExpected(_) if scenario.expect == Expect::Pass => Verdict::Failed,
+            verdict => verdict,
+        };
+        Outcome { verdict, ..self.outcome.clone() }
+    }
+}
+
+impl Recordings {
+    /// Returns the outcome of a run, which may have no verdict. Makes the run unless it is recorded.
+    ///
+    /// # Errors
+    ///
+    /// If the run cannot be made.
+    pub fn outcome(&self, scenario: &Scenario, seed: u64, limits: Limits) -> Result<Outcome, Unavailable> {
+        self.read(scenario, seed, limits, &mut (), None)
+    }
+
+    /// Returns the outcome of a scenario with its own seed, as [`Run::run`] does.
+    ///
+    /// # Errors
+    ///
+    /// If the run cannot be made, or has no verdict.
+    pub fn run(&self, scenario: &Scenario, limits: Limits) -> Result<Outcome, Unavailable> {
+        let outcome = self.outcome(scenario, scenario.seed.0, limits)?;
+        require_verdict(scenario, &outcome).map(|()| outcome)
+    }
+
+    /// Does the same as [`Self::outcome`], shows the records to `observer`, and appends the `steps`.
+    pub(crate) fn read(
+        &self,
+        scenario: &Scenario,
+        seed: u64,
+        limits: Limits,
+        observer: &mut dyn Observer<MessageFacts, Note>,
+        steps: Option<&mut Vec<Done>>,
+    ) -> Result<Outcome, Unavailable> {
+        let run = || Run::unchecked(scenario).seed(seed).limits(limits);
+        if abilities(scenario).may_diverge && !self.has(scenario, seed, limits) {
+            // The observer follows the run itself, in case the tape overflows.
+            let mut tape = Tape::default();
+            let observers = (observer, &mut tape.records);
+            let outcome = run().observer(observers).log(&mut tape.steps).run_for_report()?;
+            if let Some(steps) = steps {
+                steps.extend(tape.steps.iter().cloned());
+            }
+            self.add(scenario, limits, &outcome, tape);
+            return Ok(outcome);
+        }
+
+        let interest = observer.interest();
+        if let Some(recording) = self.all().iter().find(|it| it.is_of(scenario, seed, limits))
+            && (recording.tape.records.0.is_some() || interest == Interest::NONE)
+        {
+            let records = recording.tape.records.0.iter().flatten();
+            for (stamp, record) in records.filter(|(_, record)| interest.has(record.kind())) {
+                observer.observe(*stamp, record);
+            }
+            if let Some(steps) = steps {
+                steps.extend(recording.tape.steps.iter().cloned());
+            }
+            return Ok(recording.outcome_for(scenario));
+        }
+
+        match steps {
+            Some(steps) => run().observer(observer).log(steps).run_for_report(),
+            None => run().observer(observer).run_for_report(),
+        }
+    }
+
+    /// Replays a run if its verdict [needs that](determinism::needs_replay), unless that was done already.
+    ///
+    /// # Errors
+    ///
+    /// If the replay differs, or cannot be made. The run then has no verdict.
+    pub fn confirm(&self, scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<(), Unavailable> {
+        if !determinism::needs_replay(scenario, outcome) {
+            return Ok(());
+        }
+        self.confirm_always(scenario, limits, outcome)
+    }
+
+    /// Replays a run if its node may diverge, whatever its verdict, unless that was done already. Records the
+    /// replay if the run is not recorded.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::confirm`].
+    pub fn confirm_always(
+        &self,
+        scenario: &Scenario,
+        limits: Limits,
+        outcome: &Outcome,
+    ) -> Result<(), Unavailable> {
+        if !abilities(scenario).may_diverge || outcome.lacks_verdict() {
+            return Ok(());
+        }
+
+        let is_it = |it: &Recording| it.is_of(scenario, outcome.seed, limits);
+        let is_same = |it: &Recording| is_it(it) && it.outcome.digest == outcome.digest;
+        if let Some(known) = self.all().iter().find(|it| is_same(it)).and_then(|it| it.comparison.clone()) {
+            return known;
+        }
+
+        let again = if self.has(scenario, outcome.seed, limits) {
+            determinism::replay(scenario, limits, outcome).run()?
+        } else {
+            let mut tape = Tape::default();
+            let again = tape.attach(determinism::replay(scenario, limits, outcome)).run()?;
+            self.add(scenario, limits, &again, tape);
+            again
+        };
+
+        let comparison = determinism::compare(scenario, outcome, &again);
+        for recording in self.all().iter_mut().filter(|it| is_same(it) || comparison.is_err() && is_it(it)) {
+            recording.comparison = Some(comparison.clone());
+        }
+        comparison
+    }
+
+    /// Replays a run as [`Self::confirm_always`] does, and withholds its verdict if the replay differs.
+    pub fn confirm_or_withhold(&self, scenario: &Scenario, limits: Limits, outcome: &mut Outcome) {
+        if let Err(difference) = self.confirm_always(scenario, limits, outcome) {
+            determinism::withhold(outcome, difference);
+        }
+    }
+
+    /// Returns whether no run is recorded.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.all().is_empty()
+    }
+
+    /// Keeps a run that has filled a tape.
+    pub(crate) fn add(&self, scenario: &Scenario, limits: Limits, outcome: &Outcome, tape: Tape) {
+        let scenario = Scenario { seed: Seed(outcome.seed), ..scenario.clone() };
+        self.all().push(Recording { scenario, limits, outcome: outcome.clone(), tape, comparison: None });
+    }
+
+    /// Returns the number of records that are kept.
+    #[cfg(feature = "campaigns")]
+    pub(crate) fn records(&self) -> usize {
+        self.all().iter().filter_map(|it| it.tape.records.0.as_ref()).map(Vec::len).sum()
+    }
+
+    /// Frees the records, and keeps the outcomes.
+    #[cfg(feature = "campaigns")]
+    pub(crate) fn forget_records(&self) {
+        for recording in self.all().iter_mut() {
+            recording.tape.records = Records(None);
+        }
+    }
+
+    fn has(&self, scenario: &Scenario, seed: u64, limits: Limits) -> bool {
+        self.all().iter().any(|it| it.is_of(scenario, seed, limits))
+    }
+
+    fn all(&self) -> MutexGuard<'_, Vec<Recording>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

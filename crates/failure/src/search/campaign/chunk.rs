@@ -1,0 +1,219 @@
+//! Makes the runs of one chunk, and confirms those that need it.
+
+use super::Plan;
+use crate::campaign_results::{Chunk, FailedRun, MEASURED_RUNS_MAX, RunFigures};
+use crate::determinism;
+use crate::parallel::{Flow, in_order};
+use crate::recordings::{Recordings, Tape};
+use crate::search::clock::Clock;
+use crate::search::counter::{Count, RunCounter};
+use crate::search::examples::ConfirmedKinds;
+use crate::search::failure::finding_of;
+use crate::search::start::TrialStart;
+use crate::search::{Examples, OnProvisional, scenario_of};
+use seaworthy_fuzz::{Coverage, States};
+use seaworthy_process::Pipeline;
+use seaworthy_runner::{self as execute, KeptStart, Limits, Outcome, Unavailable};
+use seaworthy_scenario::{End, Scenario};
+use std::sync::Arc;
+
+/// What a chunk needs of one run.
+struct FinishedRun {
+    outcome: Outcome,
+    ends_live: bool,
+    failed: Option<FailedRun>,
+    recordings: Recordings,
+    /// The states that it reached, if they are counted.
+    states: Option<States>,
+}
+
+/// The runs of a chunk.
+pub(super) struct FinishedChunk {
+    pub(super) chunk: Chunk,
+    /// Those that this command has made.
+    pub(super) added: Count,
+    pub(super) states: States,
+    pub(super) examples: Examples,
+    /// Why its next run cannot be made.
+    pub(super) error: Option<Unavailable>,
+}
+
+/// What the threads of a campaign share.
+pub(super) struct Worker<'a, 'c> {
+    pub(super) plan: &'a Plan<'a>,
+    pub(super) clock: &'a Arc<Clock>,
+    pub(super) counter: &'a RunCounter<'c>,
+    pub(super) start: &'a TrialStart,
+    pub(super) confirmed: ConfirmedKinds,
+    pub(super) on_provisional: OnProvisional<'a>,
+}
+
+impl Worker<'_, '_> {
+    /// Adds runs to a chunk, until it has `length` of them or enough new failures, no run can be made, or the
+    /// clock ends it.
+    pub(super) fn complete(&self, mut chunk: Chunk, length: u64) -> FinishedChunk {
+        let Self { plan, clock, .. } = self;
+        let mut added = Count::default();
+        let mut states = States::default();
+        let mut examples = Examples::default();
+        let mut error = None;
+
+        let first = chunk.number * plan.campaign.runs_per_chunk();
+        let next = first + chunk.runs;
+        let earlier_failures = plan.count_new(&chunk.failed);
+        let is_slow = plan.campaign.is_of_opaque_node();
+        let is_abandoned = || is_slow && clock.abandons_runs();
+        let kept = KeptStart::default();
+        let run = |offset| {
+            let may_begin = !is_abandoned() && (offset == 0 || !clock.is_urgent());
+            let finished = may_begin.then(|| self.run_one(next + offset, &kept))?;
+            // An abandoned replay leaves its run without a verdict, and so may a signal to the program.
+            let has_verdict = finished.as_ref().is_ok_and(|run| !run.outcome.lacks_verdict());
+            (has_verdict || !(plan.stop.is_set() || is_abandoned())).then_some(finished)
+        };
+
+        self.run_in_order(length - chunk.runs, run, |finished| {
+            let finished = match finished {
+                Ok(finished) => finished,
+                Err(unavailable) => {
+                    error = Some(unavailable);
+                    return Flow::Stop;
+                }
+            };
+
+            if let Some(reached) = &finished.states {
+                states.add(reached);
+            }
+            let is_new = plan.count_new(&finished.failed) > 0;
+            if finished.failed.is_none() && first + chunk.runs < MEASURED_RUNS_MAX {
+                chunk.figures.push(RunFigures::of(&finished.outcome));
+            }
+            match finished.failed {
+                None => chunk.tally.add(&finished.outcome, finished.ends_live),
+                Some(found) => {
+                    if is_slow {
+                        examples.add(&found, finished.recordings, plan.accepted);
+                    }
+                    chunk.failed.push(found);
+                }
+            }
+            chunk.runs += 1;
+            added.runs += 1;
+            added.failed += u64::from(is_new);
+            if is_slow {
+                self.counter.add_run(is_new);
+            }
+            let is_enough = plan.is_enough(earlier_failures + added.failed, &chunk.failed);
+            if is_enough || self.cannot_start(&chunk) { Flow::Stop } else { Flow::Continue }
+        });
+
+        FinishedChunk { chunk, added, states, examples, error }
+    }
+
+    /// Returns whether a chunk has only runs without a verdict so far, because the node cannot start.
+    pub(super) fn cannot_start(&self, chunk: &Chunk) -> bool {
+        let is_new = |run: &FailedRun| run.lacks_verdict() && !self.plan.accepted.accepts(run);
+        if chunk.tally.runs > 0 || !chunk.failed.iter().all(is_new) {
+            return false;
+        }
+        let _watching = self.clock.abandon_when(Clock::abandons_runs);
+        self.start.fails() && !self.clock.abandons_runs()
+    }
+
+    /// Makes `count` independent runs, and passes their results to `take` as [`in_order`] does. A program
+    /// that declares `pipelining` serves several at once. If it fails there, the remaining ones are made one
+    /// by one.
+    fn run_in_order<R: Send>(
+        &self,
+        count: u64,
+        run: impl Fn(u64) -> Option<R> + Sync,
+        mut take: impl FnMut(R) -> Flow,
+    ) {
+        let mut taken = 0;
+        let mut flow = Flow::Continue;
+
+        if let Some(pipeline) = self.plan.program.and_then(|program| program.pipeline()) {
+            let shared = |index| pipeline.run(|| run(index)).flatten();
+            in_order(count, Pipeline::RUNS, shared, |_, result| {
+                taken += 1;
+                flow = take(result);
+                flow
+            });
+        }
+        if flow == Flow::Continue {
+            in_order(count - taken, 1, |index| run(taken + index), |_, result| take(result));
+        }
+    }
+
+    fn run_one(&self, run: u64, kept: &KeptStart) -> Result<FinishedRun, Unavailable> {
+        let _watching = self.clock.abandon_when(Clock::abandons_runs);
+        let seed = self.plan.seed_of(run);
+        let (scenario, limits) = scenario_of(self.plan.campaign, self.plan.strategy, seed);
+        let recordings = Recordings::default();
+
+        // Once a failure is confirmed, later ones need no replay, so their evidence comes from the first run.
+        let mut tape = Tape::default();
+        let is_recorded = !self.plan.counts_states && !self.confirmed.is_empty();
+        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits).sharing(kept);
+        let (mut outcome, states) = if self.plan.counts_states {
+            let mut coverage = Coverage::new(scenario.nodes);
+            (plain.observer(&mut coverage).run_for_report()?, Some(coverage.states()))
+        } else if is_recorded {
+            (tape.attach(plain).run_for_report()?, None)
+        } else {
+            (plain.run_for_report()?, None)
+        };
+        if is_recorded {
+            recordings.add(&scenario, limits, &outcome, tape);
+        }
+
+        let failed = self.confirm(run, &scenario, limits, &mut outcome, &recordings, is_recorded)?;
+        let ends_live = matches!(scenario.end, End::Live(_));
+        Ok(FinishedRun { outcome, ends_live, failed, recordings, states })
+    }
+
+    /// Replays a run if it needs that, and describes it if it has failed or has no verdict.
+    fn confirm(
+        &self,
+        run: u64,
+        scenario: &Scenario,
+        limits: Limits,
+        outcome: &mut Outcome,
+        recordings: &Recordings,
+        is_recorded: bool,
+    ) -> Result<Option<FailedRun>, Unavailable> {
+        let Plan { campaign, accepted, .. } = self.plan;
+        let has_bug = campaign.mutation.is_some();
+        let describe =
+            |outcome: &mut Outcome| finding_of(run, scenario, limits, outcome, has_bug, recordings);
+
+        // The first run shows at once if a server never repeats itself.
+        let is_sampled = run == 0 || determinism::is_sampled(outcome.seed);
+        if !outcome.verdict.is_failure() || !determinism::needs_replay(scenario, outcome) {
+            if is_sampled {
+                recordings.confirm_or_withhold(scenario, limits, outcome);
+            }
+            return describe(outcome);
+        }
+
+        // The time limit does not drop a failure that may be new.
+        let _watching = self.clock.abandon_when(Clock::is_over);
+        let described = if is_recorded { describe(outcome)? } else { None };
+        if !is_sampled && described.as_ref().is_some_and(|found| self.confirmed.cover(found, accepted)) {
+            return Ok(described);
+        }
+
+        let is_accepted = described.map(|found| accepted.accepts(&found));
+        let _watching = (is_accepted == Some(true)).then(|| self.clock.abandon_when(Clock::abandons_runs));
+        if !is_accepted.unwrap_or_else(|| accepted.may_accept(outcome)) && !outcome.lacks_verdict() {
+            (self.on_provisional)(outcome);
+        }
+        recordings.confirm_or_withhold(scenario, limits, outcome);
+
+        let failed = describe(outcome)?;
+        if let Some(found) = failed.as_ref().filter(|found| !found.lacks_verdict()) {
+            self.confirmed.add(found, accepted);
+        }
+        Ok(failed)
+    }
+}
