@@ -3,7 +3,7 @@
 //! A native program runs on the real processor, which has a few sources of randomness that no simulator can
 //! intercept. So each of its failures is replayed before it is reported, and so is a sample of its passes.
 //! The seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has
-//! no verdict. A replay makes its own start, so it also checks a run that began with a copy.
+//! no verdict. A replay begins with a cluster that has formed apart from that of the run before it.
 //!
 //! `recordings.rs` makes that replay only once. A campaign leaves it out for most failures of a
 //! kind that is confirmed already (`search/examples.rs`).

@@ -14,7 +14,7 @@ use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CallLog, CaveatLine, Caveats, KeptStart, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{CallLog, CaveatLine, Caveats, Outcome, Run, Unavailable, Verdict};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.
@@ -188,8 +188,8 @@ impl<'a> Sweep<'a> {
         let subject = self.subject;
         let accepted = self.known.accepted;
         let abilities = abilities(&subject.scenario);
-        let first = abilities.start_seed(seeds.start);
         let size = abilities.seeds_per_start();
+        let first = seeds.start - seeds.start % size;
 
         // One thread makes all runs of a start.
         let work = |index: u64| {
@@ -226,11 +226,9 @@ fn runs_of_start(
     on_provisional: OnProvisional<'_>,
 ) -> Result<Vec<(Outcome, Option<FailedRun>)>, Unavailable> {
     let Subject { scenario, limits, .. } = subject;
-    let kept = KeptStart::default();
 
     let run = |seed| {
-        let mut outcome =
-            Run::unchecked(scenario).seed(seed).limits(*limits).sharing(&kept).run_for_report()?;
+        let mut outcome = Run::unchecked(scenario).seed(seed).limits(*limits).run_for_report()?;
         let recordings = Recordings::default();
         if determinism::needs_replay(scenario, &outcome) {
             if outcome.verdict.is_failure() && !accepted.may_accept(&outcome) {

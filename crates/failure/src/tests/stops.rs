@@ -7,7 +7,7 @@ use crate::capsule::Capsule;
 use crate::recordings::Recordings;
 use crate::search::{Ending, StopFlag};
 use crate::shrink::EVENTS_MAX;
-use seaworthy_runner::{KeptStart, Limits, Run, Watcher, Watching};
+use seaworthy_runner::{Limits, Run, Watcher, Watching};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 
@@ -29,8 +29,7 @@ fn a_run_ends_at_the_event_at_which_it_is_abandoned_and_leaves_no_trace() {
     let whole = run(&scenario, 1);
 
     for last in 1.. {
-        let kept = KeptStart::default();
-        let shared = || Run::new(&scenario).seed(1).sharing(&kept).run();
+        let shared = || Run::new(&scenario).seed(1).run();
         let events = Arc::new(AtomicU64::new(0));
         let counted = Arc::clone(&events);
         let watching = Watcher::abandon_when(move || counted.fetch_add(1, Ordering::Relaxed) + 1 >= last);

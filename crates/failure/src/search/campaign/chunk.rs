@@ -13,7 +13,7 @@ use crate::search::start::TrialStart;
 use crate::search::{Examples, OnProvisional, scenario_of};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_process::Pipeline;
-use seaworthy_runner::{self as execute, KeptStart, Limits, Outcome, Unavailable};
+use seaworthy_runner::{self as execute, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{End, Scenario};
 use std::sync::Arc;
 
@@ -63,10 +63,9 @@ impl Worker<'_, '_> {
         let earlier_failures = plan.count_new(&chunk.failed);
         let is_slow = plan.campaign.is_of_opaque_node();
         let is_abandoned = || is_slow && clock.abandons_runs();
-        let kept = KeptStart::default();
         let run = |offset| {
             let may_begin = !is_abandoned() && (offset == 0 || !clock.is_urgent());
-            let finished = may_begin.then(|| self.run_one(next + offset, &kept))?;
+            let finished = may_begin.then(|| self.run_one(next + offset))?;
             // An abandoned replay leaves its run without a verdict, and so may a signal to the program.
             let has_verdict = finished.as_ref().is_ok_and(|run| !run.outcome.lacks_verdict());
             (has_verdict || !(plan.stop.is_set() || is_abandoned())).then_some(finished)
@@ -145,7 +144,7 @@ impl Worker<'_, '_> {
         }
     }
 
-    fn run_one(&self, run: u64, kept: &KeptStart) -> Result<FinishedRun, Unavailable> {
+    fn run_one(&self, run: u64) -> Result<FinishedRun, Unavailable> {
         let _watching = self.clock.abandon_when(Clock::abandons_runs);
         let seed = self.plan.seed_of(run);
         let (scenario, limits) = scenario_of(self.plan.campaign, self.plan.strategy, seed);
@@ -154,7 +153,7 @@ impl Worker<'_, '_> {
         // Once a failure is confirmed, later ones need no replay, so their evidence comes from the first run.
         let mut tape = Tape::default();
         let is_recorded = !self.plan.counts_states && !self.confirmed.is_empty();
-        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits).sharing(kept);
+        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
         let (mut outcome, states) = if self.plan.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
             (plain.observer(&mut coverage).run_for_report()?, Some(coverage.states()))

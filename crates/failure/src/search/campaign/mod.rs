@@ -220,11 +220,10 @@ impl Plan<'_> {
 
     fn seed_of(&self, run: u64) -> u64 {
         match self.seeds {
-            // Consecutive runs get the seeds of one start, so that a chunk needs only that one.
+            // Consecutive runs get the seeds of one block, so that they share its starts.
             Seeds::DerivedFrom(seed) => {
                 let abilities = self.campaign.abilities();
-                let count = abilities.seeds_per_start();
-                abilities.start_seed(run_seed(seed, run / count)) + run % count
+                abilities.seed_in_block(run_seed(seed, run / abilities.seeds_per_block()), run)
             }
             Seeds::CountedFrom(first) => first + run,
         }

@@ -18,7 +18,7 @@ use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
 use seaworthy_node::{Abilities, Declaration};
 use seaworthy_runner::build::{abilities, node_of};
-use seaworthy_runner::{Done, KeptStart, Limits, Manner, Nearest, Outcome, Run, Unavailable, adapt_written};
+use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{self as scenario, Expect, InitialMembers, RaftOptions, Scenario, Seed};
 use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
 use std::collections::BTreeSet;
@@ -82,8 +82,6 @@ pub(super) struct Reducer {
     /// Learns the progress after each candidate.
     pub(super) observer: Box<dyn FnMut(Progress)>,
     progress: Progress,
-    /// Most candidates differ only in their steps, and so begin with a copy of one cluster.
-    kept_start: KeptStart,
     /// Why the failure has no verdict, if two runs of a reproduction have diverged.
     pub(super) divergence: Option<Unavailable>,
     /// For a whole server: the runs of its reproduction on a milder disk, if none had the failure.
@@ -119,7 +117,6 @@ impl Reducer {
             recordings: Recordings::default(),
             observer: Box::new(|_| {}),
             progress: Progress::default(),
-            kept_start: KeptStart::default(),
             divergence: None,
             disk_trial: None,
         }
@@ -253,7 +250,6 @@ impl Reducer {
             .manner(manner)
             .log(&mut done)
             .observer(observer)
-            .sharing(&self.kept_start)
             .run()
             .ok()?;
 
