@@ -2,7 +2,7 @@
 
 use super::engine::Fake;
 use super::{IDLE, RESTART, campaign, run, scenario, sweep};
-use crate::determinism::confirm_always;
+use crate::recordings::Recordings;
 use crate::shrink::shrink;
 use core::time::Duration;
 use seaworthy_checker::record::Record;
@@ -195,7 +195,9 @@ fn a_replay_begins_with_a_cluster_that_has_formed_apart() {
     let scenario = scenario("replayed", IDLE);
 
     for seed in [0, 1, 2, 0] {
-        let error = confirm_always(&scenario, Limits::of(&scenario), &run(&scenario, seed)).unwrap_err();
+        let error = Recordings::default()
+            .confirm_always(&scenario, Limits::of(&scenario), &run(&scenario, seed))
+            .unwrap_err();
         assert!(error.message.contains("gives two different runs"), "{error}");
     }
     assert_eq!(engine.fake.take_clusters(), 2);
