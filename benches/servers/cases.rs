@@ -96,12 +96,15 @@ fn call(build: &Path) -> io::Result<()> {
     let directory = tempfile::tempdir()?;
     let guest = directory.path().join("calls");
     let source = format!("{ROOT}/benches/servers/calls.c");
-    if !Command::new("cc").args(["-O1", &source, "-o"]).arg(&guest).status()?.success() {
+    if !Command::new("cc").args(["-O1", "-pthread", &source, "-o"]).arg(&guest).status()?.success() {
         return Err(io::Error::other("cc cannot compile calls.c"));
     }
 
-    let cost = finish(Command::new(build).args(["exec", "--"]).arg(&guest).arg("1000000").spawn()?)?;
-    println!("{:<28} {} µs", "call", ratio(cost.millis, 1_000));
+    for threads in ["0", "500"] {
+        let mut command = Command::new(build);
+        let cost = finish(command.args(["exec", "--"]).arg(&guest).args([threads, "1000000"]).spawn()?)?;
+        println!("{:<28} {} µs", format!("call, {threads} idle threads"), ratio(cost.millis, 1_000));
+    }
     Ok(())
 }
 

@@ -9,7 +9,7 @@
 //! | `steady` | `steady.json` on etcd |
 //! | an example and a number, such as `etcd:40` | that many runs of `fuzz` |
 //! | `bugs` | the search for each bug of the store on openraft, with two seeds |
-//! | `call` | a million cheap system calls, only with the new build |
+//! | `call` | a million cheap system calls, with and without idle threads, only with the new build |
 //! | `jobs` | 48 runs on etcd with one job and with two, only with the new build, in real time |
 #![expect(clippy::print_stdout, reason = "a benchmark prints its results")]
 #![expect(clippy::disallowed_types, reason = "a benchmark reads the real clock")]
