@@ -1,5 +1,7 @@
 //! When a search ends: the wall clock, and requests to stop.
 
+#![expect(clippy::disallowed_types, reason = "a campaign may be bounded by wall time; no run ever sees it")]
+
 use core::time::Duration;
 use seaworthy_fuzz::run_seed;
 use seaworthy_runner::build::abilities;
@@ -9,11 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// A stopwatch for progress and `--time`. A run never sees wall time.
-#[expect(clippy::disallowed_types, reason = "a campaign may be bounded by wall time; no run ever sees it")]
 #[derive(Clone, Copy)]
 pub struct Watch(std::time::Instant);
 
-#[expect(clippy::disallowed_types, reason = "see Watch")]
 impl Watch {
     /// Starts to measure.
     pub fn start() -> Self {
