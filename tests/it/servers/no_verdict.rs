@@ -219,7 +219,7 @@ fn a_panic_of_the_simulator_is_an_internal_error() {
         let ended = seaworthy.args(command.split(' ')).output().unwrap();
         let output = String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap();
         assert_eq!(ended.status.code(), Some(70), "{command}: {output}");
-        assert!(output.contains("a bug in seaworthy") && output.contains("kernel/src/"), "{output}");
+        assert!(output.contains("a bug in seaworthy") && output.contains("trap/src/"), "{output}");
         assert!(!output.contains("FAIL") && !output.contains("NO VERDICT"), "{output}");
     }
 }

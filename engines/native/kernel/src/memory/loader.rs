@@ -3,7 +3,7 @@
 
 use super::regions::{Contents, Region};
 use super::space::{AddressSpace, READ_WRITE};
-use super::{ADDRESS_MIN, MAPPINGS, STACK_TOP, page_end, page_start, vdso};
+use super::{ADDRESS_MIN, MAPPINGS, PROGRAM_BASE, STACK_TOP, page_end, page_start, vdso};
 use crate::Current;
 use crate::call::{Incomplete, PAGE, Result, size};
 use crate::identity::{STACK_SIZE, USER};
@@ -12,9 +12,6 @@ use crate::time::{SECOND, TICK};
 use seaworthy_binary::{Layout, Segment};
 use seaworthy_trap::{Context, Registers};
 use std::sync::Arc;
-
-/// The address of a program that can be loaded anywhere. Its heap follows it.
-pub(super) const PROGRAM_BASE: u64 = 0x5555_0000_0000;
 
 /// The flags of a thread that starts: only interrupts are on.
 const FIRST_FLAGS: u64 = 0x202;

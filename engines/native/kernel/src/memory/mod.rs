@@ -4,7 +4,6 @@
 //! mapping takes the highest free range below the stack. Memory is only reserved: a page costs nothing until
 //! it is written. A machine that has written more than its limit ends the run without a verdict.
 
-mod call_sites;
 mod calls;
 mod disk_files;
 mod loader;
@@ -28,6 +27,9 @@ use sim_core::small_map::SmallMap;
 
 /// The top of the first thread's stack.
 const STACK_TOP: u64 = GUEST_END - (1 << 32);
+
+/// The address of a program that can be loaded anywhere. Its heap follows it.
+const PROGRAM_BASE: u64 = 0x5555_0000_0000;
 
 /// The lowest address that a program may map.
 const ADDRESS_MIN: u64 = 0x1_0000;

@@ -1,10 +1,12 @@
 //! An address space: a real process, and the map of its memory.
 
-use super::call_sites::{CallSites, expect_pointers};
+mod call_sites;
+
 use super::regions::{Contents, Region, Regions, Sharing};
 use crate::call::{Incomplete, PAGE, Result, fail_if, size};
 use crate::image::Image;
 use crate::processor::HALT;
+use call_sites::{CallSites, expect_pointers};
 use core::ops::Range;
 use seaworthy_trap::{Backing, Process};
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +43,7 @@ pub(crate) struct AddressSpace {
     real: Mutex<Result<Process>>,
     pub(crate) regions: Regions,
     pub(super) stores: Stores,
-    pub(super) call_sites: CallSites,
+    call_sites: CallSites,
     /// The addresses that `brk` has given out. The end need not be that of a page.
     pub(super) heap: Range<u64>,
     /// Whether the real processor lets `cpuid` run, so that it must be patched.

@@ -3,10 +3,9 @@
 //! Only speed depends on this. A shortcut needs five bytes before the `syscall` that are whole instructions,
 //! and into which nothing jumps. Most sites load the number of the call there: `mov eax, 202; syscall`.
 
-use super::loader::PROGRAM_BASE;
-use super::regions::Contents;
-use super::{AddressSpace, MAPPINGS};
+use super::AddressSpace;
 use crate::call::{PAGE, Result, size};
+use crate::memory::{Contents, MAPPINGS, PROGRAM_BASE};
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind};
 use seaworthy_trap::Process;
 use sim_core::small_map::SmallMap;
@@ -68,7 +67,7 @@ pub(super) fn expect_pointers(real: &mut Process) {
 
 impl AddressSpace {
     /// Takes note of a call that returns to an address.
-    pub(super) fn note_call(&mut self, after: u64) -> Result<()> {
+    pub(in crate::memory) fn note_call(&mut self, after: u64) -> Result<()> {
         let site = after.wrapping_sub(SYSCALL.len() as u64);
         if !self.call_sites.count(site) || self.real()?.has_shortcut(site) {
             return Ok(());
