@@ -28,9 +28,9 @@ pub struct ProgramOptions {
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub while_forming: bool,
-    /// The least time for which a thread of a Linux server waits if it only polls: it has done nothing but wait
-    /// while several of its short timeouts have passed. This makes idle time cheaper. Default: every timeout is
-    /// as the server asks.
+    /// The least time for which a thread of a Linux server waits if it only polls: it has done nothing but
+    /// wait while several of its short timeouts have passed. This makes idle time cheaper. Default: every
+    /// timeout is as the server asks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub poll_interval: Option<Span>,
     /// Whether a Linux server may use only one of its two cores, as under `taskset`. Most runtimes then start

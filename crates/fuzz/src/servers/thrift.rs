@@ -44,7 +44,8 @@ impl Drawing<'_> {
         program.one_core = thrift == Thrift::Threads;
     }
 
-    /// Lets the clients of a usual run rest between the repair of one fault and the next step, from `first` on.
+    /// Lets the clients of a usual run rest between the repair of one fault and the next step, from `first`
+    /// on.
     pub(super) fn rests(&mut self, first: Span) {
         if self.scenario.program.poll_interval.is_none() || self.stretch > 1 {
             return;

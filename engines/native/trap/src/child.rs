@@ -173,7 +173,8 @@ impl Child {
         Ok(count)
     }
 
-    /// Reads memory as it was at the last stop, with our own later writes. Returns false unless a window has it.
+    /// Reads memory as it was at the last stop, with our own later writes. Returns false unless a window has
+    /// it.
     pub(crate) fn read_window(&self, address: u64, bytes: &mut [u8]) -> bool {
         let is_shown = transfers::read_window(&self.area, address, bytes);
         if is_shown {

@@ -149,10 +149,11 @@ impl Process {
         self.shortcuts.has(call)
     }
 
-    /// Lets a `syscall` stop its thread much faster, if it is reached through the instructions right before it.
+    /// Lets a `syscall` stop its thread much faster, if it is reached through the instructions right before
+    /// it.
     ///
-    /// `original` has those instructions, which begin at `start`. They must work at any address, and nothing may
-    /// jump between them. Their private pages must be only readable and executable. `page` is a free page
+    /// `original` has those instructions, which begin at `start`. They must work at any address, and nothing
+    /// may jump between them. Their private pages must be only readable and executable. `page` is a free page
     /// within 2 GiB, which we give up as soon as it is needed. Otherwise, or if it is full, nothing happens.
     ///
     /// # Errors

@@ -1,8 +1,8 @@
 //! Lets frequent system calls enter the stub without a signal, which takes a third of a turn.
 //!
-//! A *shortcut* replaces the instructions right before a `syscall` by a jump. That leads to a *slot* on a page
-//! of ours nearby, which executes those instructions and then jumps into the stub. The `syscall` itself stays,
-//! so a call that begins again there still stops the thread.
+//! A *shortcut* replaces the instructions right before a `syscall` by a jump. That leads to a *slot* on a
+//! page of ours nearby, which executes those instructions and then jumps into the stub. The `syscall` itself
+//! stays, so a call that begins again there still stops the thread.
 //!
 //! The owner sees nothing of this. Reads show the original bytes, no thread ever stops in a slot, and a
 //! shortcut is removed before its page changes or a thread steps through it. Only a guest that reads its own

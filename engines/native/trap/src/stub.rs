@@ -5,8 +5,8 @@
 //! another system call: it loads the next thread's registers itself. So no signal is ever blocked, and a tick
 //! can interrupt the stub, which ignores it.
 //!
-//! While it waits, the stub keeps nothing on its stack, because a copy of a process replaces the control area,
-//! and the stack with it.
+//! While it waits, the stub keeps nothing on its stack, because a copy of a process replaces the control
+//! area, and the stack with it.
 
 use crate::context::{self, GENERAL, VECTOR_POINTER};
 use crate::control::{self, GUEST_END, command, offset};

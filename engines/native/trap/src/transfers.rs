@@ -41,7 +41,8 @@ impl Piece {
         Self { address: area.word(position + window::ADDRESS), length, position: position + window::BYTES }
     }
 
-    /// Returns the part of `length` bytes at an address that this piece has too, and its position in the area.
+    /// Returns the part of `length` bytes at an address that this piece has too, and its position in the
+    /// area.
     fn overlap(self, address: u64, length: usize) -> Option<(Range<usize>, usize)> {
         let start = address.max(self.address);
         let end = address.saturating_add(length as u64).min(self.address.saturating_add(self.length as u64));

@@ -53,7 +53,8 @@ fn has_turn(area: &ControlArea) -> bool {
     area.turn().load(Ordering::Acquire) & OWNER_TURN != 0
 }
 
-/// Sleeps until the turn comes back, but not longer than `patience` or until a signal. Returns whether it has.
+/// Sleeps until the turn comes back, but not longer than `patience` or until a signal. Returns whether it
+/// has.
 pub(crate) fn sleep(area: &ControlArea, patience: Duration) -> bool {
     let asleep = STUB_TURN | OTHER_SLEEPS;
     let _ = area.turn().compare_exchange(STUB_TURN, asleep, Ordering::AcqRel, Ordering::Acquire);

@@ -138,7 +138,8 @@ impl Current<'_> {
         Ok(woken + self.take_waiters(from, moved, ALL_BITS, Some(to)))
     }
 
-    /// Moves at most `count` threads that wait at a location to a target, or wakes them. Returns their number.
+    /// Moves at most `count` threads that wait at a location to a target, or wakes them. Returns their
+    /// number.
     fn take_waiters(&mut self, location: Location, count: i32, bits: i32, target: Option<Location>) -> u64 {
         let kernel = &mut *self.kernel;
         let mut chosen = core::mem::take(&mut kernel.futexes.chosen);
