@@ -32,7 +32,8 @@ impl World for Preview<'_> {
 
     fn socket(&mut self, _: u64, _: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
         self.has_ended = true;
-        Err(Errno::Device)
+        // A process that ends closes its listeners, which must not fail.
+        Ok(SocketAnswer::Done)
     }
 
     fn send_datagram(&mut self, _: Datagram) -> Result<(), Errno> {

@@ -1,6 +1,8 @@
 // Loops without system calls. Each argument names one that waits for another thread, or one that computes.
 
 #define _GNU_SOURCE
+#include <fcntl.h>
+#include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
@@ -77,7 +79,12 @@ APART void count_in_32_bits(void) {
         if (__builtin_add_overflow(count, 1, &count)) abort();
 }
 
+// Has a file and a listener, as a server does, which its end would close.
 APART void give_up(void) {
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    struct sockaddr_in address = {AF_INET, htons(8000)};
+    if (bind(listener, (void *)&address, sizeof address) || listen(listener, 1) || creat("data", 0600) < 0) abort();
+
     for (long count = 0; !flag; attempts++)
         if (++count == 1L << 30) {
             puts("the other thread does not answer");
