@@ -35,7 +35,7 @@ def print_compiled(path):
     try:
         with open(path, "rb") as file:
             compiled = HEADER + marshal.dumps(compile(file.read(), path, "exec", dont_inherit=True))
-    except Exception:
+    except (OSError, SyntaxError, ValueError, RecursionError, MemoryError):
         return
     sys.stdout.buffer.write(os.fsencode(cache_from_source(path)) + b"\0" + len(compiled).to_bytes(4, "little") + compiled)
 
