@@ -82,7 +82,8 @@ fn a_failure_after_an_abandoned_run_of_another_thread_is_kept() {
 
     // The first chunk stands still until the second has begun its second run.
     let stop = search.stop.clone();
-    let (lock, changed) = (Mutex::new(()), Condvar::new());
+    let lock = Mutex::new(());
+    let changed = Condvar::new();
     let _watching = Watcher::show_with(move |position| {
         let guard = lock.lock().unwrap();
         match position.map(|position| position.seed) {

@@ -6,8 +6,8 @@ use crate::{Snapshot, TaskId};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// How often threads may pass the head of a known loop without waiting there. Each pass costs about 100 µs of
-/// real time.
+/// How often threads may pass the head of a known loop without waiting there. Each pass costs several
+/// handovers.
 const IDLE_PASSES_MAX: u32 = 2_000;
 
 /// A *stretch*: the code that one thread runs from one stop to the next. Two runs of a seed have the same

@@ -56,6 +56,7 @@ mod boot;
 mod busy_waits;
 mod call;
 mod calls;
+mod compat;
 mod descriptors;
 mod files;
 mod identity;
@@ -261,7 +262,7 @@ pub struct Step {
     pub random: u64,
 }
 
-/// A running machine. Its clone continues exactly like it, if it [can be copied](Self::can_copy).
+/// A running machine. Its clone continues exactly like it.
 #[derive(Clone, Debug)]
 pub struct Kernel {
     setup: Arc<Setup>,
@@ -351,13 +352,6 @@ impl Kernel {
             Err(Incomplete::Unsupported(why)) => Err(unsupported(why)),
             Err(other) => Err(unsupported(format!("`{}` cannot start: {other}", kernel.setup.command[0]))),
         }
-    }
-
-    /// Returns whether a clone has its own memory. It does unless a program has shared memory without a file.
-    /// Otherwise the clone ends without a verdict.
-    #[must_use]
-    pub fn can_copy(&self) -> bool {
-        self.spaces.can_copy()
     }
 
     /// Returns the status of the first program, if the machine has ended because that has exited.

@@ -121,10 +121,6 @@ impl<R: Clone + Debug + Send + Sync + 'static> Program for RunningKernel<R> {
         &mut self.machine
     }
 
-    fn can_copy(&self) -> bool {
-        self.kernel.as_ref().is_none_or(Kernel::can_copy)
-    }
-
     fn footprint(&self) -> Option<Footprint> {
         let (bytes, processes) = self.kernel.as_ref().map_or(Some((0, 0)), Kernel::real_size)?;
         Some(Footprint { bytes, processes })

@@ -26,8 +26,7 @@ const YIELDS: u32 = 3;
 /// A turn that takes this long may have been lost to a stranger.
 const SLOW: Duration = Duration::from_micros(300);
 
-/// The turns without a yield for each microsecond that was lost, and the most in a row.
-const REST_PER_MICROSECOND: u128 = 1;
+/// The most turns in a row without a yield. Each microsecond that was lost gives one.
 const REST_MAX: u32 = 1 << 16;
 
 thread_local! {
@@ -103,7 +102,7 @@ impl Yielding {
         self.used = used;
 
         if lost >= SLOW {
-            let turns = u32::try_from(lost.as_micros() * REST_PER_MICROSECOND).unwrap_or(REST_MAX);
+            let turns = u32::try_from(lost.as_micros()).unwrap_or(REST_MAX);
             REST.set(turns.min(REST_MAX));
         }
     }
@@ -122,4 +121,25 @@ fn processor_time(process: pid_t) -> Option<Duration> {
         return None;
     }
     Some(Duration::new(time.tv_sec.cast_unsigned(), u32::try_from(time.tv_nsec).ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn yields_stop_after_a_turn_that_a_stranger_has_taken_and_then_begin_again() {
+        // No such process exists, so it has used none of the time.
+        Yielding::default().note_slow_turn(pid_t::MAX >> 4, Duration::from_millis(2));
+
+        let counts = Vec::from_iter((0..=2_000).map(|_| yields(true)));
+        assert_eq!(counts.iter().position(|count| *count > 0), Some(2_000));
+    }
+
+    #[test]
+    fn yields_go_on_after_a_turn_that_the_guest_has_used() {
+        // This process has computed for longer since its start.
+        Yielding::default().note_slow_turn(std::process::id().cast_signed(), SLOW);
+        assert_eq!(yields(true), YIELDS);
+    }
 }

@@ -368,7 +368,7 @@ fn sum_of_maps(task: &Task<'_>) -> Vec<u8> {
 fn map_line(region: &Region) -> Vec<u8> {
     let (name, offset, is_shared): (&[u8], _, _) = match &region.contents {
         Contents::Private => (b"", 0, false),
-        Contents::Shared => (b"", 0, true),
+        Contents::Shared { .. } => (b"", 0, true),
         Contents::Heap => (b"[heap]", 0, false),
         Contents::Stack => (b"[stack]", 0, false),
         Contents::File { path, offset, .. } => (path, *offset, false),

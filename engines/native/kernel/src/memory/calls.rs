@@ -104,7 +104,7 @@ impl Current<'_> {
 
         let is_committed = protection & libc::PROT_WRITE != 0 && flags & libc::MAP_NORESERVE == 0;
         fail_if(is_committed && length > COMMITTED_MAX, Errno::ENOMEM)?;
-        let contents = if is_shared { Contents::Shared } else { Contents::Private };
+        let contents = Contents::zeros(&range, is_shared)?;
         self.space().map(Region::new(range, protection, contents))?;
         Ok(start)
     }
@@ -229,7 +229,7 @@ impl Current<'_> {
             Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) => {
                 *offset += range.start - region.range.start;
             }
-            Contents::Shared => return Err(Incomplete::lacks("enlarges shared memory without a file")),
+            Contents::Shared { .. } => return Err(Incomplete::lacks("enlarges shared memory without a file")),
             Contents::Private | Contents::Heap | Contents::Stack => {}
         }
         self.map_region(Region { range, ..region })

@@ -11,7 +11,7 @@
 use super::regions::{Contents, DiskFile, Region};
 use super::space::{AddressSpace, READ_WRITE};
 use super::{SpaceId, Spaces, page_end, page_start};
-use crate::call::{Incomplete, PAGE, Result, size};
+use crate::call::{PAGE, Result, size};
 use core::ops::Range;
 use seaworthy_trap::{Backing, Context, Registers, SharedClock, SharedMemory, Stop};
 use sim_core::disk::tree::Inode;
@@ -55,22 +55,9 @@ pub(super) struct CachedFile {
     size: u64,
 }
 
-impl Clone for Spaces {
-    fn clone(&self) -> Self {
-        let mut copy = Self { count: self.count, ..Self::default() };
-        let copied: Result<()> = self.files.iter().try_for_each(|(inode, file)| {
-            copy.files.insert(*inode, CachedFile { memory: file.memory.copy()?, size: file.size });
-            Ok(())
-        });
-
-        for (id, space) in self.all.iter() {
-            let mut space = space.fork();
-            if let Err(why) = copied.clone().and_then(|()| space.separate(&copy.files)) {
-                space.abandon(why);
-            }
-            copy.all.insert(*id, space);
-        }
-        copy
+impl CachedFile {
+    pub(super) fn copy(&self) -> Result<Self> {
+        Ok(Self { memory: self.memory.copy()?, size: self.size })
     }
 }
 
@@ -175,14 +162,7 @@ impl AddressSpace {
     }
 
     /// Lets a new copy of an address space show the files of its own machine.
-    fn separate(&mut self, files: &SmallMap<Inode, CachedFile>) -> Result<()> {
-        if self.has_shared_memory() {
-            // The original and its copy would see the stores of each other.
-            return Err(Incomplete::Unsupported(
-                "a machine whose programs share memory cannot be copied".into(),
-            ));
-        }
-
+    pub(super) fn separate_files(&mut self, files: &SmallMap<Inode, CachedFile>) -> Result<()> {
         for region in self.regions.clone().iter() {
             let Some(file) = region.disk_file() else { continue };
             let mut copies = Vec::new();

@@ -5,6 +5,7 @@
 //! it is written. A machine that has written more than its limit ends the run without a verdict.
 
 mod calls;
+mod copies;
 mod disk_files;
 mod loader;
 mod regions;
@@ -21,7 +22,8 @@ use crate::identity::STACK_SIZE;
 use crate::{Current, Kernel};
 use core::ops::Range;
 use disk_files::CachedFile;
-use seaworthy_trap::GUEST_END;
+use seaworthy_trap::{GUEST_END, SharedMemory};
+use std::sync::Arc;
 use sim_core::disk::tree::Inode;
 use sim_core::small_map::SmallMap;
 
@@ -89,8 +91,24 @@ impl Spaces {
         SpaceId(self.count)
     }
 
-    pub(crate) fn can_copy(&self) -> bool {
-        !self.all.values().any(AddressSpace::has_shared_memory)
+    /// Returns each piece of shared memory that has no file, once.
+    fn shared_pieces(&self) -> Vec<&Arc<SharedMemory>> {
+        let mut pieces = Vec::new();
+        for region in self.all.values().flat_map(|space| space.regions.iter()) {
+            if let Contents::Shared { memory, .. } = &region.contents
+                && !pieces.iter().any(|known| Arc::ptr_eq(known, memory))
+            {
+                pieces.push(memory);
+            }
+        }
+        pieces
+    }
+
+    /// Returns the bytes of real memory that mapped files and other shared memory take.
+    fn shared_bytes(&self) -> u64 {
+        let of_files = self.files.values().map(|file| &file.memory);
+        let others = self.shared_pieces().into_iter().map(Arc::as_ref);
+        of_files.chain(others).filter_map(SharedMemory::resident_bytes).sum()
     }
 }
 
@@ -98,8 +116,7 @@ impl Kernel {
     /// Ends the run if the programs have written more memory than the machine may.
     pub(crate) fn check_memory(&mut self) -> Result<()> {
         let written = self.spaces.all.values_mut().filter_map(|space| space.real().ok()?.resident_bytes());
-        let mapped = self.spaces.files.values().filter_map(|file| file.memory.resident_bytes());
-        if written.chain(mapped).sum::<u64>() <= self.setup.memory_max {
+        if written.sum::<u64>() + self.spaces.shared_bytes() <= self.setup.memory_max {
             return Ok(());
         }
         let limit = self.setup.memory_max >> 20;
@@ -115,8 +132,7 @@ impl Kernel {
     #[must_use]
     pub fn real_size(&self) -> Option<(u64, u64)> {
         let written: Option<u64> = self.spaces.all.values().map(AddressSpace::resident_bytes).sum();
-        let mapped: u64 = self.spaces.files.values().filter_map(|file| file.memory.resident_bytes()).sum();
-        Some((written? + mapped, self.spaces.all.len() as u64))
+        Some((written? + self.spaces.shared_bytes(), self.spaces.all.len() as u64))
     }
 }
 
@@ -144,7 +160,7 @@ impl Current<'_> {
 
     pub(crate) fn locate(&mut self, address: u64) -> Location {
         match self.space().regions.at(address) {
-            Some(Region { contents: Contents::Shared, .. }) => Location::Shared(address),
+            Some(Region { contents: Contents::Shared { .. }, .. }) => Location::Shared(address),
             Some(Region { range, contents: Contents::Disk(file), .. }) if file.is_shared() => {
                 Location::File(file.inode, file.offset + (address - range.start))
             }

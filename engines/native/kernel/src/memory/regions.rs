@@ -1,8 +1,10 @@
 //! The map of an address space: which ranges are mapped, and to what.
 
+use crate::call::{Incomplete, Result};
 use crate::descriptors::FileId;
 use crate::image::Image;
 use core::ops::Range;
+use seaworthy_trap::SharedMemory;
 use sim_core::disk::tree::Inode;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,7 +19,11 @@ pub(crate) enum Contents {
     /// It began as zeros, and is the stack of the first thread.
     Stack,
     /// It began as zeros, and the children of the process share it.
-    Shared,
+    Shared {
+        memory: Arc<SharedMemory>,
+        /// The position in that memory of the region's first byte.
+        offset: u64,
+    },
     /// It began as the bytes of a file that does not change.
     File {
         /// The path of the file on the machine.
@@ -28,6 +34,20 @@ pub(crate) enum Contents {
     },
     /// It shows a file of the disk, or one in memory.
     Disk(DiskFile),
+}
+
+impl Contents {
+    /// Returns new memory without a file for a range.
+    pub(crate) fn zeros(range: &Range<u64>, is_shared: bool) -> Result<Self> {
+        if !is_shared {
+            return Ok(Self::Private);
+        }
+        if range.end - range.start > SharedMemory::SIZE {
+            let limit = SharedMemory::SIZE >> 40;
+            return Err(Incomplete::lacks(format_args!("maps more than {limit} TiB of shared memory at once")));
+        }
+        Ok(Self::Shared { memory: Arc::new(SharedMemory::new()?), offset: 0 })
+    }
 }
 
 /// The part of a file of the disk that a region shows.
@@ -83,7 +103,7 @@ impl Region {
     /// Keeps the addresses below `address`, and returns the others.
     fn split_off(&mut self, address: u64) -> Self {
         let mut upper = Self { range: address..self.range.end, ..self.clone() };
-        if let Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) = &mut upper.contents {
+        if let Contents::Shared { offset, .. } | Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) = &mut upper.contents {
             *offset += address - self.range.start;
         }
         self.range.end = address;

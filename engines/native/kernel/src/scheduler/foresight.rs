@@ -4,6 +4,7 @@
 //! Linux, another thread would have ended it long before. So a loop that stays in place and then crashes
 //! counts as a [wait](super::waits), like one that never ends.
 
+use crate::call::Result;
 use crate::stalls::AfterStop;
 use crate::world::{Report, World};
 use crate::{Current, State};
@@ -30,13 +31,13 @@ impl World for Preview<'_> {
 
     fn set_place(&mut self, _: Option<Frame>) {}
 
-    fn socket(&mut self, _: u64, _: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
+    fn socket(&mut self, _: u64, _: SocketCall<'_>) -> core::result::Result<SocketAnswer, Errno> {
         self.has_ended = true;
         // A process that ends closes its listeners, which must not fail.
         Ok(SocketAnswer::Done)
     }
 
-    fn send_datagram(&mut self, _: Datagram) -> Result<(), Errno> {
+    fn send_datagram(&mut self, _: Datagram) -> core::result::Result<(), Errno> {
         self.has_ended = true;
         Ok(())
     }
@@ -61,10 +62,11 @@ impl World for Preview<'_> {
 
 impl Current<'_> {
     /// Returns whether the thread crashes after this stop, before it waits or uses the disk or the network.
-    /// The answer is false if no other thread could prevent that.
-    pub(super) fn is_about_to_crash(&mut self, stop: Stop, mut clock: SharedClock) -> bool {
-        if self.kernel.threads.len() == 1 || self.world.busy_waits().is_none() {
-            return false;
+    /// The answer is false if neither another thread nor the signal of a timer could prevent that.
+    pub(super) fn is_about_to_crash(&mut self, stop: Stop, mut clock: SharedClock) -> Result<bool> {
+        let is_alone = self.kernel.threads.len() == 1 && self.kernel.next_signal_timer().is_none();
+        if is_alone || self.world.busy_waits().is_none() {
+            return Ok(false);
         }
 
         let mut copy = self.kernel.clone();
@@ -73,6 +75,8 @@ impl Current<'_> {
 
         copy.now = clock.now;
         let mut first = copy.current(self.thread, &mut world);
+        // The real machine may have refused the copy.
+        first.space().real()?;
         if let Ok(AfterStop::Stops(stop)) = first.on_stop(stop, &mut clock) {
             // A failure shows in the next turn.
             let _ = first.take_stop(stop);
@@ -89,6 +93,6 @@ impl Current<'_> {
         }
 
         let has_died = copy.death.as_ref().is_some_and(|death| death.kind != DeathKind::Unsupported);
-        world.has_crashed || (has_died && copy.exit_status() != Some(0))
+        Ok(world.has_crashed || (has_died && copy.exit_status() != Some(0)))
     }
 }

@@ -122,7 +122,7 @@ impl Current<'_> {
         let mut suspect = None;
         let end = self.run_with_ticks(clock, &mut suspect)?;
         Ok(match (end, suspect) {
-            (End::Stop(stop), Some(code)) if self.is_about_to_crash(stop, *clock) => End::Endless(code),
+            (End::Stop(stop), Some(code)) if self.is_about_to_crash(stop, *clock)? => End::Endless(code),
             (end, _) => end,
         })
     }
@@ -169,27 +169,37 @@ impl Current<'_> {
             return Ok(None);
         }
 
+        // What earlier runs have found must not decide the suspect, so its samples always have one length.
+        *suspect = match self.survey(SHORT_SAMPLE, &mut |this| this.step(clock))? {
+            ControlFlow::Break(stop) => return Ok(Some(End::Stop(stop))),
+            ControlFlow::Continue(Activity::Waits(code) | Activity::Counts(code)) => Some(code),
+            ControlFlow::Continue(Activity::Walks(_) | Activity::MovesOn) => None,
+        };
+
         let may_be_known = !self.kernel.setup.library.waits().is_empty();
-        let may_be_endless = is_too_long || may_be_known;
-        let is_long = is_too_long || ticks >= SURVEY_TICKS[1];
-        let length = if may_be_endless { SAMPLES[usize::from(is_long)] } else { SHORT_SAMPLE };
+        if is_too_long || may_be_known { self.look_for_endless_loop(ticks, clock) } else { Ok(None) }
+    }
+
+    /// Looks for a loop that has used up its time, or in which a thread has waited before.
+    fn look_for_endless_loop(&mut self, ticks: u64, clock: &mut SharedClock) -> Result<Option<End>> {
+        let is_too_long = self.is_too_long(ticks);
+        let length = SAMPLES[usize::from(is_too_long || ticks >= SURVEY_TICKS[1])];
         let activity = match self.survey(length, &mut |this| this.step(clock))? {
             ControlFlow::Break(stop) => return Ok(Some(End::Stop(stop))),
             ControlFlow::Continue(activity) => activity,
         };
-        *suspect = match activity {
+
+        match activity {
             Activity::Waits(code) | Activity::Counts(code) | Activity::Walks(code) if is_too_long => {
-                return Ok(Some(End::Endless(code)));
+                Ok(Some(End::Endless(code)))
             }
-            Activity::Waits(code) if self.has_been_endless(&code) => return Ok(Some(End::Endless(code))),
+            Activity::Waits(code) if self.has_been_endless(&code) => Ok(Some(End::Endless(code))),
             Activity::MovesOn if is_too_long => {
                 let why = format!("a thread has computed for {} s without a system call", self.seconds_max());
-                return Err(Incomplete::Unsupported(why));
+                Err(Incomplete::Unsupported(why))
             }
-            Activity::Waits(code) | Activity::Counts(code) => Some(code),
-            Activity::Walks(_) | Activity::MovesOn => None,
-        };
-        Ok(None)
+            _ => Ok(None),
+        }
     }
 
     fn seconds_max(&self) -> u64 {

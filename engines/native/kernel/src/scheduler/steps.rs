@@ -1,4 +1,4 @@
-//! Runs a thread up to its next stop, or for one instruction. Such a step takes about 20 µs of real time.
+//! Runs a thread up to its next stop, or for one instruction. Each such step costs a handover.
 
 use crate::Current;
 use crate::call::Result;

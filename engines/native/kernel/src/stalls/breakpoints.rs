@@ -1,7 +1,7 @@
 //! Sets breakpoints at the lines where a thread may stall, and at the heads of known busy waits.
 //!
 //! A breakpoint is the instruction `int3` in place of the first byte of a line. To pass it, we put the byte
-//! back for a single step. That costs about 100 µs of real time, so each line is watched for a limited number
+//! back for a single step. That costs several handovers, so each line is watched for a limited number
 //! of visits. It takes no virtual time and no draw: a run stays the same without the breakpoints at which no
 //! thread has stalled, which shrinking relies on.
 

@@ -45,6 +45,27 @@ fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_tw
 }
 
 #[test]
+fn such_a_wait_also_ends_through_the_signal_of_a_timer_and_on_a_machine_with_shared_memory() {
+    let log = run(later(&["alarm", "shared memory"], Arc::default()), 1);
+
+    assert_eq!(log.output().len(), 2, "{:?}", log.death);
+    assert!(log.output().iter().all(|line| line.contains("flag 1")), "{:?}", log.output());
+}
+
+#[test]
+fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
+    let first = impatient(&["count"], 100);
+    let experienced = first.library.clone();
+    run(first, 1);
+
+    for library in [Arc::default(), experienced] {
+        let log = run(later(&["give up", "long rounds"], library), 1);
+        assert_eq!((log.output().len(), log.repetitions), (1, 1));
+        assert_eq!(log.death.unwrap().kind, DeathKind::Panic);
+    }
+}
+
+#[test]
 fn a_crash_after_a_long_computation_keeps_its_verdict() {
     let log = finish(&mut start(vec![later(&["checksum"], Arc::default())], 1));
     assert_eq!((log.death.unwrap().kind, log.repetitions), (DeathKind::Panic, 0));

@@ -76,6 +76,21 @@ impl Program {
         self.0.path().join("program")
     }
 
+    /// Returns the ID of the one real process that has mapped it.
+    pub(crate) fn real_process(&self) -> u32 {
+        let path = self.path().canonicalize().expect("it is compiled").display().to_string();
+        let has_mapped =
+            |id: &u32| std::fs::read_to_string(format!("/proc/{id}/maps")).is_ok_and(|maps| maps.contains(&path));
+
+        let entries = std::fs::read_dir("/proc").expect("/proc is mounted").flatten();
+        let ids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
+        let is_guest = |id: &u32| {
+            let program = std::fs::read_link(format!("/proc/{id}/exe")).unwrap_or_default();
+            program.to_string_lossy().contains("seaworthy-guest")
+        };
+        ids.filter(is_guest).find(has_mapped).expect("a guest runs it")
+    }
+
     /// Returns a machine that runs it with some arguments.
     pub(crate) fn setup(&self, arguments: &[&str]) -> Setup {
         let mut setup = command(&[&["/opt/program"], arguments].concat());

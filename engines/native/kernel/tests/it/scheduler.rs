@@ -62,8 +62,11 @@ fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
 
 #[test]
 fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
-    let mut original = start(vec![PROGRAM.setup(&["share", "catch", "sleep"])], 1);
+    let program = Program::compile("scheduler", &[]);
+    let mut original = start(vec![program.setup(&["catch", "sleep"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
+    let kill = format!("kill -KILL {}", program.real_process());
+    assert!(std::process::Command::new("sh").args(["-c", &kill]).status().unwrap().success());
     let mut copy = original.clone();
 
     assert!(copy.request(FIRST, Request::Terminate));
@@ -72,10 +75,23 @@ fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
 }
 
 #[test]
+fn a_frequent_call_gets_a_shortcut() {
+    let program = Program::compile("scheduler", &[]);
+    let mut sim = start(vec![program.setup(&["sleep", "many calls", "for ever"])], 1);
+
+    // Only the page of the shortcuts has code that comes from no file.
+    let [before, after] = [1, 100].map(|seconds| {
+        sim.run_until(sim.now().after(Span::from_secs(seconds)));
+        let maps = std::fs::read_to_string(format!("/proc/{}/maps", program.real_process())).unwrap();
+        maps.lines().filter(|line| line.contains("xp 00000000 00:00 0")).count()
+    });
+    assert_eq!(after, before + 1);
+}
+
+#[test]
 fn a_copy_of_a_running_machine_continues_like_the_original() {
     let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
-    assert!(original.process(FIRST).unwrap().kernel.as_ref().unwrap().can_copy());
     let mut copy = original.clone();
 
     let expected = finish(&mut original);

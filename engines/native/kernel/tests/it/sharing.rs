@@ -15,17 +15,16 @@ fn memory_is_shared_as_on_linux() {
 }
 
 #[test]
-fn a_copy_of_a_machine_has_its_own_mapped_files() {
+fn a_copy_of_a_machine_has_its_own_shared_memory() {
     for path in ["/tmp/counter", "/dev/shm/counter"] {
         let mut original = start(vec![PROGRAM.setup(&["count", path])], 1);
         settle(&mut original);
-        assert!(original.process(FIRST).unwrap().kernel.as_ref().unwrap().can_copy());
         let mut early = original.clone();
         let mut late = early.clone();
 
         let logs = [&mut early, &mut original, &mut late].map(finish);
         for log in &logs {
-            assert_eq!(log.output(), ["shared 3, file 3, followed 3, private 8"]);
+            assert_eq!(log.output(), ["shared 3, file 3, followed 3, private 8, unnamed 1 and 6"]);
             assert_eq!(log.digest, logs[0].digest);
         }
     }

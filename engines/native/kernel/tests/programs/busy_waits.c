@@ -92,6 +92,28 @@ APART void give_up(void) {
         }
 }
 
+// Gives up in the same way, but each round has 2,000 instructions.
+APART void give_up_after_long_rounds(void) {
+    for (long count = 0; !flag; attempts++) {
+        __asm__ volatile(".rept 2000; imul %%rax, %%rax; .endr" ::: "rax");
+        if (++count == 200000) abort();
+    }
+}
+
+static void set_flag(int number) {
+    flag = 1;
+}
+
+static void overflow_before_alarm(void) {
+    signal(SIGALRM, set_flag);
+    ualarm(1000, 0);
+    count_in_32_bits();
+}
+
+static void give_up_with_shared_memory(void) {
+    if (mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0) != MAP_FAILED) give_up();
+}
+
 // Crashes after a long computation that no other thread could have ended.
 APART void reject_checksum(void) {
     static volatile long data[1 << 16];
@@ -158,7 +180,7 @@ int main(int number, char **arguments) {
     setlinebuf(stdout);
     for (int index = 1; index < number; index++) {
         const char *name = arguments[index];
-        if (strcmp(name, "alone")) begin();
+        if (strcmp(name, "alone") && strcmp(name, "alarm")) begin();
         long start = now();
 
         if (!strcmp(name, "count") || !strcmp(name, "alone")) count();
@@ -169,6 +191,9 @@ int main(int number, char **arguments) {
         if (!strcmp(name, "count to limit")) count_to_limit();
         if (!strcmp(name, "overflow")) count_in_32_bits();
         if (!strcmp(name, "give up")) give_up();
+        if (!strcmp(name, "long rounds")) give_up_after_long_rounds();
+        if (!strcmp(name, "alarm")) overflow_before_alarm();
+        if (!strcmp(name, "shared memory")) give_up_with_shared_memory();
         if (!strcmp(name, "checksum")) reject_checksum();
         if (!strcmp(name, "generate code")) generate_code();
         if (!strcmp(name, "wait in count_down")) count_down(0);

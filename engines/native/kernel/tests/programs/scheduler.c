@@ -126,7 +126,8 @@ int main(int count, char **arguments) {
         if (!strcmp(name, "memory in calls")) use_memory_in_calls();
         if (!strcmp(name, "count")) count_in_memory();
         if (!strcmp(name, "for ever")) nanosleep(&(struct timespec){LONG_MAX, 0}, NULL);
-        if (!strcmp(name, "share")) mmap(NULL, 1, PROT_READ, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        if (!strcmp(name, "many calls"))
+            for (int count = 0; count < 100; count++) getppid();
         if (!strcmp(name, "catch")) catch_nested(SIGTERM);
         if (!strcmp(name, "nest")) catch_nested(SIGUSR1), raise(SIGUSR1);
         if (!strcmp(name, "deep")) flag = descend(0);

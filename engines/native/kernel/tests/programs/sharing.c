@@ -234,13 +234,21 @@ static int count(int file) {
     shared[0] = 1;
     private[PAGE] = 7;
 
+    // This memory has no file, and two regions.
+    volatile char *unnamed = mmap(NULL, 2 * PAGE, BOTH, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    unnamed[0] = 1;
+    unnamed[PAGE] = 4;
+    MUST(mprotect((void *)unnamed, PAGE, PROT_READ));
+
     int child = MUST(fork());
     sleep(2);
     shared[0]++;
     private[PAGE]++;
+    unnamed[PAGE]++;
     if (!child) return 0;
     end_of_child();
-    printf("shared %d, file %d, followed %d, private %d\n", shared[0], stored(file, 0), private[0], private[PAGE]);
+    printf("shared %d, file %d, followed %d, private %d", shared[0], stored(file, 0), private[0], private[PAGE]);
+    printf(", unnamed %d and %d\n", unnamed[0], unnamed[PAGE]);
     return 0;
 }
 

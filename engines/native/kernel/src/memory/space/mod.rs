@@ -93,10 +93,6 @@ impl AddressSpace {
         Some(real.as_ref().ok()?.resident_bytes().unwrap_or(0))
     }
 
-    pub(super) fn has_shared_memory(&self) -> bool {
-        self.regions.iter().any(|region| matches!(region.contents, Contents::Shared))
-    }
-
     pub(crate) fn real(&mut self) -> Result<&mut Process> {
         let real = self.real.get_mut().unwrap_or_else(PoisonError::into_inner);
         real.as_mut().map_err(|why| why.clone())
@@ -177,7 +173,10 @@ impl AddressSpace {
         let range = region.range.clone();
         self.stores.forget(&range);
         match &region.contents {
-            Contents::Shared => self.real()?.map(range, region.protection, Backing::SharedZeros)?,
+            Contents::Shared { memory, offset } => {
+let backing = Backing::Memory { memory, offset: *offset, is_shared: true };
+self.real()?.map(range, region.protection, backing)?;
+}
             Contents::File { image, offset, .. } => {
                 self.map_image(range, region.protection, image, *offset)?
             }
