@@ -16,8 +16,8 @@
 //! # What keeps a guest from the real machine
 //!
 //! - The dispatch stops every call outside the stub.
-//! - Below it, a seccomp filter stops every call except the stub's own. Those cannot create a socket, open a
-//!   file for writing, or write to a descriptor.
+//! - Below it, a seccomp filter stops every call except the stub's own, `futex` and `sched_yield`. Those
+//!   cannot create a socket, open a file for writing, or write to a descriptor.
 //! - Linux kills every such process when its owner ends, also by SIGKILL.
 //!
 //! This prevents accidents. It is no sandbox for hostile code, which could jump into the stub.

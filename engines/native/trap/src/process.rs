@@ -133,7 +133,7 @@ impl Process {
     }
 
     /// Says that one of the first four arguments of a call points to bytes that the owner will read. The
-    /// process and its copies then have the first of them ready for [`Self::read_own`].
+    /// process and its copies then copy the start of those bytes at each stop, for [`Self::read_own`].
     ///
     /// # Panics
     ///
@@ -153,8 +153,8 @@ impl Process {
     /// it.
     ///
     /// `original` has those instructions, which begin at `start`. They must work at any address, and nothing
-    /// may jump between them. Their private pages must be only readable and executable. `page` is a free page
-    /// within 2 GiB, which we give up as soon as it is needed. Otherwise, or if it is full, nothing happens.
+    /// may jump between them. Their private pages must be only readable and executable. `page` must be free,
+    /// and we give it up as soon as it is needed. Does nothing if it is full or more than 2 GiB away.
     ///
     /// # Errors
     ///
@@ -178,9 +178,7 @@ impl Process {
         if !is_canonical(rip) {
             return Ok(Stop::Signal { number: libc::SIGSEGV, code: libc::SI_KERNEL, address: 0 });
         }
-        if self.shortcuts.is_in_the_way(rip, flags & Registers::SINGLE_STEP != 0) {
-            self.shortcuts.clear(&mut self.child, &(rip..rip + 1))?;
-        }
+        context.registers.rip = self.shortcuts.slot_of(rip).unwrap_or(rip);
         if self.traps_cpuid {
             cpuid::trap_in_this_thread();
         }
@@ -192,7 +190,8 @@ impl Process {
             }
 
             let Some(origin) = self.shortcuts.origin_of(context.registers.rip) else { return Ok(stop) };
-            if stop != Stop::Tick {
+            // The end of a slot has no original place, so a thread runs on from there. No step reaches it.
+            if stop != Stop::Tick || flags & Registers::SINGLE_STEP != 0 {
                 context.registers.rip = origin;
                 return Ok(stop);
             }
@@ -206,10 +205,24 @@ impl Process {
 
         self.child.command(command::RESUME)?;
 
-        clock.now = self.child.area.word(offset::NOW);
-        clock.reads_left = self.child.area.word(offset::READS_LEFT);
-        self.read_stop(context)
-            .ok_or_else(|| HostError("a guest has overwritten the simulator's memory".into()))
+        let stop = self.read_clock(clock).and_then(|()| self.read_stop(context));
+        stop.ok_or_else(|| HostError("a guest has overwritten the simulator's memory".into()))
+    }
+
+    /// Takes the time from the guest, unless no reads of the clock can have led to it.
+    fn read_clock(&self, clock: &mut SharedClock) -> Option<()> {
+        let now = self.child.area.word(offset::NOW);
+        let reads_left = self.child.area.word(offset::READS_LEFT);
+
+        // The last stop may have fallen into the middle of a read.
+        let reads_max = clock.reads_left.checked_sub(reads_left)?.saturating_add(1);
+        if now.checked_sub(clock.now)? > reads_max.saturating_mul(SharedClock::READ_NANOS) {
+            return None;
+        }
+
+        clock.now = now;
+        clock.reads_left = reads_left;
+        Some(())
     }
 
     fn read_stop(&self, context: &mut Context) -> Option<Stop> {

@@ -1,12 +1,12 @@
-//! Lets frequent system calls enter the stub without a signal, which takes a third of a turn.
+//! Lets frequent system calls enter the stub without a signal. The signal costs a third of a turn.
 //!
 //! A *shortcut* replaces the instructions right before a `syscall` by a jump. That leads to a *slot* on a
 //! page of ours nearby, which executes those instructions and then jumps into the stub. The `syscall` itself
 //! stays, so a call that begins again there still stops the thread.
 //!
-//! The owner sees nothing of this. Reads show the original bytes, no thread ever stops in a slot, and a
-//! shortcut is removed before its page changes or a thread steps through it. Only a guest that reads its own
-//! code can tell.
+//! The owner sees only the page of the slots. Reads show the original bytes, no thread ever stops in a slot,
+//! and a shortcut is removed before its page changes. A guest that reads its own code can see the jump. So
+//! single steps, which the real clock may decide, leave every shortcut as it is.
 
 use crate::child::Child;
 use crate::error::HostError;
@@ -105,8 +105,9 @@ impl Shortcuts {
 
     /// Leaves nothing of ours in a range that is about to change.
     pub(crate) fn clear(&mut self, child: &mut Child, range: &Range<u64>) -> Result<(), HostError> {
-        let is_hit =
-            |it: &Shortcut| range.contains(&it.slot) || (it.start < range.end && range.start < it.end());
+        let is_hit = |it: &Shortcut| {
+            range.contains(&it.slot) || (it.start < range.end && range.start < it.end() + CALL_LENGTH)
+        };
         while let Some(index) = self.all.iter().position(is_hit) {
             let shortcut = self.all.remove(index);
             change_code(child, shortcut.start, &shortcut.original)?;
@@ -119,10 +120,10 @@ impl Shortcuts {
         Ok(())
     }
 
-    /// Returns whether a thread that resumes at an address needs the original instructions there.
-    pub(crate) fn is_in_the_way(&self, address: u64, is_single_step: bool) -> bool {
-        let mut here = self.within(address..address.saturating_add(1));
-        here.any(|shortcut| is_single_step || address != shortcut.start)
+    /// Returns the place of an instruction in its slot, if a shortcut has replaced it.
+    pub(crate) fn slot_of(&self, address: u64) -> Option<u64> {
+        let shortcut = self.within(address..address.saturating_add(1)).next()?;
+        Some(shortcut.slot + (address - shortcut.start))
     }
 
     /// Returns the original place of an instruction, if it is in a slot.

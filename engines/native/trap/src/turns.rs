@@ -3,8 +3,9 @@
 //! The side that waits first yields the core, which costs half as much as a sleep and a wake-up. It sleeps on
 //! a futex if the turn does not come back soon.
 //!
-//! On a busy core, a yield can give milliseconds to a stranger. So after each such loss, both sides sleep at
-//! once for as many turns as it takes to make up for it. Only speed depends on all this.
+//! On a busy core, a yield can give milliseconds to another process. If such losses outweigh the guest's own
+//! time, both sides sleep at once for as many turns as it takes to make up for them. Only speed depends on
+//! all this.
 
 #![expect(clippy::disallowed_types, reason = "the real clock decides only how we wait")]
 
@@ -23,7 +24,7 @@ pub(crate) const OTHER_SLEEPS: u32 = 2;
 /// How often a side yields before it sleeps.
 const YIELDS: u32 = 3;
 
-/// A turn that takes this long may have been lost to a stranger.
+/// A turn that takes this long may have been lost to another process.
 const SLOW: Duration = Duration::from_micros(300);
 
 /// The most turns in a row without a yield. Each microsecond that was lost gives one.
@@ -68,7 +69,7 @@ pub(crate) fn sleep(area: &ControlArea, patience: Duration) -> bool {
     has_turn(area)
 }
 
-/// Yields to one process, and notices when a stranger gets the core instead.
+/// Yields to one process, and notices when another one gets the core instead.
 #[derive(Debug, Default)]
 pub(crate) struct Yielding {
     /// The processor time of the process after its last slow turn.
@@ -128,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn yields_stop_after_a_turn_that_a_stranger_has_taken_and_then_begin_again() {
+    fn yields_stop_after_a_turn_that_another_process_has_taken_and_then_begin_again() {
         // No such process exists, so it has used none of the time.
         Yielding::default().note_slow_turn(pid_t::MAX >> 4, Duration::from_millis(2));
 

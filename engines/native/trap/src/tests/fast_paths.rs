@@ -65,6 +65,7 @@ fn reads_faults_and_single_steps_show_the_original_code() {
     context.registers.flags |= Registers::SINGLE_STEP;
     assert!(matches!(run(&mut process, &mut context), Stop::Signal { number: libc::SIGTRAP, .. }));
     assert_eq!(context.registers.rip, CODE + 5);
+    assert!(process.has_shortcut(CODE + 5));
 }
 
 #[test]
@@ -75,6 +76,18 @@ fn a_thread_can_resume_between_the_instructions_of_a_shortcut() {
 
     assert_eq!(run(&mut process, &mut context), Stop::Call);
     assert_eq!([context.registers.rsi, context.registers.rdi], [0, 2]);
+    assert!(process.has_shortcut(CODE + 6));
+}
+
+#[test]
+fn a_guest_that_overwrites_its_clock_cannot_change_the_time() {
+    // mov [rax], rbx
+    let (mut process, mut context) = load(&[&b"\x48\x89\x18"[..], &SYSCALL].concat());
+    context.registers.rax = crate::control::ADDRESS + crate::control::offset::NOW as u64;
+    context.registers.rbx = 1 << 40;
+
+    let error = process.run(&mut context, &mut SharedClock::default()).unwrap_err();
+    assert!(error.to_string().contains("has overwritten"), "{error}");
 }
 
 #[test]
