@@ -22,19 +22,15 @@ pub struct SystemCall {
     pub bytes: u64,
 }
 
-/// The calls of one process during one event.
-#[derive(Clone, PartialEq, Eq)]
-struct Batch {
-    process: ProcessId,
-    at: VirtualTime,
-    /// Shared, because a copy of a run copies its log.
-    calls: Arc<[SystemCall]>,
-}
+/// The number of calls that are allocated together.
+const PAGE: usize = 1_024;
 
 /// The first system calls of a run, in order.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct CallLog {
-    batches: Vec<Batch>,
+    /// The full pages. They are shared, because a copy of a run copies its log.
+    pages: Vec<Arc<Vec<CallInRun>>>,
+    last_page: Vec<CallInRun>,
     count: usize,
 }
 
@@ -45,14 +41,21 @@ impl fmt::Debug for CallLog {
 }
 
 impl CallLog {
-    /// The number of calls after which it takes no more. They need about 56 MB.
+    /// The number of calls after which it takes no more. They need about 72 MB.
     pub const CALLS_MAX: usize = 1_000_000;
 
     /// Adds the calls that a process has made at one time, unless the log is full.
     pub fn add(&mut self, process: ProcessId, at: VirtualTime, calls: &[SystemCall]) {
-        if !calls.is_empty() && !self.is_full() {
-            self.count += calls.len();
-            self.batches.push(Batch { process, at, calls: calls.into() });
+        if self.is_full() {
+            return;
+        }
+
+        self.count += calls.len();
+        for call in calls {
+            self.last_page.push(CallInRun { process, at, call: *call });
+            if self.last_page.len() == PAGE {
+                self.pages.push(Arc::new(core::mem::replace(&mut self.last_page, Vec::with_capacity(PAGE))));
+            }
         }
     }
 
@@ -87,9 +90,7 @@ impl CallLog {
     }
 
     fn calls(&self) -> impl Iterator<Item = CallInRun> {
-        self.batches.iter().flat_map(|Batch { process, at, calls }| {
-            calls.iter().map(|call| CallInRun { process: *process, at: *at, call: *call })
-        })
+        self.pages.iter().flat_map(|page| page.iter()).chain(&self.last_page).copied()
     }
 }
 

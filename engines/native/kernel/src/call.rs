@@ -11,6 +11,9 @@ use seaworthy_linux::FileResult;
 use seaworthy_trap::HostError;
 use syscalls::Errno;
 
+/// A list that needs no allocation in a usual call.
+pub(crate) type Few<T> = smallvec::SmallVec<[T; 4]>;
+
 /// The most bytes that one call moves between a program and the kernel.
 pub(crate) const TRANSFER_MAX: u64 = 64 << 20;
 

@@ -141,7 +141,7 @@ struct Thread {
     signals: ThreadSignals,
     /// It takes no turn before this time, because it yields, spins or stalls.
     paused_until: u64,
-    /// The time under which the scheduler has parked it.
+    /// The time until which it is parked, which is its key among the sleepers.
     parked_until: Option<u64>,
     /// How often it has yielded or spun since it last did anything else.
     idle_rounds: u32,

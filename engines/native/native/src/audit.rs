@@ -41,16 +41,16 @@ pub(crate) struct Audit {
     digest: Digest,
     /// The hash of the bytes since the last call has returned.
     bytes: Option<Digest>,
-    calls: Vec<SystemCall>,
+    calls: u64,
     refused: SmallSet<String>,
     files: Vec<LoadedFile>,
 }
 
 impl Audit {
     /// Takes note of a report of the kernel.
-    pub(crate) fn on_report(&mut self, report: &Report<'_>) {
+    pub(crate) fn on_report(&mut self, report: &Report<'_>, fx: Fx<'_, '_>) {
         match report {
-            Report::Called(call) => self.add_call(call),
+            Report::Called(call) => self.add_call(call, fx),
             Report::Printed(_, line) => self.on_bytes(line),
             Report::Refused(call) if self.refused.len() < REFUSED_MAX => {
                 self.refused.insert((*call).to_string());
@@ -86,29 +86,31 @@ impl Audit {
         self.bytes.take().map_or(0, |digest| digest.value())
     }
 
-    fn add_call(&mut self, call: &CallRecord) {
+    fn add_call(&mut self, call: &CallRecord, fx: Fx<'_, '_>) {
         let CallRecord { time, thread, number, address, result } = *call;
         let bytes = self.take_bytes();
 
         self.digest.pair(time, u64::from(thread.cast_unsigned()) << 32 | u64::from(number));
         self.digest.pair(address, result.cast_unsigned());
         self.digest.word(bytes);
-        self.calls.push(SystemCall { time, thread, name: call.name(), address, result, bytes });
+        self.calls += 1;
+
+        let logged = SystemCall { time, thread, name: call.name(), address, result, bytes };
+        let process = fx.id();
+        let now = fx.now();
+        fx.notebook::<Notebook>().system_calls.add(process, now, &[logged]);
     }
 
     /// Adds all that to the run.
     pub(crate) fn finish(mut self, unrecorded: &mut Unrecorded, fx: Fx<'_, '_>) {
-        if !self.calls.is_empty() || self.bytes.is_some() {
+        if self.calls > 0 || self.bytes.is_some() {
             // A call that has written may still wait.
             let bytes = self.take_bytes();
             self.digest.word(bytes);
-            unrecorded.add(self.calls.len() as u64, self.digest.value());
+            unrecorded.add(self.calls, self.digest.value());
         }
 
-        let process = fx.id();
-        let now = fx.now();
         let notebook = fx.notebook::<Notebook>();
-        notebook.system_calls.add(process, now, &self.calls);
         notebook.files.extend(self.files);
         for call in self.refused {
             if notebook.refused_calls.len() < REFUSED_MAX {

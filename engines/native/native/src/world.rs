@@ -119,7 +119,7 @@ impl World for ProcessWorld<'_, '_> {
     }
 
     fn report(&mut self, report: Report<'_>) {
-        self.audit.on_report(&report);
+        self.audit.on_report(&report, self.fx);
         if let Report::Stalled(_) | Report::Continued(_) | Report::Killed = report {
             self.note_activity();
         }

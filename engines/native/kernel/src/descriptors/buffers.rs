@@ -2,7 +2,7 @@
 
 use crate::Current;
 use crate::abi::IoVector;
-use crate::call::{Result, TRANSFER_MAX, fail_if, size};
+use crate::call::{Few, Result, TRANSFER_MAX, fail_if, size};
 use syscalls::Errno;
 
 /// The most parts of one call: `IOV_MAX`.
@@ -13,11 +13,11 @@ const LENGTH_MAX: u64 = 0x7fff_f000;
 
 /// Parts of the memory of a program.
 #[derive(Clone, Debug)]
-pub(crate) struct Buffers(Vec<IoVector>);
+pub(crate) struct Buffers(Few<IoVector>);
 
 impl Buffers {
     pub(crate) fn one(address: u64, length: u64) -> Self {
-        Self(vec![IoVector { address, length }])
+        Self(Few::from_iter([IoVector { address, length }]))
     }
 
     /// Returns how many of their bytes the kernel moves at once.
@@ -70,7 +70,7 @@ impl Current<'_> {
         fail_if(count > PARTS_MAX, Errno::EINVAL)?;
         let parts: Vec<IoVector> = self.read_array(address, count)?;
         fail_if(parts.iter().any(|part| part.length.cast_signed() < 0), Errno::EINVAL)?;
-        Ok(Buffers(parts))
+        Ok(Buffers(parts.into()))
     }
 
     /// Returns the bytes in some buffers.

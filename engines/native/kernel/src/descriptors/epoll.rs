@@ -6,10 +6,10 @@
 //! next wait continues after those.
 
 use super::{ANY, BROKEN, DescriptionId, Descriptors, Events, READABLE, Resource, events_if};
-use crate::Current;
 use crate::abi::{EpollEvent, Plain};
-use crate::call::{OnSignal, Result, fail_if, int};
+use crate::call::{Few, OnSignal, Result, fail_if, int};
 use crate::calls::system_calls;
+use crate::{Current, Kernel};
 use core::ops::Bound;
 use sim_core::small_map::SmallSet;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,24 +71,27 @@ impl Epoll {
     }
 }
 
-impl Descriptors {
-    fn epoll(&mut self, id: DescriptionId) -> &mut Epoll {
-        self.epolls.get_mut(&id).expect("the description is an epoll")
-    }
-
+impl Kernel {
     /// Makes a description a candidate of the epolls that wait for any of `events`.
     pub(super) fn tell_watchers(&mut self, id: DescriptionId, events: Events) {
-        for (watcher, descriptor) in self.description(id).watchers.clone() {
+        for (watcher, descriptor) in Few::from_iter(self.descriptors.description(id).watchers.iter().copied())
+        {
             self.propose(watcher, Target { id, descriptor }, events);
         }
     }
 
     fn propose(&mut self, watcher: DescriptionId, target: Target, events: Events) {
-        let epoll = self.epoll(watcher);
+        let epoll = self.descriptors.epoll(watcher);
         if epoll.interests[&target].events & events != 0 {
             epoll.candidates.insert(target);
-            self.tell_watchers(watcher, READABLE);
+            self.wake(watcher, READABLE);
         }
+    }
+}
+
+impl Descriptors {
+    fn epoll(&mut self, id: DescriptionId) -> &mut Epoll {
+        self.epolls.get_mut(&id).expect("the description is an epoll")
     }
 
     /// Removes a description from all epolls.
@@ -194,8 +197,7 @@ impl Current<'_> {
         descriptors.epoll(id).interests.insert(target, interest);
         descriptors.description(target.id).watchers.insert((id, descriptor));
         if self.readiness(target.id) & interest.events != 0 {
-            self.kernel.descriptors.propose(id, target, ANY);
-            self.kernel.note_change();
+            self.kernel.propose(id, target, ANY);
         }
         Ok(0)
     }
@@ -207,9 +209,9 @@ impl Current<'_> {
     }
 
     /// Returns at most `limit` ready candidates with their events. Drops those that it finds not ready.
-    fn ready_targets(&mut self, id: DescriptionId, limit: usize) -> Vec<(Target, Events)> {
+    fn ready_targets(&mut self, id: DescriptionId, limit: usize) -> Few<(Target, Events)> {
         self.notice_timers_and_signals();
-        let mut ready = Vec::new();
+        let mut ready = Few::new();
         let mut last = self.kernel.descriptors.epoll(id).last_asked;
 
         for _ in 0..self.kernel.descriptors.epoll(id).candidates.len() {
@@ -251,7 +253,7 @@ impl Current<'_> {
         ready.truncate(capacity);
 
         let interests = &self.kernel.descriptors.epoll(id).interests;
-        let events: Vec<_> = ready
+        let events: Few<_> = ready
             .iter()
             .map(|&(target, events)| EpollEvent { events, data: interests[&target].data })
             .collect();

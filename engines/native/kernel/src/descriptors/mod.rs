@@ -5,7 +5,7 @@
 //! closed, no call waits on it, and no message of a Unix socket carries it.
 //!
 //! No resource blocks: it fails with `EAGAIN`, and [`waiting`] turns that into a wait. When a resource
-//! changes, it [wakes](Kernel::wake) its description, which is also an edge for `epoll`.
+//! changes, it [wakes](crate::Kernel::wake) its description, which is also an edge for `epoll`.
 //!
 //! | module | job |
 //! |---|---|
@@ -38,7 +38,7 @@ pub(crate) use watches::{EVENTS_MAX, FileEvent, INSTANCES_MAX, WATCHES_MAX};
 use crate::call::{Result, fail_if};
 use crate::calls::system_calls;
 use crate::world::Stream;
-use crate::{Current, Kernel, TaskId};
+use crate::{Current, TaskId};
 use epoll::Epoll;
 use notifiers::Notifiers;
 use pipes::{Pipe, PipeId};
@@ -150,6 +150,8 @@ pub(crate) struct Descriptors {
     last_number: u64,
     /// What each thread waits for.
     waiters: SmallMap<TaskId, Waiter>,
+    /// Each description of those waiters, with their threads.
+    waited_for: BTreeSet<(DescriptionId, TaskId)>,
     streams: Streams,
     pipes: BTreeMap<PipeId, Pipe>,
     notifiers: Notifiers,
@@ -181,14 +183,6 @@ impl Descriptors {
     /// Adds a reference.
     fn share(&mut self, id: DescriptionId) {
         self.description(id).references += 1;
-    }
-}
-
-impl Kernel {
-    /// Notes that a description may have become ready for some events.
-    fn wake(&mut self, id: DescriptionId, events: Events) {
-        self.descriptors.tell_watchers(id, events);
-        self.note_change();
     }
 }
 

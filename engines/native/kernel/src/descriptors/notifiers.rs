@@ -146,7 +146,7 @@ impl Current<'_> {
         ready.extend(self.notifiers().signal_readers.notice(pending));
 
         for id in ready {
-            self.kernel.descriptors.tell_watchers(id, READABLE);
+            self.kernel.tell_watchers(id, READABLE);
         }
     }
 

@@ -5,7 +5,7 @@
 use super::buffers::{Buffers, Source};
 use super::table::kept_flags;
 use super::{ANY, DescriptionId, Events, FileId, READABLE, Resource, WRITABLE, events_if};
-use crate::call::{OnSignal, PAGE, Result, fail_if, size};
+use crate::call::{Few, OnSignal, PAGE, Result, fail_if, size};
 use crate::calls::system_calls;
 use crate::signals::Signal;
 use crate::{Current, Kernel};
@@ -95,7 +95,7 @@ impl Kernel {
     pub(super) fn fill_pipe(&mut self, id: PipeId, bytes: &[u8]) {
         let Some(pipe) = self.descriptors.pipes.get_mut(&id) else { return };
         pipe.bytes.extend(bytes);
-        for reader in pipe.readers.clone() {
+        for reader in Few::from_iter(pipe.readers.iter().copied()) {
             self.wake(reader, READABLE);
         }
     }
@@ -261,7 +261,7 @@ impl Current<'_> {
 
     fn wake_writers(&mut self, id: PipeId) {
         if self.pipe(id).is_writable() {
-            for writer in self.pipe(id).writers.clone() {
+            for writer in Few::from_iter(self.pipe(id).writers.iter().copied()) {
                 self.kernel.wake(writer, WRITABLE);
             }
         }

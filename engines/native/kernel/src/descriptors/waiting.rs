@@ -1,14 +1,15 @@
 //! What a description is ready for, and how a call waits for that.
 //!
-//! Every change on the machine repeats every waiting call. A [`Waiter`] keeps that cheap: while none of
-//! its descriptions is ready, the call keeps waiting without reading its arguments again.
+//! New bytes or new room repeat only the calls that wait for that description. Any other change on the machine
+//! repeats every waiting call. A [`Waiter`] keeps that cheap: while none of its descriptions is ready, the
+//! call keeps waiting without reading its arguments again.
 //!
 //! A call that blocks on one description keeps it open, as on Linux. If another thread closes the descriptor
 //! and gets its number again, the call still uses the old description.
 
-use super::{BROKEN, DescriptionId, Events, READABLE, Resource, WRITABLE};
-use crate::call::{Incomplete, OnSignal, Result};
-use crate::{Current, TaskId};
+use super::{ANY, BROKEN, DescriptionId, Events, READABLE, Resource, WRITABLE};
+use crate::call::{Few, Incomplete, OnSignal, Result};
+use crate::{Current, Kernel, TaskId};
 use syscalls::Errno;
 
 /// A call that waits.
@@ -37,6 +38,26 @@ impl Waiter {
         match &self.watched {
             Watched::Held(id, events) => (index == 0).then_some((*id, *events)),
             Watched::Any(all) => all.get(index).copied(),
+        }
+    }
+
+    fn descriptions(&self) -> impl Iterator<Item = DescriptionId> {
+        (0..).map_while(|index| self.watched(index)).map(|(id, _)| id)
+    }
+}
+
+impl Kernel {
+    /// Notes that a description may have become ready for some events.
+    pub(super) fn wake(&mut self, id: DescriptionId, events: Events) {
+        let waiting = self.descriptors.waited_for.range((id, TaskId(i32::MIN))..=(id, TaskId(i32::MAX)));
+        for thread in Few::from_iter(waiting.map(|(_, thread)| *thread)) {
+            self.wake_thread(thread);
+        }
+        self.tell_watchers(id, events);
+
+        // It has been opened or closed, which calls on other descriptions may wait for.
+        if events == ANY {
+            self.note_change();
         }
     }
 }
@@ -105,6 +126,7 @@ impl Current<'_> {
     fn begin_wait(&mut self, waiter: Waiter) -> Incomplete {
         let wait = self.wait_for_change(waiter.until, waiter.on_signal);
         self.end_wait(self.thread);
+        self.kernel.descriptors.waited_for.extend(waiter.descriptions().map(|id| (id, self.thread)));
         self.kernel.descriptors.waiters.insert(self.thread, waiter);
         wait
     }
@@ -137,7 +159,11 @@ impl Current<'_> {
 
     /// Forgets the wait of a thread whose call has ended.
     pub(crate) fn end_wait(&mut self, thread: TaskId) {
-        if let Some(id) = self.kernel.descriptors.waiters.remove(&thread).and_then(|waiter| waiter.held()) {
+        let Some(waiter) = self.kernel.descriptors.waiters.remove(&thread) else { return };
+        for id in waiter.descriptions() {
+            self.kernel.descriptors.waited_for.remove(&(id, thread));
+        }
+        if let Some(id) = waiter.held() {
             self.release(id);
         }
     }

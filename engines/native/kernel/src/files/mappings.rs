@@ -155,7 +155,7 @@ impl Current<'_> {
         let path = self.shown_path(&node)?.into();
         let contents = match &node {
             Node::Fixed(Fixed { source: Source::Device(Device::Zero), .. }) => {
-Contents::zeros(&range, is_shared)?
+                Contents::zeros(&range, is_shared)?
             }
             _ if node.kind() != FileKind::Regular => return Err(Errno::ENODEV.into()),
             // A library on the disk needs an image for its `cpuid` and its stacks.

@@ -229,7 +229,9 @@ impl Current<'_> {
             Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) => {
                 *offset += range.start - region.range.start;
             }
-            Contents::Shared { .. } => return Err(Incomplete::lacks("enlarges shared memory without a file")),
+            Contents::Shared { .. } => {
+                return Err(Incomplete::lacks("enlarges shared memory without a file"));
+            }
             Contents::Private | Contents::Heap | Contents::Stack => {}
         }
         self.map_region(Region { range, ..region })

@@ -132,7 +132,7 @@ impl AddressSpace {
         loop {
             let stop = self.real()?.run(context, clock)?;
             if stop == Stop::Call {
-                self.note_call(context.registers.rip)?;
+                self.note_call(&context.registers)?;
             }
             let Stop::Signal { number: libc::SIGSEGV, code: FORBIDDEN, address } = stop else {
                 return Ok(stop);

@@ -23,9 +23,9 @@ use crate::{Current, Kernel};
 use core::ops::Range;
 use disk_files::CachedFile;
 use seaworthy_trap::{GUEST_END, SharedMemory};
-use std::sync::Arc;
 use sim_core::disk::tree::Inode;
 use sim_core::small_map::SmallMap;
+use std::sync::Arc;
 
 /// The top of the first thread's stack.
 const STACK_TOP: u64 = GUEST_END - (1 << 32);
@@ -96,7 +96,7 @@ impl Spaces {
         let mut pieces = Vec::new();
         for region in self.all.values().flat_map(|space| space.regions.iter()) {
             if let Contents::Shared { memory, .. } = &region.contents
-                && !pieces.iter().any(|known| Arc::ptr_eq(known, memory))
+                && !pieces.iter().any(|known| Arc::ptr_eq(*known, memory))
             {
                 pieces.push(memory);
             }
@@ -124,9 +124,7 @@ impl Kernel {
             "the program needs more than {limit} MiB; raise `memory` in its table"
         )))
     }
-}
 
-impl Kernel {
     /// Returns the bytes of real memory that its programs have written, and the number of their real
     /// processes. Returns `None` for a clone that the real machine has refused.
     #[must_use]

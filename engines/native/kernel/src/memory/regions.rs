@@ -44,7 +44,9 @@ impl Contents {
         }
         if range.end - range.start > SharedMemory::SIZE {
             let limit = SharedMemory::SIZE >> 40;
-            return Err(Incomplete::lacks(format_args!("maps more than {limit} TiB of shared memory at once")));
+            return Err(Incomplete::lacks(format_args!(
+                "maps more than {limit} TiB of shared memory at once"
+            )));
         }
         Ok(Self::Shared { memory: Arc::new(SharedMemory::new()?), offset: 0 })
     }
@@ -103,7 +105,10 @@ impl Region {
     /// Keeps the addresses below `address`, and returns the others.
     fn split_off(&mut self, address: u64) -> Self {
         let mut upper = Self { range: address..self.range.end, ..self.clone() };
-        if let Contents::Shared { offset, .. } | Contents::File { offset, .. } | Contents::Disk(DiskFile { offset, .. }) = &mut upper.contents {
+        if let Contents::Shared { offset, .. }
+        | Contents::File { offset, .. }
+        | Contents::Disk(DiskFile { offset, .. }) = &mut upper.contents
+        {
             *offset += address - self.range.start;
         }
         self.range.end = address;

@@ -1,4 +1,4 @@
-//! Keeps the threads that may be able to run apart from those that wait, so that no turn looks at all.
+//! Keeps the threads that may be able to run apart from those that wait, so that a turn looks at few.
 //!
 //! A thread is *parked* when a choice finds that it cannot run. Its time or a change then rouses it. Whatever
 //! else lets a thread run, or adds one, must call [`Kernel::rouse`].
@@ -66,9 +66,12 @@ impl Kernel {
 
         let changes = self.scheduler.changes;
         if core::mem::replace(&mut self.scheduler.queue.changes, changes) != changes {
-            while let Some(id) = self.scheduler.queue.watchers.pop_first() {
-                self.rouse(id);
+            let mut watchers = core::mem::take(&mut self.scheduler.queue.watchers);
+            for id in watchers.iter() {
+                self.rouse(*id);
             }
+            watchers.clear();
+            self.scheduler.queue.watchers = watchers;
         }
     }
 
@@ -113,7 +116,7 @@ impl Kernel {
             return true;
         }
         // What other threads do decides whether this one gets such a signal.
-        if self.has_pending_signals(thread) {
+        if self.has_unblocked_signals(thread) {
             return true;
         }
 

@@ -243,9 +243,10 @@ impl Kernel {
         self.note_change();
     }
 
-    /// Returns whether any signal waits for a thread or for its process, also one that it blocks.
-    pub(crate) fn has_pending_signals(&self, thread: &Thread) -> bool {
-        !thread.signals.pending.is_empty() || !self.processes[&thread.process].signals.pending.is_empty()
+    /// Returns whether a signal that a thread does not block waits for it or for its process.
+    pub(crate) fn has_unblocked_signals(&self, thread: &Thread) -> bool {
+        let of_process = self.processes[&thread.process].signals.pending.signals();
+        thread.signals.pending.signals().chain(of_process).any(|signal| !thread.signals.blocks(signal))
     }
 
     /// Returns the signal on which a thread would act next.

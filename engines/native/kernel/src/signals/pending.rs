@@ -23,10 +23,6 @@ impl Pending {
         self.signals().fold(0, |set, signal| set | signal.bit())
     }
 
-    pub(super) const fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     pub(super) const fn is_overfull(&self) -> bool {
         self.0.len() > PENDING_MAX
     }

@@ -156,6 +156,7 @@ impl Current<'_> {
     fn replace_program(&mut self, start: Start) -> Result<()> {
         self.abandon_all_mutexes()?;
         self.kernel.threads.retain(|id, other| other.process != self.process || *id == self.thread);
+        self.kernel.forget_ended_waiters();
         self.leave_space()?;
         self.close_descriptors_on_exec();
 

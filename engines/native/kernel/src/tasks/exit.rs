@@ -80,6 +80,7 @@ impl Current<'_> {
         self.end_files();
         let left = self.leave_space();
         self.kernel.threads.retain(|_, thread| thread.process != id);
+        self.kernel.forget_ended_waiters();
 
         self.orphan_children();
         self.tell_parent(end);

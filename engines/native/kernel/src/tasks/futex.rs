@@ -6,7 +6,7 @@ use crate::call::{Event, Incomplete, OnSignal, Result, Wait, fail_if, int, size,
 use crate::calls::{names, system_calls};
 use crate::memory::Location;
 use crate::time::Clock;
-use crate::{Current, TaskId};
+use crate::{Current, Kernel, TaskId};
 use sim_core::small_map::SmallSet;
 use syscalls::Errno;
 
@@ -23,10 +23,16 @@ pub(crate) struct FutexWait {
 /// The threads that wait on each futex, and have not been woken.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Futexes {
-    /// It may still have threads that have ended.
     waiters: SmallSet<(Location, TaskId)>,
     /// The threads of the last operation. It only saves an allocation.
     chosen: Vec<TaskId>,
+}
+
+impl Kernel {
+    /// Removes the threads that have ended while they waited on a futex.
+    pub(super) fn forget_ended_waiters(&mut self) {
+        self.futexes.waiters.retain(|(_, id)| self.threads.contains_key(id));
+    }
 }
 
 system_calls! {

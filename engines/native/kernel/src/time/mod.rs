@@ -190,7 +190,8 @@ impl Current<'_> {
         }
 
         if clock.is_none() && self.has_signal() {
-            let left = until.map_or(0, |until| until - self.kernel.now);
+            // A sleep may end late, but never has more time left than it has asked for.
+            let left = until.map_or(0, |until| until - self.kernel.now).min(self.read_timespec(request)?);
             self.offer(remaining, Time::from_nanos(left, 1))?;
         }
         Err(Incomplete::Waits(Wait { event: Event::Wake, until, on_signal: OnSignal::Fails }))

@@ -7,7 +7,7 @@
 use crate::{Current, Thread};
 use syscalls::Sysno;
 
-/// The short timeouts that a thread gets as it asks, after it has last done anything else.
+/// How many short timeouts in a row are not lengthened.
 const EXACT_TIMEOUTS: u32 = 8;
 
 impl Thread {

@@ -79,8 +79,9 @@ impl Program {
     /// Returns the ID of the one real process that has mapped it.
     pub(crate) fn real_process(&self) -> u32 {
         let path = self.path().canonicalize().expect("it is compiled").display().to_string();
-        let has_mapped =
-            |id: &u32| std::fs::read_to_string(format!("/proc/{id}/maps")).is_ok_and(|maps| maps.contains(&path));
+        let has_mapped = |id: &u32| {
+            std::fs::read_to_string(format!("/proc/{id}/maps")).is_ok_and(|maps| maps.contains(&path))
+        };
 
         let entries = std::fs::read_dir("/proc").expect("/proc is mounted").flatten();
         let ids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());

@@ -89,6 +89,11 @@ fn a_frequent_call_gets_a_shortcut() {
 }
 
 #[test]
+fn the_return_from_a_signal_gets_no_shortcut() {
+    assert_eq!(run(PROGRAM.setup(&["many signals"]), 1).output(), ["handled"]);
+}
+
+#[test]
 fn a_copy_of_a_running_machine_continues_like_the_original() {
     let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));

@@ -114,6 +114,17 @@ static void raise_stack_limit(void) {
     setrlimit(RLIMIT_STACK, &(struct rlimit){64 << 20, 64 << 20});
 }
 
+// Looks at the code to which it returns, as an unwinder does.
+static void check_return(int number) {
+    if (*(unsigned char *)__builtin_return_address(0) == 0xe9) puts("a jump has replaced the return");
+}
+
+static void handle_many_signals(void) {
+    signal(SIGUSR2, check_return);
+    for (int count = 0; count < 100; count++) raise(SIGUSR2);
+    puts("handled");
+}
+
 int main(int count, char **arguments) {
     for (int index = 1; index < count; index++) {
         const char *name = arguments[index];
@@ -128,6 +139,7 @@ int main(int count, char **arguments) {
         if (!strcmp(name, "for ever")) nanosleep(&(struct timespec){LONG_MAX, 0}, NULL);
         if (!strcmp(name, "many calls"))
             for (int count = 0; count < 100; count++) getppid();
+        if (!strcmp(name, "many signals")) handle_many_signals();
         if (!strcmp(name, "catch")) catch_nested(SIGTERM);
         if (!strcmp(name, "nest")) catch_nested(SIGUSR1), raise(SIGUSR1);
         if (!strcmp(name, "deep")) flag = descend(0);

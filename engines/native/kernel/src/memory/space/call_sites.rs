@@ -7,7 +7,7 @@ use super::AddressSpace;
 use crate::call::{PAGE, Result, size};
 use crate::memory::{Contents, MAPPINGS, PROGRAM_BASE};
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind};
-use seaworthy_trap::Process;
+use seaworthy_trap::{Process, Registers};
 use sim_core::small_map::SmallMap;
 use syscalls::Sysno;
 
@@ -66,9 +66,14 @@ pub(super) fn expect_pointers(real: &mut Process) {
 }
 
 impl AddressSpace {
-    /// Takes note of a call that returns to an address.
-    pub(in crate::memory) fn note_call(&mut self, after: u64) -> Result<()> {
-        let site = after.wrapping_sub(SYSCALL.len() as u64);
+    /// Takes note of the call at which a thread has stopped.
+    pub(in crate::memory) fn note_call(&mut self, registers: &Registers) -> Result<()> {
+        // Unwinders recognize the frame of a signal by the bytes of this call.
+        if registers.rax == Sysno::rt_sigreturn as u64 {
+            return Ok(());
+        }
+
+        let site = registers.rip.wrapping_sub(SYSCALL.len() as u64);
         if !self.call_sites.count(site) || self.real()?.has_shortcut(site) {
             return Ok(());
         }

@@ -174,9 +174,9 @@ impl AddressSpace {
         self.stores.forget(&range);
         match &region.contents {
             Contents::Shared { memory, offset } => {
-let backing = Backing::Memory { memory, offset: *offset, is_shared: true };
-self.real()?.map(range, region.protection, backing)?;
-}
+                let backing = Backing::Memory { memory, offset: *offset, is_shared: true };
+                self.real()?.map(range, region.protection, backing)?;
+            }
             Contents::File { image, offset, .. } => {
                 self.map_image(range, region.protection, image, *offset)?
             }
