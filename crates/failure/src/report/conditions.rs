@@ -90,6 +90,12 @@ impl<'a> Conditions<'a> {
         if !settings.is_empty() {
             lines.push(format!("settings: {}", settings.join(", ")));
         }
+        if let Some(interval) = self.scenario.program.poll_interval {
+            lines.push(format!("poll_interval: a thread that only polls sleeps for at least {interval}"));
+        }
+        if self.scenario.program.one_core {
+            lines.push("one_core: the server may use only one core".to_string());
+        }
         lines.iter().map(|line| escaped(line)).collect()
     }
 

@@ -82,7 +82,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     if node.abilities().shares_starts {
-        drawing.thrift(&mut stream_for(start_seed, "thrift"));
+        drawing.thrift(start_seed, node.abilities());
     }
 
     let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));

@@ -287,9 +287,12 @@ fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
         assert_ne!(last, Some("stop_clients"));
     }
 
+    for sixteen in scenarios.chunks_exact(16) {
+        assert_eq!(sixteen.iter().filter(|it| it.program.poll_interval.is_none()).count(), 4);
+    }
+
     let (thrifty, usual): (Vec<_>, Vec<_>) =
         scenarios.into_iter().partition(|it| it.program.poll_interval.is_some());
-    assert!((650..920).contains(&thrifty.len()), "{}", thrifty.len());
     assert!(thrifty.iter().any(|it| it.program.one_core) && thrifty.iter().any(|it| !it.program.one_core));
     assert!(usual.iter().all(|it| !it.program.one_core));
 

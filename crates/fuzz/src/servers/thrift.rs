@@ -1,12 +1,14 @@
 //! Makes the idle time of most runs cheap, on an engine that pays for each system call.
 //!
 //! Most calls of a server come from threads that look for work, and from clients between two faults. Each
-//! saving can hide a bug, so some starts have none of them.
+//! saving can hide a bug, so one of the four starts in each block of seeds has none of them.
 
 use super::Drawing;
-use crate::shares::{Percent, weighted};
+use crate::shares::Percent;
+use crate::stream_for;
+use seaworthy_node::Abilities;
 use seaworthy_scenario::Step;
-use sim_core::{RandomStream, Span};
+use sim_core::Span;
 
 /// The least timeout of a thread that only polls, as a share of the election timeout and at most.
 const POLL_INTERVAL: Percent = Percent(1);
@@ -30,13 +32,19 @@ enum Thrift {
 }
 
 impl Thrift {
-    const WEIGHTS: [(Self, u32); 3] = [(Self::Nothing, 1), (Self::IdleTime, 2), (Self::Threads, 2)];
+    /// Draws it for all starts of a block together, so that even sixteen runs have each kind.
+    fn of(start_seed: u64, abilities: Abilities) -> Self {
+        let in_block = start_seed % abilities.seeds_per_block();
+        let mut kinds = [Self::Nothing, Self::IdleTime, Self::Threads, Self::Threads];
+        stream_for(start_seed - in_block, "thrift").shuffle(&mut kinds);
+        kinds[usize::try_from(in_block / abilities.seeds_per_start()).expect("a block has four starts")]
+    }
 }
 
 impl Drawing<'_> {
     /// Draws the options with which the servers save calls.
-    pub(super) fn thrift(&mut self, stream: &mut RandomStream) {
-        let thrift = weighted(stream, Thrift::WEIGHTS);
+    pub(super) fn thrift(&mut self, start_seed: u64, abilities: Abilities) {
+        let thrift = Thrift::of(start_seed, abilities);
         let interval = self.of_timeout(POLL_INTERVAL).min(POLL_INTERVAL_MAX);
 
         let program = &mut self.scenario.program;

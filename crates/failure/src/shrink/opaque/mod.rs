@@ -112,10 +112,8 @@ impl Search<'_> {
             self.remove_parts(stalls::is_stall);
             if round == 0 {
                 self.attempt(|plan| plan.header.program.while_forming = false);
-                self.attempt(|plan| {
-                    plan.header.program.poll_interval = None;
-                    plan.header.program.one_core = false;
-                });
+                self.attempt(|plan| plan.header.program.poll_interval = None);
+                self.attempt(|plan| plan.header.program.one_core = false);
                 self.remove_server_work();
                 self.remove_nodes();
             }
