@@ -236,7 +236,7 @@ fn a_run_forms_its_own_cluster_if_no_copy_can_be_made() {
 }
 
 #[test]
-fn the_start_that_was_used_least_recently_goes_first() {
+fn starts_that_take_turns_are_found_again_although_only_some_fit() {
     // Each has room for two clusters of three nodes.
     let limits = [
         ("memory", Footprint { bytes: 7 * NODE.bytes, ..NO_LIMIT }),
@@ -245,8 +245,13 @@ fn the_start_that_was_used_least_recently_goes_first() {
     for (name, limit) in limits {
         let engine = Keeping::register(name, limit);
         let scenario = scenario(name, IDLE);
-        let clusters = [0, 4, 1, 8, 2, 9, 5].map(|seed| engine.clusters_of(|| run(&scenario, seed)));
-        assert_eq!(clusters, [1, 1, 0, 1, 0, 0, 1], "{name}");
+        let clusters = [0, 4, 8, 1, 5, 9, 2, 6].map(|seed| engine.clusters_of(|| run(&scenario, seed)));
+        assert_eq!(clusters, [1, 1, 1, 0, 1, 0, 1, 0], "{name}");
+
+        // Two other starts take turns until they have displaced those.
+        let seeds = (0..16).flat_map(|run| [64, 68].map(|start| start + run / 4 * 16 + run % 4));
+        let clusters = Vec::from_iter(seeds.map(|seed| engine.clusters_of(|| run(&scenario, seed))));
+        assert_eq!(clusters[28..], [0; 4], "{name}");
     }
 }
 

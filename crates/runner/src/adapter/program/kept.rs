@@ -1,7 +1,8 @@
 //! Limits the real memory and the processes of the clusters that are kept for later runs.
 //!
-//! The start that was used least recently goes first. One that a run is using stays, even above the limits:
-//! the run shares most of its memory, and the next run of that job probably needs it too.
+//! A start that has long been unused goes first. Otherwise the one that was used last goes: the starts of a
+//! campaign take turns, so that one is needed latest. A start that a run is using stays, even above the
+//! limits, because the run shares most of its memory.
 
 use core::any::Any;
 use core::ops::AddAssign;
@@ -28,11 +29,26 @@ pub(crate) trait Kept: Any + Send + Sync {
     fn footprint(&self) -> Footprint;
 }
 
+/// The runs without a start after which it has missed its turn, even if each run was replayed.
+const IDLE_RUNS_MAX: u32 = 24;
+
+struct Entry {
+    start: Arc<dyn Kept>,
+    /// The number of runs that have asked for other starts since its last use.
+    idle_runs: u32,
+}
+
+impl Entry {
+    fn is_unused(&self) -> bool {
+        Arc::strong_count(&self.start) == 1
+    }
+}
+
 /// The starts that an engine keeps for the runs of all threads. No cluster forms or ends under its lock.
 pub struct KeptStarts {
     limit: Footprint,
     /// The one that was used last comes last.
-    all: Mutex<Vec<Arc<dyn Kept>>>,
+    all: Mutex<Vec<Entry>>,
 }
 
 impl KeptStarts {
@@ -45,7 +61,7 @@ impl KeptStarts {
         Self { limit, all: Mutex::new(Vec::new()) }
     }
 
-    fn all(&self) -> MutexGuard<'_, Vec<Arc<dyn Kept>>> {
+    fn all(&self) -> MutexGuard<'_, Vec<Entry>> {
         self.all.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -53,11 +69,14 @@ impl KeptStarts {
     pub(crate) fn find_or_add<T: Kept>(&self, new: T, is_equal: fn(&T, &T) -> bool) -> Arc<T> {
         let mut all = self.all();
         let is_it = |kept: &dyn Any| kept.downcast_ref().is_some_and(|kept| is_equal(kept, &new));
-        let start = match all.iter().position(|kept| is_it(&**kept)) {
-            Some(index) => all.remove(index),
+        let start = match all.iter().position(|kept| is_it(&*kept.start)) {
+            Some(index) => all.remove(index).start,
             None => Arc::new(new),
         };
-        all.push(start.clone());
+        for other in all.iter_mut() {
+            other.idle_runs = other.idle_runs.saturating_add(1);
+        }
+        all.push(Entry { start: start.clone(), idle_runs: 0 });
         drop(all);
 
         self.trim();
@@ -66,7 +85,7 @@ impl KeptStarts {
 
     /// Lets no further run find a start.
     pub(crate) fn remove(&self, start: &dyn Kept) {
-        self.all().retain(|kept| !core::ptr::addr_eq(Arc::as_ptr(kept), start));
+        self.all().retain(|kept| !core::ptr::addr_eq(Arc::as_ptr(&kept.start), start));
     }
 
     /// Ends starts that no run uses, until the others are within the limits.
@@ -79,15 +98,18 @@ impl KeptStarts {
     fn take_excess(&self) -> Option<Arc<dyn Kept>> {
         let mut all = self.all();
         let mut sum = Footprint::default();
-        for start in &*all {
-            sum += start.footprint();
+        for kept in &*all {
+            sum += kept.start.footprint();
         }
 
         let fits = sum.bytes <= self.limit.bytes && sum.processes <= self.limit.processes;
         if fits && all.len() <= Self::COUNT_MAX {
             return None;
         }
-        let unused = all.iter().position(|start| Arc::strong_count(start) == 1)?;
-        Some(all.remove(unused))
+
+        let oldest = all.iter().position(Entry::is_unused)?;
+        let is_stale = all.len() > Self::COUNT_MAX || all[oldest].idle_runs > IDLE_RUNS_MAX;
+        let index = if is_stale { oldest } else { all.iter().rposition(Entry::is_unused)? };
+        Some(all.remove(index).start)
     }
 }
