@@ -244,7 +244,7 @@ impl Failure<'_> {
         for _ in 0..attempts {
             // A shrink ends at once if its first run fails in another way.
             let print = move |progress| print_progress(progress, runs_max);
-            if capsule.shrink_until(Default::default(), EVENTS_MAX, &self.recordings, print)? {
+            if capsule.shrink_until(|| false, EVENTS_MAX, &self.recordings, print)? {
                 break;
             }
         }

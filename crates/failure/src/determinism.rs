@@ -1,7 +1,7 @@
 //! Compares two runs of one seed, and confirms the verdicts of nodes that may diverge.
 //!
 //! A native program runs on the real processor, which has a few sources of randomness that no simulator can
-//! intercept. So each of its failures is replayed before it is reported, and so is a sample of its passes.
+//! intercept. So each failure that a report shows is replayed first, and so is a sample of its passes.
 //! The seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has
 //! no verdict. A replay begins with a cluster that has formed apart from that of the run before it.
 //!

@@ -207,10 +207,22 @@ impl Recordings {
     }
 
     /// Replays a run as [`Self::confirm_always`] does, and withholds its verdict if the replay differs.
-    pub fn confirm_or_withhold(&self, scenario: &Scenario, limits: Limits, outcome: &mut Outcome) {
-        if let Err(difference) = self.confirm_always(scenario, limits, outcome) {
-            determinism::withhold(outcome, difference);
+    ///
+    /// # Errors
+    ///
+    /// If the replay is abandoned.
+    pub fn confirm_or_withhold(
+        &self,
+        scenario: &Scenario,
+        limits: Limits,
+        outcome: &mut Outcome,
+    ) -> Result<(), Unavailable> {
+        match self.confirm_always(scenario, limits, outcome) {
+            Err(error) if error.is_abandoned() => return Err(error),
+            Err(difference) => determinism::withhold(outcome, difference),
+            Ok(()) => {}
         }
+        Ok(())
     }
 
     /// Returns whether no run is recorded.
@@ -231,11 +243,12 @@ impl Recordings {
         self.all().iter().filter_map(|it| it.tape.records.0.as_ref()).map(Vec::len).sum()
     }
 
-    /// Frees the records, and keeps the outcomes.
+    /// Frees the records and the system calls, and keeps the rest of the outcomes.
     #[cfg(feature = "campaigns")]
     pub(crate) fn forget_records(&self) {
         for recording in self.all().iter_mut() {
             recording.tape.records = Records(None);
+            recording.outcome.system_calls = seaworthy_runner::CallLog::default();
         }
     }
 

@@ -80,8 +80,12 @@ impl Capsule {
             return;
         }
 
-        let again = recordings.run(&minimal.scenario, self.limits());
-        if again.is_ok_and(|outcome| Fingerprint::of(&outcome) == minimal.digest) {
+        let keeps = match recordings.run(&minimal.scenario, self.limits()) {
+            Ok(outcome) => Fingerprint::of(&outcome) == minimal.digest,
+            // The whole run has not changed, and an interruption must not undo a long shrink.
+            Err(error) => error.is_abandoned(),
+        };
+        if keeps {
             self.functions.extend(functions);
             self.story = Some(minimal);
         }

@@ -173,7 +173,7 @@ impl<'a> Run<'a> {
         let watched = kinds.nodes.iter().any(|kind| kind.abilities().is_opaque).then(WatchedRun::begin);
         let outcome = self.play(&kinds, &|driver| driver.set_repeater(repeater.clone()));
         if watched.is_some() && watcher::is_abandoned() {
-            return Err(Unavailable { name: name.clone(), message: "the run was abandoned".into() });
+            return Err(Unavailable::abandoned(name));
         }
         outcome
     }

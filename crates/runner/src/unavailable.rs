@@ -12,6 +12,21 @@ pub struct Unavailable {
     pub message: String,
 }
 
+impl Unavailable {
+    /// Programs may build this struct in full, so it cannot get a field for its cause.
+    const ABANDONED: &str = "the run was abandoned";
+
+    pub(crate) fn abandoned(name: &str) -> Self {
+        Self { name: name.into(), message: Self::ABANDONED.into() }
+    }
+
+    /// Returns whether a watcher has abandoned the run. That says nothing about its node.
+    #[must_use]
+    pub fn is_abandoned(&self) -> bool {
+        self.message == Self::ABANDONED
+    }
+}
+
 impl fmt::Display for Unavailable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.message)

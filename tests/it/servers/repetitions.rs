@@ -61,7 +61,23 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 
 #[test]
 fn a_time_limit_ends_a_run_that_has_begun() {
-    endless("timed").ends("fuzz story.json --time 1s", 4, &["no run has ended within the time limit"]);
+    let expected = [
+        "no run has got its verdict within the time limit",
+        "abandoned; to check it: ",
+        " run story.json --seed 0x",
+    ];
+    endless("timed").ends("fuzz story.json --time 1s", 4, &expected);
+}
+
+#[test]
+fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
+    let project = failing("late");
+    project.ends("fuzz story.json --runs 1 --results all.jsonl --no-capsule", 1, &[]);
+    let output = project.ends("fuzz story.json --time 1us --results all.jsonl", 1, &["capsule: "]);
+    assert!(!output.contains("minimal reproduction:"), "{output}");
+
+    let command = output.lines().find_map(|line| line.split_once("; to do that: ")).unwrap().1;
+    project.ends(command.split_once(' ').unwrap().1, 0, &[]);
 }
 
 #[test]

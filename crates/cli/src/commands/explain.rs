@@ -54,7 +54,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         page::read(&scenario, scenario.seed.0, subject.limits, recordings).map_err(unknown)?;
     // What there is to explain may be that the run does not repeat.
     if subject.capsule.as_ref().is_none_or(Capsule::lacks_verdict) && !is_minimal {
-        recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome);
+        recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
     }
 
     let violation = match (outcome.violation(), &subject.capsule) {

@@ -24,6 +24,7 @@ use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{IS_OPTIMISED, Outcome, build};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::Span;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
@@ -33,7 +34,7 @@ const TIME_DEFAULT: Span = Span::from_secs(30);
 const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 
 /// The runs in a chunk for such a node: threads, shards and results go by chunks.
-/// A chunk then has the seeds of one shared start.
+/// The runs of a chunk then have the same start.
 const SERVER_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
 
 /// The kinds of failure after which a search for any bug of such a node ends.
@@ -144,6 +145,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         write_profile(path, profile, output);
     }
 
+    // Other nodes are shrunk within seconds.
+    let limits_shrinking = args.time.is_some() && campaign.is_of_opaque_node();
     let compared = earlier.map(|earlier| Compared::new(&results, earlier, &args.report));
     let input = ReportInput {
         compared: compared.as_ref(),
@@ -157,9 +160,11 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         nodes: &nodes,
         accepted: &plan.accepted.within_rates(&results),
         stop: plan.stop,
+        deadline: if limits_shrinking { plan.time_limit.map(|limit| (watch, limit)) } else { None },
         examples: &summary.examples,
     };
     warn_of_unconfirmed(&announcer.finish(), &results, &input, output);
+    warn_of_overlong(&summary.overlong, &campaign, &input, output);
     let result = campaign::print_report(&results, &input, &args.report, output);
     if matches!(extent, Extent::Interrupted) && args.results.is_some() {
         output.info("interrupted; run the same command again to resume");
@@ -187,6 +192,22 @@ fn warn_of_unconfirmed(
                 replay.line(*seed, &output.digest(digest))
             ));
         }
+    }
+}
+
+/// Names the abandoned runs that may be livelocks, which the results would hide.
+fn warn_of_overlong(
+    seeds: &BTreeSet<u64>,
+    campaign: &Campaign,
+    input: &ReportInput<'_>,
+    output: &mut Output,
+) {
+    let verb = if input.scenario.is_some() { "run" } else { "replay" };
+    for seed in seeds {
+        let command = campaign::replay_command(campaign, input).command(verb, Some(*seed));
+        output.warn(&format!(
+            "warning: one run took more than half of the time, and was abandoned; to check it: {command}"
+        ));
     }
 }
 
@@ -352,7 +373,7 @@ fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
         Ending::Complete => return Extent::Complete,
         Ending::Interrupted => return Extent::Interrupted,
         Ending::NoTime if campaign.is_of_opaque_node() => {
-            "no run has ended within the time limit: raise --time, or use --runs, which has no limit"
+            "no run has got its verdict within the time limit: raise --time, or use --runs, which has no limit"
                 .to_string()
         }
         Ending::NoTime => "nothing was run: the time limit was reached before the first run".to_string(),

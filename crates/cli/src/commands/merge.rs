@@ -118,6 +118,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         nodes: &nodes,
         accepted: &accepted,
         stop: &StopFlag::default(),
+        deadline: None,
         examples: &Examples::default(),
     };
     campaign::print_report(&merged, &input, &args.report, output)

@@ -102,7 +102,8 @@ fn find_reproduction(
 ) -> Result<Exit, Failure> {
     let stop = interrupt::listen();
     let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
-    let result = stop.unless_abandoned(shrink_until(&stop, capsule, recordings, output));
+    let signal = stop.clone();
+    let result = stop.unless_abandoned(shrink_until(move || signal.is_set(), capsule, recordings, output));
     interrupt::stop_listening();
     let found = result.map_err(|error| Failure::file(&args.file, error))? == Some(true);
 

@@ -9,7 +9,7 @@ use seaworthy_failure::capsule::{Answer, Capsule, KeepError, MinimalReproduction
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::Saved;
-use seaworthy_failure::search::{Accepted, StopFlag};
+use seaworthy_failure::search::Accepted;
 use seaworthy_failure::shrink::EVENTS_MAX;
 use seaworthy_failure::words::counted;
 use seaworthy_runner::Unavailable;
@@ -134,12 +134,12 @@ pub(crate) fn shrink_with_spinner(
     if capsule.lacks_verdict() {
         return Ok(false);
     }
-    shrink_until(&StopFlag::default(), capsule, recordings, output)
+    shrink_until(|| false, capsule, recordings, output)
 }
 
 /// Shrinks as [`shrink_with_spinner`] does, and keeps the best result so far once `stop` is set.
 pub(crate) fn shrink_until(
-    stop: &StopFlag,
+    stop: impl Fn() -> bool + Send + Sync + 'static,
     capsule: &mut Capsule,
     recordings: &Recordings,
     output: &mut Output,
@@ -156,6 +156,5 @@ pub(crate) fn shrink_until(
 
     let progress = Progress::described("shrinking the failure", output);
     let line = progress.line();
-    capsule
-        .shrink_until(stop.0.clone(), EVENTS_MAX, recordings, move |done| line.describe(done.line(runs_max)))
+    capsule.shrink_until(stop, EVENTS_MAX, recordings, move |done| line.describe(done.line(runs_max)))
 }

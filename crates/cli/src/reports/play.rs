@@ -156,7 +156,7 @@ impl Play<'_> {
         let recordings = if self.strace.is_some() { Recordings::default() } else { self.recordings.clone() };
         let record = |_: &mut Output| RecordedRun::of(self.subject, &recordings, keeps_records, trace);
         let mut run = strace::record(self.strace, output, record)??;
-        self.confirm(&mut run.outcome, output);
+        self.confirm(&mut run.outcome, output)?;
 
         let likelihood = match self.html.or(self.trace) {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
@@ -184,7 +184,7 @@ impl Play<'_> {
     }
 
     /// Replays the run if its verdict needs that, and no earlier run confirms it.
-    fn confirm(&self, outcome: &mut Outcome, output: &mut Output) {
+    fn confirm(&self, outcome: &mut Outcome, output: &mut Output) -> Result<(), Failure> {
         let Subject { scenario, limits, capsule, .. } = self.subject;
         let mut earlier = Vec::from_iter(self.expected);
         if let Some(capsule) = capsule {
@@ -199,11 +199,11 @@ impl Play<'_> {
         // If an earlier run was another one, the node may never repeat itself.
         let may_differ = !earlier.is_empty() && abilities(scenario).may_diverge && !outcome.lacks_verdict();
         if is_replay || !(may_differ || determinism::needs_replay(scenario, outcome)) {
-            return;
+            return Ok(());
         }
 
         provisional::print(outcome, output);
-        self.recordings.confirm_or_withhold(scenario, *limits, outcome);
+        Ok(self.recordings.confirm_or_withhold(scenario, *limits, outcome)?)
     }
 
     /// Writes the whole logs of a run without a verdict, if its records were kept. Returns a line about them.

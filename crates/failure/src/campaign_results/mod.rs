@@ -445,15 +445,17 @@ impl CampaignResults {
     #[must_use]
     pub fn end(&self) -> u64 {
         let size = self.campaign.runs_per_chunk();
-        self.chunks().next_back().map_or(0, |chunk| chunk.number * size + chunk.runs)
+        self.chunks().rfind(|chunk| chunk.runs > 0).map_or(0, |chunk| chunk.number * size + chunk.runs)
     }
 
     /// Returns the missing runs as pairs of first and last. Without a planned number of runs, only gaps
-    /// before the last run count.
+    /// before the last run count, and not the runs of a server that were abandoned at the end.
     #[must_use]
     pub fn holes(&self) -> Vec<(u64, u64)> {
         let size = self.campaign.runs_per_chunk();
         let end = self.bound.unwrap_or_else(|| self.end());
+        let allows_cuts = self.bound.is_none() && self.campaign.chunk_runs.is_some();
+
         let mut holes = Vec::new();
         let mut next = 0;
         for chunk in self.chunks() {
@@ -461,7 +463,7 @@ impl CampaignResults {
             if begin > next && next < end {
                 holes.push((next, begin.min(end) - 1));
             }
-            next = begin + chunk.runs;
+            next = begin + if allows_cuts { size } else { chunk.runs };
         }
         if next < end {
             holes.push((next, end - 1));

@@ -64,9 +64,11 @@ impl Chunk {
         Line::Chunk(Box::new(self.clone())).text()
     }
 
-    /// Returns whether the numbers can be true in a chunk of at most `size` runs.
-    fn is_plausible(&self, size: u64) -> bool {
-        if self.number >= CHUNKS_MAX || !(1..=size).contains(&self.runs) {
+    /// Returns whether the numbers can be true in a campaign. Only that of a server has empty chunks.
+    fn is_plausible(&self, campaign: &Campaign) -> bool {
+        let size = campaign.runs_per_chunk();
+        let runs_min = u64::from(campaign.chunk_runs.is_none());
+        if self.number >= CHUNKS_MAX || !(runs_min..=size).contains(&self.runs) {
             return false;
         }
         if self.figures.len() as u64 > self.tally.runs {
@@ -166,7 +168,7 @@ impl Reader {
             (_, None) => return Err(wrong("expected the campaign".to_string())),
             (Line::Bound(bound), Some(results)) => results.extend(bound),
             (Line::Chunk(chunk), Some(results)) => {
-                if !chunk.is_plausible(results.campaign.runs_per_chunk()) {
+                if !chunk.is_plausible(&results.campaign) {
                     let what = format!("the numbers of chunk {} are inconsistent{advice}", chunk.number);
                     return Err(wrong(what));
                 }

@@ -47,7 +47,6 @@ use seaworthy_scenario::{Origin, Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 /// The version of the document.
 pub const CAPSULE_VERSION: u32 = 1;
@@ -234,20 +233,27 @@ impl Capsule {
         events: u64,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        self.shrink_until(Arc::default(), events, &Recordings::default(), observer)
+        self.shrink_until(|| false, events, &Recordings::default(), observer)
     }
 
-    /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` is set, it keeps the best result so far.
+    /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` holds, it keeps the best result so far.
     #[doc(hidden)]
     pub fn shrink_until(
         &mut self,
-        stop: Arc<AtomicBool>,
+        stop: impl Fn() -> bool + Send + Sync + 'static,
         events: u64,
         recordings: &Recordings,
         observer: impl FnMut(Progress) + 'static,
     ) -> Result<bool, Unavailable> {
-        let shrunk =
-            shrink_within(events, stop, &self.scenario, self.seed.0, self.limits(), recordings, observer)?;
+        let shrunk = shrink_within(
+            events,
+            Arc::new(stop),
+            &self.scenario,
+            self.seed.0,
+            self.limits(),
+            recordings,
+            observer,
+        )?;
         let reproduction = shrunk.and_then(MinimalReproduction::of);
         // This build may have a different failure.
         let found = reproduction.filter(|found| self.is_same_failure(&found.violation));

@@ -47,8 +47,13 @@ impl StopFlag {
     /// Abandons the runs of a native server once the user asks to stop. Other nodes are fast enough to let a
     /// report repeat their runs.
     pub fn watch(&self, scenario: &Scenario) -> Option<Watching> {
+        abilities(scenario).may_diverge.then(|| self.watch_all())
+    }
+
+    /// Does the same for every whole server.
+    pub(super) fn watch_all(&self) -> Watching {
         let stop = self.clone();
-        abilities(scenario).may_diverge.then(|| Watcher::abandon_when(move || stop.is_set()))
+        Watcher::abandon_when(move || stop.is_set())
     }
 
     /// Returns the result of a run, or `None` if the run or its silent node was given up after the request.

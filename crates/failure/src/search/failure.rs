@@ -90,7 +90,7 @@ pub(super) fn finding_of(
     }
 
     match failed_run(run, scenario, limits, outcome, has_bug, recordings) {
-        Err(difference) if abilities(scenario).may_diverge => {
+        Err(difference) if abilities(scenario).may_diverge && !difference.is_abandoned() => {
             determinism::withhold(outcome, difference);
             failed_run(run, scenario, limits, outcome, has_bug, recordings).map(Some)
         }
@@ -132,7 +132,10 @@ impl ReplayedFailure {
         let Some(mut outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
 
         if found.digest.check(&outcome).is_err() {
-            recordings.confirm_or_withhold(&scenario, limits, &mut outcome);
+            let replayed = recordings.confirm_or_withhold(&scenario, limits, &mut outcome);
+            if stop.unless_abandoned(replayed)?.is_none() {
+                return Ok(None);
+            }
         }
         if let Err(divergence) = found.digest.check(&outcome) {
             if found.lacks_verdict() || outcome.lacks_verdict() {

@@ -191,7 +191,7 @@ impl<'a> Sweep<'a> {
         let size = abilities.seeds_per_start();
         let first = seeds.start - seeds.start % size;
 
-        // One thread makes all runs of a start.
+        // One thread makes the consecutive runs of a start.
         let work = |index: u64| {
             let start = first + index * size;
             let seeds = start.max(seeds.start)..start.saturating_add(size).min(seeds.end);
@@ -234,7 +234,7 @@ fn runs_of_start(
             if outcome.verdict.is_failure() && !accepted.may_accept(&outcome) {
                 on_provisional(&outcome);
             }
-            recordings.confirm_or_withhold(scenario, *limits, &mut outcome);
+            recordings.confirm_or_withhold(scenario, *limits, &mut outcome)?;
         }
         let finding =
             finding_of(0, scenario, *limits, &mut outcome, accepted.needs_plain_run(), &recordings)?;

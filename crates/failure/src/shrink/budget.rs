@@ -4,7 +4,6 @@ use crate::cost::{Meter, SET_UP};
 use seaworthy_runner::{Outcome, Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The most runs of a shrink, besides a few that verify the results. A livelock may take twice as many.
 pub const REPLAYS_MAX: u32 = 7_000;
@@ -14,6 +13,9 @@ pub const EVENTS_MAX: u64 = 8_000_000;
 
 /// The events for work that may bring no result: a random search, or shrinking one more run.
 pub(super) const SHARE: u64 = EVENTS_MAX / 20;
+
+/// Returns whether the user wants the best result so far.
+pub(crate) type IsStopped = Arc<dyn Fn() -> bool + Send + Sync>;
 
 /// What a shrink has spent, and what its current pass may still spend.
 pub(super) struct Budget {
@@ -27,8 +29,7 @@ pub(super) struct Budget {
     pub(super) idle_max: Option<u32>,
     /// The runs of the current pass since its last progress.
     idle: u32,
-    /// Set when the user wants the best result so far.
-    pub(super) stop: Arc<AtomicBool>,
+    pub(super) stop: IsStopped,
 }
 
 impl Budget {
@@ -41,7 +42,7 @@ impl Budget {
             meter: Meter::of(scenario),
             idle_max: None,
             idle: 0,
-            stop: Arc::default(),
+            stop: Arc::new(|| false),
         }
     }
 
@@ -51,13 +52,13 @@ impl Budget {
     }
 
     pub(super) fn is_stopped(&self) -> bool {
-        self.stop.load(Ordering::Relaxed)
+        (self.stop)()
     }
 
     /// Abandons the runs of a whole server once the user wants the best result so far.
     pub(super) fn watch(&self) -> Watching {
         let stop = Arc::clone(&self.stop);
-        Watcher::abandon_when(move || stop.load(Ordering::Relaxed))
+        Watcher::abandon_when(move || stop())
     }
 
     /// Gives up all of the budget except this many events.

@@ -47,7 +47,6 @@ use seaworthy_scenario::{End, Expect, Origin, Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use sim_core::{Span, VirtualTime};
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 
 /// The lowest number of events after which a candidate first counts as a livelock.
 const LIVELOCK_EVENTS_MIN: u64 = 20_000;
@@ -140,13 +139,13 @@ pub fn shrink_with_progress(
     limits: Limits,
     observer: impl FnMut(Progress) + 'static,
 ) -> Result<Option<Shrunk>, Unavailable> {
-    shrink_within(EVENTS_MAX, Arc::default(), scenario, seed, limits, &Recordings::default(), observer)
+    shrink_within(EVENTS_MAX, Arc::new(|| false), scenario, seed, limits, &Recordings::default(), observer)
 }
 
 /// Shrinks as [`shrink_with_progress`] does, with a budget of at most `events`, which `stop` ends.
 pub(crate) fn shrink_within(
     events: u64,
-    stop: Arc<AtomicBool>,
+    stop: budget::IsStopped,
     scenario: &Scenario,
     seed: u64,
     limits: Limits,

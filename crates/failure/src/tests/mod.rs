@@ -15,6 +15,7 @@ use crate::search::{Accepted, Ending, Plan, Seeds, Shard, StopFlag, Summary, Swe
 use core::cell::Cell;
 use core::num::NonZeroU8;
 use core::ops::Range;
+use core::time::Duration;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Watcher};
 use seaworthy_scenario::Scenario;
@@ -73,6 +74,8 @@ struct Search {
     campaign: Campaign,
     seeds: Seeds,
     runs: u64,
+    /// It takes the place of `runs`.
+    time_limit: Option<Duration>,
     failures_max: u64,
     threads: usize,
     /// The index of the shard, and their number.
@@ -99,7 +102,16 @@ impl Search {
             ..Campaign::new("0x1".into(), Strategy::Portfolio.to_string(), None, None)
         };
         let seeds = Seeds::DerivedFrom(1);
-        Self { campaign, seeds, runs, failures_max: 1, threads: 1, shard: (0, 1), stop: StopFlag::default() }
+        Self {
+            campaign,
+            seeds,
+            runs,
+            time_limit: None,
+            failures_max: 1,
+            threads: 1,
+            shard: (0, 1),
+            stop: StopFlag::default(),
+        }
     }
 
     /// Returns the runs of a scenario with the seeds from 1 on.
@@ -109,8 +121,12 @@ impl Search {
         Self { seeds: Seeds::CountedFrom(1), ..search }
     }
 
+    fn bound(&self) -> Option<u64> {
+        self.time_limit.is_none().then_some(self.runs)
+    }
+
     fn run(&self) -> Result<Ended, Unavailable> {
-        self.resume(CampaignResults::new(self.campaign.clone(), Some(self.runs)))
+        self.resume(CampaignResults::new(self.campaign.clone(), self.bound()))
     }
 
     fn resume(&self, mut results: CampaignResults) -> Result<Ended, Unavailable> {
@@ -119,8 +135,8 @@ impl Search {
             strategy: Strategy::Portfolio,
             seeds: self.seeds,
             shard: Shard { index: self.shard.0, count: self.shard.1 },
-            bound: Some(self.runs),
-            time_limit: None,
+            bound: self.bound(),
+            time_limit: self.time_limit,
             failures_max: self.failures_max,
             counts_kinds: false,
             accepted: &Accepted::default(),

@@ -14,7 +14,6 @@ use crate::shrink::EVENTS_MAX;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{Expect, Scenario, Seed};
-use std::sync::Arc;
 
 /// Registers a server that loses a write in the scenario.
 fn failing(name: &str) -> (Fake, Scenario) {
@@ -76,8 +75,7 @@ fn the_report_of_a_minimal_reproduction_makes_no_run() {
     let mut capsule =
         Capsule::of_recorded(&scenario, &run(&scenario, 1), limits, &recordings).unwrap().unwrap();
 
-    let (_, runs) =
-        runs_in(|| capsule.shrink_until(Arc::default(), EVENTS_MAX, &recordings, |_| {}).unwrap());
+    let (_, runs) = runs_in(|| capsule.shrink_until(|| false, EVENTS_MAX, &recordings, |_| {}).unwrap());
     assert_eq!(runs.len(), capsule.story.as_ref().unwrap().replays as usize);
 
     let shown = page::shown_run(&capsule);

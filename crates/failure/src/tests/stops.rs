@@ -1,12 +1,14 @@
-//! Tests of runs that are abandoned. A request to stop comes at a counted event, so no test needs a clock.
+//! Tests of runs that are abandoned. A request to stop comes at a counted event.
 
 use super::engine::Fake;
 use super::{IDLE, RESTART, Search, run, runs_in, scenario};
 use crate::campaign_results::CampaignResults;
 use crate::capsule::Capsule;
 use crate::recordings::Recordings;
+use crate::save::{Destination, save};
 use crate::search::{Ending, StopFlag};
 use crate::shrink::EVENTS_MAX;
+use core::time::Duration;
 use seaworthy_runner::{Limits, Run, Watcher, Watching};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -78,13 +80,18 @@ fn a_failure_whose_replay_is_abandoned_is_announced_and_counts_as_nothing() {
 #[test]
 fn a_failure_after_an_abandoned_run_of_another_thread_is_kept() {
     Fake::register("gap").switches().forgets = true;
-    let search = Search { threads: 2, failures_max: 3, ..Search::of_scenario(&scenario("gap", RESTART), 8) };
+    let search = Search {
+        threads: 2,
+        failures_max: 3,
+        time_limit: Some(Duration::from_secs(3_600)),
+        ..Search::of_scenario(&scenario("gap", RESTART), 8)
+    };
 
     // The first chunk stands still until the second has begun its second run.
     let stop = search.stop.clone();
     let lock = Mutex::new(());
     let changed = Condvar::new();
-    let _watching = Watcher::show_with(move |position| {
+    let watching = Watcher::show_with(move |position| {
         let guard = lock.lock().unwrap();
         match position.map(|position| position.seed) {
             Some(1) => drop(changed.wait_while(guard, |()| !stop.is_set())),
@@ -99,6 +106,50 @@ fn a_failure_after_an_abandoned_run_of_another_thread_is_kept() {
     let ended = search.run().unwrap();
     assert_eq!(Vec::from_iter(ended.results.failed().map(|run| run.seed.0)), [5]);
     assert_eq!(ended.results.runs(), 1);
+
+    let stored = CampaignResults::parse(&ended.results.text()).unwrap();
+    assert_eq!(stored.holes(), [], "an abandoned run is not lost");
+    let resumed = Search { failures_max: 99, ..Search::of_scenario(&scenario("gap", RESTART), 8) };
+    drop(watching);
+    assert_eq!(resumed.resume(stored).unwrap().results.runs(), 8);
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the time limit must pass")]
+fn a_replay_that_differs_after_the_time_limit_is_reported() {
+    let fake = Fake::register("late");
+    fake.switches().forgets = true;
+    fake.switches().diverges = true;
+    let time_limit = Some(Duration::from_secs(1));
+    let search = Search { time_limit, ..Search::of_scenario(&scenario("late", RESTART), 8) };
+
+    let once = std::sync::Once::new();
+    let _watching = Watcher::show_with(move |position| {
+        if position.is_none() {
+            once.call_once(|| std::thread::sleep(Duration::from_secs(6)));
+        }
+    });
+
+    let results = search.run().unwrap().results;
+    assert_eq!(Vec::from_iter(results.failed().map(|run| run.lacks_verdict())), [true]);
+}
+
+#[test]
+fn an_interruption_keeps_the_minimal_reproduction_of_an_earlier_capsule() {
+    Fake::register("kept").switches().forgets = true;
+    let scenario = scenario("kept", RESTART);
+    let limits = Limits::of(&scenario);
+    let folder = tempfile::tempdir().unwrap();
+    let destination = Destination { folder: folder.path(), name: None, heading: &|_, _| None };
+
+    let recordings = Recordings::default();
+    let outcome = recordings.outcome(&scenario, 1, limits).unwrap();
+    save(&scenario, &outcome, limits, &recordings, destination, |capsule| capsule.shrink().map(drop))
+        .unwrap();
+
+    let _watching = Watcher::abandon_when(|| true);
+    let saved = save(&scenario, &outcome, limits, &recordings, destination, |_| Ok(())).unwrap().unwrap();
+    assert!(saved.capsule.story.is_some());
 }
 
 #[test]
@@ -111,6 +162,6 @@ fn a_shrink_abandons_its_candidate_and_verifies_the_best_result_so_far() {
 
     let stop = StopFlag::default();
     let _watching = stop_after(3, &stop);
-    assert!(capsule.shrink_until(stop.0.clone(), EVENTS_MAX, &recordings, |_| {}).unwrap());
+    assert!(capsule.shrink_until(move || stop.is_set(), EVENTS_MAX, &recordings, |_| {}).unwrap());
     assert_eq!(capsule.story.unwrap().replays, 3 + 2);
 }

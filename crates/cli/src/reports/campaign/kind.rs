@@ -303,8 +303,8 @@ pub(super) fn replay<'a>(
     })
 }
 
-/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal it is not shrunk, since that
-/// can take minutes.
+/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal or the deadline it is not
+/// shrunk, since that can take minutes.
 pub(super) fn save(
     args: &ReportOptions,
     input: &ReportInput<'_>,
@@ -321,7 +321,7 @@ pub(super) fn save(
         if !shrinks(args, input, one) {
             return Ok(());
         }
-        match capsules::shrink_until(input.stop, capsule, &run.recordings, output) {
+        match capsules::shrink_until(input.stop_condition(), capsule, &run.recordings, output) {
             // A replay has confirmed the whole run, and other kinds are still to be reported.
             Err(error) if abilities(&run.scenario).may_diverge => {
                 output.warn(&format!("the failure was not shrunk: {error}"));
@@ -351,9 +351,27 @@ pub(super) fn save(
     Ok(())
 }
 
-fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
+fn wants_shrink(args: &ReportOptions, one: &FailureKind<'_>) -> bool {
     // Shrinking keeps only the first violation.
-    !args.no_shrink && !input.stop.is_set() && !one.begins_accepted() && !one.lacks_verdict()
+    !args.no_shrink && !one.begins_accepted() && !one.lacks_verdict()
+}
+
+fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
+    wants_shrink(args, one) && !input.stop_condition()()
+}
+
+/// Prints the command that shrinks a failure, if the deadline has prevented or ended that.
+pub(super) fn offer_shrink(
+    args: &ReportOptions,
+    input: &ReportInput<'_>,
+    one: &FailureKind<'_>,
+    output: &mut Output,
+) {
+    let Some(SavedCapsule { path: Some(path), .. }) = &one.saved else { return };
+    if input.deadline.is_some() && wants_shrink(args, one) && !shrinks(args, input, one) {
+        let command = input.nodes.context.replay_of(path).command("shrink", None);
+        output.info(&format!("no time is left to shrink the failure; to do that: {command}"));
+    }
 }
 
 /// Returns whether the finding waits for the minimal reproduction, which has other nodes and indexes.

@@ -18,12 +18,15 @@ use crate::nodes::Nodes;
 use crate::reports::play::{all_as, look_at_warning};
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
-use kind::{FailureKind, defers_finding, find_harm, print_harm_and_entry, print_saved, replay, save};
+use core::time::Duration;
+use kind::{
+    FailureKind, defers_finding, find_harm, offer_shrink, print_harm_and_entry, print_saved, replay, save,
+};
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::{self, Replay};
-use seaworthy_failure::search::{Accepted, AcceptedRuns, Examples, StopFlag};
+use seaworthy_failure::search::{Accepted, AcceptedRuns, Examples, StopFlag, Watch};
 use seaworthy_failure::undecided;
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::{CANARY, CANARY_RUNS, States, Strategy, Tally, canary, has_canary, some_names};
@@ -64,6 +67,8 @@ pub(crate) struct ReportInput<'a> {
     pub(crate) extent: &'a Extent,
     pub(crate) nodes: &'a Nodes<'a>,
     pub(crate) stop: &'a StopFlag,
+    /// The time since the start after which no failure is shrunk further.
+    pub(crate) deadline: Option<(Watch, Duration)>,
     /// The runs that need not be made again.
     pub(crate) examples: &'a Examples,
     pub(crate) accepted: &'a Accepted,
@@ -72,6 +77,13 @@ pub(crate) struct ReportInput<'a> {
 }
 
 impl ReportInput<'_> {
+    /// Returns a function that tells whether a signal or the deadline has come.
+    fn stop_condition(&self) -> impl Fn() -> bool + Send + Sync + use<> {
+        let stop = self.stop.clone();
+        let deadline = self.deadline;
+        move || stop.is_set() || deadline.is_some_and(|(watch, limit)| watch.elapsed() >= limit)
+    }
+
     /// Returns whether a difference from the baseline fails the command.
     fn fails_comparison(&self) -> bool {
         self.compared.is_some_and(Compared::fails)
@@ -159,6 +171,8 @@ pub(crate) fn print_report(
         if args.format == Format::Text {
             print_saved(&one, results, defers_finding, output)?;
         }
+
+        offer_shrink(args, input, &one, output);
 
         one.harm = find_harm(args, input, &one, output)?;
         if args.format == Format::Text {

@@ -5,7 +5,7 @@ use crate::campaign_results::{Chunk, FailedRun, MEASURED_RUNS_MAX, RunFigures};
 use crate::determinism;
 use crate::parallel::{Flow, in_order};
 use crate::recordings::{Recordings, Tape};
-use crate::search::clock::Clock;
+use crate::search::clock::{Clock, Watch};
 use crate::search::counter::{Count, RunCounter};
 use crate::search::examples::ConfirmedKinds;
 use crate::search::failure::finding_of;
@@ -15,7 +15,8 @@ use seaworthy_fuzz::{Coverage, States};
 use seaworthy_process::Pipeline;
 use seaworthy_runner::{self as execute, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{End, Scenario};
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 
 /// What a chunk needs of one run.
 struct FinishedRun {
@@ -45,6 +46,8 @@ pub(super) struct Worker<'a, 'c> {
     pub(super) counter: &'a RunCounter<'c>,
     pub(super) start: &'a TrialStart,
     pub(super) confirmed: ConfirmedKinds,
+    /// The seeds for [`Summary::overlong`](super::Summary::overlong).
+    pub(super) overlong: Mutex<BTreeSet<u64>>,
     pub(super) on_provisional: OnProvisional<'a>,
 }
 
@@ -65,10 +68,7 @@ impl Worker<'_, '_> {
         let is_abandoned = || is_slow && clock.abandons_runs();
         let run = |offset| {
             let may_begin = !is_abandoned() && (offset == 0 || !clock.is_urgent());
-            let finished = may_begin.then(|| self.run_one(next + offset))?;
-            // An abandoned replay leaves its run without a verdict, and so may a signal to the program.
-            let has_verdict = finished.as_ref().is_ok_and(|run| !run.outcome.lacks_verdict());
-            (has_verdict || !(plan.stop.is_set() || is_abandoned())).then_some(finished)
+            if may_begin { self.run_unless_abandoned(next + offset) } else { None }
         };
 
         self.run_in_order(length - chunk.runs, run, |finished| {
@@ -144,6 +144,23 @@ impl Worker<'_, '_> {
         }
     }
 
+    fn run_unless_abandoned(&self, run: u64) -> Option<Result<FinishedRun, Unavailable>> {
+        let watch = Watch::start();
+        let finished = self.run_one(run);
+
+        if finished.as_ref().is_err_and(Unavailable::is_abandoned) {
+            let is_long = self.plan.time_limit.is_some_and(|limit| watch.elapsed() > limit / 2);
+            if is_long && !self.clock.is_over() {
+                self.overlong.lock().expect("no thread panics with this lock").insert(self.plan.seed_of(run));
+            }
+            return None;
+        }
+
+        // The signal may have reached the program too.
+        let has_verdict = finished.as_ref().is_ok_and(|run| !run.outcome.lacks_verdict());
+        (has_verdict || !self.plan.stop.is_set()).then_some(finished)
+    }
+
     fn run_one(&self, run: u64) -> Result<FinishedRun, Unavailable> {
         let _watching = self.clock.abandon_when(Clock::abandons_runs);
         let seed = self.plan.seed_of(run);
@@ -190,7 +207,7 @@ impl Worker<'_, '_> {
         let is_sampled = run == 0 || determinism::is_sampled(outcome.seed);
         if !outcome.verdict.is_failure() || !determinism::needs_replay(scenario, outcome) {
             if is_sampled {
-                recordings.confirm_or_withhold(scenario, limits, outcome);
+                recordings.confirm_or_withhold(scenario, limits, outcome)?;
             }
             return describe(outcome);
         }
@@ -199,6 +216,8 @@ impl Worker<'_, '_> {
         let _watching = self.clock.abandon_when(Clock::is_over);
         let described = if is_recorded { describe(outcome)? } else { None };
         if !is_sampled && described.as_ref().is_some_and(|found| self.confirmed.cover(found, accepted)) {
+            // No report shows this run, and its chunk may wait long for an earlier one.
+            recordings.forget_records();
             return Ok(described);
         }
 
@@ -207,7 +226,7 @@ impl Worker<'_, '_> {
         if !is_accepted.unwrap_or_else(|| accepted.may_accept(outcome)) && !outcome.lacks_verdict() {
             (self.on_provisional)(outcome);
         }
-        recordings.confirm_or_withhold(scenario, limits, outcome);
+        recordings.confirm_or_withhold(scenario, limits, outcome)?;
 
         let failed = describe(outcome)?;
         if let Some(found) = failed.as_ref().filter(|found| !found.lacks_verdict()) {

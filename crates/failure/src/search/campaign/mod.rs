@@ -30,7 +30,8 @@ use seaworthy_fuzz::{States, Strategy, run_seed};
 use seaworthy_process::Program;
 use seaworthy_runner::{self as execute, Unavailable};
 use sim_core::order::set_of;
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
 
 /// The number of runs that are made twice, to see that another node is deterministic.
 const RUNS_TWICE: u64 = 4;
@@ -87,6 +88,8 @@ pub struct Summary {
     pub cannot_start: bool,
     /// The recorded runs that its report will show.
     pub examples: Examples,
+    /// The seeds of the runs that were abandoned after more than half of the time limit. They may never end.
+    pub overlong: BTreeSet<u64>,
 }
 
 /// How far a campaign has come.
@@ -147,7 +150,15 @@ impl Plan<'_> {
         let mut runs = results.runs();
         let counter = &RunCounter::new(Count { runs, failed }, &mut on_progress);
         let confirmed = ConfirmedKinds::default();
-        let worker = Worker { plan: self, clock, counter, start, confirmed, on_provisional };
+        let worker = Worker {
+            plan: self,
+            clock,
+            counter,
+            start,
+            confirmed,
+            overlong: Mutex::default(),
+            on_provisional,
+        };
 
         let is_slow = self.campaign.is_of_opaque_node();
         let (wanted, pending) = self.pending(results);
@@ -174,7 +185,10 @@ impl Plan<'_> {
             // Its first run was abandoned.
             if added.runs == 0 {
                 was_cut = true;
-                return if is_slow { Flow::Continue } else { Flow::Stop };
+                if is_slow && self.bound.is_none() {
+                    summary.write_error = add_abandoned(chunk, results, file).err();
+                }
+                return if is_slow && summary.write_error.is_none() { Flow::Continue } else { Flow::Stop };
             }
             // A gap in the results is worth only a new finding, or the slow runs of a server.
             if follows_gap && !is_slow && chunk.failed.iter().all(|run| self.accepted.accepts(run)) {
@@ -215,6 +229,7 @@ impl Plan<'_> {
             Flow::Continue
         });
 
+        summary.overlong = worker.overlong.into_inner().expect("no thread panics with this lock");
         unavailable.map_or(Ok(summary), Err)
     }
 
@@ -286,6 +301,7 @@ impl Plan<'_> {
             return Ok(());
         }
 
+        let _watching = self.stop.watch_all();
         let runs = if self.campaign.is_of_opaque_node() { 1 } else { RUNS_TWICE };
         for seed in (0..self.bound.unwrap_or(u64::MAX).min(runs)).map(|run| self.seed_of(run)) {
             let (scenario, limits) = scenario_of(self.campaign, self.strategy, seed);
@@ -297,7 +313,8 @@ impl Plan<'_> {
 
             let Some(mut first) = run()? else { break };
             // A new failure is replayed anyway, before it is reported.
-            let finding = finding_of(0, &scenario, limits, &mut first, false, &Recordings::default())?;
+            let finding = finding_of(0, &scenario, limits, &mut first, false, &Recordings::default());
+            let Some(finding) = self.stop.unless_abandoned(finding)? else { break };
             let is_new = finding.is_some_and(|run| !self.accepted.accepts(&run));
             if is_new || self.stop.is_set() {
                 break;
@@ -310,4 +327,17 @@ impl Plan<'_> {
         }
         Ok(())
     }
+}
+
+/// Stores a chunk that has got no further run, so that `merge` can tell it from one of a lost shard.
+fn add_abandoned(
+    chunk: Chunk,
+    results: &mut CampaignResults,
+    file: &mut Option<ResultsFile>,
+) -> Result<(), FileError> {
+    if results.chunk(chunk.number).is_some() {
+        return Ok(());
+    }
+    results.add(chunk.clone()).expect("a new chunk contradicts no other");
+    file.as_mut().map_or(Ok(()), |file| file.add(&chunk, results))
 }
