@@ -7,7 +7,8 @@
 //! | case | work |
 //! |---|---|
 //! | `steady` | `steady.json` on etcd |
-//! | an example and a number, such as `etcd:40` | that many runs of `fuzz` |
+//! | an example and a time, such as `etcd:5min` | `fuzz` for that time, compared by runs a second |
+//! | `memory:30min` | the memory in each minute of such a campaign on etcd, only with the new build |
 //! | `bugs` | the search for each bug of the store on openraft, with two seeds |
 //! | `call` | a million cheap system calls, with and without idle threads, only with the new build |
 //! | `jobs` | 48 runs on etcd with one job and with two, only with the new build, in real time |
