@@ -59,7 +59,7 @@ fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
     run(first, 1);
 
     for library in [Arc::default(), experienced] {
-        let log = run(later(&["give up", "long rounds"], library), 1);
+        let log = finish(&mut start(vec![later(&["give up", "long rounds"], library)], 1));
         assert_eq!((log.output().len(), log.repetitions), (1, 1));
         assert_eq!(log.death.unwrap().kind, DeathKind::Panic);
     }
