@@ -62,7 +62,7 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 #[test]
 fn a_time_limit_ends_a_run_that_has_begun() {
     let expected = [
-        "no run has got its verdict within the time limit",
+        "no run has a verdict within the time limit",
         "abandoned; to check it: ",
         " run story.json --seed 0x",
     ];

@@ -373,7 +373,7 @@ fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
         Ending::Complete => return Extent::Complete,
         Ending::Interrupted => return Extent::Interrupted,
         Ending::NoTime if campaign.is_of_opaque_node() => {
-            "no run has got its verdict within the time limit: raise --time, or use --runs, which has no limit"
+            "no run has a verdict within the time limit: raise --time, or use --runs, which has no limit"
                 .to_string()
         }
         Ending::NoTime => "nothing was run: the time limit was reached before the first run".to_string(),

@@ -1,6 +1,6 @@
 //! What a description is ready for, and how a call waits for that.
 //!
-//! New bytes or new room repeat only the calls that wait for that description. Any other change on the machine
+//! New bytes or new room repeat only the calls that wait for that description. Any other kind of change
 //! repeats every waiting call. A [`Waiter`] keeps that cheap: while none of its descriptions is ready, the
 //! call keeps waiting without reading its arguments again.
 //!
