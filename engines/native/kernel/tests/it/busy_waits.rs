@@ -60,7 +60,9 @@ fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
 
     for library in [Arc::default(), experienced] {
         let log = finish(&mut start(vec![later(&["give up", "long rounds"], library)], 1));
-        assert_eq!((log.output().len(), log.repetitions), (1, 1));
+        // Only the second loop aborts, so the first was paused.
+        assert_eq!(log.end(), "the program was ended by SIGABRT");
+        assert_eq!(log.repetitions, 1);
         assert_eq!(log.death.unwrap().kind, DeathKind::Panic);
     }
 }
