@@ -40,6 +40,19 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
 }
 
 #[test]
+fn a_failure_names_the_choices_that_save_idle_time() {
+    let project = Project::new("thrifty-conditions", WITH_SETTING);
+    let program = r#"{ "settings": { "sync": "off" }, "poll_interval": "5ms", "one_core": true }"#;
+    project.write_scenario(&format!(r#""program": {program}, {POWER_LOSS}"#));
+
+    project.ends("run story.json", 1, &["only polls sleeps for at least 5ms", "may use only one core"]);
+
+    let explained = &project.json("explain story.json --quick")["server"];
+    assert_eq!(explained["poll_interval_ns"], 5_000_000);
+    assert_eq!(explained["one_core"], true);
+}
+
+#[test]
 fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
     let project = Project::new("zeros", WITH_SETTING);
     let steps = POWER_LOSS.replace(r#""lose""#, r#""prefix", "journal": "ordered", "torn": true"#);

@@ -63,6 +63,8 @@ impl<'a> Conditions<'a> {
             "version": self.version(),
             "nodes": self.scenario.nodes,
             "settings": settings,
+            "poll_interval_ns": self.scenario.program.poll_interval.map(sim_core::Span::nanos),
+            "one_core": self.scenario.program.one_core,
             "step_count": self.run.step_count,
             "first_steps": self.run.steps.iter().map(step).collect::<Vec<_>>(),
             "last_steps": self.run.last_steps.iter().map(step).collect::<Vec<_>>(),

@@ -79,12 +79,19 @@ fn a_failure_whose_replay_is_abandoned_is_announced_and_counts_as_nothing() {
 
 #[test]
 fn a_failure_after_an_abandoned_run_of_another_thread_is_kept() {
-    Fake::register("gap").switches().forgets = true;
+    for time_limit in [None, Some(Duration::from_secs(3_600))] {
+        check_failure_after_gap(time_limit);
+    }
+}
+
+fn check_failure_after_gap(time_limit: Option<Duration>) {
+    let name = if time_limit.is_some() { "timed-gap" } else { "gap" };
+    Fake::register(name).switches().forgets = true;
     let search = Search {
         threads: 2,
         failures_max: 3,
-        time_limit: Some(Duration::from_secs(3_600)),
-        ..Search::of_scenario(&scenario("gap", RESTART), 8)
+        time_limit,
+        ..Search::of_scenario(&scenario(name, RESTART), 8)
     };
 
     // The first chunk stands still until the second has begun its second run.
@@ -108,8 +115,8 @@ fn a_failure_after_an_abandoned_run_of_another_thread_is_kept() {
     assert_eq!(ended.results.runs(), 1);
 
     let stored = CampaignResults::parse(&ended.results.text()).unwrap();
-    assert_eq!(stored.holes(), [], "an abandoned run is not lost");
-    let resumed = Search { failures_max: 99, ..Search::of_scenario(&scenario("gap", RESTART), 8) };
+    assert_eq!(stored.holes().is_empty(), time_limit.is_some(), "only a planned run can be missing");
+    let resumed = Search { failures_max: 99, ..Search::of_scenario(&scenario(name, RESTART), 8) };
     drop(watching);
     assert_eq!(resumed.resume(stored).unwrap().results.runs(), 8);
 }
