@@ -11,6 +11,8 @@ pub mod go_names;
 pub mod pclntab;
 mod site;
 mod stalls;
+#[doc(hidden)]
+pub mod tracing;
 
 pub use engine::{Death, Input, Instance, Module, Output};
 pub use files::{FileAction, FileOperation, Unsynced, UnsyncedOperation};

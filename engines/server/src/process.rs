@@ -10,6 +10,7 @@ use core::fmt::Debug;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_linux::{FileResult, SocketEvent};
 use seaworthy_program::Thread;
+use seaworthy_program::tracing::Traceable;
 use seaworthy_runner::adapter::program::{ClientStatus, Footprint, ForeignProcess, Fx};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use sim_core::tcp::{Event, SocketId};
@@ -38,6 +39,11 @@ pub trait Program: Clone + Debug + Send + Sync + 'static {
 
     /// Returns what its threads do.
     fn threads(&self) -> Vec<Thread>;
+
+    /// Returns what gdb can read of it, if it runs on the real processor.
+    fn traceable(&self) -> Option<&dyn Traceable> {
+        None
+    }
 
     /// Passes on an event of the socket with this number in the next run.
     fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>);
@@ -147,6 +153,10 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
 
     fn threads(&self) -> Vec<Thread> {
         self.program.threads()
+    }
+
+    fn traceable(&self) -> Option<&dyn Traceable> {
+        self.program.traceable()
     }
 
     fn on_message(&mut self, _: ProcessId, message: Message, fx: Fx<'_, '_>) {

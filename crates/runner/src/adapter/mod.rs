@@ -182,6 +182,13 @@ impl AnyProcess {
         }
     }
 
+    /// Returns what gdb can read of the node, if that runs on the real processor.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn traceable(&self) -> Option<&dyn seaworthy_program::tracing::Traceable> {
+        if let Self::Program(node) = self { node.traceable() } else { None }
+    }
+
     /// Returns what it is doing, if this is a client of any kind.
     #[doc(hidden)]
     #[must_use]

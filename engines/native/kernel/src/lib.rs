@@ -34,6 +34,7 @@
 //! | `files` | paths: the simulated disk, real folders that are only read, `/proc` and `/dev` |
 //! | `processor`, `identity` | what `cpuid`, `uname` and the like say |
 //! | `stalls` | stacks, and threads that stall |
+//! | `tracing` | what gdb sees, and its breakpoints and steps |
 //!
 //! # To add a system call
 //!
@@ -70,6 +71,7 @@ mod signals;
 mod stalls;
 mod tasks;
 mod time;
+mod tracing;
 mod world;
 
 pub use boot::Boot;

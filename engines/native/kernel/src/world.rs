@@ -2,6 +2,7 @@
 
 use crate::BusyWaits;
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
+use seaworthy_program::tracing::SharedTracer;
 use seaworthy_program::{Death, Frame, Site, Stall, Stalls};
 
 /// The disk and the network of one machine, and the records of its run.
@@ -68,6 +69,11 @@ pub trait World {
     /// bytes of a buffer and the first 16 items of an array. The result is `?` if the call does not return,
     /// begins again after a signal, or leaves the run without a verdict.
     fn log_call(&mut self, _time: u64, _line: &str) {}
+
+    /// Returns the debugger that follows this machine. That never changes a run.
+    fn tracer(&self) -> Option<SharedTracer> {
+        None
+    }
 
     /// Returns whether the machine has stopped, for example by a crash at a write. No thread runs after that.
     fn has_stopped(&self) -> bool;

@@ -189,6 +189,7 @@ impl RunningKernel<Node> {
         self.begin(setup);
 
         if !self.is_preparing() {
+            self.is_server = true;
             let id = fx.id();
             page::<History>(fx).unprepared.remove(&id);
         }

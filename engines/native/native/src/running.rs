@@ -8,6 +8,7 @@ use crate::world::{ProcessWorld, Seen};
 use core::fmt::Debug;
 use seaworthy_kernel::{Boot, Kernel, Setup, Step};
 use seaworthy_linux::{FileResult, SocketEvent};
+use seaworthy_program::tracing::{self, Traceable};
 use seaworthy_program::{Death, Thread};
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::{Footprint, Fx, page};
@@ -32,6 +33,8 @@ pub(crate) struct RunningKernel<R> {
     pub(crate) kernel: Option<Kernel>,
     /// Whether the command reads its standard input, and answers on its standard output.
     has_answers: bool,
+    /// Whether the command is a server. gdb sees no other.
+    pub(crate) is_server: bool,
     unrecorded: Unrecorded,
     refusals: Refusals,
 }
@@ -55,6 +58,7 @@ impl<R> RunningKernel<R> {
             next: None,
             kernel: None,
             has_answers: false,
+            is_server: false,
             unrecorded: Unrecorded::default(),
             refusals: Refusals::default(),
         }
@@ -81,6 +85,7 @@ impl<R> RunningKernel<R> {
         let mut world =
             ProcessWorld::new(&mut self.machine, &mut self.log, &mut self.refusals, self.has_answers, fx);
 
+        let _unseen = (!self.is_server).then(tracing::suspend);
         let mut run = || {
             if let Some(setup) = self.next.take() {
                 self.kernel = Some(Kernel::boot(setup, last_boot, step, &mut world)?);
@@ -128,6 +133,10 @@ impl<R: Clone + Debug + Send + Sync + 'static> Program for RunningKernel<R> {
 
     fn threads(&self) -> Vec<Thread> {
         self.kernel.as_ref().map(Kernel::threads).unwrap_or_default()
+    }
+
+    fn traceable(&self) -> Option<&dyn Traceable> {
+        if self.is_server { Some(self.kernel.as_ref()?) } else { None }
     }
 
     fn add_socket_event(&mut self, number: u64, event: SocketEvent<'_>) {

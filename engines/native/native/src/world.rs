@@ -8,6 +8,7 @@ use crate::udp;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{BusyWaits, Report, Stream, World};
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
+use seaworthy_program::tracing::{self, SharedTracer};
 use seaworthy_program::{Death, Frame, Stalls};
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use seaworthy_server::exec::Printed;
@@ -114,6 +115,7 @@ impl World for ProcessWorld<'_, '_> {
 
     fn repeat(&mut self, waits: BusyWaits) {
         if let Some(repeater) = self.fx.notebook::<Notebook>().repeater.clone() {
+            let _unseen = tracing::suspend();
             call_log::suspend(|| repeater(&|notebook| *notebook.page_mut() = waits.clone()));
         }
     }
@@ -173,6 +175,10 @@ impl World for ProcessWorld<'_, '_> {
 
     fn needs_stack(&self, line: &[u8]) -> bool {
         announces_panic(line)
+    }
+
+    fn tracer(&self) -> Option<SharedTracer> {
+        tracing::tracer_of(self.fx.id())
     }
 
     fn has_stopped(&self) -> bool {

@@ -30,6 +30,7 @@
 //! | `child` | the turns with one real process, its memory and its end |
 //! | `context` | registers, and the frames that carry them |
 //! | `control`, `stub`, `filter` | the memory that both sides share; the assembly; the seccomp filter |
+//! | `breakpoints` | the breakpoints of a debugger |
 //! | `clock` | the code of the vDSO |
 //! | `affinity`, `turns`, `cpuid` | make a turn cheap: one core, a yield, and equal traps on both sides |
 //! | `shortcuts`, `transfers` | avoid the signal of a frequent call, and the system calls for its arguments |
@@ -37,6 +38,8 @@
 #![cfg(target_os = "linux")]
 
 pub mod affinity;
+#[cfg(target_arch = "x86_64")]
+mod breakpoints;
 #[cfg(target_arch = "x86_64")]
 mod child;
 #[cfg(target_arch = "x86_64")]

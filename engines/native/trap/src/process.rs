@@ -1,5 +1,6 @@
 //! The process of a guest: runs its threads, changes its memory, and copies it.
 
+use crate::breakpoints::Breakpoints;
 use crate::child::{BUFFER, Child};
 use crate::context::{ARGUMENTS, Context, Registers, in_area};
 use crate::control::{CALLS, GUEST_END, SharedClock, command, offset};
@@ -82,6 +83,7 @@ pub struct Process {
     pub(crate) child: Child,
     traps_cpuid: bool,
     shortcuts: Shortcuts,
+    breakpoints: Breakpoints,
 }
 
 impl Process {
@@ -106,6 +108,7 @@ impl Process {
         let mut copy = Self::intercept(self.child.fork()?)?;
         copy.traps_cpuid = self.traps_cpuid;
         copy.shortcuts = self.shortcuts.clone();
+        copy.breakpoints = self.breakpoints.clone();
 
         let mut pointers = [0; CALLS];
         self.child.area.read(offset::POINTERS, &mut pointers);
@@ -122,7 +125,12 @@ impl Process {
         let micros = Self::TICK_MILLIS * 1_000;
         child.area.set_words(offset::BUFFER, &[0, micros, 0, micros]);
         child.call("set a timer", libc::SYS_setitimer, &[libc::ITIMER_VIRTUAL as u64, BUFFER])?;
-        Ok(Self { child, traps_cpuid: false, shortcuts: Shortcuts::default() })
+        Ok(Self {
+            child,
+            traps_cpuid: false,
+            shortcuts: Shortcuts::default(),
+            breakpoints: Breakpoints::default(),
+        })
     }
 
     /// Makes `cpuid` fault in this process and its copies. Returns false if the processor cannot do that.
@@ -164,7 +172,28 @@ impl Process {
     ///
     /// Unless `original` has 5 to 32 bytes.
     pub fn add_shortcut(&mut self, start: u64, original: &[u8], page: u64) -> Result<(), HostError> {
+        if (start..=start + original.len() as u64).any(|address| self.breakpoints.has(address)) {
+            return Ok(());
+        }
         self.shortcuts.add(&mut self.child, start, original, page)
+    }
+
+    /// Puts `int3` at these addresses, and removes it from those of earlier calls. No read shows it, and a
+    /// change of its page removes it. The pages must be private, and only readable and executable.
+    ///
+    /// # Errors
+    ///
+    /// If this machine refuses the memory.
+    pub fn set_breakpoints(&mut self, addresses: &[u64]) -> Result<(), HostError> {
+        self.breakpoints.remove(&mut self.child, &|address| !addresses.contains(&address))?;
+        for address in addresses.iter().copied() {
+            let mut original = [0];
+            if !self.breakpoints.has(address) && self.read(address, &mut original) == 1 {
+                self.shortcuts.clear(&mut self.child, &(address..address + 1))?;
+                self.breakpoints.add(&mut self.child, address, original[0])?;
+            }
+        }
+        Ok(())
     }
 
     /// Runs a thread until it stops, and updates its registers and the clock that it may have read.
@@ -273,6 +302,7 @@ impl Process {
         let count = self.child.read(address, &mut bytes[..length]).unwrap_or(0);
         if count > 0 {
             self.shortcuts.hide(address, &mut bytes[..count]);
+            self.breakpoints.hide(address, &mut bytes[..count]);
         }
         count
     }
@@ -308,6 +338,7 @@ impl Process {
     fn prepare(&mut self, range: &Range<u64>) -> Result<[u64; 2], HostError> {
         assert!(range.start < range.end && range.end <= GUEST_END, "the range belongs to the guest");
         self.shortcuts.clear(&mut self.child, range)?;
+        self.breakpoints.remove(&mut self.child, &|address| range.contains(&address))?;
         Ok([range.start, range.end - range.start])
     }
 

@@ -145,7 +145,7 @@ impl Shortcuts {
 }
 
 /// Writes to pages that can only be read and executed.
-fn change_code(child: &mut Child, address: u64, bytes: &[u8]) -> Result<(), HostError> {
+pub(crate) fn change_code(child: &mut Child, address: u64, bytes: &[u8]) -> Result<(), HostError> {
     const PURPOSE: &str = "change the code of a guest";
     let start = address - address % PAGE;
     let length = address + bytes.len() as u64 - start;

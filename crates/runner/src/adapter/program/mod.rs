@@ -22,6 +22,7 @@ use core::any::Any;
 use core::fmt::Debug;
 use seaworthy_checker::record::MessageFacts;
 use seaworthy_program::Thread;
+use seaworthy_program::tracing::Traceable;
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{DiskError, DiskView, Effects, Label, ProcessId, WriteId};
 use std::sync::Arc;
@@ -62,6 +63,11 @@ pub trait ForeignProcess: Debug + Send + Sync {
 
     /// Returns what its threads do.
     fn threads(&self) -> Vec<Thread>;
+
+    /// Returns what gdb can read of it, if it runs on the real processor.
+    fn traceable(&self) -> Option<&dyn Traceable> {
+        None
+    }
 
     /// Handles a message that has not come over TCP.
     fn on_message(&mut self, _from: ProcessId, _: Message, _: Fx<'_, '_>) {}

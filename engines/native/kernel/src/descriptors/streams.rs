@@ -6,6 +6,7 @@ use super::pipes::PipeId;
 use crate::call::Result;
 use crate::world::{Report, Stream};
 use crate::{Current, Kernel};
+use seaworthy_program::tracing::ThreadEvent;
 
 /// The most bytes of a line. A longer one is reported in pieces. No message of a client is that long.
 const LINE_MAX: usize = 4 << 20;
@@ -74,6 +75,7 @@ impl Current<'_> {
             if finished.is_some() {
                 if self.world.needs_stack(&line) {
                     self.world.report(Report::Stack(self.stack()));
+                    self.tell_tracer(ThreadEvent::Panic);
                 }
                 self.world.report(Report::Printed(stream, &line));
                 line.clear();

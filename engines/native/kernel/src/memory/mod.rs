@@ -25,6 +25,7 @@ use disk_files::CachedFile;
 use seaworthy_trap::{GUEST_END, SharedMemory};
 use sim_core::disk::tree::Inode;
 use sim_core::small_map::SmallMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// The top of the first thread's stack.
@@ -54,6 +55,10 @@ pub(crate) struct SpaceId(u64);
 impl SpaceId {
     /// The id for a process that has no program yet, or has ended.
     pub(crate) const NONE: Self = Self(0);
+
+    pub(crate) const fn number(self) -> u64 {
+        self.0
+    }
 }
 
 /// A place in memory, which is the same for all processes that share it.
@@ -93,10 +98,11 @@ impl Spaces {
 
     /// Returns each piece of shared memory that has no file, once.
     fn shared_pieces(&self) -> Vec<&Arc<SharedMemory>> {
+        let mut seen = BTreeSet::new();
         let mut pieces = Vec::new();
         for region in self.all.values().flat_map(|space| space.regions.iter()) {
             if let Contents::Shared { memory, .. } = &region.contents
-                && !pieces.iter().any(|known| Arc::ptr_eq(*known, memory))
+                && seen.insert(Arc::as_ptr(memory))
             {
                 pieces.push(memory);
             }

@@ -17,6 +17,7 @@ mod steps;
 mod survey;
 mod waits;
 
+pub(crate) use steps::is_single_step;
 pub(crate) use waits::BusyWait;
 
 use crate::call::{Attempt, Incomplete, OnSignal, Result, Wait, int, word};

@@ -20,9 +20,18 @@ impl Current<'_> {
 
     /// Runs the thread up to its next stop of any kind.
     pub(crate) fn resume(&mut self, clock: &mut SharedClock) -> Result<Stop> {
+        match self.world.tracer() {
+            Some(tracer) => self.resume_traced(&tracer, clock),
+            None => self.run_to_stop(&[], clock),
+        }
+    }
+
+    /// Runs the thread with exactly these breakpoints of a tracer. A copy of its memory may have others.
+    pub(crate) fn run_to_stop(&mut self, breakpoints: &[u64], clock: &mut SharedClock) -> Result<Stop> {
         let kernel = &mut *self.kernel;
         let thread = kernel.threads.get_mut(&self.thread).expect("the current thread exists");
         let space = kernel.spaces.get_mut(kernel.processes[&self.process].space);
+        space.real()?.set_breakpoints(breakpoints)?;
         space.run(&mut thread.context, clock)
     }
 
@@ -78,6 +87,6 @@ pub(super) const fn value(context: &Context, register: Register) -> Option<u64> 
     })
 }
 
-pub(super) const fn is_single_step(stop: Stop) -> bool {
+pub(crate) const fn is_single_step(stop: Stop) -> bool {
     matches!(stop, Stop::Signal { number: libc::SIGTRAP, code: libc::TRAP_TRACE, .. })
 }

@@ -223,6 +223,11 @@ impl AllBreakpoints {
         self.by_space.get_mut(&id)
     }
 
+    /// Returns the byte that each breakpoint of an address space has replaced.
+    pub(crate) fn replaced_bytes(&self, id: SpaceId) -> SmallMap<u64, u8> {
+        self.by_space.get(&id).map(|breakpoints| breakpoints.replaced.clone()).unwrap_or_default()
+    }
+
     pub(super) const fn note_mapping(&mut self) {
         self.mappings += 1;
     }

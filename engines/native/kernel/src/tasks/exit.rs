@@ -5,6 +5,7 @@ use crate::abi::{Plain, SignalInfo};
 use crate::call::{Incomplete, OnSignal, Result, fail_if};
 use crate::signals::{Cause, End, Signal, Target};
 use crate::{Current, TaskId};
+use seaworthy_program::tracing::ThreadEvent;
 use seaworthy_program::{Death, DeathKind};
 use syscalls::Errno;
 
@@ -60,6 +61,11 @@ impl Current<'_> {
 
     /// Ends this process with all its threads. The caller must return the result at once.
     pub(crate) fn end_process(&mut self, end: End) -> Incomplete {
+        self.tell_tracer(match end {
+            End::Exited(status) => ThreadEvent::Exit(status),
+            End::Killed(signal) => ThreadEvent::Signal(signal.number()),
+        });
+
         let id = self.process;
         if id == self.kernel.first {
             if self.kernel.death.is_none() {

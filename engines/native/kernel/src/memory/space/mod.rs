@@ -8,9 +8,11 @@ use crate::image::Image;
 use crate::processor::HALT;
 use call_sites::{CallSites, expect_pointers};
 use core::ops::Range;
+use seaworthy_program::tracing::Memory;
 use seaworthy_trap::{Backing, Process};
+use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use syscalls::Errno;
 
 pub(super) const READ_WRITE: i32 = libc::PROT_READ | libc::PROT_WRITE;
@@ -39,7 +41,7 @@ impl Stores {
 
 #[derive(Debug)]
 pub(crate) struct AddressSpace {
-    /// The real process, or why a copy has none. Only a copy needs the lock.
+    /// The real process, or why a copy has none. Only a copy and a tracer need the lock.
     real: Mutex<Result<Process>>,
     pub(crate) regions: Regions,
     pub(super) stores: Stores,
@@ -107,6 +109,31 @@ impl AddressSpace {
         } else {
             real.read(address, bytes)
         }
+    }
+
+    /// Lets `look` read the memory through a value that borrows nothing, and that shows the `replaced` bytes
+    /// at their addresses. Afterwards that value reads nothing.
+    pub(crate) fn lend_memory(&self, replaced: SmallMap<u64, u8>, look: impl FnOnce(Memory)) {
+        let lent = Arc::new(Mutex::new(Err(Incomplete::Leaves)));
+        let exchange = || {
+            let [mut own, mut lent] =
+                [&self.real, &*lent].map(|it| it.lock().unwrap_or_else(PoisonError::into_inner));
+            core::mem::swap(&mut *own, &mut *lent);
+        };
+
+        let borrowed = lent.clone();
+        let read = move |address: u64, bytes: &mut [u8]| {
+            let real = borrowed.lock().unwrap_or_else(PoisonError::into_inner);
+            let count = real.as_ref().map_or(0, |real| real.read(address, bytes));
+            for (byte, address) in bytes[..count].iter_mut().zip(address..) {
+                *byte = replaced.get(&address).copied().unwrap_or(*byte);
+            }
+            count
+        };
+
+        exchange();
+        look(Box::new(read));
+        exchange();
     }
 
     /// Returns whether some bytes can be read and written without a fault, and only in this address space.
