@@ -113,7 +113,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
-    ("crates/debug", "sim-core checker failure fuzz node runner scenario text view"),
+    ("crates/debug", "sim-core checker failure fuzz node program runner scenario text view"),
     ("crates/score", "sim-core checker failure node runner scenario text"),
     (
         "crates/cli",

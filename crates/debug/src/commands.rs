@@ -74,6 +74,7 @@ impl Debugger {
                 let place = parse::place(&self.run().recording, rest)?;
                 Ok(self.go_to(place))
             }
+            "gdb" | "rust-gdb" => self.attach_gdb(verb, rest),
 
             "break" => self.set_breakpoint(rest),
             "breaks" => Ok(self.list_breakpoints()),
@@ -170,6 +171,20 @@ impl Debugger {
             ("timers", _) => inspector.queue(world, count, |what| matches!(what, EventKind::Timer { .. })),
             _ => inspector.queue(world, count, |_| true),
         })
+    }
+
+    /// Runs gdb on a node, and moves to the event at which gdb has left the run.
+    #[cfg(all(feature = "gdb", target_os = "linux"))]
+    fn attach_gdb(&mut self, program: &str, rest: &str) -> Answer {
+        let (recording, event) = self.place();
+        let (answer, record) = super::gdb::attach(recording, event, program, rest)?;
+        let record = record.min(recording.outcome.records);
+        Ok(answer + &self.go_to(Position::Record(record)))
+    }
+
+    #[cfg(not(all(feature = "gdb", target_os = "linux")))]
+    fn attach_gdb(&self, _: &str, _: &str) -> Answer {
+        Err("gdb attaches only to native servers, which this build cannot run".into())
     }
 
     /// Moves to an event and shows it.

@@ -15,6 +15,8 @@ mod commands;
 mod compat;
 mod edit;
 mod find;
+#[cfg(all(feature = "gdb", target_os = "linux"))]
+mod gdb;
 mod help;
 mod inspect;
 mod lists;

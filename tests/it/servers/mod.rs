@@ -6,6 +6,7 @@ mod commands;
 mod crashes;
 mod exec;
 mod faults;
+mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;
 mod hosts;

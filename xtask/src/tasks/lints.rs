@@ -34,7 +34,13 @@ pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
     builds::tests(job)?;
     tools::program(job, "protoc", "protobuf-compiler")?;
-    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))?;
+
+    // The store of the guide is one file without a package.
+    let store = "--edition 2024 examples/tiny-store/store.rs";
+    job.run(&mut job.command("rustfmt", &format!("--check {store}")))?;
+    job.run(&mut job.command("clippy-driver", &format!("{store} --emit metadata --out-dir $TMP -D warnings")))
+        .map(drop)
 }
 
 pub(crate) fn features(job: &Job) -> Result<()> {
