@@ -116,7 +116,7 @@ pub enum ThreadEvent {
 
 /// Follows the threads of one node.
 pub trait Tracer: Send {
-    /// Returns how far a thread may run that is about to run its code.
+    /// Returns how far a thread may run. The engine calls this before the thread resumes.
     fn orders(&mut self, machine: &dyn Traceable, at: ThreadPosition) -> Orders;
 
     /// Takes note of what has happened to a thread.

@@ -222,6 +222,26 @@ fn at_a_terminal_gdb_takes_over_and_ctrl_c_does_not_end_the_session() {
 }
 
 #[test]
+fn ctrl_c_ends_the_steps_through_a_busy_wait_which_then_ends_as_without_gdb() {
+    if lacks("gdb") {
+        return;
+    }
+    let wait = "static FLAG: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
+        let order = std::sync::atomic::Ordering::SeqCst;
+        std::thread::spawn(move || {
+            std::thread::sleep(std::time::Duration::from_millis(1));
+            FLAG.store(true, order);
+        });
+        while !FLAG.load(order) {}";
+    let project = in_rust("busy", [r#"sync("new.tmp")?;"#, wait]);
+
+    let interrupt = "shell gdb=$PPID; (sleep 2; kill -INT $gdb) &";
+    let commands =
+        ["tbreak server.rs:33", "continue", interrupt, "next", "break server.rs:34", "continue", "kill"];
+    session(&project, &[&gdb("0", &commands)], &["while !FLAG", "SIGINT", "fs::rename", "killed]", SAME_RUN]);
+}
+
+#[test]
 fn a_node_that_is_no_native_server_is_refused() {
     let project = Project(crate::support::directory_with("servers-gdb-builtin", &[]));
     project.write_scenario(r#""steps": [{ "sleep": "1s" }]"#);

@@ -73,6 +73,8 @@ impl Follower {
             session.record = last.number;
             session.link.target.last = last;
             session.between_events(machine, is_end);
+        } else if let Some(Ok(session)) = &mut self.session {
+            session.gdb.notice_end();
         }
         !matches!(self.session, Some(Err(_)))
     }
@@ -168,16 +170,23 @@ impl Session {
             return self.link.end("The process has ended, or has started another program.", killed);
         };
 
-        let is_alive = |thread: i32| program.threads.contains(&thread);
-        let thread = if is_alive(self.thread) { self.thread } else { program.threads[0] };
-        if self.link.is_interrupted() {
-            self.stop_with(machine, thread, Signal::SIGINT);
-        } else if self.link.target.resumption.step.is_some_and(|step| !is_alive(step.thread)) {
-            self.link.say("The thread has ended.");
-            self.stop_with(machine, thread, Signal::SIGZERO);
-        } else if is_end && !self.has_seen_end {
+        let thread = if program.threads.contains(&self.thread) { self.thread } else { program.threads[0] };
+        self.stop_if_due(machine, thread);
+        if is_end && !self.has_seen_end {
             self.has_seen_end = true;
             self.link.say("The run ends here.");
+            self.stop_with(machine, thread, Signal::SIGZERO);
+        }
+    }
+
+    /// Stops at a thread if the user has pressed Ctrl-C, or if the thread of a step has ended.
+    fn stop_if_due(&mut self, machine: &dyn Traceable, thread: i32) {
+        let exists =
+            |other| other == thread || machine.programs().iter().any(|it| it.threads.contains(&other));
+        if self.link.is_interrupted() {
+            self.stop_with(machine, thread, Signal::SIGINT);
+        } else if self.link.target.resumption.step.is_some_and(|step| !exists(step.thread)) {
+            self.link.say("The thread has ended.");
             self.stop_with(machine, thread, Signal::SIGZERO);
         }
     }
@@ -203,6 +212,7 @@ impl Tracer for Follower {
         if step.is_some_and(|step| step.thread == at.thread && step.address != at.address) {
             session.stop_with(machine, at.thread, Signal::SIGTRAP);
         }
+        session.stop_if_due(machine, at.thread);
         if session.link.is_open() { session.link.target.orders(at.thread) } else { Orders::default() }
     }
 

@@ -121,6 +121,13 @@ impl Gdb {
         Ok(None)
     }
 
+    /// Lets Ctrl-C end this program again, if gdb has ended.
+    pub(super) fn notice_end(&mut self) {
+        if self.has_terminal && !matches!(self.child.try_wait(), Ok(None)) {
+            ENDS_ON_INTERRUPT.store(true, Ordering::Relaxed);
+        }
+    }
+
     /// Waits for its end. Returns what it has printed, unless it had the terminal.
     pub(super) fn wait(mut self) -> Result<String, String> {
         self.child.wait().map_err(|error| format!("cannot wait for gdb: {error}"))?;
@@ -136,8 +143,6 @@ impl Drop for Gdb {
         // Both do nothing if it has ended.
         let _ = self.child.kill();
         let _ = self.child.wait();
-        if self.has_terminal {
-            ENDS_ON_INTERRUPT.store(true, Ordering::Relaxed);
-        }
+        self.notice_end();
     }
 }

@@ -2,7 +2,7 @@
 
 use super::target::Process;
 use gdbstub::stub::state_machine::GdbStubStateMachine;
-use gdbstub::stub::{GdbStub, GdbStubError, MultiThreadStopReason};
+use gdbstub::stub::{DisconnectReason, GdbStub, GdbStubError, MultiThreadStopReason};
 use seaworthy_program::tracing::StoppedProgram;
 use sim_core::Stamp;
 use std::convert::Infallible;
@@ -98,9 +98,13 @@ impl Link {
     /// Lets gdb print a line. `gdbstub` sends such a packet only in answer to a command.
     pub(super) fn say(&self, line: &str) {
         let digits: String = format!("{line}\n").bytes().map(|byte| format!("{byte:02x}")).collect();
-        let checksum = digits.bytes().fold(b'O', u8::wrapping_add);
+        self.send(&format!("O{digits}"));
+    }
+
+    fn send(&self, packet: &str) {
+        let checksum = packet.bytes().fold(0, u8::wrapping_add);
         // If gdb has left, the next read notices that.
-        let _ = self.stream().write_all(format!("$O{digits}#{checksum:02x}").as_bytes());
+        let _ = self.stream().write_all(format!("${packet}#{checksum:02x}").as_bytes());
     }
 
     /// Returns whether the user has pressed Ctrl-C since the last stop.
@@ -143,7 +147,13 @@ impl Link {
                     self.protocol = Some(running);
                     return;
                 }
-                Ok(Protocol::Disconnected(_)) => break,
+                Ok(Protocol::Disconnected(end)) => {
+                    // gdb waits for this answer, which `gdbstub` omits.
+                    if end.get_reason() == DisconnectReason::Kill {
+                        self.send("OK");
+                    }
+                    break;
+                }
                 Err(error) => {
                     self.error = Some(error.to_string());
                     break;

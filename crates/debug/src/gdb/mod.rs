@@ -61,8 +61,10 @@ pub(crate) fn attach(
         run.inspector(Inspector::after(begin, look)).run()
     };
 
-    let (mut answer, record) = lock().finish()?;
-    answer.push_str(if outcome.is_ok_and(|outcome| outcome.digest == recording.outcome.digest) {
+    let finished = lock().finish();
+    let outcome = outcome.map_err(|error| seaworthy_text::escaped(&error.to_string()))?;
+    let (mut answer, record) = finished?;
+    answer.push_str(if outcome.digest == recording.outcome.digest {
         "gdb has ended, and the run had the same digest as before\n"
     } else {
         "gdb has ended, but it saw another run: the server was rebuilt, or does not repeat its runs\n"

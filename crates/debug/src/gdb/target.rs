@@ -16,7 +16,7 @@ use gdbstub::target::{Target, TargetError, TargetResult};
 use gdbstub_arch::x86::X86_64_SSE;
 use gdbstub_arch::x86::reg::X86_64CoreRegs;
 use seaworthy_program::tracing::{Orders, StoppedProgram, StoppedThread};
-use seaworthy_text::escaped;
+use seaworthy_text::{escaped, time};
 use sim_core::Stamp;
 use std::convert::Infallible;
 
@@ -223,6 +223,7 @@ impl Auxv for Process {
 impl MonitorCmd for Process {
     fn handle_monitor_cmd(&mut self, command: &[u8], mut out: ConsoleOutput<'_>) -> Result<(), Infallible> {
         let Stamp { number, at } = self.last;
+        let at = time(at.nanos());
         let answer = match command {
             b"where" => {
                 format!("{} The last event ended with record #{number}, at {at}.\n", self.introduction)
