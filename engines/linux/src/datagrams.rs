@@ -8,6 +8,7 @@
 use crate::errno::Errno;
 use crate::host::{Fx, Host};
 use core::net::SocketAddrV4;
+use sim_core::record::{Capture, Packet};
 use sim_core::tcp::address_of;
 use sim_core::{Process, ProcessId};
 
@@ -41,6 +42,12 @@ impl Datagram {
         let mut others = (0..fx.process_count()).map(ProcessId).filter(|other| *other != sender);
         let receiver = others.find(|other| address_of(*other) == *self.to.ip());
         let receiver = receiver.ok_or(Errno::HostUnreachable)?;
+
+        if fx.is_capturing() {
+            let ports = Some([self.from.port(), self.to.port()]);
+            let packet = Packet { from: sender, to: receiver, ports, tcp: None, bytes: self.bytes.clone() };
+            fx.capture(Capture::Packet(&packet));
+        }
 
         H::notebook(fx).note_message(sender);
         fx.send(receiver, wrap(self));

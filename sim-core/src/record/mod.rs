@@ -1,11 +1,13 @@
 //! The records of a run, and the observers that receive them.
 
+mod capture;
 mod mark;
 pub(crate) mod observer;
 
 pub use crate::network::DropReason;
 pub use crate::panics::{DeathKind, PanicReport};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
+pub use capture::{Capture, Packet, Sequence};
 pub use mark::{FaultKind, MarkKind};
 pub use observer::{Interest, Observer, RecordKind, Stamp};
 

@@ -1,5 +1,6 @@
 //! The observers that receive the records of a run, and the kinds of record that they ask for.
 
+use super::Capture;
 use crate::{Record, VirtualTime};
 
 /// The kinds of [`Record`], for use in an [`Interest`].
@@ -38,7 +39,9 @@ impl Interest {
     /// No records.
     pub const NONE: Self = Self(0);
     /// All records.
-    pub const ALL: Self = Self(u32::MAX);
+    pub const ALL: Self = Self(!Self::CAPTURES.0);
+    /// No records, but each [`Capture`].
+    pub const CAPTURES: Self = Self(1 << 31);
 
     /// Creates a set of these kinds.
     #[must_use]
@@ -57,6 +60,13 @@ impl Interest {
     #[must_use]
     pub const fn has(self, kind: RecordKind) -> bool {
         self.0 & (1 << kind as u32) != 0
+    }
+
+    /// Returns whether the set contains [`Self::CAPTURES`].
+    #[inline]
+    #[must_use]
+    pub const fn has_captures(self) -> bool {
+        self.0 & Self::CAPTURES.0 != 0
     }
 
     /// Returns the kinds that are in either set.
@@ -92,6 +102,10 @@ pub trait Observer<F, N> {
     /// Receives the [reply](crate::Effects::reply) of a process to the request with this number. A request is
     /// no record, so a trace does not have this.
     fn observe_reply(&mut self, _request: u64, _reply: Reply<'_, N>) {}
+
+    /// Receives contents that no record has, if the interest has [`Interest::CAPTURES`]. The stamp has the
+    /// current time and the number of the next record.
+    fn capture(&mut self, _stamp: Stamp, _capture: Capture<'_>) {}
 }
 
 /// What a process says about a request. It may reply several times, and the answer comes last.
@@ -150,6 +164,15 @@ impl<F, N, A: Observer<F, N>, B: Observer<F, N>> Observer<F, N> for (A, B) {
         self.0.observe_reply(request, reply);
         self.1.observe_reply(request, reply);
     }
+
+    fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
+        if self.0.interest().has_captures() {
+            self.0.capture(stamp, capture);
+        }
+        if self.1.interest().has_captures() {
+            self.1.capture(stamp, capture);
+        }
+    }
 }
 
 impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
@@ -163,5 +186,9 @@ impl<F, N, O: Observer<F, N> + ?Sized> Observer<F, N> for &mut O {
 
     fn observe_reply(&mut self, request: u64, reply: Reply<'_, N>) {
         (**self).observe_reply(request, reply);
+    }
+
+    fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
+        (**self).capture(stamp, capture);
     }
 }

@@ -4,6 +4,7 @@ pub use crate::simulation::pending::{Due, EventKind, PendingEvent};
 pub use crate::simulation::timer_control::TimerControl;
 pub use crate::stats::{Stats, Traffic};
 
+use crate::disk::tree::Tree;
 use crate::disk::{Sync, SyncOutcome};
 use crate::order;
 use crate::queue::Key;
@@ -212,6 +213,11 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// See [`DiskStatus::bytes`].
     pub fn disk_bytes(&self, process: ProcessId) -> u64 {
         self.world.disks[process.index()].bytes_used()
+    }
+
+    /// Returns the files and directories of a process, if it has [mounted](crate::Effects::mount) any.
+    pub fn tree(&self, process: ProcessId) -> Option<&Tree> {
+        self.world.disks[process.index()].tree.as_deref()
     }
 
     /// See [`DiskStatus::capacity`].

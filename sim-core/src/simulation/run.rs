@@ -23,7 +23,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         let Losses { synced: synced_lost, .. } = if keeps_machine {
             self.kill_on_disk(process, None)
         } else {
-            self.world.crash_disk(process, None)
+            self.world.crash_disk(&mut self.observer, process, None)
         };
         let report = Box::new(report);
         self.world.emit(&mut self.observer, Record::Panicked { process, report, synced_lost });
@@ -97,7 +97,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
             return self.kill_process(process, halt);
         }
 
-        let Losses { writes, synced, .. } = self.world.crash_disk(process, Some(halt));
+        let Losses { writes, synced, .. } = self.world.crash_disk(&mut self.observer, process, Some(halt));
         self.stop(process);
         let operation = halt.operation;
         self.world.emit(

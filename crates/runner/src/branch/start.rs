@@ -6,6 +6,9 @@
 //! A replay from the same copy as its run would hide a program that forms differently each time. So a start
 //! has two copies, which have formed apart, and the runs of one scenario and seed take them in turn. The
 //! second one forms at the first replay.
+//!
+//! Of all captures, a copy keeps only packets, and only if the run that formed it has wanted them. A run that
+//! wants them forms its own cluster if the copy has none.
 
 use super::BranchPoint;
 use super::point::footprint;
@@ -100,7 +103,9 @@ pub(crate) fn start_or_copy(
         return started;
     }
 
-    if let Some(formed) = copy.as_ref().filter(|formed| can_skip(&executor.driver, formed.progress)) {
+    if let Some(formed) = copy.as_ref().filter(|formed| can_skip(&executor.driver, formed.progress))
+        && executor.driver.sim.observer().caller.can_use(&formed.records)
+    {
         if formed.point.restore(executor) {
             executor.driver.sim.observer_mut().caller.show(&formed.records);
             executor.has_begun_with_step = !start.conditions.scenario.steps.is_empty();
@@ -214,7 +219,7 @@ impl Formed {
         executor.driver.set_repeater(repeater);
 
         let mut footprint = footprint(&point.sim)?;
-        footprint.bytes += size_of_val(records.as_slice()) as u64;
+        footprint.bytes += records.bytes() as u64;
         Some(Self { point, records, progress: progress(&executor.driver.sim), footprint })
     }
 }

@@ -16,6 +16,7 @@ use requests::RequestTracker;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
+use sim_core::record::Capture;
 use sim_core::{Interest, Observer, ProcessId, Reply, Simulation, Stamp};
 use stats::StatsCollector;
 
@@ -79,5 +80,9 @@ impl Observer<MessageFacts, Note> for Observers<'_> {
     fn observe_reply(&mut self, request: u64, reply: Reply<'_, Note>) {
         self.requests.replies.observe(request, reply);
         self.idle.observe_reply(request, reply);
+    }
+
+    fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
+        self.caller.capture(stamp, capture);
     }
 }

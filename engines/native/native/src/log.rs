@@ -3,6 +3,7 @@
 use crate::deaths::LastPanic;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_runner::adapter::program::Fx;
+use sim_core::record::Capture;
 
 /// The most bytes of a line.
 const LINE_MAX: usize = 2_000;
@@ -27,6 +28,10 @@ impl Log {
         self.last_panic.read(&text, now);
         if !text.trim().is_empty() {
             self.last = Some(text.as_str().into());
+        }
+
+        if fx.is_capturing() {
+            fx.capture(Capture::Line(fx.id(), &without_colours(line)));
         }
 
         self.count += 1;

@@ -114,6 +114,11 @@ impl Bytes {
         self.length
     }
 
+    /// Returns the parts of the file between its holes, each with its offset.
+    pub fn parts(&self) -> impl Iterator<Item = (u64, &[u8])> {
+        self.chunks.iter().map(|(offset, chunk)| (*offset, chunk.as_slice()))
+    }
+
     /// Returns the offset after the last written byte.
     #[must_use]
     pub fn written_end(&self) -> u64 {

@@ -1,6 +1,7 @@
 //! The end of a process whose machine runs on.
 
 use crate::disk::{Crash, Losses};
+use crate::record::Capture;
 use crate::simulation::Simulation;
 use crate::simulation::world::Halt;
 use crate::{Fault, Observer, Process, ProcessId, Record};
@@ -15,7 +16,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn kill_on_disk(&mut self, process: ProcessId, torn: Option<u64>) -> Losses {
         let world = &mut self.world;
         let life = world.status[process.index()].life;
-        world.disks[process.index()].kill(&Crash { chance: &world.chance, process, life, torn, kept: None })
+        let kill = Crash { chance: &world.chance, process, life, torn, kept: None };
+
+        world.capture_files(&mut self.observer, process, Capture::BeforeCrash);
+        let losses = world.disks[process.index()].kill(&kill);
+        world.capture_files(&mut self.observer, process, Capture::AfterCrash);
+        losses
     }
 
     /// Kills a process that is up, at a storage operation or not.

@@ -12,10 +12,11 @@ use crate::bits::multiply_high;
 use crate::chance::Chance;
 use crate::clock::Clocks;
 use crate::disk::Disk;
+use crate::disk::tree::Tree;
 use crate::network::Network;
 use crate::notebook::Notebook;
 use crate::queue::Queue;
-use crate::record::MarkKind;
+use crate::record::{Capture, MarkKind};
 use crate::record::{encode_message_record, encode_noted, encode_sent};
 use crate::simulation::Settings;
 use crate::simulation::world::timers::Timer;
@@ -263,6 +264,33 @@ impl<P: Process> World<P> {
             // The compiler no longer knows the variant of the record, so dropping it would need a jump table.
             core::mem::forget(record);
         }
+    }
+
+    /// Passes a capture to an observer that wants captures.
+    #[cold]
+    pub(crate) fn capture(&mut self, observer: DynObserver<'_, P>, capture: Capture<'_>) {
+        // While the observer runs, a panic is not the process's.
+        let acting = self.acting.take();
+        observer.capture(self.next_stamp(), capture);
+        self.acting = acting;
+    }
+
+    /// Shows the observer the files of a process that goes down, if it wants captures.
+    pub(crate) fn capture_files<'a>(
+        &'a self,
+        observer: DynObserver<'_, P>,
+        process: ProcessId,
+        moment: fn(ProcessId, &'a Tree) -> Capture<'a>,
+    ) {
+        if self.interest.has_captures()
+            && let Some(tree) = &self.disks[process.index()].tree
+        {
+            observer.capture(self.next_stamp(), moment(process, tree));
+        }
+    }
+
+    const fn next_stamp(&self) -> Stamp {
+        Stamp { number: self.records + 1, at: self.now }
     }
 
     /// Starts a new record. If the digest is on, the caller must then hash the record and call

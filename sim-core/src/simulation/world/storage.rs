@@ -4,6 +4,7 @@ use crate::bits::multiply_high;
 use crate::disk::tree::{Change, Coverage, Inode};
 use crate::disk::{Crash, Disk, Losses, Sync, SyncOutcome, WriteKind};
 use crate::queue::Key;
+use crate::record::Capture;
 use crate::simulation::Simulation;
 use crate::simulation::world::{DynObserver, Halt, MOUNTED, SLAB, Scheduled, Status, TAG, WRITE, World};
 use crate::{
@@ -239,7 +240,13 @@ impl<P: Process> World<P> {
     }
 
     /// Applies a crash of a process to its disk.
-    pub(crate) fn crash_disk(&mut self, process: ProcessId, halt: Option<Halt>) -> Losses {
+    pub(crate) fn crash_disk(
+        &mut self,
+        observer: DynObserver<'_, P>,
+        process: ProcessId,
+        halt: Option<Halt>,
+    ) -> Losses {
+        self.capture_files(observer, process, Capture::BeforeCrash);
         let torn = halt.filter(|halt| halt.is_torn).and_then(|halt| halt.operation);
         let life = self.status[process.index()].life;
         let disk = &mut self.disks[process.index()];
@@ -254,6 +261,7 @@ impl<P: Process> World<P> {
             self.stats.lost_at_crash_point = Some(losses.unsynced);
         }
         self.stats.unsynced_lost += u64::from(losses.unsynced);
+        self.capture_files(observer, process, Capture::AfterCrash);
         losses
     }
 

@@ -2,6 +2,7 @@
 
 use crate::disk::WriteKind;
 use crate::disk::tree::{Attributes, Change, Coverage, Entry, ErrorCursor, Inode, Tree};
+use crate::record::Capture;
 use crate::simulation::world::{DynObserver, MOUNTED, World};
 use crate::{
     DiskError, FileId, Latency, LocalTime, Process, ProcessId, Record, Reply, Span, TimerId, VirtualTime,
@@ -342,6 +343,19 @@ impl<P: Process> Effects<'_, P> {
     pub fn reply(&mut self, request: u64, reply: Reply<'_, P::Note>) {
         if !self.has_stopped() {
             self.observer.observe_reply(request, reply);
+        }
+    }
+
+    /// Returns whether the observer wants captures. The answer must not affect the run.
+    #[must_use]
+    pub const fn is_capturing(&self) -> bool {
+        self.world.interest.has_captures()
+    }
+
+    /// Shows the observer contents that no record has, if it wants them. Adds no record.
+    pub fn capture(&mut self, capture: Capture<'_>) {
+        if self.is_capturing() && !self.has_stopped() {
+            self.world.capture(self.observer, capture);
         }
     }
 

@@ -1,6 +1,7 @@
 //! Sends segments, keeps the lost ones, and ends sockets.
 
 use super::state::{Body, Phase, Segment};
+use crate::record::{Capture, Packet, Sequence};
 use crate::simulation::world::{DynObserver, World};
 use crate::tcp::{Event, Failure, SocketId};
 use crate::{DropReason, MessageId, Process, ProcessId, Span};
@@ -24,6 +25,10 @@ impl<P: Process> World<P> {
     }
 
     pub(super) fn send_segment(&mut self, observer: DynObserver<'_, P>, segment: Segment<P::Message>) {
+        if self.interest.has_captures() {
+            self.capture_segment(observer, &segment);
+        }
+
         let SocketId { owner, peer, .. } = segment.from;
         if owner == peer {
             self.tcp.machine(owner).loopback.push_back((self.now.after(LOOPBACK_LATENCY), segment));
@@ -45,6 +50,26 @@ impl<P: Process> World<P> {
             self.send_later(displaced);
         }
         self.send_as(observer, id, label.bytes, message);
+    }
+
+    #[cold]
+    fn capture_segment(&mut self, observer: DynObserver<'_, P>, segment: &Segment<P::Message>) {
+        let socket = self.tcp.socket(segment.from);
+        let sequence = Sequence {
+            socket: segment.from,
+            kind: segment.header().kind,
+            position: segment.position,
+            received: socket.map(|socket| socket.received),
+        };
+
+        let packet = Packet {
+            from: segment.from.owner,
+            to: segment.from.peer,
+            ports: socket.map(|socket| [socket.local.port(), socket.remote.port()]),
+            tcp: Some(sequence),
+            bytes: if let Body::Data { bytes, .. } = &segment.body { bytes.clone() } else { Vec::new() },
+        };
+        self.capture(observer, Capture::Packet(&packet));
     }
 
     /// Notes that a link has dropped a message, which may carry a segment.
