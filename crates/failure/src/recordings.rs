@@ -2,7 +2,8 @@
 //!
 //! The evidence of a failure, its capsule, its HTML report and its shrink all read the records of one run. A
 //! Raft is so fast that each of them makes the run again. A node that may diverge is a native server, whose
-//! run can take minutes: it is recorded once, and replayed once to confirm it.
+//! run can take minutes: it is recorded once, and replayed once to confirm it. A search does not capture the
+//! bytes of messages, so a recording of its run gets them from that replay.
 //!
 //! Recordings last only for the work on one failure, because a binary may change between two commands.
 
@@ -13,6 +14,7 @@ use seaworthy_runner::build::abilities;
 use seaworthy_runner::internals::require_verdict;
 use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, Verdict};
 use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_view::Payloads;
 use sim_core::{Interest, Observer, Stamp};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -32,11 +34,12 @@ struct Recording {
     comparison: Option<Result<(), Unavailable>>,
 }
 
-/// The records and the steps of a run.
+/// The records and the steps of a run, and perhaps the bytes of its messages.
 #[derive(Default)]
 pub(crate) struct Tape {
     records: Records,
     steps: Vec<Done>,
+    payloads: Payloads,
 }
 
 /// All records of a run, or `None` if they are too many.
@@ -57,8 +60,9 @@ impl Observer<MessageFacts, Note> for Records {
     }
 }
 
+#[cfg(feature = "campaigns")]
 impl Tape {
-    /// Returns a run that fills this tape.
+    /// Returns a run that fills this tape, except for the bytes of messages.
     pub(crate) fn attach<'a>(&'a mut self, run: Run<'a>) -> Run<'a> {
         run.observer(&mut self.records).log(&mut self.steps)
     }
@@ -127,7 +131,7 @@ impl Recordings {
         if abilities(scenario).may_diverge && !self.has(scenario, seed, limits) {
             // The observer follows the run itself, in case the tape overflows.
             let mut tape = Tape::default();
-            let observers = (observer, &mut tape.records);
+            let observers = (observer, (&mut tape.records, &mut tape.payloads));
             let outcome = run().observer(observers).log(&mut tape.steps).run_for_report()?;
             if let Some(steps) = steps {
                 steps.extend(tape.steps.iter().cloned());
@@ -140,6 +144,7 @@ impl Recordings {
         if let Some(recording) = self.all().iter().find(|it| it.is_of(scenario, seed, limits))
             && (recording.tape.records.0.is_some() || interest == Interest::NONE)
         {
+            recording.tape.payloads.show(observer);
             let records = recording.tape.records.0.iter().flatten();
             for (stamp, record) in records.filter(|(_, record)| interest.has(record.kind())) {
                 observer.observe(*stamp, record);
@@ -190,20 +195,39 @@ impl Recordings {
             return known;
         }
 
-        let again = if self.has(scenario, outcome.seed, limits) {
-            determinism::replay(scenario, limits, outcome).run()?
-        } else {
-            let mut tape = Tape::default();
-            let again = tape.attach(determinism::replay(scenario, limits, outcome)).run()?;
-            self.add(scenario, limits, &again, tape);
-            again
-        };
-
+        let again = self.replay(scenario, limits, outcome)?;
         let comparison = determinism::compare(scenario, outcome, &again);
         for recording in self.all().iter_mut().filter(|it| is_same(it) || comparison.is_err() && is_it(it)) {
             recording.comparison = Some(comparison.clone());
         }
         comparison
+    }
+
+    /// Makes a run again, and records what its recording lacks.
+    fn replay(&self, scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Result<Outcome, Unavailable> {
+        let is_it = |it: &Recording| it.is_of(scenario, outcome.seed, limits);
+        let has_payloads = self.all().iter().any(|it| is_it(it) && !it.tape.payloads.is_empty());
+        // No report shows a pass that a search has sampled.
+        let needs_payloads = outcome.violation().is_some() && !has_payloads;
+
+        let mut tape = Tape::default();
+        let payloads: &mut dyn Observer<MessageFacts, Note> =
+            if needs_payloads { &mut tape.payloads } else { &mut () };
+        let run = determinism::replay(scenario, limits, outcome);
+        if !self.has(scenario, outcome.seed, limits) {
+            let again = run.observer((&mut tape.records, payloads)).log(&mut tape.steps).run()?;
+            self.add(scenario, limits, &again, tape);
+            return Ok(again);
+        }
+
+        let again = run.observer(payloads).run()?;
+        if needs_payloads
+            && let Some(same) =
+                self.all().iter_mut().find(|it| is_it(it) && it.outcome.digest == again.digest)
+        {
+            same.tape.payloads = tape.payloads;
+        }
+        Ok(again)
     }
 
     /// Replays a run as [`Self::confirm_always`] does, and withholds its verdict if the replay differs.
@@ -243,11 +267,12 @@ impl Recordings {
         self.all().iter().filter_map(|it| it.tape.records.0.as_ref()).map(Vec::len).sum()
     }
 
-    /// Frees the records and the system calls, and keeps the rest of the outcomes.
+    /// Frees the records, the bytes and the system calls, and keeps the rest of the outcomes.
     #[cfg(feature = "campaigns")]
     pub(crate) fn forget_records(&self) {
         for recording in self.all().iter_mut() {
             recording.tape.records = Records(None);
+            recording.tape.payloads = Payloads::default();
             recording.outcome.system_calls = seaworthy_runner::CallLog::default();
         }
     }

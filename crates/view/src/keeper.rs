@@ -2,11 +2,13 @@
 //! them.
 
 use crate::past::Past;
+use crate::payloads::Payloads;
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
-use sim_core::{Observer, ProcessId, Stamp};
+use sim_core::record::Capture;
+use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::VecDeque;
 
 /// How many records are kept around a window. Views look there for the fate of messages.
@@ -20,6 +22,7 @@ pub struct Keeper {
     first: u64,
     window: Option<RangeInclusive<u64>>,
     lines: VecDeque<(Stamp, Record)>,
+    payloads: Payloads,
     past: Past,
     last: u64,
 }
@@ -30,7 +33,15 @@ impl Keeper {
     #[must_use]
     pub fn new(nodes: u16, disks: &[(ProcessId, DiskState)], most: usize) -> Self {
         let past = Past::new(nodes, disks);
-        Self { most, first: 1, window: None, lines: VecDeque::new(), past, last: 0 }
+        Self {
+            most,
+            first: 1,
+            window: None,
+            lines: VecDeque::new(),
+            payloads: Payloads::default(),
+            past,
+            last: 0,
+        }
     }
 
     /// Keeps records from this one on, and not the last ones.
@@ -70,13 +81,24 @@ impl Keeper {
     /// Returns the kept records.
     #[must_use]
     pub fn finish(self) -> Kept {
-        Kept { past: self.past, lines: self.lines.into(), last: self.last }
+        Kept { past: self.past, lines: self.lines.into(), payloads: self.payloads, last: self.last }
     }
 }
 
 impl Observer<MessageFacts, Note> for Keeper {
+    fn interest(&self) -> Interest {
+        Interest::ALL.union(Interest::CAPTURES)
+    }
+
     fn observe(&mut self, stamp: Stamp, record: &Record) {
         self.push(stamp, record.clone());
+    }
+
+    fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
+        let is_after_window = self.lines.back().is_some_and(|(kept, _)| kept.number < self.last);
+        if !is_after_window {
+            self.payloads.capture(stamp, capture);
+        }
     }
 }
 
@@ -87,6 +109,8 @@ pub struct Kept {
     pub past: Past,
     /// The records.
     pub lines: Vec<(Stamp, Record)>,
+    /// The bytes of their messages. A trace has none.
+    pub payloads: Payloads,
     last: u64,
 }
 
@@ -94,7 +118,9 @@ impl Kept {
     /// Returns the records for views.
     #[must_use]
     pub fn records(&self) -> Records<'_> {
-        Records::since(&self.past, &self.lines)
+        let mut records = Records::since(&self.past, &self.lines);
+        records.payloads = Some(&self.payloads);
+        records
     }
 
     /// Returns which records were dropped, in words, if any.

@@ -22,6 +22,7 @@
 //! | path in `src/` | contents |
 //! |---|---|
 //! | `records/`, `past.rs`, `cluster.rs` | the records that a view shows, and the state before and among them |
+//! | `payloads.rs` | the bytes of messages, and bytes as lines of text |
 //! | `reader/` | how views read each of the two kinds of cluster |
 //! | `selection/` | what each record is, and how much of it each view shows |
 //! | `words/`, `program/` | records in words; the stalls, stacks and files of whole programs |
@@ -51,6 +52,7 @@ mod narration;
 mod overview;
 mod page;
 mod past;
+mod payloads;
 mod program;
 mod reader;
 mod records;
@@ -80,6 +82,7 @@ pub use narration::{ExplainOptions, ExplainedEvent, Explanation, Narrator, narra
 pub use page::state_of;
 pub use page::{About, page, state};
 pub use past::Past;
+pub use payloads::{Payloads, dump};
 pub use reader::recognition;
 pub use records::{Records, record_to_mark};
 pub use shiviz::shiviz;

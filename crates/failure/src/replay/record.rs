@@ -9,6 +9,7 @@ use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_scenario::Seed;
 use seaworthy_view::{Keeper, Kept};
 use serde_json::json;
+use sim_core::record::Capture;
 use sim_core::trace::{End, Header, TraceWriter};
 use sim_core::{Interest, Observer, Stamp};
 use std::fs::File;
@@ -22,7 +23,11 @@ struct Recorder {
 
 impl Observer<MessageFacts, Note> for Recorder {
     fn interest(&self) -> Interest {
-        if self.keeper.is_some() || self.trace.is_some() { Interest::ALL } else { Interest::NONE }
+        match &self.keeper {
+            Some(keeper) => keeper.interest(),
+            None if self.trace.is_some() => Interest::ALL,
+            None => Interest::NONE,
+        }
     }
 
     fn observe(&mut self, stamp: Stamp, record: &Record) {
@@ -31,6 +36,12 @@ impl Observer<MessageFacts, Note> for Recorder {
         }
         if let Some(keeper) = &mut self.keeper {
             keeper.observe(stamp, record);
+        }
+    }
+
+    fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
+        if let Some(keeper) = &mut self.keeper {
+            keeper.capture(stamp, capture);
         }
     }
 }

@@ -9,6 +9,17 @@ const LABELLED_MAX = 120;
 /** The messages that are drawn, each with its two ends. */
 let arrows = [];
 
+/** The bytes of messages, by the record that sends them. The report may have had no room for their text. */
+const payloads = new Map();
+for (let row = 0; row < (data.payloads?.length ?? 0); row += 4) {
+  const [record, length, text, beginning] = data.payloads.slice(row, row + 4);
+  payloads.set(record, { length, text: texts[text], beginning: texts[beginning] });
+}
+
+/** Returns the first words of a server's message, if it is text. Other nodes' messages have better words. */
+const beginningOf = (message) => (isOpaque ? payloads.get(sent[message])?.beginning : undefined);
+const fully = (message) => beginningOf(message) ?? texts[wordsAt[message]];
+
 const isShown = (message) =>
   filter.groups.has(group(message)) &&
   !filter.hidden.has(from[message]) &&
@@ -80,7 +91,7 @@ function drawArrow({ message, begin, end, x1, y1, x2, y2 }, layer, isSelected) {
   );
   const path = make("path", { class: name, d: `M${x1.toFixed(1)},${y1}L${x2.toFixed(1)},${y2}` }, layer);
   if (fate[message] === DELIVERED) path.setAttribute("marker-end", `url(#head-${group(message)})`);
-  const words = `${texts[wordsAt[message]]} from ${processName(from[message])} to ${processName(to[message])}`;
+  const words = `${fully(message)} from ${processName(from[message])} to ${processName(to[message])}`;
   titled(path, fate[message] === DROPPED ? `${words}: ${wordsOf(end)}` : words);
 }
 
@@ -96,7 +107,7 @@ function drawCrosses(layer, radius) {
 }
 
 /** Returns the text of a message without its details. */
-const briefly = (message) => shortForm(wordsAt[message]);
+const briefly = (message) => beginningOf(message) ?? shortForm(wordsAt[message]);
 
 /** Returns the heights at which a label can stand next to an arrow: between the lanes, from its head to its tail. */
 function heightsAlong({ y1, y2 }) {
@@ -110,7 +121,7 @@ function heightsAlong({ y1, y2 }) {
 function labelArrows() {
   const selected = arrows.find(({ message }) => message === selectedMessage());
   if (selected && stressOf(selected.message) !== "stressed") {
-    const beside = (y) => flag(texts[wordsAt[selected.message]], clampX(xAt(selected, y)), [y], "selected");
+    const beside = (y) => flag(fully(selected.message), clampX(xAt(selected, y)), [y], "selected");
     heightsAlong(selected).some(beside);
   }
   if (arrows.length > LABELLED_MAX) return;

@@ -9,7 +9,7 @@ use super::calls::Calls;
 use super::captions::Captions;
 use super::explanation::ExplanationData;
 use super::kinds::kind;
-use super::messages::Messages;
+use super::messages::{Messages, payloads};
 use super::programs::Program;
 use super::states::States;
 use super::timers;
@@ -75,6 +75,9 @@ pub(super) struct Data<'a> {
     records: Vec<i64>,
     /// Eight per message, see `messages.rs`.
     messages: Vec<i64>,
+    /// Four per message whose bytes are known, see `messages.rs`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    payloads: Vec<i64>,
     /// Changes of the nodes' state, see `states.rs`.
     changes: Vec<i64>,
     /// Five per call, see `calls.rs`.
@@ -173,6 +176,7 @@ impl<'a> Data<'a> {
             first: lines.first().map_or(1, |(stamp, _)| stamp.number),
             records,
             messages: messages.rows,
+            payloads: payloads(run, &mut texts),
             changes: states.changes,
             calls: calls.rows,
             timers: timers::rows(lines),

@@ -18,6 +18,7 @@ function drawEvent() {
   byId("readout").textContent = explainedAt(shown)?.text ?? sentenceOf(shown);
   const [message, call] = [messageOf(record), callAt(record)];
   const links = [message >= 0 ? describeMessage(message) : [], call ? describeCall(call) : [], describeStall(record)];
+  if (message >= 0) links.push(describeBytes(message));
   byId("links").replaceChildren(...links.flat());
   const hasFocus = byId("around").contains(document.activeElement);
   byId("around").replaceChildren(...recordsAround(record).map(eventRow));
@@ -53,4 +54,13 @@ function describeMessage(message) {
   if (marks[message] & COPIED) parts.push(". It was duplicated");
   if (marks[message] & HELD) parts.push(". It was held");
   return [...parts, ". "];
+}
+
+/** Returns the parts of a text with the bytes of a message, if they are known. */
+function describeBytes(message) {
+  const payload = payloads.get(sent[message]);
+  if (!payload) return [];
+  const length = ` The message has ${many(payload.length, "byte")}`;
+  if (payload.text === undefined) return [`${length}. This report has no room for them, but the debugger shows them.`];
+  return [`${length}:`, element("code", { class: "frames bytes", tabindex: "0" }, payload.text)];
 }

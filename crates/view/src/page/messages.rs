@@ -1,9 +1,12 @@
-//! All messages of a run and their duplicates: sender, receiver and fate.
+//! All messages of a run and their duplicates: sender, receiver, fate and bytes.
 
 use super::values::{Texts, index_or_none, number, process};
+use crate::payloads::{as_text, dump};
+use crate::records::Records;
 use crate::words::Words;
 use seaworthy_checker::record::wording::Fields;
 use seaworthy_checker::record::{MessageFacts, Record};
+use seaworthy_text::escaped;
 use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId};
 use std::collections::BTreeMap;
@@ -23,6 +26,51 @@ const QUIET: i64 = 1;
 const HELD: i64 = 2;
 /// It was duplicated, or is a duplicate.
 const COPIED: i64 = 4;
+
+/// The most bytes that a report shows of one message.
+const SHOWN_MAX: usize = 1_024;
+
+/// The room in a report for the bytes of all messages, as text. The last messages get it.
+const ROOM: usize = 4 << 20;
+
+/// The most characters of a message in the label of its arrow.
+const LABEL_MAX: usize = 24;
+
+/// Returns four numbers for each message whose bytes are known: the record that sends it, its length, the
+/// text of its bytes or -1 if there is no room, and its label or -1.
+pub(super) fn payloads(run: Records<'_>, texts: &mut Texts) -> Vec<i64> {
+    let Some(payloads) = run.payloads.filter(|payloads| !payloads.is_empty()) else { return Vec::new() };
+    let mut rows = Vec::new();
+    let mut used = 0;
+
+    for (index, (stamp, record)) in run.lines.iter().enumerate().rev() {
+        let Record::Sent { bytes: length, .. } = record else { continue };
+        let Some(bytes) = payloads.sent_by(stamp.number) else { continue };
+        rows.extend([number(index as u64), i64::from(*length)]);
+        if used >= ROOM {
+            rows.extend([-1, -1]);
+            continue;
+        }
+
+        let shown = &bytes[..bytes.len().min(SHOWN_MAX)];
+        let mut text = dump(shown, 0).join("\n");
+        if shown.len() < *length as usize {
+            text.push_str("\n…");
+        }
+        used += text.len();
+        rows.push(texts.index_of(text));
+        rows.push(label(shown).map_or(-1, |label| texts.index_of(label)));
+    }
+    rows
+}
+
+/// Returns the beginning of a message that is text.
+fn label(bytes: &[u8]) -> Option<String> {
+    let text = as_text(bytes)?;
+    let line = text.trim().lines().next()?;
+    let beginning = String::from_iter(line.chars().take(LABEL_MAX));
+    Some(escaped(&beginning) + if beginning.len() < line.len() { "…" } else { "" })
+}
 
 /// The messages so far.
 #[derive(Default)]

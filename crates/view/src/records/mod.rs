@@ -9,6 +9,7 @@ pub(crate) mod states;
 
 use crate::cluster::Cluster;
 use crate::past::Past;
+use crate::payloads::Payloads;
 use crate::program::{note_in, past_leaders};
 use crate::reader::{self, Reader};
 use crate::words::Words;
@@ -30,20 +31,21 @@ pub struct Records<'a> {
     pub(crate) nodes: u16,
     pub(crate) lines: &'a [(Stamp, Record)],
     past: Option<&'a Past>,
+    pub(crate) payloads: Option<&'a Payloads>,
 }
 
 impl<'a> Records<'a> {
     /// Returns the records of a whole run with `nodes` nodes. Processes beyond the nodes are clients.
     #[must_use]
     pub const fn whole(nodes: u16, lines: &'a [(Stamp, Record)]) -> Self {
-        Self { nodes, lines, past: None }
+        Self { nodes, lines, past: None, payloads: None }
     }
 
     /// Returns the records that follow `past`.
     #[must_use]
     pub fn since(past: &'a Past, lines: &'a [(Stamp, Record)]) -> Self {
         let nodes = u16::try_from(past.state.nodes.len()).unwrap_or(u16::MAX);
-        Self { nodes, lines, past: Some(past) }
+        Self { nodes, lines, past: Some(past), payloads: None }
     }
 
     /// Returns the last record before these; number 0 if there is none.
