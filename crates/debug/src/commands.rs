@@ -3,6 +3,7 @@
 use super::find::{Direction, Goal};
 use super::help::{COMMANDS, HELP, STEPS};
 use super::inspect::Inspector;
+use super::messages::Extent;
 use super::parse::{self, Position, expected, said};
 use super::{Breakpoint, Debugger, Reply, Run};
 use core::str::FromStr;
@@ -11,6 +12,7 @@ use seaworthy_text::escaped;
 use seaworthy_view::state_of;
 use sim_core::{EventKind, ProcessId, Span};
 use std::collections::BTreeMap;
+use std::path::Path;
 
 /// The longest command line, in bytes.
 const LINE_MAX: usize = 1 << 16;
@@ -85,6 +87,8 @@ impl Debugger {
                 Ok(self.shown())
             }
 
+            "export" if rest.is_empty() => Err("expected the name of a new folder".to_string()),
+            "export" => self.export(Path::new(rest)).map_err(|error| escaped(&error.to_string())),
             "diff" => self.differences(),
             "lose" => {
                 self.check_room()?;
@@ -126,7 +130,7 @@ impl Debugger {
             "nodes" => return Ok(inspector.nodes()),
             "list" | "l" => return Ok(inspector.around(parse::count(rest, SHOWN)?)),
             "table" => return Ok(inspector.lanes()),
-            "records" => return Ok(inspector.records()),
+            "records" => return Ok(inspector.records() + &renderer.messages(recording, event, Extent::Whole)),
             "explain" => return Ok(recording.kept().narrative(recording.outcome.violation())),
             "why" => return Ok(inspector.causes()),
             "state" => {
@@ -146,8 +150,10 @@ impl Debugger {
         }
 
         // These commands need the state of the simulator.
+        let (first, path) = rest.split_once(char::is_whitespace).unwrap_or((rest, ""));
         let asked: Vec<ProcessId> = match verb {
-            "node" | "disk" | "threads" | "goroutines" => vec![node(rest)?],
+            "disk" => vec![node(first)?],
+            "node" | "threads" | "goroutines" => vec![node(rest)?],
             "link" => {
                 let ends = rest.split_whitespace().map(node).collect::<Result<Vec<_>, _>>()?;
                 match ends[..] {
@@ -164,7 +170,8 @@ impl Debugger {
         let inspector = Inspector { recording, event: *at, renderer };
         Ok(match (verb, &asked[..]) {
             ("node", [node]) => inspector.node(*node, world),
-            ("disk", [node]) => inspector.disk(*node, world),
+            ("disk", [node]) if path.is_empty() => inspector.disk(*node, world),
+            ("disk", [node]) => inspector.file(*node, path.trim(), world)?,
             ("threads" | "goroutines", [node]) => inspector.goroutines(*node, world)?,
             ("link", [from, to]) => inspector.link(*from, *to, world),
             ("timers", _) => inspector.queue(world, count, |what| matches!(what, EventKind::Timer { .. })),

@@ -9,15 +9,15 @@ MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        prev cause           go to the event that caused this one
        goto WHERE           `31`, `12.5ms`, `start` or `end`                (g)
        continue, reverse    go to the next violation or breakpoint      (c, rc)
-       break WHEN           add a breakpoint: `2 leader`, `0 commit 3`,
-                            `no_leader`, or a predicate as JSON
+       break WHEN           stop at `2 leader`, `0 commit 3` or a JSON predicate
        breaks, delete N     list breakpoints, delete one
-SHOW   where, nodes, node N, log N [COUNT], disk N, link N N, timers
+SHOW   where, nodes, node N, log N [COUNT], disk N [PATH], link N N, timers
        queue [COUNT]        pending messages, timers and writes
        threads N            where the threads or goroutines of a program wait
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
        explain, report FILE this run in sentences, or as an HTML report
+       export FOLDER        write the logs, files and traffic of servers so far
 WHAT   lose [RECORD]        run again without this message
 IF     delay [RECORD] TIME  run again with this latency
        crash 2, heal, …     run again with this step here; `stall 1 420ms`
@@ -28,7 +28,7 @@ quit   or Ctrl-D ends the session. Enter repeats a move. `help` shows this.
 ";
 
 /// All commands.
-pub const COMMANDS: [&str; 37] = [
+pub const COMMANDS: [&str; 38] = [
     "step",
     "back",
     "next",
@@ -63,6 +63,7 @@ pub const COMMANDS: [&str; 37] = [
     "save",
     "explain",
     "report",
+    "export",
     "help",
     "quit",
     "exit",

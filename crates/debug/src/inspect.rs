@@ -1,18 +1,28 @@
 //! Shows one thing as it is after an event: a node, its log, its disk, a link, or pending events.
 
 use super::cell::{Cell, DIM, PLAIN, WRONG};
+use super::files::{self, Item, Kind};
+use super::parse::{self, said};
 use super::perspective::{self, Listing};
 use super::recording::Recording;
 use super::render::Renderer;
 use super::snapshots::World;
 use seaworthy_checker::record::{MessageFacts, Record};
 use seaworthy_checker::violation::node_list;
+use seaworthy_failure::words::counted;
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_text::time;
 use seaworthy_view::timer_name;
 use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId};
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::path::Path;
+
+/// The most files that `disk` lists without a path.
+const FILES_MAX: usize = 40;
+
+/// The bytes of a file that `disk` shows at once.
+const PAGE: u64 = 1_024;
 
 /// Shows the state after one event.
 #[derive(Clone, Copy)]
@@ -76,6 +86,12 @@ impl Inspector<'_> {
         if let Some(remark) = remark {
             let _ = writeln!(out, "  {remark}");
         }
+
+        let last = self.recording.records(self.event).last().map_or(0, |(stamp, _)| stamp.number);
+        let printed = self.recording.kept().printed_by(node, last).count();
+        if self.recording.abilities.is_opaque && printed as u64 > count {
+            let _ = writeln!(out, "  all lines: `log {node} {printed}`, or `export FOLDER`");
+        }
         out
     }
 
@@ -94,7 +110,63 @@ impl Inspector<'_> {
         if let Some((operation, _)) = world.crash_point(node) {
             facts.push(("crash", format!("planned at storage operation {operation}")));
         }
-        self.facts(&facts)
+
+        let mut items = world.tree(node).map(files::items).unwrap_or_default();
+        // Most empty directories are those of the system.
+        items.retain(|item| !matches!(item.kind, Kind::Directory { .. }));
+        self.facts(&facts) + &self.listing(node, &items, FILES_MAX)
+    }
+
+    /// Lists at most `count` files, links and empty directories.
+    fn listing(self, node: ProcessId, items: &[Item<'_>], count: usize) -> String {
+        let row = |Item { path, kind }: &Item<'_>| {
+            let (what, name) = match kind {
+                Kind::File(bytes) => (counted(bytes.size(), "byte"), format!("/{path}")),
+                Kind::Link(target) => ("link".to_string(), format!("/{path} → {target}")),
+                Kind::Directory { is_empty: true } => ("empty".to_string(), format!("/{path}/")),
+                Kind::Directory { is_empty: false } => return None,
+            };
+            Some(vec![(DIM, what), (PLAIN, name)])
+        };
+        let rows = Vec::from_iter(items.iter().filter_map(row));
+
+        let mut out = self.renderer.columns(&rows[..rows.len().min(count)]);
+        if rows.len() > count {
+            let _ = writeln!(out, "  {} more: `disk {node} /`", rows.len() - count);
+        }
+        out
+    }
+
+    /// Shows a part of a file, or lists a directory. `asked` is a path, and perhaps an offset.
+    pub(super) fn file(self, node: ProcessId, asked: &str, world: &World) -> Result<String, String> {
+        let tree = world.tree(node).ok_or_else(|| format!("node {node} has no files with paths"))?;
+        let mut items = files::items(tree);
+        let find = |path: &str| items.iter().find(|item| item.path == path.trim_matches('/'));
+        let (path, offset) = match parse::with_offset(asked) {
+            Some(parts) if find(asked).is_none() => parts,
+            _ => (asked, 0),
+        };
+
+        let Some(Item { path, kind: Kind::File(file) }) = find(path) else {
+            items.retain(|item| Path::new(&item.path).starts_with(path.trim_matches('/')));
+            if items.is_empty() {
+                return Err(format!(
+                    "node {node} has no file {} here (`disk {node}` lists them)",
+                    said(path)
+                ));
+            }
+            return Ok(self.listing(node, &items, usize::MAX));
+        };
+        if offset > 0 && offset >= file.size() {
+            return Err(format!("expected an offset below {}, found {offset}", file.size()));
+        }
+
+        let mut out = format!("  /{path}, {}\n", counted(file.size(), "byte"));
+        out.extend(self.renderer.bytes(&file.read(offset, PAGE), offset));
+        if file.size() - offset > PAGE {
+            let _ = writeln!(out, "  … more: `disk {node} /{path} {}`", offset + PAGE);
+        }
+        Ok(out)
     }
 
     /// Shows the next `count` pending events.

@@ -6,7 +6,7 @@
 //!
 //! Each scenario runs once, and its records are kept ([`Recording`]). The state of the nodes follows from the
 //! records. Records do not show everything, such as the event queue: for that the scenario runs again up to
-//! the event.
+//! the event. Such a replay also writes the logs, files and traffic of servers to a folder (`export/`).
 
 mod branch;
 mod causes;
@@ -14,10 +14,13 @@ mod cell;
 mod commands;
 mod compat;
 mod edit;
+mod export;
+mod files;
 mod find;
 mod help;
 mod inspect;
 mod lists;
+mod messages;
 mod parse;
 mod perspective;
 mod recording;

@@ -49,6 +49,16 @@ pub(super) fn record(recording: &Recording, text: &str) -> Result<u64, String> {
     number.filter(is_there).ok_or_else(|| expected(&format!("a record from 1 to {last}"), text))
 }
 
+/// Splits a path from the offset after it, which is decimal or begins with `0x`.
+pub(super) fn with_offset(text: &str) -> Option<(&str, u64)> {
+    let (path, number) = text.rsplit_once(char::is_whitespace)?;
+    let offset = match number.strip_prefix("0x") {
+        Some(digits) => u64::from_str_radix(digits, 16),
+        None => number.parse(),
+    };
+    Some((path.trim_end(), offset.ok()?))
+}
+
 /// A place in a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Position {

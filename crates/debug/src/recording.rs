@@ -12,7 +12,7 @@ use seaworthy_runner::build::disks::beginnings;
 use seaworthy_runner::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use seaworthy_view::diff::Side;
-use seaworthy_view::{Cluster, Keeper, Kept, Narrator, Records};
+use seaworthy_view::{Cluster, Keeper, Kept, Narrator, Payloads, Records};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::VecDeque;
 
@@ -278,6 +278,11 @@ impl Recording {
     /// Returns the kept records.
     pub(super) fn lines(&self) -> &[(Stamp, Record)] {
         &self.kept.lines
+    }
+
+    /// Returns the first bytes of the messages.
+    pub(super) const fn payloads(&self) -> &Payloads {
+        &self.kept.payloads
     }
 
     /// Returns the HTML report of the records that are kept.

@@ -1,11 +1,13 @@
 //! Formats the screen after each move: the event in words, and a line for each node.
 
 use super::cell::{BOLD, Cell, DIM, NEW, PLAIN, WRONG};
+use super::messages::{self, Extent};
 use super::perspective;
 use super::recording::{NodeStates, Recording};
 use anstyle::Style;
+use seaworthy_failure::words::counted;
 use seaworthy_text::{escaped, pad, time, width, wrap};
-use seaworthy_view::{Mark, Reach, Standing, style_of};
+use seaworthy_view::{Mark, Reach, Standing, dump, style_of};
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
 use std::fmt::Write as _;
@@ -42,6 +44,13 @@ impl Renderer {
             }
         }
         out
+    }
+
+    /// Returns the lines that show the bytes of a server. A bar sets them off from our own words.
+    pub(super) fn bytes(self, bytes: &[u8], offset: u64) -> Vec<String> {
+        let room = self.width.saturating_sub(4).max(20);
+        let lines = dump(bytes, offset).into_iter().flat_map(|line| wrap(&[self.spelled(line)], room));
+        lines.map(|line| format!("  {} {line}\n", self.ink(DIM, "|"))).collect()
     }
 
     /// Aligns rows of cells in columns. If they are too wide, the texts of the widest column continue in
@@ -196,6 +205,33 @@ impl Renderer {
         out
     }
 
+    /// Shows the bytes of the messages that an event delivers, sends or loses.
+    pub(super) fn messages(self, recording: &Recording, event: usize, extent: Extent) -> String {
+        let mut messages = messages::of(recording, event);
+        let mut out = String::new();
+        let mut has_more_lines = false;
+        let mut has_more_bytes = false;
+
+        for message in messages.by_ref().take(extent.messages_max()) {
+            let from = recording.name(message.id.from);
+            let to = recording.name(message.id.to);
+            let heading = format!("#{} {from} → {to}, {}:", message.record, counted(message.length, "byte"));
+            out.push_str(&self.lines(2, DIM, &[heading]));
+
+            let lines = self.bytes(message.bytes, 0);
+            has_more_lines |= lines.len() > extent.lines_max();
+            has_more_bytes |= message.bytes.len() < message.length;
+            out.extend(lines.into_iter().take(extent.lines_max()));
+        }
+
+        if has_more_lines || messages.next().is_some() {
+            out.push_str("  … more bytes: `records`\n");
+        } else if has_more_bytes {
+            out.push_str("  … all bytes: `export FOLDER`\n");
+        }
+        out
+    }
+
     /// Shows an event and the state of all nodes after it.
     pub(super) fn event(self, recording: &Recording, event: usize, name: &str) -> String {
         let head = recording.head(event);
@@ -212,6 +248,7 @@ impl Renderer {
             sentences.remove(index);
         }
         out.push_str(&self.lines(0, PLAIN, &sentences));
+        out.push_str(&self.messages(recording, event, Extent::Beginning));
         for violation in recording.violations(event) {
             let sentences = format!(
                 "✗ {}: {}",

@@ -5,6 +5,7 @@ mod causes;
 mod commands;
 mod crashes;
 mod exec;
+mod export;
 mod faults;
 #[cfg(feature = "mutations")]
 mod guide;

@@ -11,6 +11,10 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     // Tests skip themselves without these.
     tools::program(job, "python3", "python3")?;
     tools::program(job, "bash", "bash")?;
+    if cfg!(all(target_os = "linux", target_arch = "x86_64")) {
+        tools::program(job, "gdb", "gdb")?;
+        tools::program(job, "tshark", "tshark")?;
+    }
     if job.options.install {
         install_packages_of_the_gate(job);
     }

@@ -237,6 +237,9 @@ pub(crate) struct Show {
     /// Last record to show
     #[arg(long, value_name = "RECORD")]
     pub(crate) to: Option<u64>,
+    /// Write the logs, files and traffic of servers to a new folder, up to the end or to --to
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["format", "from"])]
+    pub(crate) export: Option<PathBuf>,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
 }

@@ -117,8 +117,17 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         _ => command("debug"),
     };
 
+    let can_export = conditions.is_some() && !outcome.lacks_verdict() && (has_reproduction || !is_minimal);
+    let which = if has_reproduction && args.run.whole { " --whole" } else { "" };
+    let export = can_export.then(|| {
+        [
+            "For the whole logs, the files and the traffic:".to_string(),
+            format!("  try: {}{which} --export exported", command("show")),
+        ]
+    });
+
     let capsule = subject.capsule.is_some().then_some(path.as_path());
-    let remarks = remarks.collect();
+    let remarks = remarks.chain(export.into_iter().flatten()).collect();
     let explained = Explained {
         capsule,
         scenario: &scenario,

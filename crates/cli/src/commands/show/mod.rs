@@ -1,5 +1,6 @@
 //! `seaworthy show`: draws a run, or converts it for other tools.
 
+mod export;
 mod held;
 
 use crate::args::{Format, Show, ShowFormat, View};
@@ -16,9 +17,12 @@ use core::ops::RangeInclusive;
 use held::HeldWriter;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::report::page::KEPT_MAX;
+use seaworthy_failure::report::page::{self, KEPT_MAX};
+use seaworthy_runner::build::abilities;
 use seaworthy_text::escaped;
-use seaworthy_view::{About, ChromeWriter, Detail, Heading, Keeper, TableOptions, record_to_mark, state_of};
+use seaworthy_view::{
+    About, ChromeWriter, Detail, Heading, Keeper, Payloads, TableOptions, record_to_mark, state_of,
+};
 use serde_json::json;
 use sim_core::trace::Line;
 use std::io::{self, Write};
@@ -35,7 +39,11 @@ pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Resul
         return Err(Failure::new(Exit::Usage, what));
     }
 
-    let traced = run_and_trace(args, context, output)?;
+    if let Some(folder) = &args.export {
+        return export::export(args, folder, context, output);
+    }
+
+    let (traced, payloads) = run_and_trace(args, context, output)?.unzip();
     let mut trace = TraceReader::open(traced.as_deref().unwrap_or(&args.file))?;
     let window = match (args.from, args.to) {
         (None, None) => None,
@@ -53,7 +61,7 @@ pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Resul
         | ShowFormat::Html
         | ShowFormat::Svg
         | ShowFormat::Logs
-        | ShowFormat::Timeline => draw(args, &mut trace, window, output)?,
+        | ShowFormat::Timeline => draw(args, &mut trace, payloads.unwrap_or_default(), window, output)?,
     }
 
     if trace.is_torn {
@@ -64,7 +72,12 @@ pub(crate) fn show(args: &Show, context: &Context, output: &mut Output) -> Resul
 }
 
 /// Runs a scenario, capsule or seed, and returns its trace. That is a file: a run may not fit in memory.
-fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<Option<TempPath>, Failure> {
+/// For a report, also returns the bytes of the messages, which a trace lacks.
+fn run_and_trace(
+    args: &Show,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Option<(TempPath, Payloads)>, Failure> {
     let kind = FileKind::of(&args.file);
     if kind == Some(FileKind::Trace) && args.run.is_used() {
         let message = "a trace is drawn as it is: options that select a run or a node need a scenario, a \
@@ -85,9 +98,10 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
     };
     let path = NamedTempFile::with_prefix("seaworthy-").map_err(no_file)?.into_temp_path();
 
+    let recordings = &Recordings::default();
     Play {
         subject: &subject,
-        recordings: &Recordings::default(),
+        recordings,
         trace: Some(&path),
         strace: None,
         html: None,
@@ -97,7 +111,13 @@ fn run_and_trace(args: &Show, context: &Context, output: &mut Output) -> Result<
         expected: args.run.digest.as_ref(),
     }
     .play(context, output)?;
-    output.take_unwritten().map_or(Ok(Some(path)), Err)
+
+    let mut payloads = Payloads::default();
+    if args.format == ShowFormat::Html && abilities(&subject.scenario).is_opaque {
+        let (_, kept) = page::read(&subject.scenario, subject.seed, subject.limits, recordings)?;
+        payloads = kept.payloads;
+    }
+    output.take_unwritten().map_or(Ok(Some((path, payloads))), Err)
 }
 
 /// Fails if a window begins after the last record: an empty picture would hide the mistake.
@@ -115,6 +135,7 @@ fn check_window(window: Option<&Window>, trace: &TraceReader) -> Result<(), Fail
 fn draw(
     args: &Show,
     trace: &mut TraceReader,
+    payloads: Payloads,
     window: Option<Window>,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -136,7 +157,8 @@ fn draw(
     }
     check_window(window.as_ref(), trace)?;
 
-    let kept = keeper.finish();
+    let mut kept = keeper.finish();
+    kept.payloads = payloads;
     let records = kept.records();
     if window.is_none()
         && let Some(left_out) = kept.left_out()
