@@ -89,6 +89,9 @@ impl Debugger {
             }
 
             "export" if rest.is_empty() => Err("expected the name of a new folder".to_string()),
+            "export" if rest.starts_with(['~', '"', '\'']) => {
+                Err(expected("a path without quotes or `~`, because no shell reads this line", rest))
+            }
             "export" => self.export(Path::new(rest)).map_err(|error| escaped(&error.to_string())),
             "diff" => self.differences(),
             "lose" => {

@@ -13,7 +13,7 @@ MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        breaks, delete N     list breakpoints, delete one
 SHOW   where, nodes, node N, log N [COUNT], disk N [PATH], link N N, timers
        queue [COUNT]        pending messages, timers and writes
-       threads N            where the threads or goroutines of a program wait
+       threads N, gdb N     show where threads or goroutines wait, or attach gdb
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
        explain, report FILE this run in sentences, or as an HTML report
@@ -28,7 +28,7 @@ quit   or Ctrl-D ends the session. Enter repeats a move. `help` shows this.
 ";
 
 /// All commands.
-pub const COMMANDS: [&str; 38] = [
+pub const COMMANDS: [&str; 39] = [
     "step",
     "back",
     "next",
@@ -54,6 +54,7 @@ pub const COMMANDS: [&str; 38] = [
     "state",
     "threads",
     "goroutines",
+    "gdb",
     "lose",
     "delay",
     "do",
