@@ -2,7 +2,7 @@
 //! what-if changes.
 //!
 //! Owns a session: its runs, the current event of each, and the breakpoints. It takes commands as lines of
-//! text and answers with text. It must not depend on a terminal, and equal input must give equal output.
+//! text and answers with text. Only [`session`] knows a terminal, and equal input must give equal output.
 //!
 //! Each scenario runs once, and its records are kept ([`Recording`]). The state of the nodes follows from the
 //! records. Records do not show everything, such as the event queue: for that the scenario runs again up to
@@ -22,6 +22,7 @@ mod parse;
 mod perspective;
 mod recording;
 mod render;
+pub mod session;
 mod snapshots;
 #[cfg(test)]
 mod tests;
