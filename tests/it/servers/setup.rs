@@ -97,8 +97,14 @@ fn the_test_of_init_names_a_binary_of_the_package() {
     project.ends("init --server store --proptest", 3, &["main.rs: this file exists already"]);
     std::fs::remove_dir_all(project.path().join("tests")).expect("it has just been written");
 
-    let texts = [r#"["servers", "strategy"]"#, r#""team".opt-level = 1"#, ".gitignore", "--test simulation"];
-    project.ends("init --server store --proptest", 0, &texts);
+    let texts = [r#"["servers", "strategy"]"#, ".gitignore", "--test simulation"];
+    let output = project.ends("init --server store --proptest", 0, &texts);
+    assert!(output.lines().count() <= 16, "{output}");
+
+    let append = output.lines().find(|line| line.starts_with("cat ")).expect("a command adds the profile");
+    std::process::Command::new("sh").args(["-c", append]).current_dir(project.path()).status().unwrap();
+    let manifest = std::fs::read_to_string(project.path().join("Cargo.toml")).expect("it is still there");
+    assert!(manifest.starts_with("[package]") && manifest.contains(r#""team".opt-level = 1"#), "{manifest}");
     project.ends("init --server store --proptest", 3, &["exists already"]);
 
     let test = std::fs::read_to_string(project.path().join("tests/simulation.rs")).expect("it is written");

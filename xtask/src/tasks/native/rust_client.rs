@@ -43,8 +43,9 @@ fn lint_test(job: &Job, program: &Program<'_>) -> Result<()> {
 
     let printed = program.passes("init $TMP/team --server store --proptest")?.stdout;
     let lines = printed.lines().skip_while(|line| *line != "[dev-dependencies]");
-    let lines: Vec<&str> = lines.take_while(|line| !line.starts_with("next: ")).collect();
-    write(&manifest, format!("{package}{}\n", lines.join("\n")))?;
+    let lines: Vec<&str> = lines.take_while(|line| !line.is_empty()).collect();
+    let profile = read(job.temporary("team/.seaworthy/profile.toml"))?;
+    write(&manifest, format!("{package}{}{profile}", lines.join("\n")))?;
 
     let arguments = "clippy --quiet --manifest-path $TMP/team/Cargo.toml";
     lints::deny_warnings(job, builds::cargo_in(job, "rust-client", arguments))

@@ -1,6 +1,6 @@
 //! `init --server NAME --proptest`: writes a test for a binary of the user's Cargo package.
 //!
-//! The manifest is the user's, so the lines that it needs are printed.
+//! The manifest is the user's, so its dependencies are printed, and its long profile goes into a file.
 
 use super::cargo::{NO_PACKAGE, Package};
 use super::{check_new, simulator, template, warn_without_sources, write_all};
@@ -37,19 +37,23 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     // Cargo would give this test the same name.
     check_new(&[(folder.join("tests/simulation/main.rs"), String::new())])?;
     write_all(&files, output)?;
+
+    let profile = package.fill_in(&(template("test_profile.toml") + &template("server/test_profile.toml")));
+    let profile_path = folder.join(FOLDER).join("profile.toml");
+    // The manifest may lack its last line break.
+    write_all(&[(profile_path.clone(), format!("\n{profile}"))], output)?;
     warn_without_sources(output);
     if !output.quiet {
         output.line(&format!("a test that fails writes to {FOLDER}/: add that to your .gitignore"))?;
     }
 
     let dependencies = simulator(r#"["servers", "strategy"]"#) + "\n" + &template("server/dependencies.toml");
-    let profile = package.fill_in(&(template("test_profile.toml") + &template("server/test_profile.toml")));
-    let lines = format!("[dev-dependencies]\n{dependencies}\n{profile}\n");
-    output.line(&format!(
-        "add this to {}, and the profile to the root of its workspace:\n",
-        shown(&manifest)
-    ))?;
-    output.raw(lines.as_bytes())?;
+    output.line(&format!("add this to {}:\n", shown(&manifest)))?;
+    output.raw(format!("[dev-dependencies]\n{dependencies}\n").as_bytes())?;
+
+    output.line("for faster runs, append the profile to that file, or to the root of its workspace:\n")?;
+    let append = format!("cat {} >> {}\n\n", quoted(&argument(&profile_path)), quoted(&argument(&manifest)));
+    output.raw(append.as_bytes())?;
 
     output.next(&format!("cargo test --manifest-path {} --test simulation", quoted(&argument(&manifest))))?;
     Ok(Exit::Clean)
