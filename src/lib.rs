@@ -20,6 +20,7 @@
 //! | run your own server, unchanged, in a test | `testing::Server` and `client`, with the feature `servers` |
 //! | search for failures with proptest | [`strategy`] |
 //! | run a scenario, and observe its records | [`Scenario`], [`Run`], [`Outcome`] |
+//! | see what a passing run has not checked | [`Outcome::caveats`], [`Caveat`], [`CaveatKind`] |
 //! | connect your own Raft implementation | [`node`], then `main` for the command line |
 //! | repeat a run of `seaworthy fuzz`, shrink it, and keep it | [`fuzz`], [`shrink`], [`capsule`] |
 //! | check the notes of a node on `sim-core` | [`oracles`] |
@@ -50,7 +51,10 @@ pub use seaworthy_failure::{SIM_VERSION, capsule, shrink};
 pub use seaworthy_fuzz as fuzz;
 pub use seaworthy_kv as kv;
 pub use seaworthy_node as node;
-pub use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Verdict, adapt, skip_reason};
+pub use seaworthy_runner::{
+    Caveat, CaveatFacts, CaveatKind, IdleReason, IdleStep, Limits, Outcome, Run, Unavailable, Verdict, adapt,
+    skip_reason,
+};
 pub use seaworthy_scenario::{self as scenario, Scenario};
 pub use sim_core;
 

@@ -4,7 +4,7 @@
 pub use crate::record::Role;
 pub use crate::scenario::{RaftOptions, Scenario};
 #[cfg(feature = "strategy")]
-pub use crate::strategy::{FaultKind, Search, check, search, seeds};
+pub use crate::strategy::{FaultKind, Search, cases, check, search, seeds};
 pub use crate::testing::{Builder, CallError, Cluster, Machine, Model, View, millis, secs};
 #[cfg(feature = "servers")]
 pub use crate::testing::{Server, Service, ServiceModel};

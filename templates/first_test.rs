@@ -3,6 +3,8 @@
 use seaworthy::prelude::*;
 
 proptest! {
+    #![proptest_config(cases(256))]
+
     /// To see a failure, inject a bug: `BUG=vote_not_persisted cargo test`.
     #[test]
     fn raft_survives_random_faults(scenario in Cluster::builder().bug_from_env("BUG").search()) {

@@ -4,8 +4,17 @@
 //! such a file must not depend on each other, and each forms its own cluster.
 
 use crate::node::Declaration;
-use proptest::test_runner::TestRunner;
+use proptest::test_runner::{Config, TestRunner};
 use std::sync::{Arc, Mutex, PoisonError};
+
+/// Returns proptest's settings for a search of `count` cases: `#![proptest_config(cases(20))]`.
+///
+/// They turn off proptest's regression file, because a failure leaves a capsule. The cases of a server can
+/// then share their starts. In `proptest!`, the variable `PROPTEST_CASES` replaces the count.
+#[must_use]
+pub fn cases(count: u32) -> Config {
+    Config { failure_persistence: None, ..Config::with_cases(count) }
+}
 
 /// The number of cases that a search has drawn, and the seed that has chosen their current block.
 #[derive(Clone, Default)]
@@ -32,7 +41,6 @@ impl Blocks {
 mod tests {
     use super::*;
     use crate::node::Program;
-    use proptest::test_runner::{Config, FileFailurePersistence};
 
     /// Returns the seeds of 66 cases, for which proptest draws 1,000, 2,000 and so on.
     fn seeds(shares_starts: bool, has_file: bool) -> Vec<u64> {
@@ -40,8 +48,7 @@ mod tests {
         program.shares_starts = shares_starts;
         let node = Declaration::new("server", "1").with_program(program);
 
-        let failure_persistence = has_file.then(|| Box::new(FileFailurePersistence::default()) as _);
-        let runner = TestRunner::new(Config { failure_persistence, ..Config::default() });
+        let runner = TestRunner::new(if has_file { Config::default() } else { cases(66) });
         let blocks = Blocks::default();
         (1..=66).map(|case| blocks.next_seed(case * 1_000, Some(&node), &runner)).collect()
     }

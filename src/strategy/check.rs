@@ -7,10 +7,11 @@ use crate::execute::{CaveatKind, Limits, Outcome, Run, Verdict};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
 use crate::stored::{Fitted, Stored};
+use crate::testing::command::command_of;
 use crate::testing::environment::NamedRun;
-use crate::testing::failure::{Failure, command_of, needs_test};
+use crate::testing::failure::{Failure, needs_test};
 use crate::testing::replay::Source;
-use crate::testing::{FOLDER, environment, folder, used_seeds, warnings};
+use crate::testing::{FOLDER, environment, files, inspection, used_seeds, warnings};
 use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
@@ -79,7 +80,7 @@ fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Re
         caller: Location::caller(),
     };
 
-    let no_verdict = |why| failed(format!("{why}\nreplay: {}", failure.line_without_file()));
+    let no_verdict = |why| failed(failure.of_no_verdict(&why));
     let outcome = Run::unchecked(&scenario).run().map_err(no_verdict)?;
     failure.confirm(&outcome).map_err(no_verdict)?;
 
@@ -147,7 +148,7 @@ fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
         }
     };
 
-    match folder::prepare(&mut scenario, test).map_err(failed)? {
+    match files::prepare(&mut scenario, test).map_err(failed)? {
         Fitted::Ready => Ok(scenario),
         Fitted::Skipped(reason) => Err(failed(format!("the file of SEAWORTHY_FILE cannot run: {reason}"))),
     }
@@ -156,6 +157,7 @@ fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
 /// Returns the valid scenario to run, and what replays it: the given one, or that of `SEAWORTHY_FILE`.
 #[track_caller]
 pub(super) fn to_run(given: &Scenario) -> Result<(Scenario, Source), TestCaseError> {
+    inspection::open_file(given);
     if let Some(path) = environment::file() {
         return Ok((of_file(&path, given)?, Source::File));
     }

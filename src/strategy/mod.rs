@@ -4,6 +4,8 @@
 //! use seaworthy::prelude::*;
 //!
 //! proptest! {
+//!     #![proptest_config(cases(256))]
+//!
 //!     #[test]
 //!     fn raft_survives_random_faults(scenario in search()) {
 //!         check(&scenario)?;
@@ -33,6 +35,7 @@ mod summary;
 #[doc(inline)]
 pub use crate::fuzz::FaultKind;
 pub use crate::testing::FOLDER;
+pub use blocks::cases;
 pub use check::{check, check_in};
 #[doc(hidden)]
 pub use compat::*;

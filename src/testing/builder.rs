@@ -6,7 +6,7 @@ use super::failure::SkipsShrinking;
 use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
-use super::{environment, folder, replay, used_seeds};
+use super::{environment, folder, inspection, replay, used_seeds};
 use crate::execute::{Invariant, Recorder, UserCode, fit};
 use crate::fuzz::OptionsChange;
 use crate::node::{Implementation, ServerOffer};
@@ -248,6 +248,9 @@ impl<M> Builder<M> {
     /// The failure of a capsule must be gone, unless it has an injected bug. The files decide all else, such
     /// as the size and the options.
     ///
+    /// If an edit has changed the run of a capsule, a few similar runs look for its failure.
+    /// `SEAWORTHY_NEARBY` sets their number.
+    ///
     /// # Panics
     ///
     /// After all files have run, if one is invalid or fails, or if none could run.
@@ -255,6 +258,7 @@ impl<M> Builder<M> {
     pub fn check_folder(&self, folder: impl AsRef<Path>) {
         let mut test = Scenario { mutation: self.settings.bug.clone(), ..Scenario::new("folder", 1) };
         self.settings.attach(&mut test);
+        inspection::open_file(&test);
 
         let path = environment::file().unwrap_or_else(|| folder.as_ref().to_path_buf());
         if let Some(message) = folder::failures(&path, &test) {
@@ -276,6 +280,7 @@ impl<M> Builder<M> {
         }
         self.settings.complete(&mut scenario);
         scenario.seed = Seed(seed);
+        inspection::open_file(&scenario);
 
         let validator = match Validator::of(&scenario) {
             Ok(validator) => validator,

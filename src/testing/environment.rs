@@ -1,8 +1,10 @@
 //! All that a test takes from its environment: the variables that replay a failure, and its name.
 //!
-//! They choose a seed or a file, name the run that failed, or skip shrinking. No run reads them.
+//! They choose a seed or a file, name the run that failed, open it in a tool, or bound a search. No run reads
+//! them.
 
 use crate::fingerprint::Fingerprint;
+use crate::report::Tool;
 use crate::scenario::Seed;
 use crate::text::{escaped, short};
 use core::fmt;
@@ -13,6 +15,10 @@ pub(super) const SEED: &str = "SEAWORTHY_SEED";
 pub(super) const DIGEST: &str = "SEAWORTHY_DIGEST";
 pub(super) const FILE: &str = "SEAWORTHY_FILE";
 pub(super) const SHRINK: &str = "SEAWORTHY_SHRINK";
+pub(super) const NEARBY: &str = "SEAWORTHY_NEARBY";
+
+/// The value of a tool's variable that stands for the test's first failure, in place of a file.
+pub(super) const FIRST_FAILURE: &str = "1";
 
 /// Returns the value of a variable without surrounding spaces, unless it is empty.
 pub(super) fn variable(name: &str) -> Option<String> {
@@ -96,6 +102,28 @@ pub(super) fn shrinks() -> Option<bool> {
         "0" => Some(false),
         "1" => Some(true),
         text => panic!("{SHRINK}={}: expected 0 or 1", escaped(&short(text))),
+    }
+}
+
+/// Returns the tool that the user has asked for, and its file. Without one, it opens the first failure.
+pub(super) fn tool() -> Option<(Tool, Option<PathBuf>)> {
+    Tool::ALL.iter().find_map(|tool| {
+        let value = std::env::var_os(tool.variable()).filter(|value| !value.is_empty() && value != "0")?;
+        Some((*tool, (value != FIRST_FAILURE).then(|| value.into())))
+    })
+}
+
+/// Returns the number of runs near a capsule, if the variable sets it.
+///
+/// # Panics
+///
+/// If it holds no positive number: a long search could then be a short one in silence.
+#[track_caller]
+pub(super) fn nearby_runs() -> Option<u64> {
+    let text = variable(NEARBY)?;
+    match text.parse() {
+        Ok(runs @ 1..) => Some(runs),
+        _ => panic!("{NEARBY}={}: expected a number of runs, at least 1", escaped(&short(&text))),
     }
 }
 

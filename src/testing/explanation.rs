@@ -57,6 +57,12 @@ impl ExplainedRun {
         lines.iter().map(|line| clipped(line)).collect()
     }
 
+    /// Returns what the test's state machine has done, in about `lines_max` lines.
+    pub(super) fn machine_lines(&self, lines_max: usize) -> Vec<String> {
+        let lines = [self.journal.differences(), &self.journal.commands(lines_max)].concat();
+        lines.iter().map(|line| clipped(line)).collect()
+    }
+
     /// Names the cause if replicas differ, although each began in the initial state.
     fn cause(&self, violation: &Violation) -> Vec<String> {
         if !is_between_replicas(violation) || self.journal.has_restores() {

@@ -1,20 +1,30 @@
 //! Runs scenario files and capsules with the code of a test.
 
-use super::command::TestCommand;
-use super::environment::NamedRun;
+use super::command::{TestCommand, command_of};
+use super::environment::{NEARBY, NamedRun};
 use super::explanation::{ExplainedRun, conditions};
-use super::failure::{FOLDER, PROGRESS_EVERY, command_of, file_line};
-use super::{determinism, environment, replay, warnings};
-use crate::capsule::{Answer, Capsule, NearbySearch, Standing};
-use crate::execute::{Limits, Run, Unavailable, UserCode, build};
-use crate::node::Builtin;
-use crate::report::{self, page};
-use crate::scenario::{Scenario, Seed};
+use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
+use super::files::{attach, prepare};
+use super::replay::Source;
+use super::{determinism, environment, inspection, replay, used_seeds, warnings};
+use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
+use crate::execute::{Limits, Outcome, Run, Unavailable, build};
+use crate::report::{self, Tool, page};
+use crate::scenario::Scenario;
 use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
+use core::panic::Location;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::undecided::why_undecided;
+use seaworthy_failure::words::counted;
 use std::path::Path;
+
+/// The runs near the capsule of a whole server. Each takes about a second, in every `cargo test`.
+const SERVER_NEARBY_RUNS: u64 = 8;
+
+/// The same for other nodes, whose runs take milliseconds.
+const NEARBY_RUNS: u64 = 100;
 
 /// The most files that a message lists after the first, which it explains.
 const LISTED_MAX: usize = 4;
@@ -23,14 +33,25 @@ enum FileResult {
     Passed,
     /// The node cannot run the scenario, for this reason.
     Skipped(String),
-    /// These lines say what is wrong. The run of a scenario has a digest for its replay line, and a capsule
-    /// holds its own.
-    Failed(Vec<String>, Option<u64>),
+    Failed(FileFailure),
+}
+
+#[derive(Default)]
+struct FileFailure {
+    /// What is wrong.
+    lines: Vec<String>,
+    /// The lines that explain and debug the run.
+    offers: Vec<String>,
+    /// The digest for the replay line of a scenario. A capsule holds its own.
+    digest: Option<u64>,
 }
 
 /// Runs the files at a path with the code and the injected bug of the scenario `test`.
 /// Returns the message if they fail.
 pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
+    // An invalid variable is reported also if no capsule needs it.
+    environment::nearby_runs();
+
     let files = stored::files_in(path);
     let mut passed = 0;
     let mut failed = Vec::new();
@@ -44,29 +65,38 @@ pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
             Ok(FileResult::Skipped(reason)) => {
                 environment::warn(&format!("skipped {}: {reason}", file.display()))
             }
-            Ok(FileResult::Failed(lines, digest)) => failed.push((file, lines, digest)),
+            Ok(FileResult::Failed(failure)) => failed.push((file, failure)),
             Err(error) => {
-                failed.push((file, error.to_string().lines().take(20).map(report::clipped).collect(), None))
+                let lines = error.to_string().lines().take(20).map(report::clipped).collect();
+                failed.push((file, FileFailure { lines, ..FileFailure::default() }));
             }
         }
     }
 
-    let Some(((first, lines, digest), others)) = failed.split_first() else {
+    let Some(((first, FileFailure { lines, offers, digest }), others)) = failed.split_first() else {
         return (passed == 0).then(|| format!("{}: no scenario file or capsule has run", shown(path)));
     };
     let mut message =
         vec![format!("{} of {} files failed, first {}", failed.len(), files.len(), shown(first))];
     message.extend(lines.iter().cloned());
-    message.extend(others.iter().take(LISTED_MAX).map(|(file, ..)| format!("also failed: {}", shown(file))));
+    for (file, failure) in others.iter().take(LISTED_MAX) {
+        message.push(format!("also failed: {}", shown(file)));
+        message.extend(failure.offers.iter().map(|line| format!("  {line}")));
+    }
 
+    message.extend(offers.iter().cloned());
     message.push(format!("replay: {}", command(test, *digest).with_file(first)));
     Some(message.join("\n"))
 }
 
 fn command(test: &Scenario, digest: Option<u64>) -> TestCommand {
+    let mut command = command_of(test);
+    if let Some(runs) = environment::nearby_runs() {
+        command.set(NEARBY, &runs.to_string());
+    }
     match digest {
-        Some(digest) => command_of(test).expecting(NamedRun::only(digest)),
-        None => command_of(test),
+        Some(digest) => command.expecting(NamedRun::only(digest)),
+        None => command,
     }
 }
 
@@ -81,17 +111,6 @@ fn check_file(path: &Path, test: &Scenario) -> Result<FileResult, Box<dyn Error>
     }
 }
 
-/// Gives the scenario of a file the code, the node and the injected bug of the scenario `test`.
-pub(crate) fn prepare(scenario: &mut Scenario, test: &Scenario) -> Result<Fitted, Unavailable> {
-    scenario.attachments.include(&test.attachments);
-    scenario.test_code.include(&test.test_code);
-    scenario.seed = environment::seed().map_or(scenario.seed, Seed);
-
-    let attached = test.attachments.get::<UserCode>().and_then(|code| code.node.clone());
-    let node = attached.or_else(|| build::node_of(test));
-    stored::fit(scenario, node.as_ref(), &Builtin::implementation(), test.mutation.as_deref())
-}
-
 fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Result<FileResult, Unavailable> {
     if let Fitted::Skipped(reason) = prepare(&mut scenario, test)? {
         return Ok(FileResult::Skipped(reason));
@@ -103,7 +122,7 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     if outcome.verdict.as_expected()
         && let Some(lines) = determinism::finding(&scenario, Limits::of(&scenario), &outcome)
     {
-        return Ok(FileResult::Failed(lines, None));
+        return Ok(FileResult::Failed(FileFailure { lines, ..FileFailure::default() }));
     }
 
     let expected = environment::file().and_then(|_| environment::named_run()).map(|run| run.digest);
@@ -114,13 +133,17 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
         let digest = Some(outcome.digest);
         let mut lines = report::verdict_lines(&scenario, &outcome);
         lines.extend(explanation(path, &scenario, Limits::of(&scenario), recordings, digest)?);
-        return Ok(FileResult::Failed(lines, digest));
+        let command = command_of(test).seeded(environment::seed());
+        let offers = command.inspection_lines(Tool::all_for(&outcome), Some(path));
+        return Ok(FileResult::Failed(FileFailure { lines, offers, digest }));
     }
     if let Some(found) = replay::after_pass(&scenario, &outcome, expected) {
         let mut lines = vec![found.heading()];
         lines.extend(report::verdict_lines(&found.scenario, &found.outcome));
         lines.extend(explanation(path, &found.scenario, Limits::of(&scenario), &found.recordings, expected)?);
-        return Ok(FileResult::Failed(lines, expected));
+        let offers =
+            command_of(test).seeded(Some(found.outcome.seed)).inspection_lines(Tool::ALL, Some(path));
+        return Ok(FileResult::Failed(FileFailure { lines, offers, digest: expected }));
     }
 
     warnings::print(path.display(), &scenario, &outcome, |_| false);
@@ -128,50 +151,103 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
 }
 
 fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
-    capsule.scenario.attachments = test.attachments.clone();
-    if let Some(reproduction) = &mut capsule.story {
-        reproduction.scenario.attachments = test.attachments.clone();
-    }
-
+    attach(&mut capsule, test);
     let recordings = &Recordings::default();
-    let regression = capsule.regress_with(recordings, || search_nearby(&capsule))?;
-    if regression.standing == Standing::AsExpected {
-        if regression.replayed.answer == Answer::Fixed {
-            warnings::print(path.display(), &capsule.scenario, &regression.replayed.outcome, |_| false);
+    let Regression { standing, mut reason, replayed, mut search } =
+        capsule.regress_with(recordings, || search_nearby(&capsule))?;
+
+    if standing == Standing::AsExpected {
+        if replayed.answer == Answer::Fixed {
+            warnings::print(path.display(), &capsule.scenario, &replayed.outcome, |_| false);
+        }
+        if let Some(search) = search.filter(|search| search.found.is_none() && search.other_failures > 0) {
+            environment::warn(&format!("{}: its failure is {search}", path.display()));
         }
         return Ok(FileResult::Passed);
     }
-    if regression.standing == Standing::NotReproduced && is_gone(&capsule)? {
-        let path = path.display();
-        let runs = capsule.nearby_runs();
-        environment::warn(&format!(
-            "{path}: its events can no longer happen, and {runs} similar runs do not find its failure"
-        ));
-        return Ok(FileResult::Passed);
+    if standing == Standing::NotReproduced && is_impossible(&capsule)? {
+        let search = search.insert(search_nearby(&capsule)?);
+        if search.found.is_none() {
+            let path = path.display();
+            let runs = counted(search.runs, "similar run");
+            environment::warn(&format!(
+                "{path}: its events can no longer happen, and its failure is not in {runs}"
+            ));
+            return Ok(FileResult::Passed);
+        }
+        reason = search.to_string();
     }
 
-    let mut lines = vec![format!("{} {}", regression.standing.verdict().word(), capsule.violation.label())];
-    lines.extend(regression.reason.lines().take(1).map(|line| format!("  {line}")));
-    lines.extend(explanation_with_finding(path, &capsule, recordings)?);
-    Ok(FileResult::Failed(lines, None))
+    let mut failure = FileFailure::default();
+    failure.lines.push(format!("{} {}", standing.verdict().word(), capsule.violation.label()));
+    failure.lines.extend(reason.lines().take(1).map(|line| format!("  {line}")));
+
+    let own = explanation_with_finding(path, &capsule, recordings)?;
+    if !own.is_empty() {
+        let tools = Tool::for_finding(&capsule.violation);
+        failure.lines.extend(own);
+        failure.offers = command_of(test).inspection_lines(tools, Some(path));
+    } else if replayed.answer != Answer::Fixed
+        && let Some((scenario, outcome)) = capsule.failing_run(&replayed, search.as_ref(), recordings)?
+    {
+        failure.add_new_run(&scenario, &outcome, capsule.limits())?;
+    } else if let Some(violation) = search.as_ref().and_then(|search| search.found.as_ref()?.violation()) {
+        failure.lines.extend(report::finding(violation));
+    }
+    Ok(FileResult::Failed(failure))
 }
 
-/// Returns whether a code change has made the events of a capsule impossible, and its failure with them.
-fn is_gone(capsule: &Capsule) -> Result<bool, Unavailable> {
+impl FileFailure {
+    /// Adds the report of a failed run that no file holds yet, and writes its capsule.
+    fn add_new_run(
+        &mut self,
+        scenario: &Scenario,
+        outcome: &Outcome,
+        limits: Limits,
+    ) -> Result<(), Unavailable> {
+        let failure = Failure {
+            scenario,
+            limits,
+            recordings: Recordings::default(),
+            source: Source::File,
+            number: used_seeds::count_run(scenario.seed.0),
+            folder: Path::new(FOLDER),
+            caller: Location::caller(),
+        };
+        inspection::open_failure(scenario, limits, &failure.recordings);
+
+        let written = failure.shrink_and_write(outcome)?;
+        self.lines.extend(written.lines);
+        self.offers = written.offers;
+        Ok(())
+    }
+}
+
+/// Returns whether a code change has made the events of a capsule impossible.
+fn is_impossible(capsule: &Capsule) -> Result<bool, Unavailable> {
     Ok(capsule.scenario.mutation.is_none()
-        && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. })
-        && search_nearby(capsule)?.found.is_none())
+        && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. }))
 }
 
 /// Looks for the failure of a capsule in similar runs. Shows the progress for a whole server.
 fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
     let is_slow = build::abilities(&capsule.scenario).is_opaque;
-    let runs = capsule.nearby_runs();
-    capsule.search_nearby_with_progress(runs, |done| {
-        if is_slow && done.is_multiple_of(PROGRESS_EVERY.into()) {
-            environment::warn(&format!("looking for the failure in similar runs: {done} of {runs} done"));
-        }
-    })
+    let search = |runs| {
+        capsule.search_nearby_with_progress(runs, |done| {
+            if is_slow && done > 0 && done.is_multiple_of(PROGRESS_EVERY.into()) {
+                environment::warn(&format!("looking for the failure in similar runs: {done} of {runs} done"));
+            }
+        })
+    };
+    if let Some(runs) = environment::nearby_runs() {
+        return search(runs);
+    }
+
+    // A test must not fail only because its search is short.
+    let short = search(if is_slow { SERVER_NEARBY_RUNS } else { NEARBY_RUNS })?;
+    let would_fail =
+        capsule.scenario.mutation.is_some() || why_undecided(short.undecided, short.runs).is_some();
+    if short.found.is_none() && would_fail { search(capsule.nearby_runs()) } else { Ok(short) }
 }
 
 /// Explains the failure of a capsule, if its shortest run still has it.
@@ -203,6 +279,7 @@ fn explanation(
     recordings: &Recordings,
     digest: Option<u64>,
 ) -> Result<Vec<String>, Unavailable> {
+    inspection::open_failure(scenario, limits, recordings);
     let run = ExplainedRun::of(scenario, limits, recordings)?;
     let mut lines = run.lines("the run");
     let ExplainedRun { outcome, kept, .. } = run;

@@ -13,24 +13,29 @@
 //!
 //! A [`Builder`] describes what is tested. It then starts a [`Cluster`], runs a test with many seeds, checks
 //! a folder of files, or becomes a strategy for proptest. A failed test prints the finding, the decisive
-//! events, the path of a report, and a line that replays it:
+//! events, the path of a report, and the lines that explain, debug and replay it:
 //!
 //! | variable | effect |
 //! |---|---|
 //! | `SEAWORTHY_SEED` | replaces the seed that proptest draws, or else that of every cluster |
 //! | `SEAWORTHY_DIGEST` | names the run that failed; if another one passes in its place, further seeds are tried |
 //! | `SEAWORTHY_FILE` | runs this scenario file or capsule in place of a folder or of a drawn scenario |
+//! | `SEAWORTHY_EXPLAIN` | explains this capsule or scenario file with the test's code; `1` explains the first failure |
+//! | `SEAWORTHY_DEBUG` | opens the same run in the debugger |
+//! | `SEAWORTHY_NEARBY` | sets the number of similar runs in which [`Builder::check_folder`] looks for a fixed bug |
 //! | `SEAWORTHY_SHRINK` | `0` reports a failure without shrinking it; `1` shrinks it despite [`Builder::shrink`] |
 
 mod arguments;
 mod builder;
 mod cluster;
-mod command;
+pub(crate) mod command;
 mod determinism;
 pub(crate) mod environment;
 mod explanation;
 pub(crate) mod failure;
-pub(crate) mod folder;
+pub(crate) mod files;
+mod folder;
+pub(crate) mod inspection;
 pub(crate) mod machine;
 pub(crate) mod replay;
 mod replicas;

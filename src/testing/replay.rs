@@ -59,6 +59,11 @@ pub(super) fn has_compared() -> bool {
     with_runs(|runs| runs.has_compared)
 }
 
+/// Returns whether the line that has started the test names a later run than the next one.
+pub(super) fn is_named_run_later() -> bool {
+    environment::named_run().is_some_and(|named| named.number > with_runs(|runs| runs.total + 1))
+}
+
 /// Returns true only once in a test, so that repeated cases do not repeat the comparison.
 fn begin_comparison() -> bool {
     with_runs(|runs| !core::mem::replace(&mut runs.has_compared, true))

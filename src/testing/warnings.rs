@@ -1,7 +1,7 @@
 //! Says what a passing run has not shown.
 //!
-//! Every caveat is printed. One that is no news goes to the output that the test harness captures, where
-//! `--nocapture` shows it.
+//! A test prints each kind of caveat once, and without a stack. One that is no news goes to the output that
+//! the test harness captures, where `--nocapture` shows it.
 
 use super::environment;
 use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
@@ -12,6 +12,10 @@ use crate::violation::RuleId;
 use core::cell::Cell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
+use std::sync::{Mutex, PoisonError};
+
+/// How Linux words the errors of a full disk and of a failed one.
+const DISK_ERRORS: [&str; 2] = ["No space left on device", "Input/output error"];
 
 /// What tells the caveats of two runs apart, without their nodes and times.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -19,6 +23,8 @@ enum Subject {
     Kind(CaveatKind),
     Waiver(Cause),
     Note(Option<RuleId>),
+    /// A server has met an error that the simulator gave its disk.
+    DiskError,
     Text(String),
 }
 
@@ -32,17 +38,46 @@ impl Subject {
                 // A test may draw its steps, so without a file only the verb identifies one.
                 Self::Text(scenario.location_of(step).map_or_else(|| verb.clone(), |line| line + step))
             }
-            CaveatFacts::SkippedDrill { .. } | CaveatFacts::UnusedOption { .. } => {
-                Self::Text(caveat.to_string())
-            }
-            // Details, such as the last error, follow a semicolon.
-            CaveatFacts::ServerProblem { what } => {
-                Self::Text(what.split(';').next().unwrap_or(what).replace(char::is_numeric, ""))
-            }
+            CaveatFacts::SkippedDrill { .. }
+            | CaveatFacts::UnusedOption { .. }
+            | CaveatFacts::NotChecked { .. } => Self::Text(caveat.to_string()),
+            CaveatFacts::ServerProblem { what } => Self::of_problem(what),
+            CaveatFacts::RefusedCall { call } => Self::Text(call.clone()),
             _ => Self::Kind(caveat.kind()),
         }
     }
+
+    fn of_problem(what: &str) -> Self {
+        // Details, such as the last error or a stack, follow a semicolon.
+        let problem = what.split(';').next().unwrap_or(what);
+        if DISK_ERRORS.iter().any(|error| problem.contains(error)) {
+            return Self::DiskError;
+        }
+
+        // The message of a panic may quote other data each time.
+        match without_callers(what).rsplit_once("; at ") {
+            Some((_, place)) => Self::Text(place.to_string()),
+            None => Self::Text(problem.replace(char::is_numeric, "")),
+        }
+    }
 }
+
+/// Returns a sentence with only the first frame of its stack.
+fn without_callers(sentence: &str) -> &str {
+    sentence.split_once(", called from ").map_or(sentence, |(start, _)| start)
+}
+
+/// Returns whether a caveat comes from the node or its client, so that all tests on it have the same.
+fn is_of_node(caveat: &Caveat) -> bool {
+    match &caveat.facts {
+        CaveatFacts::RefusedCall { .. } => true,
+        CaveatFacts::ServerProblem { what } => what.contains(": the client has no `"),
+        _ => caveat.kind().is_about_node(),
+    }
+}
+
+/// Those of them that a test of this program has shown, each with its node.
+static SHOWN_OF_NODES: Mutex<BTreeSet<(Option<String>, String)>> = Mutex::new(BTreeSet::new());
 
 thread_local! {
     /// What the running test has printed, and whether as news. A test of many runs prints each subject once.
@@ -57,7 +92,13 @@ pub(crate) fn print(
     outcome: &Outcome,
     is_known: impl Fn(&Caveat) -> bool,
 ) {
-    let Lines { news, expected } = lines(scenario, outcome, is_known);
+    let mut shown = SHOWN_OF_NODES.lock().unwrap_or_else(PoisonError::into_inner);
+    let key = |caveat: &Caveat| (scenario.implementation.clone(), caveat.to_string());
+    let is_old = |caveat: &Caveat| is_known(caveat) || (is_of_node(caveat) && shown.contains(&key(caveat)));
+    let Lines { news, expected } = lines(scenario, outcome, is_old);
+    shown.extend(outcome.caveats.iter().filter(|caveat| is_of_node(caveat) && !is_known(caveat)).map(key));
+    drop(shown);
+
     for line in news {
         environment::warn(&format!("{run}: {line}"));
     }
@@ -103,26 +144,25 @@ fn new_lines<'a>(
     let mut printed = PRINTED.take();
     let mut all = Vec::new();
     for caveat in caveats {
-        let subject = (Subject::of(caveat, scenario), as_news);
-        let is_new = !printed.contains(&subject);
-        all.push((caveat, is_new.then_some(subject)));
+        let subject = || Subject::of(caveat, scenario);
+        let is_new = !printed.contains(&(subject(), true)) && printed.insert((subject(), as_news));
+        all.push((caveat, is_new));
     }
+    PRINTED.set(printed);
 
     // The harm after a waiver is printed with that waiver.
     let is_about_waiver =
         |caveat: &Caveat| caveat.kind().is_warning() && caveat.kind() != CaveatKind::IdleStep;
-    let has_new_harm = all.iter().any(|(caveat, subject)| subject.is_some() && is_about_waiver(caveat));
-    all.retain(|(caveat, subject)| subject.is_some() || (has_new_harm && is_about_waiver(caveat)));
+    let has_new_harm = all.iter().any(|(caveat, is_new)| *is_new && is_about_waiver(caveat));
+    all.retain(|(caveat, is_new)| *is_new || (has_new_harm && is_about_waiver(caveat)));
 
     let caveats: Vec<Caveat> = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
-    printed.extend(all.into_iter().filter_map(|(_, subject)| subject));
-    PRINTED.set(printed);
     if caveats.is_empty() {
         return Vec::new();
     }
 
     let lines = Outcome { caveats, ..outcome.clone() }.caveat_lines(Some(scenario));
-    lines.iter().map(ToString::to_string).collect()
+    lines.iter().map(|line| without_callers(&line.to_string()).to_string()).collect()
 }
 
 #[expect(clippy::print_stderr, reason = "the test harness captures only these macros")]
@@ -149,6 +189,23 @@ mod tests {
             lines(&drawn, &Outcome { caveats, ..passed.clone() }, |_| false).news.len()
         };
         assert_eq!(["node 1 panicked: a", "node 2 panicked: a", "node 1 panicked: b"].map(news), [1, 0, 1]);
+    }
+
+    #[test]
+    fn the_panics_of_one_place_or_of_a_full_disk_get_one_line_without_a_stack() {
+        let scenario = Scenario::new("story", 3);
+        let panics = [
+            "node 1 panicked: key a; at a.rs:1, called from b.rs:2",
+            "node 2 panicked: key b; at a.rs:1, called from c.rs:3",
+            "node 1 panicked: log: No space left on device; at a.rs:5",
+            "node 1 panicked: vote: No space left on device; at a.rs:9",
+        ];
+        let caveats = panics.map(|what| Caveat::new(CaveatFacts::ServerProblem { what: what.into() }, &[]));
+        let outcome = Outcome { caveats: caveats.into(), ..Run::new(&scenario).run().unwrap() };
+        assert_eq!(
+            lines(&scenario, &outcome, |_| false).news,
+            ["node 1 panicked: key a; at a.rs:1", panics[2]]
+        );
     }
 
     #[test]

@@ -32,8 +32,7 @@ fn a_write_survives_a_loss_of_power() {
 
 proptest! {
     // A case takes seconds. `PROPTEST_CASES=1000 cargo test` runs more.
-    // Without a regression file, cases can share the starts of their clusters. A failure leaves a capsule.
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(20) })]
+    #![proptest_config(cases(20))]
 
     #[test]
     fn the_server_survives_random_faults(scenario in cluster().search()) {

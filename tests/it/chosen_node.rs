@@ -138,10 +138,10 @@ fn replay_lines_capsules_and_results_of_the_builtin_node_run_it_in_any_project()
         fs::write(directory.join("seaworthy.toml"), project).unwrap();
         printed(&directory, suggested(&drawn, "replay: "), 0);
         let line = suggested(&found, "replay: ");
-        printed(&directory, suggested(&printed(&directory, line, 1), "next: "), 0);
+        printed(&directory, suggested(&printed(&directory, line, 1), "explain: "), 0);
         printed(&directory, &line.replacen("replay", "explain", 1), 0);
 
-        let shrink = suggested(&found, "next: ").replacen("explain", "shrink", 1);
+        let shrink = suggested(&found, "explain: ").replacen("explain", "shrink", 1);
         let shrunk = printed(&directory, &format!("{shrink} --output small.json"), 0);
         printed(&directory, suggested(&shrunk, "next: "), 0);
         printed(&directory, "regress .seaworthy", 1);

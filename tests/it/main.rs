@@ -34,6 +34,8 @@ mod hostile_text;
 mod html_reports;
 mod idle_steps;
 mod imported;
+#[cfg(unix)]
+mod inspection_lines;
 mod installed;
 #[cfg(unix)]
 mod interruptions;

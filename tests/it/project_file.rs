@@ -239,7 +239,7 @@ fn replay_lines_work_with_a_short_name_and_a_named_file() {
         1,
     );
     assert!(output.contains("to below/other.toml:\n  [[accept]]\n  node = \"mock\""), "{output}");
-    for (label, code) in [("replay: ", 1), ("next: ", 0)] {
+    for (label, code) in [("replay: ", 1), ("explain: ", 0)] {
         let line = output.lines().find_map(|line| line.strip_prefix(label)).unwrap();
         assert!(line.contains(&format!(" --node short@1 {options}")), "{line}");
         let again = shell(line).current_dir(&directory).output().unwrap();

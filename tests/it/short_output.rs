@@ -42,12 +42,8 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
         text.starts_with("PASS calm\nFAIL hasty  expectation\nPASS calm\n\nFAIL expectation  in hasty"),
         "{text}"
     );
-    let (before, next) = text.trim_end().rsplit_once('\n').unwrap();
-    assert!(
-        before.ends_with(&format!("\n1 of 3 scenarios failed on builtin\n{caveat}"))
-            && next.ends_with(" explain ./b.json"),
-        "{text}"
-    );
+    let end = format!(" debug ./b.json\n\n1 of 3 scenarios failed on builtin\n{caveat}\n");
+    assert!(text.contains(" explain ./b.json\ndebug: ") && text.ends_with(&end), "{text}");
 }
 
 #[test]

@@ -71,11 +71,9 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
     for command in with_json.iter().chain(&others) {
         let (code, out, err) = call(&format!("{command} --width 50"));
         assert!(code != 2 && !out.is_empty(), "{command}: {err}");
-        for line in out
-            .lines()
-            .chain(err.lines())
-            .filter(|line| !line.starts_with("replay: ") && !line.starts_with("next: "))
-        {
+        for line in out.lines().chain(err.lines()).filter(|line| {
+            !["replay: ", "explain: ", "debug: ", "next: "].iter().any(|it| line.starts_with(it))
+        }) {
             assert!(line.chars().count() <= 50 || !line.trim().contains(' '), "{command}: {line}");
         }
     }

@@ -8,6 +8,8 @@ mod driving;
 mod explaining;
 mod failing;
 mod folders;
+#[cfg(unix)]
+mod inspecting;
 mod machines;
 mod mistakes;
 mod mit;

@@ -80,6 +80,13 @@ mod r#inner {
 }
 
 #[test]
+fn second_cluster() {
+    use seaworthy::testing::Cluster;
+    Cluster::builder().invariant("calm", |_| true).start().wait_for_leader();
+    Cluster::builder().invariant("calm", |view| view.leader().is_none()).start().wait_for_leader();
+}
+
+#[test]
 fn on_a_thread() { std::thread::spawn(fail).join().unwrap() }
 
 #[test]
@@ -254,6 +261,19 @@ fn the_line_runs_the_same_test() {
     let (variables, command) = replay.split_once(" cargo ").unwrap();
     assert_eq!(variables.strip_prefix("SEAWORTHY_SEED=0x7 SEAWORTHY_DIGEST=").map(str::len), Some(16));
     assert_eq!(command, format!("nextest run {options} -E 'test(=ignored)'"));
+}
+
+#[test]
+fn the_lines_that_explain_and_debug_work_through_cargo_also_after_nextest() {
+    let checkout = Checkout::new("tools");
+    for (test, finding) in [("plain", "the bug"), ("second_cluster", "\"calm\" is false")] {
+        let (_, failed) = checkout.paste(ROOT, &format!("NEXTEST=1 cargo test -p jobs --test first {test}"));
+        for (label, part) in [("explain: ", "   1. "), ("debug: ", "(debug) goto end")] {
+            let (code, printed) = checkout.paste(ROOT, &format!("echo goto end | {}", line(&failed, label)));
+            assert_eq!(code, 0, "{printed}");
+            assert_has(&printed, &[finding, part]);
+        }
+    }
 }
 
 #[test]

@@ -249,9 +249,7 @@ impl<M> Cluster<M> {
         let confirmed = |outcome| failure.confirm(&outcome).map(|()| outcome);
         let outcome = match outcome.and_then(confirmed) {
             Ok(outcome) => outcome,
-            Err(no_verdict) => {
-                panic!("{no_verdict}\nreplay: {}", failure.line_without_file())
-            }
+            Err(no_verdict) => panic!("{}", failure.of_no_verdict(&no_verdict)),
         };
         if !outcome.verdict.as_expected() {
             let heading = if has_ended {

@@ -21,8 +21,7 @@ pub(super) struct Selection {
 
 impl Selection {
     pub(super) fn of_this_test() -> Self {
-        let arguments = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
-        let mut selection = Self::of_arguments(arguments);
+        let mut selection = Self::of_arguments(arguments());
         if selection.test.is_none() && !is_started_by_test() {
             selection.test = environment::test_path();
         }
@@ -52,6 +51,15 @@ impl Selection {
         selection.filters.extend(names);
         selection
     }
+}
+
+fn arguments() -> impl Iterator<Item = String> {
+    std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned())
+}
+
+/// Returns whether the user has asked for exactly one test. nextest and proptest's `fork` always do that.
+pub(in crate::testing) fn is_only_test() -> bool {
+    Selection::of_arguments(arguments()).test.is_some() && !environment::may_time_out()
 }
 
 /// Returns whether the harness has not started this thread, so that its name is not that of a test.

@@ -1,15 +1,17 @@
 //! The shell command that runs the current test again.
 //!
 //! Pasted in the folder where the tests were started, it builds the same test program and runs the same test.
-//! It succeeds only if a test has run and passed.
+//! A replay succeeds only if a test has run and passed.
 
 mod build;
 mod harness;
 mod manifest;
 
-use super::environment::{self, DIGEST, FILE, NamedRun, SEED, variable};
-use crate::report::{argument, quoted};
-use crate::scenario::Seed;
+pub(super) use harness::is_only_test;
+
+use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
+use crate::report::{Tool, argument, quoted};
+use crate::scenario::{Scenario, Seed};
 use build::Build;
 use harness::Selection;
 use std::path::Path;
@@ -47,31 +49,91 @@ impl TestCommand {
         }
     }
 
+    /// Adds the seed of the test, if it needs one.
+    pub(super) fn seeded(mut self, seed: Option<u64>) -> Self {
+        self.variables.splice(..0, seed.map(|seed| format!("{SEED}={}", Seed(seed))));
+        self
+    }
+
     /// Returns the line that runs the whole test.
     pub(super) fn line(&self) -> String {
+        let mut words = self.all_variables();
+        let build = Build::of_this_program();
+        let selection = Selection::of_this_test();
+        match &selection.test {
+            Some(test) if environment::is_under_nextest() => words.extend(nextest(build, test, &selection)),
+            _ => {
+                words.push(cargo("test", build, &test_arguments(build, &selection)));
+                words.extend(selection.has_harness.then(|| demand_of_a_pass(build)));
+            }
+        }
+        words.join(" ")
+    }
+
+    /// Returns the labelled lines that open a file in these tools, or without one the test's first failure.
+    pub(super) fn inspection_lines(&self, tools: &[Tool], file: Option<&Path>) -> Vec<String> {
+        tools.iter().map(|tool| tool.line(&self.opening(*tool, file))).collect()
+    }
+
+    /// Returns the command of one such line. A pipe, nextest or a fork would take the terminal away.
+    pub(super) fn opening(&self, tool: Tool, file: Option<&Path>) -> String {
+        let value = file.map_or_else(|| FIRST_FAILURE.to_string(), argument);
+        let mut words = vec![format!("{}={}", tool.variable(), quoted(&value))];
+        words.extend(self.all_variables());
+        if environment::is_forked() {
+            words.push("PROPTEST_FORK=false PROPTEST_TIMEOUT=0".to_string());
+        }
+
+        words.push(cargo("test", Build::of_this_program(), &arguments_for(tool)));
+        words.join(" ")
+    }
+
+    fn all_variables(&self) -> Vec<String> {
         let mut words = self.variables.clone();
         // A test may be behind a `cfg` that is no feature.
         if let Some(flags) = variable("RUSTFLAGS").filter(|flags| flags.contains("--cfg")) {
             words.push(format!("RUSTFLAGS={}", quoted(&flags)));
         }
-
-        let build = Build::of_this_program();
-        let selection = Selection::of_this_test();
-        match &selection.test {
-            Some(test) if environment::is_under_nextest() => words.extend(nextest(build, test, &selection)),
-            _ => words.extend(cargo_test(build, &selection)),
-        }
-        words.join(" ")
+        words
     }
 }
 
-fn cargo_test(build: &Build, selection: &Selection) -> Vec<String> {
-    let mut words = vec!["cargo test".to_string()];
-    words.extend(cargo_options(build, "--profile"));
+/// Returns the command that runs the test of a scenario.
+pub(crate) fn command_of(scenario: &Scenario) -> TestCommand {
+    scenario.attachments.get().cloned().unwrap_or_default()
+}
+
+/// Returns the arguments of `cargo test` with which the current test can start a tool in its package.
+pub(super) fn arguments_for(tool: Tool) -> Vec<String> {
+    let selection = Selection::of_this_test();
+    let mut words = test_arguments(Build::of_this_program(), &selection);
+
+    // With more threads, the harness interrupts a session after a minute to say that the test is slow.
+    if tool == Tool::Debug && selection.has_harness {
+        if !words.iter().any(|word| word == "--") {
+            words.push("--".to_string());
+        }
+        words.push("--test-threads=1".to_string());
+    }
+    words
+}
+
+/// Returns a command of Cargo for the test's package, quoted for a shell.
+fn cargo(subcommand: &str, build: &Build, arguments: &[String]) -> String {
+    let mut words = vec![format!("cargo {subcommand}")];
+    if let Some(path) = manifest::path_to_name(build.lacks_default_features || !build.features.is_empty()) {
+        words.push(format!("--manifest-path {}", quoted(&argument(&path))));
+    }
+    words.extend(arguments.iter().map(|word| quoted(word)));
+    words.join(" ")
+}
+
+fn test_arguments(build: &Build, selection: &Selection) -> Vec<String> {
+    let mut words = cargo_options(build, "--profile");
 
     let mut filters = selection.filters.clone();
     if let Some(test) = &selection.test {
-        words.push(quoted(test));
+        words.push(test.clone());
         filters = vec!["--exact".to_string()];
     }
     if selection.runs_ignored {
@@ -79,11 +141,7 @@ fn cargo_test(build: &Build, selection: &Selection) -> Vec<String> {
     }
     if !filters.is_empty() {
         words.push("--".to_string());
-        words.extend(filters.iter().map(|word| quoted(word)));
-    }
-
-    if selection.has_harness {
-        words.push(demand_of_a_pass(build));
+        words.extend(filters);
     }
     words
 }
@@ -98,8 +156,7 @@ fn demand_of_a_pass(build: &Build) -> String {
 }
 
 fn nextest(build: &Build, test: &str, selection: &Selection) -> Vec<String> {
-    let mut words = vec!["cargo nextest run".to_string()];
-    words.extend(cargo_options(build, "--cargo-profile"));
+    let mut words = vec![cargo("nextest run", build, &cargo_options(build, "--cargo-profile"))];
     if selection.runs_ignored {
         words.push("--run-ignored=all".to_string());
     }
@@ -109,7 +166,7 @@ fn nextest(build: &Build, test: &str, selection: &Selection) -> Vec<String> {
     words
 }
 
-/// Returns the options with which Cargo builds the test program, quoted for a shell.
+/// Returns the options with which Cargo builds the test program.
 fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
     let mut features = Vec::new();
     if build.lacks_default_features {
@@ -120,9 +177,6 @@ fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
     }
 
     let mut words = Vec::new();
-    if let Some(path) = manifest::path_to_name(!features.is_empty()) {
-        words.extend(["--manifest-path".to_string(), argument(&path)]);
-    }
     if let Some(package) = variable("CARGO_PKG_NAME").or_else(|| build.package.clone()) {
         words.extend(["-p".to_string(), package]);
     }
@@ -137,5 +191,5 @@ fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
     if let Some(platform) = &build.platform {
         words.extend(["--target".to_string(), platform.clone()]);
     }
-    words.iter().map(|word| quoted(word)).collect()
+    words
 }

@@ -78,6 +78,25 @@ fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
 
     let command = output.lines().find_map(|line| line.split_once("; to do that: ")).unwrap().1;
     project.ends(command.split_once(' ').unwrap().1, 0, &[]);
+
+    let again = project.ends("fuzz story.json --time 1us --results all.jsonl", 1, &["minimal reproduction:"]);
+    assert!(!again.contains("to do that"), "{again}");
+}
+
+#[test]
+fn a_signal_during_a_shrink_is_not_taken_for_the_time_limit() {
+    let project = failing("interrupted");
+    let mut command = interruptible_program();
+    command.current_dir(project.path()).args("fuzz story.json --seed 1 --max-fail 1 --time 60min".split(' '));
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+
+    let mut messages = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
+    assert!(messages.any(|line| line.starts_with("shrinking the failure")));
+    assert!(kill("INT", child.id()));
+
+    let rest = Vec::from_iter(messages).join("\n");
+    child.wait().unwrap();
+    assert!(rest.contains("interrupted before it could shrink") && !rest.contains("no time"), "{rest}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 mod describing;
 mod driving;
+mod keeping;
 mod mistakes;
 #[expect(dead_code, reason = "it is a module only so that it is formatted and linted")]
 mod program;
@@ -24,6 +25,7 @@ static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
     let program = folder(&format!("server-{}", std::process::id())).join("store");
     let mut rustc = std::process::Command::new("rustc");
     rustc.args(["--edition=2024", "-Cdebuginfo=line-tables-only", "tests/library/servers/program.rs", "-o"]);
+    rustc.current_dir(env!("CARGO_MANIFEST_DIR"));
     assert!(rustc.arg(&program).status().unwrap().success(), "the server compiles");
     program
 });

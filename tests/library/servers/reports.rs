@@ -72,3 +72,37 @@ fn a_shrink_shows_its_bound_and_its_progress() {
         &["SEAWORTHY_SHRINK=0 skips it", "10 runs tried of at most about 140"],
     );
 }
+
+fn survive_two_panics(seed: u64) {
+    let mut cluster = Cluster::builder().server(server()).nodes(2).seed(seed).start();
+    cluster.put("x", "1").unwrap();
+    cluster.put("panic", "1").unwrap_err();
+    cluster.put("panic", "2").unwrap_err();
+
+    let caveats: Vec<seaworthy::Caveat> = cluster.finish().outcome.caveats;
+    assert!(caveats.iter().any(|caveat| caveat.kind() == seaworthy::CaveatKind::ServerProblem));
+}
+
+#[test]
+fn a_server_survives_panics_in_one_run() {
+    survive_two_panics(0);
+}
+
+#[test]
+fn a_server_survives_panics_in_two_runs() {
+    survive_two_panics(1);
+    survive_two_panics(2);
+}
+
+#[test]
+fn passing_tests_print_a_panic_once_each_and_the_caveats_of_their_server_once_in_all() {
+    let mut command = Command::new(std::env::current_exe().unwrap());
+    let output = command.arg("a_server_survives_panics").env("RUST_TEST_NOCAPTURE", "0").output().unwrap();
+    let printed = String::from_utf8(output.stderr).unwrap();
+
+    assert!(output.status.success() && !printed.contains("called from"), "{printed}");
+    assert_eq!(printed.matches("the key is `panic`; at program.rs:").count(), 2, "{printed}");
+    for caveat in ["only clients see the servers", "the client has no `State`"] {
+        assert_eq!(printed.matches(caveat).count(), 1, "{printed}");
+    }
+}

@@ -237,11 +237,10 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let played = if needs_run { Some(play.play(context, output)?) } else { None };
 
     let next = match exit {
-        // That writes a capsule of the run that still fails.
+        // That shrinks the run that still fails.
         Exit::Violation if search.is_some() => Some("regress"),
-        Exit::Violation => Some("explain"),
-        Exit::BadInput if replayed.answer == Answer::Reproduced => Some("explain"),
-        _ if search.is_some() => None,
+        Exit::Violation => None,
+        _ if search.is_some() || replayed.answer == Answer::Reproduced => None,
         // The program may have been edited.
         _ => abilities(&capsule.scenario).is_sensitive_to_edits.then_some("regress"),
     };
@@ -263,7 +262,6 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     } else if is_drawn && let Some(played) = played {
         play.print(&played, &[what], None, context, output)?;
         capsules::print_entry(entry, capsule.lacks_verdict(), &accepted, output)?;
-        next.map_or(Ok(()), |command| output.next(&command))?;
     } else {
         let violation = &capsule.violation;
         let title = escaped(&report::on_node(violation.label(), capsule.scenario.implementation.as_deref()));
@@ -283,6 +281,11 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         let word = standing.verdict().word();
         let text = notes.iter().fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
         print_result(&text, exit != Exit::Clean, output)?;
+
+        let folder = NearbyOptions::default().capsules;
+        let offers =
+            nearby::inspection_lines(&capsule, &replayed, search.as_ref(), &subject.replay, &folder, output)?;
+        output.offer(&offers)?;
         if let Some(command) = &next {
             output.next(command)?;
         }

@@ -122,9 +122,7 @@ pub(crate) fn read_capsule(path: &Path, nodes: &Nodes<'_>) -> Result<Capsule, Fa
 /// Parses a capsule that was read from `path`.
 pub(crate) fn parse_capsule(path: &Path, text: &str, nodes: &Nodes<'_>) -> Result<Capsule, Failure> {
     let capsule = Capsule::parse(text).map_err(|error| Failure::file(path, escaped(&error.to_string())))?;
-    nodes.check_recorded(path, capsule.scenario.implementation.as_deref())?;
-    nodes.check_started(path, capsule.scenario.implementation.as_deref())?;
-    nodes.check_table(path, capsule.scenario.implementation.as_deref())?;
+    nodes.check_capsule(path, &capsule)?;
     Ok(capsule)
 }
 

@@ -7,6 +7,7 @@
 //! A file names a node, never a command, and a program starts only when a run needs it. If a capsule names
 //! `other` and the project file has several nodes, `replay` asks for `--node other` instead of starting it.
 
+mod capsules;
 pub(crate) mod go;
 pub(crate) mod implied;
 pub(crate) mod project;

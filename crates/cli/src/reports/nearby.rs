@@ -5,14 +5,16 @@ use crate::context::Context;
 use crate::reports::capsules::{self, SavedCapsule, shrink_with_spinner};
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
-use seaworthy_failure::capsule::{Capsule, NearbySearch};
+use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::{Replay, Tool, page};
 use seaworthy_failure::save::{Destination, save};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Unavailable};
+use seaworthy_text::escaped;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Makes runs near a capsule until one has its failure, and writes a capsule of that one, unless
 /// this command has `written` one for the same failure.
@@ -58,6 +60,53 @@ pub(crate) fn search_in_parallel(
     let progress = Progress::of_search(Some(runs), output);
     let line = progress.line();
     capsule.search_nearby_in_parallel(runs, options.jobs.count(), |runs| line.at(runs, 0))
+}
+
+/// Returns the lines that explain and debug the failure that the `replay` of a capsule has found.
+///
+/// They need a capsule whose run fails on this build. If there is none yet, one is written to `folder`.
+pub(crate) fn inspection_lines(
+    capsule: &Capsule,
+    replayed: &Replayed,
+    search: Option<&NearbySearch>,
+    replay: &Replay,
+    folder: &Path,
+    output: &mut Output,
+) -> Result<Vec<String>, Unavailable> {
+    let tools = replayed.outcome.violation().map(Tool::for_finding).unwrap_or_default();
+    let lines = |replay: &Replay| replay.inspection_lines(tools, None);
+    if output.quiet {
+        return Ok(Vec::new());
+    }
+    if replayed.answer == Answer::Reproduced || search.is_some_and(|search| search.capsule.is_some()) {
+        return Ok(lines(replay));
+    }
+    if !matches!(replayed.answer, Answer::StillFails | Answer::FailsOtherwise { .. }) {
+        return Ok(Vec::new());
+    }
+
+    let recordings = &Recordings::default();
+    if search.is_none() {
+        let shown = page::shown_run(capsule);
+        let outcome = recordings.outcome(&shown, shown.seed.0, capsule.limits())?;
+        if outcome.violation().is_some_and(|found| capsule.is_same_failure(found)) {
+            return Ok(lines(replay));
+        }
+    }
+
+    let Some((scenario, outcome)) = capsule.failing_run(replayed, search, recordings)? else {
+        return Ok(Vec::new());
+    };
+    let Some(new) = Capsule::of_recorded(&scenario, &outcome, capsule.limits(), recordings)? else {
+        return Ok(Vec::new());
+    };
+
+    // It replaces the last one of its kind, but not one that `regress` has shrunk.
+    let name = format!("whole-{}", new.nearby_file_name());
+    Ok(match capsule::write(folder, &name, &new.to_json()) {
+        Ok(path) => lines(&Replay { capsule: Some(path), ..replay.clone() }),
+        Err(error) => vec![escaped(&format!("could not write a capsule of this run: {error}"))],
+    })
 }
 
 /// Adds the result of a search, and the binaries of a run that are not those of its capsule.

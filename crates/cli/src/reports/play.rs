@@ -10,7 +10,7 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
-use seaworthy_failure::report::{self, Likelihood, Replay, Sentences};
+use seaworthy_failure::report::{self, Likelihood, Replay, Sentences, Tool};
 use seaworthy_failure::words::shown;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
@@ -84,11 +84,32 @@ pub(crate) fn verdict(
     lines.join("\n")
 }
 
-/// Returns the command to try after a run.
+/// Returns the same, followed by the lines that explain and debug a failure.
+pub(crate) fn verdict_with_tools(
+    subject: &Subject,
+    outcome: &Outcome,
+    notes: &[String],
+    output: &Output,
+) -> String {
+    let mut lines = vec![verdict(&subject.scenario, &subject.replay, outcome, notes, output)];
+    if !output.quiet {
+        lines.extend(subject.replay.inspection_lines(Tool::all_for(outcome), seed_to_name(subject, outcome)));
+    }
+    lines.join("\n")
+}
+
+/// Returns the seed of a run, unless its file has that seed.
+fn seed_to_name(subject: &Subject, outcome: &Outcome) -> Option<u64> {
+    (subject.replay.scenario.is_none() || outcome.seed != subject.scenario.seed.0).then_some(outcome.seed)
+}
+
+/// Returns the command to try after a run, unless its verdict has offered an explanation.
 pub(crate) fn next_command(subject: &Subject, outcome: &Outcome) -> Option<String> {
     let replay = &subject.replay;
-    let seed = (replay.scenario.is_none() || outcome.seed != subject.scenario.seed.0).then_some(outcome.seed);
-    if outcome.violation().is_some() {
+    let seed = seed_to_name(subject, outcome);
+    if Tool::all_for(outcome).contains(&Tool::Explain) {
+        None
+    } else if outcome.violation().is_some() {
         Some(replay.command("explain", seed))
     } else if !outcome.tolerated.is_empty() && replay.capsule.is_none() {
         Some(Replay { check_anyway: true, ..replay.clone() }.command("explain", seed))
@@ -268,10 +289,9 @@ impl Play<'_> {
             return Ok(());
         }
 
-        let Subject { scenario, replay, .. } = self.subject;
         let logs = self.write_logs(played);
-        let text =
-            verdict(scenario, replay, outcome, &[lost.as_slice(), logs.as_slice(), notes].concat(), output);
+        let notes = [lost.as_slice(), logs.as_slice(), notes].concat();
+        let text = verdict_with_tools(self.subject, outcome, &notes, output);
         if self.draws(output) {
             let rows = output.rows(&text)
                 + next.as_ref().map_or(0, |command| output.rows(&format!("next: {command}")));

@@ -11,7 +11,7 @@ use core::ops::Range;
 use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
-use seaworthy_failure::report;
+use seaworthy_failure::report::{self, Tool};
 use seaworthy_failure::save::{Destination, save};
 use seaworthy_failure::search::{Accepted, Sweep};
 use seaworthy_failure::words::shown;
@@ -95,8 +95,9 @@ impl FurtherSeeds {
         print_result(&lines.join("\n"), true, output)?;
 
         let Some(path) = &self.capsule else { return Ok(()) };
-        let verb = if outcome.lacks_verdict() { "explain" } else { "shrink" };
-        output.next(&context.replay_of(path).command(verb, None))
+        let replay = context.replay_of(path);
+        output.offer(&replay.inspection_lines(Tool::all_for(outcome), None))?;
+        if outcome.lacks_verdict() { Ok(()) } else { output.next(&replay.command("shrink", None)) }
     }
 
     pub(crate) fn json(&self) -> Value {

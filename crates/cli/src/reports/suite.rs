@@ -47,7 +47,6 @@ fn check_all(
     let paths = files::find_capsules(args.files)?;
     let nodes = Nodes::for_any_file(args.node, context, output)?;
     let mut of_other_versions = 0usize;
-    let mut next = None;
     let mut exits = Vec::new();
     let mut verdicts = Vec::new();
     let mut rows = Vec::new();
@@ -58,11 +57,12 @@ fn check_all(
         let watch = Watch::start();
         let mut caveats = Caveats::default();
         let mut verdict = Verdict::Failed;
+        let mut offers = Vec::new();
         // An invalid capsule does not stop the others.
-        let (exit, what, row, test) = match check(path, &nodes, args.nearby, &mut written, context, output) {
+        let (exit, what, row, test) = match check(path, &nodes, args, &mut written, context, output) {
             Ok(checked) => {
                 of_other_versions += usize::from(checked.is_of_other_version);
-                next = next.or(checked.next);
+                offers = checked.offers;
                 caveats = checked.caveats;
                 verdict = checked.verdict;
                 let what = overview::row(format!("{}  {}", shown(path), checked.result), &caveats);
@@ -90,6 +90,7 @@ fn check_all(
         let verdict = if exit == Exit::Clean { "ok  " } else { verdict.word() };
         if args.format == Format::Text && (exit != Exit::Clean || caveats.is_urgent() || !output.quiet) {
             output.line(&format!("{verdict} {what}"))?;
+            output.offer(&offers)?;
         }
     }
 
@@ -125,9 +126,6 @@ fn check_all(
         if failed > 0 || !output.quiet {
             output.line(&lines.join("\n"))?;
         }
-        if let Some(command) = &next {
-            output.next(command)?;
-        }
     }
 
     Ok(Exit::worst(&exits))
@@ -143,20 +141,20 @@ struct CapsuleResult {
     is_of_other_version: bool,
     /// What the pass of a fixed bug does not show.
     caveats: Caveats,
-    /// The command to try if the capsule failed.
-    next: Option<String>,
+    /// The lines that explain and debug its failure.
+    offers: Vec<String>,
 }
 
 fn check(
     path: &Path,
     nodes: &Nodes<'_>,
-    options: &NearbyOptions,
+    args: &Suite<'_>,
     written: &mut BTreeSet<PathBuf>,
     context: &Context,
     output: &mut Output,
 ) -> Result<CapsuleResult, Failure> {
     let capsule = files::read_capsule(path, nodes)?;
-    let search = || nearby::search(&capsule, options, written, context, output);
+    let search = || nearby::search(&capsule, args.nearby, written, context, output);
     let regression = capsule.regress_with(&Recordings::default(), search);
     let Regression { standing, reason: result, replayed, search } =
         regression.map_err(|error| Failure::file(path, error))?;
@@ -188,10 +186,21 @@ fn check(
         let finding = finding(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
         junit::failed(name, &[finding.with("capsule", shown(path))])
     };
-    let next = (exit == Exit::Violation && replayed.answer != Answer::Fixed)
-        .then(|| replay.command("explain", None));
+
+    let offers = if exit != Exit::Clean && args.format == Format::Text {
+        nearby::inspection_lines(
+            &capsule,
+            &replayed,
+            search.as_ref(),
+            &replay,
+            &args.nearby.capsules,
+            output,
+        )?
+    } else {
+        Vec::new()
+    };
     let is_of_other_version = capsule.version_note().is_some();
-    Ok(CapsuleResult { exit, verdict, result, row, test, is_of_other_version, caveats, next })
+    Ok(CapsuleResult { exit, verdict, result, row, test, is_of_other_version, caveats, offers })
 }
 
 /// Describes an unexpected result for the JUnit report.

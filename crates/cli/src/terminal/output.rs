@@ -95,6 +95,11 @@ impl Output {
         if self.quiet { Ok(()) } else { self.line(&format!("next: {command}")) }
     }
 
+    /// Prints the lines that explain and debug a failure, unless `--quiet` is set.
+    pub(crate) fn offer(&mut self, lines: &[String]) -> io::Result<()> {
+        if self.quiet || lines.is_empty() { Ok(()) } else { self.line(&lines.join("\n")) }
+    }
+
     /// Returns how many rows of the screen a text takes.
     pub(crate) fn rows(&self, text: &str) -> usize {
         self.fitted(text, self.wraps).lines().map(|line| width(line).div_ceil(self.width).max(1)).sum()
@@ -189,7 +194,7 @@ impl Output {
 }
 
 /// Returns an error message with its label.
-pub(crate) fn labelled(color: bool, message: &str) -> String {
+fn labelled(color: bool, message: &str) -> String {
     let label = if color { "\x1b[1;31merror\x1b[0m" } else { "error" };
     format!("{label}: {message}")
 }

@@ -4,7 +4,8 @@ use textwrap::core::{Word, display_width};
 use textwrap::{Options, WordSeparator, WordSplitter};
 
 /// The beginnings of lines that people copy and scripts read. They stay whole.
-const WHOLE: [&str; 5] = ["replay: ", "next: ", "capsule: ", "HTML report: ", "  try: "];
+const WHOLE: [&str; 7] =
+    ["replay: ", "explain: ", "debug: ", "next: ", "capsule: ", "HTML report: ", "  try: "];
 
 /// Spells out the signs that this program uses in sentences.
 pub(crate) fn with_ascii_signs(text: &str) -> String {

@@ -15,6 +15,7 @@ mod nearby;
 mod read;
 mod regress;
 mod replay;
+mod rust_test;
 mod schedule;
 #[cfg(all(test, feature = "mutations"))]
 mod tests;
@@ -30,6 +31,7 @@ pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
 pub use read::CapsuleError;
 pub use regress::{RegressError, Regression, Standing};
 pub use replay::{Answer, Replayed};
+pub use rust_test::RustTest;
 pub use schedule::Schedule;
 
 use crate::SIM_VERSION;
@@ -95,6 +97,9 @@ pub struct Capsule {
     /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub story: Option<MinimalReproduction>,
+    /// The Rust test that wrote it, if its run needs the code of that test.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub test: Option<RustTest>,
 }
 
 /// A minimal reproduction: the shortest scenario found that fails in the same way.
@@ -174,6 +179,7 @@ impl Capsule {
             files: outcome.files.clone(),
             scenario,
             story: None,
+            test: None,
         }))
     }
 

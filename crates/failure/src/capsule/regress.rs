@@ -2,11 +2,13 @@
 
 use super::{Answer, Capsule, NearbySearch, Replayed};
 use crate::recordings::Recordings;
+use crate::shrink::as_it_ran;
 use crate::undecided::why_undecided;
 use core::fmt;
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Unavailable, Verdict};
+use seaworthy_runner::{Outcome, Unavailable, Verdict};
+use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 
 /// The result of a capsule as a regression test.
@@ -155,6 +157,45 @@ impl Capsule {
         }
 
         Ok(Regression { standing, reason, replayed, search })
+    }
+
+    /// Returns a scenario that has the failure of a replay when it runs to the letter, and its outcome.
+    ///
+    /// A replay by nearest match bends its steps, so no other command could repeat that run itself.
+    #[doc(hidden)]
+    pub fn failing_run(
+        &self,
+        replayed: &Replayed,
+        search: Option<&NearbySearch>,
+        recordings: &Recordings,
+    ) -> Result<Option<(Scenario, Outcome)>, Unavailable> {
+        if let Some(NearbySearch { scenario: Some(scenario), found: Some(outcome), .. }) = search {
+            return Ok(Some((scenario.clone(), outcome.clone())));
+        }
+
+        let Some(signature) = replayed.outcome.violation().map(Violation::signature) else { return Ok(None) };
+        let if_failing = |scenario: Scenario| -> Result<_, Unavailable> {
+            let outcome = recordings.outcome(&scenario, scenario.seed.0, self.limits())?;
+            let fails = outcome.violation().is_some_and(|found| found.signature() == signature);
+            Ok(fails.then_some((scenario, outcome)))
+        };
+
+        let whole = self.scenario.clone().seeded(self.seed);
+        let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
+        for mut scenario in self.patient_story().into_iter().chain([whole, scheduled]) {
+            scenario.expect = Expect::Pass;
+            scenario.implementation = self.running_label().or(scenario.implementation);
+            if let Some(run) = if_failing(scenario.clone())? {
+                return Ok(Some(run));
+            }
+            if !replayed.outcome.lacks_verdict()
+                && let Some(bent) = as_it_ran(&scenario, self.limits())?
+                && let Some(run) = if_failing(Scenario { expect: Expect::Pass, ..bent })?
+            {
+                return Ok(Some(run));
+            }
+        }
+        Ok(None)
     }
 
     fn is_injected(&self) -> bool {

@@ -1,10 +1,65 @@
 //! The commands that repeat a run, quoted for a shell.
 
 use crate::fingerprint::Fingerprint;
+use seaworthy_checker::violation::Violation;
 use seaworthy_fuzz::Strategy;
+use seaworthy_runner::Outcome;
 use seaworthy_scenario::Seed;
 use seaworthy_text::escaped;
 use std::path::{Path, PathBuf};
+
+/// A way to look into a failed run, which the command line and Rust tests both offer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tool {
+    /// Lists the events that have led to the failure.
+    Explain,
+    /// Opens the debugger.
+    Debug,
+}
+
+impl Tool {
+    /// Both tools, in the order of their lines.
+    pub const ALL: &[Self] = &[Self::Explain, Self::Debug];
+
+    /// Returns the tools that a run offers. An explanation needs a finding, and the debugger a verdict.
+    #[must_use]
+    pub fn all_for(outcome: &Outcome) -> &'static [Self] {
+        if outcome.verdict.as_expected() {
+            return &[];
+        }
+        outcome.violation().map_or(&[Self::Debug], Self::for_finding)
+    }
+
+    /// Returns the tools for a violation, or for the reason why a run has no verdict.
+    #[must_use]
+    pub fn for_finding(finding: &Violation) -> &'static [Self] {
+        if finding.hindrance().is_some() { &[Self::Explain] } else { Self::ALL }
+    }
+
+    /// Returns its command on the command line.
+    #[must_use]
+    pub const fn verb(self) -> &'static str {
+        match self {
+            Self::Explain => "explain",
+            Self::Debug => "debug",
+        }
+    }
+
+    /// Returns the variable that starts it in a Rust test.
+    #[must_use]
+    pub const fn variable(self) -> &'static str {
+        match self {
+            Self::Explain => "SEAWORTHY_EXPLAIN",
+            Self::Debug => "SEAWORTHY_DEBUG",
+        }
+    }
+
+    /// Returns the line that offers a command for it.
+    #[must_use]
+    pub fn line(self, command: &str) -> String {
+        format!("{}: {command}", self.verb())
+    }
+}
 
 /// What it takes to replay a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -54,6 +109,12 @@ impl Replay {
             (None, None, seed) => seed.into_iter().collect(),
         };
         self.with_options(verb, words)
+    }
+
+    /// Returns the lines that offer these tools for the run.
+    #[must_use]
+    pub fn inspection_lines(&self, tools: &[Tool], seed: Option<u64>) -> Vec<String> {
+        tools.iter().map(|tool| tool.line(&self.command(tool.verb(), seed))).collect()
     }
 
     fn with_options(&self, verb: &str, subject: Vec<String>) -> String {

@@ -16,7 +16,7 @@ pub use crate::compat::in_report::*;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use caveats::{Sentences, below_verdict, is_warning_of_runs};
-pub use command::Replay;
+pub use command::{Replay, Tool};
 pub use command::{argument, quoted};
 pub use conditions::{Conditions, changed_settings, milder_disk};
 pub use json::{SCHEMA_VERSION, document, run_json};

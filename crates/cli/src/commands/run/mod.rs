@@ -10,7 +10,7 @@ use crate::input::subject::{self, seed_in};
 use crate::nodes::Nodes;
 use crate::reports::junit::{self, Package, Properties};
 use crate::reports::overview::CaveatOverview;
-use crate::reports::play::{Play, announce, next_command, verdict};
+use crate::reports::play::{Play, announce, next_command, verdict_with_tools};
 use crate::reports::seeds;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
@@ -246,14 +246,11 @@ fn run_one(
                     output.line(&line)?;
                 }
             }
+            play.print(&played, &notes, next, context, output)?;
             if args.format == Format::Text
                 && let Some(kind) = sweep.withheld.first()
             {
-                play.print(&played, &notes, None, context, output)?;
                 sweep::propose_entry(sweep.known.accepted, &kind.finding, output)?;
-                next.map_or(Ok(()), |command| output.next(&command))?;
-            } else {
-                play.print(&played, &notes, next, context, output)?;
             }
             if is_known && args.format == Format::Text {
                 output.line(&sweep::row(sweep))?;
@@ -293,7 +290,7 @@ impl Totals {
 
     /// Keeps the runs of a scenario that are shown in full after the list.
     fn keep_examples(&mut self, sweep: &Sweep<'_>, output: &Output) {
-        let text = |outcome| verdict(&sweep.subject.scenario, &sweep.subject.replay, outcome, &[], output);
+        let text = |outcome| verdict_with_tools(sweep.subject, outcome, &[], output);
         if self.verdicts.len() < SHOWN_MAX {
             self.verdicts.extend(sweep.failures.first().or(sweep.first_undecided.as_ref()).map(text));
         }

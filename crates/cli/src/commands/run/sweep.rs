@@ -1,7 +1,7 @@
 //! The sums of the runs of one scenario, as text and JSON.
 
 use crate::context::Context;
-use crate::reports::play::{all_as, look_at_warning, next_command, verdict};
+use crate::reports::play::{all_as, look_at_warning, next_command, verdict_with_tools};
 use crate::reports::{capsules, overview};
 use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
@@ -110,7 +110,7 @@ pub(super) fn print(
     context: &Context,
     output: &mut Output,
 ) -> std::io::Result<()> {
-    let Subject { scenario, replay, .. } = sweep.subject;
+    let subject = sweep.subject;
     let lost = if is_last { context.loss_warning() } else { None };
     if output.quiet && !sweep.needs_attention() && lost.is_none() {
         return Ok(());
@@ -121,16 +121,16 @@ pub(super) fn print(
     for (index, outcome) in sweep.failures.iter().enumerate() {
         if output.verbose || sweep.failures[..index].iter().all(|other| property(other) != property(outcome))
         {
-            print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
+            print_result(&verdict_with_tools(subject, outcome, &[], output), true, output)?;
         }
     }
 
     for kind in &sweep.withheld {
-        print_result(&verdict(scenario, replay, &kind.first, &[], output), true, output)?;
+        print_result(&verdict_with_tools(subject, &kind.first, &[], output), true, output)?;
         propose_entry(sweep.known.accepted, &kind.finding, output)?;
     }
     if let Some(outcome) = &sweep.first_undecided {
-        print_result(&verdict(scenario, replay, outcome, &[], output), true, output)?;
+        print_result(&verdict_with_tools(subject, outcome, &[], output), true, output)?;
     }
 
     let caveats = sweep.caveat_lines().into_iter().filter(|line| !line.kind.is_about_node());
@@ -148,8 +148,10 @@ pub(super) fn print(
         return Ok(());
     }
 
-    let of_failure = sweep.examples().next().and_then(|outcome| next_command(sweep.subject, outcome));
-    let next = of_failure.or_else(|| look_at_warning(&sweep.caveats, replay));
+    let next = match sweep.examples().next() {
+        Some(outcome) => next_command(subject, outcome),
+        None => look_at_warning(&sweep.caveats, &subject.replay),
+    };
     next.map_or(Ok(()), |command| output.next(&command))
 }
 

@@ -15,7 +15,7 @@ use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, 
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::report::{self, Conditions, Replay};
+use seaworthy_failure::report::{self, Conditions, Replay, Tool};
 use seaworthy_failure::save::{self, Destination};
 use seaworthy_failure::search::{Accepted, ReplayedFailure, Review};
 use seaworthy_failure::words::shown;
@@ -38,6 +38,8 @@ pub(crate) struct FailureKind<'a> {
     pub(crate) saved: Option<SavedCapsule>,
     /// The run of its minimal reproduction, if an entry could be about it.
     minimal: Option<Box<FailedRun>>,
+    /// Whether a signal or the deadline has left its capsule without a fully shrunk run.
+    is_shrink_unfinished: bool,
     /// The result of the search for its harm, if there was one.
     pub(super) harm: Option<harm::Report>,
 }
@@ -54,6 +56,7 @@ impl<'a> FailureKind<'a> {
             line,
             saved: None,
             minimal: None,
+            is_shrink_unfinished: false,
             harm: None,
         }
     }
@@ -180,15 +183,12 @@ impl<'a> FailureKind<'a> {
         }
     }
 
-    /// Returns the command that explains the failure, if this program can replay it.
-    pub(super) fn explain(&self, context: &Context) -> Option<String> {
-        let run = self.replayed.as_ref().filter(|run| run.outcome.violation().is_some())?;
+    /// Returns the lines that explain and debug the failure, if this program can replay it.
+    pub(super) fn inspection_lines(&self, context: &Context) -> Vec<String> {
+        let Some(run) = &self.replayed else { return Vec::new() };
         let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
-        Some(
-            capsule
-                .map_or_else(|| self.replay.clone(), |path| context.replay_of(path))
-                .command("explain", Some(run.outcome.seed)),
-        )
+        let replay = capsule.map_or_else(|| self.replay.clone(), |path| context.replay_of(path));
+        replay.inspection_lines(Tool::all_for(&run.outcome), Some(run.outcome.seed))
     }
 
     /// Runs the minimal reproduction of a whole server, and returns its conditions as JSON.
@@ -291,16 +291,7 @@ pub(super) fn replay<'a>(
         replay.mutation = None;
     }
     let line = replay.line(found.seed.0, &Fingerprint::of(&run.outcome));
-    Ok(FailureKind {
-        group,
-        accepted: input.accepted,
-        replayed: Some(run),
-        replay,
-        line,
-        saved: None,
-        minimal: None,
-        harm: None,
-    })
+    Ok(FailureKind { replayed: Some(run), line, ..FailureKind::recorded(group, &replay, input.accepted) })
 }
 
 /// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal or the deadline it is not
@@ -317,8 +308,11 @@ pub(super) fn save(
     }
 
     let mut minimal = None;
+    let mut is_unfinished = false;
     let shrink = |capsule: &mut Capsule| {
+        let earlier = capsule.story.clone();
         if !shrinks(args, input, one) {
+            is_unfinished = wants_shrink(args, one) && earlier.is_none();
             return Ok(());
         }
         match capsules::shrink_until(input.stop_condition(), capsule, &run.recordings, output) {
@@ -329,6 +323,12 @@ pub(super) fn save(
             Err(error) => return Err(error),
             Ok(_) => {}
         }
+        if input.stop_condition()() {
+            // Half a shrink must not replace the result of an earlier one.
+            is_unfinished = earlier.is_none();
+            capsule.story = earlier.or_else(|| capsule.story.take());
+        }
+
         let _watching = input.stop.watch(&run.scenario);
         match input.stop.unless_abandoned(input.accepted.review(capsule, &run.recordings))? {
             Some(Review::Kept(run)) => minimal = run,
@@ -348,6 +348,7 @@ pub(super) fn save(
     let saved = input.stop.unless_abandoned(saved)?.flatten();
     one.saved = saved.map(|saved| SavedCapsule::of(saved, output));
     one.minimal = minimal;
+    one.is_shrink_unfinished = is_unfinished;
     Ok(())
 }
 
@@ -360,17 +361,14 @@ fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>)
     wants_shrink(args, one) && !input.stop_condition()()
 }
 
-/// Prints the command that shrinks a failure, if the deadline has prevented or ended that.
-pub(super) fn offer_shrink(
-    args: &ReportOptions,
-    input: &ReportInput<'_>,
-    one: &FailureKind<'_>,
-    output: &mut Output,
-) {
-    let Some(SavedCapsule { path: Some(path), .. }) = &one.saved else { return };
-    if input.deadline.is_some() && wants_shrink(args, one) && !shrinks(args, input, one) {
+/// Prints the command that shrinks a failure, if a signal or the deadline has prevented or ended that.
+pub(super) fn offer_shrink(input: &ReportInput<'_>, one: &FailureKind<'_>, output: &mut Output) {
+    let Some(SavedCapsule { capsule, path: Some(path), .. }) = &one.saved else { return };
+    if one.is_shrink_unfinished {
+        let why = if input.stop.is_set() { "interrupted before it could" } else { "no time is left to" };
+        let further = if capsule.story.is_some() { " further" } else { "" };
         let command = input.nodes.context.replay_of(path).command("shrink", None);
-        output.info(&format!("no time is left to shrink the failure; to do that: {command}"));
+        output.info(&format!("{why} shrink the failure{further}; to do that: {command}"));
     }
 }
 

@@ -172,11 +172,12 @@ pub(crate) fn print_report(
             print_saved(&one, results, defers_finding, output)?;
         }
 
-        offer_shrink(args, input, &one, output);
+        offer_shrink(input, &one, output);
 
         one.harm = find_harm(args, input, &one, output)?;
         if args.format == Format::Text {
             print_harm_and_entry(&one, results, output)?;
+            output.offer(&one.inspection_lines(input.nodes.context))?;
         }
         failures.push(one);
     }
@@ -201,10 +202,6 @@ pub(crate) fn print_report(
         print_pass(results, input, &known, output)?;
     } else {
         print_totals(results, &groups, output)?;
-        failures
-            .iter()
-            .find_map(|kind| kind.explain(input.nodes.context))
-            .map_or(Ok(()), |command| output.next(&command))?;
     }
 
     if let Some(path) = &args.junit {

@@ -121,7 +121,7 @@ fn printed_commands_build_the_package_again_and_a_file_never_chooses_one() {
     let mut fuzz = program(package.path(), "fuzz --mutation dies --seed 1 --runs 5 --jobs 1 --go");
     let found = CommandOutput::of(fuzz.arg("my raft")).ends(1, &["as requested", " --go './my raft'"]);
     follow(&package, &found, "replay: ").ends(1, &["as requested"]);
-    follow(&package, &found, "next: ").ends(0, &["as requested"]);
+    follow(&package, &found, "explain: ").ends(0, &["as requested"]);
 
     let without_go = |arguments| CommandOutput::of(program(package.path(), arguments).env("PATH", ""));
     without_go("explain").ends(3, &["has no node `idle@3`", "--go"]);

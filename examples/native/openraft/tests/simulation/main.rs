@@ -34,8 +34,8 @@ fn the_scenarios_pass() {
 }
 
 proptest! {
-    // `PROPTEST_CASES=1000 cargo test` runs more. Without a regression file, cases share their starts.
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(30) })]
+    // `PROPTEST_CASES=1000 cargo test` runs more.
+    #![proptest_config(cases(30))]
 
     #[test]
     fn keys_survive_random_faults(scenario in store().search()) {

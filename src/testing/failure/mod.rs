@@ -1,17 +1,17 @@
-//! The message of a failed test: the finding, the decisive events, the files that were written, and the line
-//! that replays it.
+//! The message of a failed test: the finding, the decisive events, the files that were written, and the lines
+//! that explain, debug and replay it.
 
-use super::command::TestCommand;
+mod lines;
+
 use super::environment::NamedRun;
 use super::explanation::{ExplainedRun, conditions, events, is_between_replicas};
 use super::replay::{self, RunNumber, Source};
-use super::{determinism, environment, used_seeds};
+use super::{determinism, environment, inspection};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict, build};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::Scope;
 use crate::report::page::Heading;
-use crate::report::{self, Replay, page};
+use crate::report::{self, Replay, Tool, page};
 use crate::scenario::{Scenario, Seed};
 use crate::shrink::{EVENTS_MAX, Progress};
 use crate::text::escaped;
@@ -20,6 +20,7 @@ use crate::violation::{Facts, Property, Violation};
 use core::cell::Cell;
 use core::fmt::Display;
 use core::panic::Location;
+use lines::program;
 use seaworthy_failure::determinism::needs_replay;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{Destination, Saved, save};
@@ -61,7 +62,17 @@ struct Identity {
     property: Property,
 }
 
-/// A failure that was shrunk and written.
+/// The capsule of a failure, and the parts of its message.
+pub(super) struct WrittenFailure {
+    capsule: PathBuf,
+    /// The finding, its events and its files.
+    pub(super) lines: Vec<String>,
+    /// The lines that explain and debug it.
+    pub(super) offers: Vec<String>,
+    replay: String,
+}
+
+/// A failure that the running test has reported.
 struct ReportedFailure {
     identity: Identity,
     digest: u64,
@@ -123,15 +134,18 @@ impl Failure<'_> {
 
     /// Shrinks a run that has not met its expectation, writes capsule and report, and returns the message.
     pub(crate) fn of_outcome(&self, outcome: &Outcome) -> String {
+        inspection::open_failure(self.scenario, self.limits, &self.recordings);
+        let without_file = |finding: String| {
+            let offers = self.offers_for_test(Tool::all_for(outcome), None).join("\n");
+            format!("{finding}\n{offers}\nreplay: {}", self.line_with_digest(outcome.digest))
+        };
         if outcome.verdict == Verdict::Undecided {
-            let lines = report::verdict_lines(self.scenario, outcome).join("\n");
-            return format!("{lines}\nreplay: {}", self.line_with_digest(outcome.digest));
+            return without_file(report::verdict_lines(self.scenario, outcome).join("\n"));
         }
 
         let Some(violation) = outcome.violation() else { return self.of_missing_violation(outcome) };
         if let Some(Facts::TestFailed { message }) = violation.facts.as_deref() {
-            let lines = message.lines().map(report::clipped).collect::<Vec<_>>().join("\n  ");
-            return format!("{lines}\nreplay: {}", self.line_with_digest(outcome.digest));
+            return without_file(message.lines().map(report::clipped).collect::<Vec<_>>().join("\n  "));
         }
 
         let identity = Identity {
@@ -151,8 +165,9 @@ impl Failure<'_> {
                     "this case breaks {}, as an earlier one did:\n{}",
                     violation.property, earlier.message
                 ),
-                None => match self.shrink_and_write(outcome, violation) {
-                    Ok((capsule, message)) => {
+                None => match self.shrink_and_write(outcome) {
+                    Ok(WrittenFailure { capsule, lines, offers, replay }) => {
+                        let message = format!("{}\nreplay: {replay}", [lines, offers].concat().join("\n"));
                         reported.push(ReportedFailure {
                             identity,
                             digest: outcome.digest,
@@ -168,14 +183,19 @@ impl Failure<'_> {
         message
     }
 
-    /// Returns the path of the capsule and the message.
-    fn shrink_and_write(
-        &self,
-        outcome: &Outcome,
-        violation: &Violation,
-    ) -> Result<(PathBuf, String), Unavailable> {
+    /// Returns the message about a run that has no verdict.
+    pub(crate) fn of_no_verdict(&self, why: &Unavailable) -> String {
+        inspection::open_failure(self.scenario, self.limits, &self.recordings);
+        let offer = self.offers_for_test(&[Tool::Explain], None).concat();
+        format!("{why}\n{offer}\nreplay: {}", self.line_without_file())
+    }
+
+    /// Shrinks a run that has a violation, and writes its capsule and its report.
+    pub(super) fn shrink_and_write(&self, outcome: &Outcome) -> Result<WrittenFailure, Unavailable> {
+        let violation = outcome.violation().expect("the run has a violation");
         let mut lines = Vec::new();
         let shrink = |capsule: &mut Capsule| {
+            capsule.test = self.test();
             lines = self.shrink_and_explain(capsule, outcome, violation)?;
             Ok(())
         };
@@ -186,6 +206,10 @@ impl Failure<'_> {
         let saved = save(self.scenario, outcome, self.limits, &self.recordings, destination, shrink)?;
         let Saved { capsule, path, page } = saved.expect("the run has a violation");
 
+        let offers = match &path {
+            Ok(path) => self.offers_for_file(path, outcome),
+            Err(_) => self.offers_for_test(Tool::all_for(outcome), None),
+        };
         let mut line = file_line("capsule", path);
         // The two sizes do not count the events of the liveness check alike.
         if let Some(reproduction) =
@@ -197,16 +221,8 @@ impl Failure<'_> {
         lines.push(line);
 
         lines.extend(page.transpose().map(|written| file_line("report", written)));
-        lines.push(format!("replay: {}", self.replay_of(&capsule)));
-        Ok((self.folder.join(capsule.file_name()), lines.join("\n")))
-    }
-
-    /// Returns the line that replays a capsule.
-    fn replay_of(&self, capsule: &Capsule) -> String {
-        let path = self.folder.join(capsule.file_name());
-        self.replay(&path, capsule.digest.digest, |path| {
-            Replay { capsule: Some(path), ..program() }.command("replay", None)
-        })
+        let replay = self.replay_of(&capsule);
+        Ok(WrittenFailure { capsule: self.folder.join(capsule.file_name()), lines, offers, replay })
     }
 
     /// Shrinks a capsule, several times if the code is not deterministic. Returns the lines of its finding.
@@ -217,7 +233,7 @@ impl Failure<'_> {
         violation: &Violation,
     ) -> Result<Vec<String>, Unavailable> {
         let skips = self.scenario.attachments.get::<SkipsShrinking>().is_some();
-        if !environment::shrinks().unwrap_or(!skips) {
+        if !environment::shrinks().unwrap_or(!skips) || capsule.lacks_verdict() {
             return self.explain(capsule, violation);
         }
 
@@ -227,7 +243,8 @@ impl Failure<'_> {
             // failed write.
             drop(capsule::keep(self.folder, capsule));
             environment::warn(&format!("found a violation of {}, and shrinks it", violation.property));
-            for line in report::finding(violation) {
+            let offers = self.offers_for_file(&self.folder.join(capsule.file_name()), outcome);
+            for line in report::finding(violation).into_iter().chain(offers) {
                 environment::print(&line);
             }
             environment::print(&format!("replay: {}", self.replay_of(capsule)));
@@ -292,6 +309,8 @@ impl Failure<'_> {
 
     /// Writes the scenario and the report of a failed run that is not shrunk, and returns the message.
     pub(crate) fn write_whole_run(&self, outcome: &Outcome, violation: &Violation, kept: &Kept) -> String {
+        inspection::open_failed_assertion(self.scenario, self.limits, outcome, kept);
+
         let name = match self.source {
             Source::WholeTest(seed) => format!("{}-{}.json", environment::scenario_name(), Seed(seed)),
             Source::Seed(_) | Source::File => format!("{}.json", environment::scenario_name()),
@@ -308,6 +327,7 @@ impl Failure<'_> {
         lines.extend(conditions(self.scenario, outcome, None));
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &steps_only.to_text())));
         lines.push(file_line("report", page::write(path.with_extension("html"), kept, &about)));
+        lines.extend(self.offers_for_test(Tool::ALL, Some(&path)));
         lines.push(format!("replay: {replay}"));
         lines.join("\n")
     }
@@ -321,53 +341,9 @@ impl Failure<'_> {
 
         let mut lines = report::verdict_lines(self.scenario, outcome);
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &self.scenario.to_json())));
+        lines.extend(self.offers_for_file(&self.folder.join(&name), outcome));
         lines.push(format!("replay: {replay}"));
         lines.join("\n")
-    }
-
-    /// Returns the line that replays the failure in a file.
-    /// Without a seed and code of the user, that is the program's `command`.
-    fn replay(&self, file: &Path, digest: u64, command: impl FnOnce(PathBuf) -> String) -> String {
-        if self.source == Source::File && !needs_test(self.scenario) {
-            command(absolute(file))
-        } else {
-            self.test_line(file, digest)
-        }
-    }
-
-    /// Returns the line that runs the test again. `file` holds the run.
-    fn test_line(&self, file: &Path, digest: u64) -> String {
-        match self.source {
-            Source::File => self.command().expecting(NamedRun::only(digest)).with_file(file),
-            Source::Seed(_) | Source::WholeTest(_) => self.line_with_digest(digest),
-        }
-    }
-
-    fn line_with_digest(&self, digest: u64) -> String {
-        let run = self.number.note_failure(self.source, digest);
-        self.line_of(&self.command().expecting(run))
-    }
-
-    /// Returns the line for a failure that has no digest, such as a mistake in the test.
-    pub(crate) fn line_without_file(&self) -> String {
-        self.line_of(&self.command())
-    }
-
-    fn line_of(&self, command: &TestCommand) -> String {
-        match self.source {
-            Source::Seed(seed) => command.with_seed(seed),
-            Source::WholeTest(_) | Source::File => command.line(),
-        }
-    }
-
-    fn command(&self) -> TestCommand {
-        let mut command = command_of(self.scenario);
-        // A search skips the copies of a replayed case. Only proptest can skip those of other tests.
-        let is_of_search = self.scenario.attachments.get::<Scope>().is_some();
-        if matches!(self.source, Source::Seed(_)) && used_seeds::is_drawn() && !is_of_search {
-            command.set("PROPTEST_CASES", "1");
-        }
-        command
     }
 
     fn finding(&self, violation: &Violation) -> Vec<String> {
@@ -394,15 +370,6 @@ fn print_progress(progress: Progress, runs_max: Option<u64>) {
 /// Returns whether a scenario runs code that the program `seaworthy` does not have.
 pub(crate) const fn needs_test(scenario: &Scenario) -> bool {
     scenario.implementation.is_some() || !scenario.test_code.is_empty()
-}
-
-/// Returns the command that runs the test of a scenario.
-pub(crate) fn command_of(scenario: &Scenario) -> TestCommand {
-    scenario.attachments.get().cloned().unwrap_or_default()
-}
-
-fn program() -> Replay {
-    Replay { program: "seaworthy".to_string(), ..Replay::default() }
 }
 
 /// Returns the line that names a file, or says why it is missing.
