@@ -131,15 +131,17 @@ impl Capsule {
         let other = &reproduction.scenario.mutation;
         let property = self.violation.property;
 
+        // An earlier version may have made one of the two, with a signature that says less.
+        let [whole, minimal] = [&self.violation, &reproduction.violation].map(Violation::signature);
+        let is_same_failure = whole.covers(&minimal) || minimal.covers(&whole);
+
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))
         } else if reproduction.scenario.implementation != self.scenario.implementation {
             Err("names another `implementation` than its `scenario`".to_string())
         } else if reproduction.scenario.expect != Expect::Violation(property) {
             Err(format!("does not expect a violation of {property}"))
-        } else if self.sim_version == SIM_VERSION
-            && reproduction.violation.signature() != self.violation.signature()
-        {
+        } else if self.sim_version == SIM_VERSION && !is_same_failure {
             // Another version may have other rules.
             let broke = reproduction.violation.first_line();
             Err(format!("has another violation ({}: {broke})", reproduction.violation.property))

@@ -128,10 +128,10 @@ fn figures(results: &CampaignResults) -> impl Iterator<Item = &RunFigures> {
 
 fn changed_failures(results: &CampaignResults, baseline: &CampaignResults) -> Vec<ChangedFailure> {
     let mut kinds: BTreeMap<&Option<Signature>, ChangedFailure> = BTreeMap::new();
-    for failed in results.failed().filter(|failed| lacks(baseline, failed)) {
+    for failed in results.failed().filter(|failed| lacks(baseline, failed, |old| is_alike(old, failed))) {
         kinds.entry(&failed.signature).or_default().only_now.push(failed.seed);
     }
-    for failed in baseline.failed().filter(|failed| lacks(results, failed)) {
+    for failed in baseline.failed().filter(|failed| lacks(results, failed, |new| is_alike(failed, new))) {
         kinds.entry(&failed.signature).or_default().only_before.push(failed.seed);
     }
 
@@ -143,15 +143,20 @@ fn changed_failures(results: &CampaignResults, baseline: &CampaignResults) -> Ve
     kinds.into_values().collect()
 }
 
+/// Returns whether a run fails `now` as it did `before`, when its signature may have said less.
+fn is_alike(before: &FailedRun, now: &FailedRun) -> bool {
+    match (&before.signature, &now.signature) {
+        (Some(stored), Some(found)) => stored.covers(found),
+        (stored, found) => stored == found,
+    }
+}
+
 /// Returns whether these results have made a run that failed elsewhere, without that failure.
-fn lacks(results: &CampaignResults, failed: &FailedRun) -> bool {
+fn lacks(results: &CampaignResults, failed: &FailedRun, is_same: impl Fn(&FailedRun) -> bool) -> bool {
     let size = results.campaign().runs_per_chunk();
     results.chunk(failed.run / size).is_some_and(|chunk| {
         failed.run % size < chunk.runs
-            && chunk
-                .failed
-                .iter()
-                .all(|other| (other.run, &other.signature) != (failed.run, &failed.signature))
+            && chunk.failed.iter().all(|other| other.run != failed.run || !is_same(other))
     })
 }
 

@@ -98,3 +98,18 @@ fn a_baseline_may_have_another_node_but_no_other_runs() {
     assert_eq!(obstacles(campaign("0x2")), ["seed 0x2 there, 0x1 here"]);
     assert_eq!(obstacles(Campaign { sim_version: 1, ..campaign("0x1") }).len(), 1);
 }
+
+#[test]
+fn a_baseline_without_fatal_lines_has_the_same_failures() {
+    let [stored, no_log, no_vote] = ["", ", with the fatal line: no log", ", with the fatal line: no vote"]
+        .map(|line| {
+            let mut chunk = results(1, 0..1, Some).chunk(0).unwrap().clone();
+            chunk.failed[0].signature =
+                Some(format!("no_panic: panicked: exit with status # (#){line}").into());
+            let mut results = CampaignResults::new(campaign("0x1"), None);
+            results.add(chunk).unwrap();
+            results
+        });
+    assert_eq!(Comparison::of(&no_log, &stored).failures, []);
+    assert_eq!(Comparison::of(&no_log, &no_vote).failures.len(), 2);
+}

@@ -12,11 +12,60 @@ const ROUTINE: [&str; 6] = ["trace", "trc", "debug", "dbg", "info", "inf"];
 const WARNINGS: [&str; 3] = ["warn", "warning", "wrn"];
 const ERRORS: [&str; 6] = ["error", "err", "fatal", "ftl", "panic", "dpanic"];
 
+/// The levels with which a program ends.
+const FATAL: [&str; 8] = ["fatal", "ftl", "fata", "panic", "dpanic", "crit", "critical", "emerg"];
+
+/// The most words before a level in capitals, such as the name of a thread.
+const WORDS_BEFORE_LEVEL_MAX: usize = 4;
+
 /// The most characters of [`LogLine::reason`].
 const REASON_MAX: usize = 300;
 
 /// The most fields that are cut off to make a line valid JSON.
 const CUTS_MAX: usize = 64;
+
+/// How grave a [`LogLine`] is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Severity {
+    /// Information, or less.
+    Routine,
+    /// A warning.
+    Warning,
+    /// An error.
+    Error,
+    /// An error with which the program ends.
+    Fatal,
+}
+
+impl Severity {
+    fn named(level: &str) -> Option<Self> {
+        let all: [(&[&str], Self); 4] = [
+            (&FATAL, Self::Fatal),
+            (&ERRORS, Self::Error),
+            (&WARNINGS, Self::Warning),
+            (&ROUTINE, Self::Routine),
+        ];
+        let level = level.to_lowercase();
+        all.into_iter().find(|(names, _)| names.contains(&level.as_str())).map(|(_, severity)| severity)
+    }
+
+    /// Reads the letter with which glog (`F0131 12:00:00`) and capnslog (`C | `) begin a line.
+    fn of_letter(line: &str) -> Option<Self> {
+        let (letter, rest) = line.split_at_checked(1)?;
+        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+        if ![4, 8].contains(&digits) && !rest.starts_with(" | ") {
+            return None;
+        }
+
+        match letter {
+            "F" | "C" => Some(Self::Fatal),
+            "E" => Some(Self::Error),
+            "W" => Some(Self::Warning),
+            "I" | "N" | "D" => Some(Self::Routine),
+            _ => None,
+        }
+    }
+}
 
 /// A line of a server's log, without its time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,10 +121,41 @@ impl LogLine {
         Vec::from_iter(level.chain([self.message_and_error()]).chain(self.fields.clone())).join(" ")
     }
 
+    /// Returns the level of the line, if it has one. It knows more forms than [`Self::is_error`], which
+    /// cannot change because digests and stored signatures depend on it.
+    #[must_use]
+    pub fn severity(&self) -> Option<Severity> {
+        let text = self.level.as_ref().unwrap_or(&self.message);
+        let words = text.split(|letter: char| !letter.is_alphabetic() && !"_-".contains(letter));
+        let mut words = words.filter(|word| word.contains(char::is_alphabetic) && *word != "level");
+        let first = words.next()?;
+        let mut in_capitals =
+            words.take(WORDS_BEFORE_LEVEL_MAX).filter(|it| !it.contains(char::is_lowercase));
+
+        Severity::of_letter(text)
+            .or_else(|| Severity::named(first))
+            .or_else(|| in_capitals.find_map(Severity::named))
+    }
+
+    /// Returns whether a printed line begins the stack of a goroutine: `goroutine 1 [running]:`.
+    #[must_use]
+    pub fn begins_stack(line: &str) -> bool {
+        line.starts_with("goroutine ") && line.ends_with("]:")
+    }
+
+    /// Returns whether a printed line is a part of a stack, as Go and Java print them.
+    #[must_use]
+    pub fn is_of_stack(line: &str) -> bool {
+        let is_function = |name: &str| name == "panic" || (name.contains('.') && !name.contains(' '));
+        let is_call = line.ends_with(')') && line.split_once('(').is_some_and(|(name, _)| is_function(name));
+        let is_source = line.starts_with('\t') && [".go:", ".s:", "\tat "].iter().any(|it| line.contains(it));
+        is_call || is_source || line.starts_with("created by ") || Self::begins_stack(line)
+    }
+
     /// Returns whether the line is a warning or worse.
     #[must_use]
     pub fn is_problem(&self) -> bool {
-        self.has_level(&WARNINGS) || self.is_error()
+        self.severity() >= Some(Severity::Warning)
     }
 
     /// Returns whether the line is an error or worse.
@@ -117,7 +197,7 @@ fn without_time(mut line: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::LogLine;
+    use super::{LogLine, Severity};
 
     #[test]
     fn lines_of_the_usual_loggers_lose_their_times_and_keep_their_levels() {
@@ -142,6 +222,22 @@ mod tests {
             let read = LogLine::parse(line);
             assert_eq!(read.text().as_str(), text);
             assert_eq!(read.is_problem(), is_problem);
+        }
+    }
+
+    #[test]
+    fn a_level_is_a_first_word_an_early_word_in_capitals_or_a_letter() {
+        for (line, severity) in [
+            ("F0101 00:00:01.000000 volume.go:7 no index", Some(Severity::Fatal)),
+            ("I0101 00:00:01.000000 a.go:7 ERROR count 0", Some(Severity::Routine)),
+            ("2024-01-01 00:00:01.5 C | etcdmain: no WAL", Some(Severity::Fatal)),
+            ("12:00:01 [main] ERROR Store - no log", Some(Severity::Error)),
+            ("INFO peer says FATAL", Some(Severity::Routine)),
+            ("no fatal error", None),
+            ("panic_on_error = true", None),
+            ("é", None),
+        ] {
+            assert_eq!(LogLine::parse(line).severity(), severity, "{line}");
         }
     }
 }

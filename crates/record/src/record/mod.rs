@@ -24,7 +24,7 @@ pub use client::{Action, Bytes, Call, Outcome, Return};
 pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
-pub use log_line::LogLine;
+pub use log_line::{LogLine, Severity};
 pub use note::Note;
 pub use outside::{Answer, ClientNote, Found, LeaseAction, Pair, Request, StreamEntry, Transaction};
 pub use program::{

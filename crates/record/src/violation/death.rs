@@ -1,6 +1,7 @@
 //! The words for the death of a process.
 
 use super::old_texts;
+use super::quotes::{FATAL_LINE, first_line};
 use sim_core::DeathKind;
 
 /// The tense of a verb.
@@ -42,6 +43,16 @@ pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> Str
     let kind = kind.unwrap_or_else(|| old_texts::death_kind(message));
     let (label, verbs) = death_words(kind).unwrap_or(("panic: ", ["panics: ", "panicked: "]));
     let detail = message.strip_prefix(label).unwrap_or(message);
+    let verb = verbs[tense as usize];
 
-    [verbs[tense as usize], detail].concat()
+    match detail.split_once(FATAL_LINE) {
+        // The other lines that the message quotes are no reason: a banner, or the end of a stack.
+        Some((before, line)) if kind == DeathKind::Exit => {
+            let status = before.split([':', ',']).next().unwrap_or_default();
+            format!("{verb}{status}: {line}")
+        }
+        // A logger panics with its message, and logs the error too.
+        Some((before, line)) if line.contains(first_line(before)) => [verb, line].concat(),
+        _ => [verb, detail].concat(),
+    }
 }

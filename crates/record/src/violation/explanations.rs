@@ -1,7 +1,7 @@
 //! The fields of [`Facts`] that only explain a violation, and do not identify it.
 
 use super::kind::without_numbers;
-use super::{Detail, Facts};
+use super::{Detail, Facts, quotes};
 
 impl Facts {
     /// Returns the facts without the explanations that neither a signature nor a replay depends on.
@@ -29,7 +29,10 @@ impl Facts {
             }
             Self::PositionWentBack { anomaly, .. } | Self::EntryLost { anomaly, .. } => *anomaly = None,
             Self::EntryInvented { refused, .. } | Self::ValueInvented { refused, .. } => *refused = None,
-            Self::Panicked { death, .. } => *death = None,
+            Self::Panicked { death, message, .. } => {
+                *death = None;
+                message.truncate(quotes::without_fatal_line(message).len());
+            }
             Self::NoService { operation, .. } | Self::NotRestarted { operation, .. } => *operation = None,
             Self::Undecided { applied, .. } => *applied = None,
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),

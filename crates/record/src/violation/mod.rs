@@ -55,7 +55,7 @@ pub use parts::{
 };
 pub use phrases::{configuration, duration, node_list};
 pub use property::Property;
-pub use quotes::{EARLIER_ERROR, FIRST_ERROR, FURTHER_LINES, ROOT_CAUSE};
+pub use quotes::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, FURTHER_LINES, ROOT_CAUSE};
 pub use signature::Signature;
 
 use kind::Kind;
@@ -134,7 +134,13 @@ impl Violation {
         if let Some(Facts::NoVerdict { hindrance, what }) = self.own_facts() {
             return hindrance.signature(what);
         }
-        self.kind().map_or_else(|| Signature::new(old_texts::signature(self)), |kind| kind.signature())
+        let Some(kind) = self.kind() else { return Signature::new(old_texts::signature(self)) };
+        self.fatal_line().map_or_else(|| kind.signature(), |line| kind.signature().with_fatal_line(line))
+    }
+
+    fn fatal_line(&self) -> Option<&str> {
+        let Facts::Panicked { message, .. } = self.own_facts()? else { return None };
+        message.split_once(FATAL_LINE).map(|(_, line)| line)
     }
 
     /// Returns how the node died, if the violation is its death.

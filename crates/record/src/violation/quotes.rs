@@ -7,6 +7,7 @@
 //! | `Error: "no log"` at an exit | `Error: ""` | `Error: 'no log'` |
 //! | an error shortly before an exit | nothing | it follows [`EARLIER_ERROR`] |
 //! | the cause of a general error at an exit | nothing | it follows [`FIRST_ERROR`] or [`ROOT_CAUSE`] |
+//! | a fatal line that is none of those | nothing | it follows the location and [`FATAL_LINE`] |
 //! | a random file name without a digit | the name | `#` |
 
 use super::{RuleId, file_names};
@@ -31,8 +32,18 @@ pub const ROOT_CAUSE: &str = ", whose cause is: ";
 /// sides of an assertion, so a signature leaves them out.
 pub const FURTHER_LINES: &str = "; further lines: ";
 
-/// Returns the message of a panic without what follows [`FURTHER_LINES`].
+/// What stands before the line of a server's log that says why it dies, if the message lacks that line. A
+/// signature has it last, so all before it is the signature that earlier versions have stored.
+pub const FATAL_LINE: &str = ", with the fatal line: ";
+
+/// Returns a message or a signature without [`FATAL_LINE`] and what follows it.
+pub(super) fn without_fatal_line(text: &str) -> &str {
+    text.split_once(FATAL_LINE).map_or(text, |(before, _)| before)
+}
+
+/// Returns the message of a panic without what follows [`FURTHER_LINES`] or [`FATAL_LINE`].
 pub(super) fn first_line(message: &str) -> &str {
+    let message = without_fatal_line(message);
     message.split_once(FURTHER_LINES).map_or(message, |(first, _)| first)
 }
 
@@ -137,8 +148,8 @@ fn with_first_line(rule: RuleId, signature: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use crate::violation::kind::Kind;
-    use crate::violation::{Facts, Signature};
-    use sim_core::Span;
+    use crate::violation::{FATAL_LINE, Facts, Signature, Violation};
+    use sim_core::{DeathKind, ProcessId, Span, Stamp, VirtualTime};
 
     fn of_panic(message: &str) -> Signature {
         let facts = Facts::Panicked { message: message.into(), location: "db.go:60".into(), death: None };
@@ -231,5 +242,29 @@ mod tests {
     #[test]
     fn the_further_lines_of_a_panic_are_no_part_of_its_signature() {
         assert_eq!(of_panic("panic: no; log; further lines: left: Leader"), of_panic("panic: no; log"));
+    }
+
+    #[test]
+    fn a_fatal_line_tells_exits_apart_and_still_matches_what_was_stored_without_it() {
+        let exit = |message: String| {
+            let facts =
+                Facts::Panicked { message, location: "db.go:60".into(), death: Some(DeathKind::Exit) };
+            Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, Some(ProcessId(0)))
+        };
+
+        for last_line in ["", ": ==> Starting", ": an \"open quote", ": a; \tb"] {
+            let stored = exit(format!("exit with status 1{last_line}"));
+            let [found, other] = ["no log 7 in /a/.tmpabcdef", "no vote"]
+                .map(|line| exit(format!("exit with status 1{last_line}{FATAL_LINE}{line}")));
+            let signature = found.signature();
+
+            assert_eq!(other.headline(), "Node 0 exited with status 1: no vote (db.go:60)");
+            assert!(signature.as_str().ends_with("fatal line: no log # in /a/#"), "{signature}");
+            assert_eq!(Signature::from(signature.to_string()), signature);
+            assert!(stored.signature().covers(&signature) && found.has_same_facts(&stored));
+            assert!(!other.signature().covers(&signature) && !found.has_same_facts(&other));
+            assert!(!signature.covers(&stored.signature()));
+            assert!(!exit("exit with status 1: bye".into()).signature().covers(&signature));
+        }
     }
 }

@@ -1,7 +1,7 @@
 //! The signature of a violation: its `Kind` as one line of text, which files store.
 
-use super::kind::Kind;
-use super::{Property, RuleId, anomaly, old_texts, quotes};
+use super::kind::{Kind, without_numbers};
+use super::{Property, RuleId, anomaly, file_names, old_texts, quotes};
 use core::cmp::Ordering;
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -26,6 +26,11 @@ impl Signature {
         Self { text, stored: None }
     }
 
+    pub(super) fn with_fatal_line(self, line: &str) -> Self {
+        let line = file_names::without_random(&without_numbers(line));
+        Self::new(self.text + quotes::FATAL_LINE + &line)
+    }
+
     /// Returns the signature as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
@@ -33,19 +38,21 @@ impl Signature {
     }
 
     /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left out
-    /// the message of an error in JSON, some reasons for an exit, and the anomaly in the answers of a server.
+    /// the message of an error in JSON, some reasons for a death, and the anomaly in the answers of a server.
     /// Such a signature stands for any.
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
+        let plain = quotes::without_fatal_line(&found.text);
         self == found
             || found.refines(self)
-            || quotes::differ_only_in_json(&self.text, &found.text)
-            || quotes::differ_only_in_reason(&self.text, &found.text)
+            || quotes::differ_only_in_json(&self.text, plain)
+            || quotes::differ_only_in_reason(&self.text, plain)
     }
 
-    /// Returns whether it names an anomaly for which the `stored` signature stands.
+    /// Returns whether it names an anomaly or a fatal line for which the `stored` signature stands.
     pub(super) fn refines(&self, stored: &Self) -> bool {
-        anomaly::covers(&stored.text, &self.text)
+        let adds_line = self.text.split_once(quotes::FATAL_LINE).is_some_and(|(rest, _)| rest == stored.text);
+        adds_line || anomaly::covers(&stored.text, &self.text)
     }
 
     /// Returns whether it is a signature of this rule. That of a revision which went back also stands for the

@@ -29,7 +29,7 @@ use exits::LastLines;
 use leases::Leases;
 use replicas::Replicas;
 use sim_core::small_map::SmallMap;
-use sim_core::{DeathKind, PanicReport, ProcessId, Stamp, VirtualTime};
+use sim_core::{PanicReport, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeSet;
 use store::Store;
 use stream::{Content, Delivery, LastCrashes, StreamState, Watch};
@@ -448,7 +448,7 @@ impl Outside {
         self.last_lines.remove(&process);
     }
 
-    /// Reports an exit with its reason, if the process has just logged one.
+    /// Reports a death with its reason, if the process has just logged one.
     pub(super) fn died(
         &self,
         stamp: Stamp,
@@ -456,11 +456,9 @@ impl Outside {
         report: &PanicReport,
         violations: &mut Violations,
     ) {
-        if report.kind != Some(DeathKind::Exit) {
-            return;
-        }
+        let Some(kind) = report.kind else { return };
         let Some(lines) = self.last_lines.get(&process) else { return };
-        let message = lines.explain(&report.message, stamp.at);
+        let message = lines.explain_death(kind, &report.message, stamp.at);
         if message == report.message {
             return;
         }

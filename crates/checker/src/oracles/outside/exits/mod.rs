@@ -2,11 +2,15 @@
 //!
 //! The reason is the line that it prints as it exits. A server that first closes its files has logged the
 //! reason a little earlier, as an error. If that error lists its causes, or says only that the server ends,
-//! its cause is added.
+//! its cause is added. Stored signatures depend on these rules, so a reason that they miss comes after all
+//! that (`fatal_line.rs`).
+
+mod fatal_line;
 
 use crate::record::LogLine;
-use crate::violation::{EARLIER_ERROR, FIRST_ERROR, ROOT_CAUSE};
-use sim_core::{Span, VirtualTime};
+use crate::violation::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, ROOT_CAUSE};
+use fatal_line::Candidates;
+use sim_core::{DeathKind, Span, VirtualTime};
 use std::collections::VecDeque;
 
 /// How long, and how many lines, before an exit an error may be its reason.
@@ -28,12 +32,18 @@ pub(super) struct LastLines {
     is_in_causes: bool,
     /// The last of those causes, if they belong to the last line.
     root_cause: Option<Box<str>>,
+    candidates: Candidates,
 }
 
 impl LastLines {
     pub(super) fn add(&mut self, at: VirtualTime, line: &str) {
+        let is_indented = line.starts_with([' ', '\t']);
+        if !(is_indented && self.is_in_causes) {
+            self.candidates.add(at, line);
+        }
+
         // A logger may print a stack.
-        if line.starts_with([' ', '\t']) {
+        if is_indented {
             if self.is_in_causes {
                 self.root_cause = Some(without_ordinal(line.trim()).into());
             }
@@ -53,8 +63,24 @@ impl LastLines {
         self.root_cause = None;
     }
 
-    /// Adds to the message of an exit what the log says about its reason.
-    pub(super) fn explain(&self, message: &str, exit: VirtualTime) -> String {
+    /// Adds to the message of a death what the log says about its reason.
+    pub(super) fn explain_death(&self, kind: DeathKind, message: &str, at: VirtualTime) -> String {
+        let fatal = self.candidates.fatal(at);
+        let (mut text, line) = match kind {
+            DeathKind::Exit => (self.explain(message, at), fatal.or_else(|| self.candidates.error(at))),
+            DeathKind::Panic | DeathKind::Fatal => (message.to_string(), fatal),
+            _ => return message.to_string(),
+        };
+
+        if let Some(line) = line.filter(|line| !text.contains(line)) {
+            // A signature takes a tab for the sign of a stack.
+            text.extend([FATAL_LINE, &line.replace(char::is_control, " ")]);
+        }
+        text
+    }
+
+    /// Adds its last line and its last errors to the message of an exit.
+    fn explain(&self, message: &str, exit: VirtualTime) -> String {
         let mut text = message.to_string();
         let mut root_cause = None;
         if let Some((_, line)) = self.lines.back().filter(|(at, _)| *at == exit) {
@@ -137,7 +163,7 @@ mod tests {
             for line in lines {
                 last.add(VirtualTime::ZERO, line);
             }
-            assert_eq!(last.explain("exit", VirtualTime::ZERO), expected);
+            assert_eq!(last.explain_death(DeathKind::Exit, "exit", VirtualTime::ZERO), expected);
         }
     }
 
@@ -153,13 +179,52 @@ mod tests {
                 "Error: no store\n\nCaused by:\n    0: no log\n    1: bad sum\n\nStack backtrace:\n   0: run",
                 "Error: no store, whose cause is: bad sum",
             ),
+            ("Error: a\nCaused by:\n    0: error in b\n    1: c", "Error: a, whose cause is: c"),
             ("ERROR no peer\nCaused by:\n    refused\nERROR no log", "ERROR no log"),
         ] {
             let mut last = LastLines::default();
             for line in log.lines() {
                 last.add(VirtualTime::ZERO, line);
             }
-            assert_eq!(last.explain("exit", VirtualTime::ZERO), format!("exit: {expected}"));
+            assert_eq!(
+                last.explain_death(DeathKind::Exit, "exit", VirtualTime::ZERO),
+                format!("exit: {expected}")
+            );
         }
+    }
+
+    /// Returns the fatal line of a death that comes `delay` after a log.
+    fn fatal_line(kind: DeathKind, log: &str, delay: Span) -> Option<String> {
+        let mut last = LastLines::default();
+        for line in log.lines() {
+            last.add(VirtualTime::ZERO, line);
+        }
+        let message = last.explain_death(kind, "end", VirtualTime::ZERO.after(delay));
+        message.split_once(FATAL_LINE).map(|(_, line)| line.to_string())
+    }
+
+    #[test]
+    fn a_fatal_line_is_found_if_it_is_indented_or_far_from_the_end() {
+        let stacks =
+            "goroutine 1 [running]:\nmain.(*Store).open(0x1, 0x2)\n\t/a/main.go:7 +0x1\n\n".repeat(99);
+        let closing = "INFO closing a file\n".repeat(30);
+        for (log, expected) in [
+            ("==> Starting\n  2025-01-01T00:00:00Z [ERROR] no id\n  [INFO] bye".into(), "[ERROR] no id"),
+            (format!("F0101 00:00:01 a.go:7 no index\n{stacks}"), "F0101 00:00:01 a.go:7 no index"),
+            (format!("no index\n{stacks}"), "no index"),
+            (format!("ERROR no log\n{closing}FATAL exiting"), "ERROR no log"),
+            ("FATAL no log\nERROR the listener is closed".into(), "FATAL no log"),
+            (r#"level=fatal msg="no log" id="a""#.into(), r#"level=fatal msg='no log' id="a""#),
+        ] {
+            assert_eq!(fatal_line(DeathKind::Exit, &log, Span::ZERO).as_deref(), Some(expected));
+            assert_eq!(fatal_line(DeathKind::Exit, &log, Span::from_secs(2)), None);
+        }
+    }
+
+    #[test]
+    fn only_a_line_with_a_fatal_level_explains_a_crash() {
+        let of_crash = |log| fatal_line(DeathKind::Panic, log, Span::ZERO);
+        assert_eq!(of_crash("FATAL no log\npanic: again").as_deref(), Some("FATAL no log"));
+        assert_eq!(of_crash("ERROR no peer"), None);
     }
 }
