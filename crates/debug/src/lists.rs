@@ -44,9 +44,24 @@ impl Inspector<'_> {
         self.lines(&(first..last).collect::<Vec<_>>())
     }
 
-    /// Lists the chain of causes, the nearest first.
+    /// Lists the causes of the event. At a violation by calls, it explains the call that fits nowhere.
     pub(super) fn causes(self) -> String {
-        let chain = core::iter::successors(Some(self.event), |event| self.recording.cause(*event));
+        let run = self.recording.kept();
+        let mut violations = self.recording.violations(self.event);
+        let Some((violation, end)) = violations.find_map(|it| Some((it, run.misfit(it)?))) else {
+            return self.chain(self.event);
+        };
+
+        let heading =
+            format!("The call that fits nowhere returns at #{end}. These events lead to its result:");
+        let texts = run.clues(violation).into_iter().chain([heading]);
+        let rows = Vec::from_iter(texts.map(|text| vec![(PLAIN, text)]));
+        self.renderer.wrapped(&rows) + &self.chain(self.recording.event_of(end))
+    }
+
+    /// Lists an event and the chain of its causes, the nearest first.
+    fn chain(self, last: usize) -> String {
+        let chain = core::iter::successors(Some(last), |event| self.recording.cause(*event));
         let chain: Vec<usize> = chain.take(CAUSES_MAX + 1).collect();
         let mut out = self.lines(&chain);
         if chain.len() == 1 {

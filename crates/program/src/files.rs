@@ -72,3 +72,26 @@ pub enum Unsynced {
     /// The program was killed before a sync, and has started again with what it had written.
     AfterKill,
 }
+
+/// A file that a crash has lost or damaged, and that the program has wanted since.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WantedFile {
+    /// Its path now.
+    pub path: String,
+    /// What the program has done.
+    pub lookup: Lookup,
+    /// The operation that the crash has lost or torn.
+    pub loss: UnsyncedOperation,
+}
+
+/// How a program comes upon a [`WantedFile`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Lookup {
+    /// It reads or maps the file.
+    Read,
+    /// It looks for the path, and finds nothing.
+    Missing,
+    /// It lists the directory that lacks the file.
+    Listing,
+}

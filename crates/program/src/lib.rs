@@ -13,7 +13,7 @@ mod site;
 mod stalls;
 
 pub use engine::{Death, Input, Instance, Module, Output};
-pub use files::{FileAction, FileOperation, Unsynced, UnsyncedOperation};
+pub use files::{FileAction, FileOperation, Lookup, Unsynced, UnsyncedOperation, WantedFile};
 pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
 pub use stalls::{PlannedStall, RandomLines, RandomStalls, Stall, StallKind, Stalls};

@@ -2,10 +2,13 @@
 //!
 //! Unlike the checker's `ClusterState` it holds no logs, so it stays small in any run, and it
 //! keeps the term of a node that is down.
+//!
+//! An opaque node leads from the moment at which a client says so. Clients ask only when a step needs the
+//! leader, so such a claim also ends when the node restarts, resumes, or reaches a majority again.
 
-use crate::program::recognition_in;
+use crate::program::{observed_in, recognition_in};
 use crate::reader::{self, Reader};
-use seaworthy_checker::record::{Note, Record, Role};
+use seaworthy_checker::record::{Note, Observation, Record, Role};
 use sim_core::{Fault, ProcessId};
 use std::collections::BTreeSet;
 
@@ -155,6 +158,34 @@ impl Cluster {
         Mark { standing, term: self.reader.term(node.term), reach }
     }
 
+    /// Returns the nodes with which a node cannot exchange messages, if the rest is no majority.
+    pub(crate) fn cut_off_from(&self, process: ProcessId) -> Option<Vec<ProcessId>> {
+        let own = self.nodes.get(process.index())?;
+        let started = (0..=u16::MAX).map(ProcessId).zip(&self.nodes).filter(|(_, node)| node.started);
+        let is_apart = |(id, other): &(ProcessId, &Node)| {
+            let is_cut = self.cuts.contains(&(process, *id)) || self.cuts.contains(&(*id, process));
+            *id != process && (is_cut || own.isolated || other.isolated || own.side != other.side)
+        };
+
+        let apart = Vec::from_iter(started.clone().filter(is_apart).map(|(id, _)| id));
+        (!apart.is_empty() && 2 * apart.len() >= started.count()).then_some(apart)
+    }
+
+    /// Returns the opaque nodes that have said that they lead.
+    pub(crate) fn claimants(&self) -> Vec<ProcessId> {
+        if self.reader.shows_protocol() {
+            return Vec::new();
+        }
+        let nodes = (0..=u16::MAX).map(ProcessId).zip(&self.nodes);
+        nodes.filter(|(_, node)| node.up && node.role == Some(Role::Leader)).map(|(id, _)| id).collect()
+    }
+
+    fn set_claim(&mut self, process: ProcessId, leads: bool) {
+        if let Some(node) = self.nodes.get_mut(process.index()) {
+            node.role = leads.then_some(Role::Leader);
+        }
+    }
+
     pub(crate) fn marks(&self) -> impl Iterator<Item = Mark> {
         // A simulation has at most 1,024 processes, and `new` was given a u16.
         (0..=u16::MAX).zip(&self.nodes).map(|(node, _)| self.mark(ProcessId(node)))
@@ -167,6 +198,11 @@ impl Cluster {
         }
         if let Record::Injected { fault } = record {
             return self.inject(fault);
+        }
+        for observation in observed_in(record) {
+            if let Observation::Claim { node, leads } = observation {
+                self.set_claim(*node, *leads);
+            }
         }
 
         let Some(node) = record.process().and_then(|process| self.nodes.get_mut(process.index())) else {
@@ -184,7 +220,12 @@ impl Cluster {
                 node.paused = false;
             }
             Record::Paused { .. } => node.paused = true,
-            Record::Resumed { .. } => node.paused = false,
+            Record::Resumed { .. } => {
+                node.paused = false;
+                if !self.reader.shows_protocol() {
+                    node.role = None;
+                }
+            }
             Record::Noted { note: Note::Role { role, term }, .. } => {
                 node.role = Some(*role);
                 node.term = *term;
@@ -197,6 +238,16 @@ impl Cluster {
     }
 
     fn inject(&mut self, fault: &Fault) {
+        let mut cut_off = self.claimants();
+        cut_off.retain(|node| self.cut_off_from(*node).is_some());
+        self.change_links(fault);
+
+        for node in cut_off {
+            self.set_claim(node, self.cut_off_from(node).is_some());
+        }
+    }
+
+    fn change_links(&mut self, fault: &Fault) {
         match fault {
             Fault::Cut { from, to, .. } if self.cuts.insert((*from, *to)) => self.recount(*from, *to, 1),
             Fault::Restore { from, to } if self.cuts.remove(&(*from, *to)) => self.recount(*from, *to, -1),

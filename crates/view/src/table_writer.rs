@@ -70,6 +70,7 @@ pub(super) struct Pen {
     /// The time of the previous row, which is not repeated.
     above: Option<VirtualTime>,
     seen: BTreeSet<Standing>,
+    has_terms: bool,
     reached: BTreeSet<Reach>,
 }
 
@@ -84,6 +85,7 @@ impl Pen {
             out: String::new(),
             above: None,
             seen: BTreeSet::new(),
+            has_terms: true,
             reached: BTreeSet::new(),
         }
     }
@@ -156,14 +158,13 @@ impl Pen {
     pub(super) fn bottom(&mut self) {
         self.rule(2);
 
-        let has_terms = !self.seen.contains(&Standing::Up);
         let mut legend: Vec<String> = Vec::new();
         for standing in core::mem::take(&mut self.seen) {
             if standing != Standing::Absent {
                 legend.push(format!("{} {}", standing.letter(), standing.name()));
             }
         }
-        if !legend.is_empty() && has_terms {
+        if !legend.is_empty() && self.has_terms {
             legend.push("the number is the term".to_string());
         }
 
@@ -356,6 +357,7 @@ impl Pen {
 
     fn badge(&mut self, mark: Mark) -> String {
         self.seen.insert(mark.standing);
+        self.has_terms &= mark.term.is_some();
         let mut badge = String::from(mark.standing.letter());
         match mark.standing {
             Standing::Absent | Standing::Down => {}

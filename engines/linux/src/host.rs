@@ -1,5 +1,6 @@
 //! What a machine needs from the process that contains it.
 
+use crate::losses::Losses;
 use crate::memory::MemoryFiles;
 use crate::pending::PendingOperations;
 use seaworthy_program::{FileOperation, UnsyncedOperation};
@@ -40,6 +41,7 @@ pub struct Notebook {
     /// The time of day at which the run begins, in nanoseconds.
     pub(crate) beginning: Option<u64>,
     pub(crate) pending: SmallMap<ProcessId, PendingOperations>,
+    pub(crate) losses: SmallMap<ProcessId, Losses>,
     pub(crate) memory: SmallMap<ProcessId, MemoryFiles>,
 }
 

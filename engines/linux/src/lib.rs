@@ -45,6 +45,7 @@ mod datagrams;
 mod errno;
 mod files;
 mod host;
+mod losses;
 mod memory;
 mod pending;
 mod sockets;

@@ -12,15 +12,13 @@
 //! | write, get killed, start again | [`Unsynced::AfterKill`] |
 
 use seaworthy_program::{FileAction, FileOperation, Unsynced, UnsyncedOperation};
-use sim_core::disk::tree::{Fate, Survival};
+use sim_core::disk::tree::{Fate, Inode, Survival};
 use std::collections::BTreeMap;
-
-/// The most operations in the record of a crash.
-const REPORTED_MAX: usize = 32;
 
 #[derive(Clone, Debug)]
 struct Pending {
     operation: FileOperation,
+    inode: Inode,
     /// Whether the program sent a message before its next sync of any file.
     has_sent: bool,
 }
@@ -38,12 +36,12 @@ pub(crate) struct PendingOperations {
 
 impl PendingOperations {
     /// Adds an operation, and forgets those before `oldest`, which are durable.
-    pub(crate) fn add(&mut self, operation: &FileOperation, oldest: u64) {
+    pub(crate) fn add(&mut self, operation: &FileOperation, inode: Inode, oldest: u64) {
         self.by_number = self.by_number.split_off(&oldest);
         if operation.action == FileAction::Sync {
             self.synced = operation.number;
         } else {
-            let pending = Pending { operation: operation.clone(), has_sent: false };
+            let pending = Pending { operation: operation.clone(), inode, has_sent: false };
             self.by_number.insert(operation.number, pending);
         }
     }
@@ -66,10 +64,10 @@ impl PendingOperations {
         self.by_number.last_key_value().map(|(number, _)| *number)
     }
 
-    /// Returns the operations from the first that a crash has lost or torn.
-    pub(crate) fn after_crash(mut self, fates: &[Fate]) -> Vec<UnsyncedOperation> {
+    /// Returns the operations from the first that a crash has lost or torn, each with its file.
+    pub(crate) fn after_crash(mut self, fates: &[Fate]) -> Vec<(Inode, UnsyncedOperation)> {
         let unsynced = fates.iter().skip_while(|fate| fate.survival == Survival::Kept).filter_map(|fate| {
-            let Pending { operation, has_sent } = self.by_number.remove(&fate.operation)?;
+            let Pending { operation, inode, has_sent } = self.by_number.remove(&fate.operation)?;
             let why = if operation.number <= self.killed {
                 Unsynced::AfterKill
             } else if fate.had_sync && has_sent {
@@ -81,8 +79,8 @@ impl PendingOperations {
             } else {
                 Unsynced::NoSync
             };
-            Some(UnsyncedOperation { operation, survival: fate.survival, why })
+            Some((inode, UnsyncedOperation { operation, survival: fate.survival, why }))
         });
-        unsynced.take(REPORTED_MAX).collect()
+        unsynced.collect()
     }
 }

@@ -29,7 +29,7 @@ const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": 
 const FUZZ: &str = "fuzz story.json --seeds 1..2 --capsules found";
 
 /// Returns the path of the capsule that [`FUZZ`] has written, from the directory of the project.
-fn capsule(project: &Project) -> String {
+pub(super) fn capsule(project: &Project) -> String {
     let files = std::fs::read_dir(project.path().join("found")).expect("there is a capsule").flatten();
     let mut capsules = files.filter(|file| file.path().extension().is_some_and(|it| it == "json"));
     format!("found/{}", capsules.next().expect("there is a capsule").file_name().display())

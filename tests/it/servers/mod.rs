@@ -22,6 +22,7 @@ mod setup;
 mod starts;
 mod store_model;
 mod strace;
+mod summaries;
 mod tables;
 mod undecided;
 mod verdicts;

@@ -6,7 +6,7 @@ use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Verdict};
-use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_scenario::{Origin, Scenario, Seed};
 use seaworthy_view::{About, PointOfNoReturn, since};
 use sim_core::Stamp;
 use sim_core::order::sort_by_key;
@@ -21,7 +21,7 @@ pub fn about_scenario(scenario: &Scenario) -> About {
         disks: beginnings(scenario).collect(),
         options: super::options::options(scenario),
         scenario: scenario.to_text(),
-        is_minimal: is_by_hand(scenario),
+        is_minimal: is_by_hand(scenario) || *scenario.origin == Origin::Shrunk,
         ..About::default()
     }
 }

@@ -82,6 +82,7 @@ fn program_json(outcome: &Outcome) -> Value {
             ProgramNote::Threads(threads) => goroutines.extend(
                 threads
                     .iter()
+                    .filter(|it| !it.frames.is_empty())
                     .map(|it| json!({ "node": process, "waits_in": it.waits_in, "frames": it.frames })),
             ),
             _ => {}

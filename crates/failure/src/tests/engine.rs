@@ -88,7 +88,7 @@ impl Engine for Fake {
         let call =
             SystemCall { time: 0, thread: 100, name: "getpid", address: switches.build, result, bytes: 0 };
         let hash = Hash64(switches.build << 32 | result.cast_unsigned());
-        fx.note(ProgramNote::SystemCalls { count: 1, hash }.into());
+        fx.note(ProgramNote::SystemCalls { count: 1, hash, observed: Vec::new() }.into());
 
         let now = fx.now();
         let process = fx.id();

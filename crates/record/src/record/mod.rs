@@ -28,8 +28,8 @@ pub use log_line::{LogLine, Severity};
 pub use note::Note;
 pub use outside::{Answer, ClientNote, Found, LeaseAction, Pair, Request, StreamEntry, Transaction};
 pub use program::{
-    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, StateTexts, Thread,
-    Unsynced, UnsyncedOperation,
+    FileAction, FileOperation, Frame, Lookup, Observation, ProgramNote, Recognition, Site, Stall, StallKind,
+    StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
 };
 pub use sim_core::DeathKind;
 pub use step_result::{StepRefusal, StepResult};

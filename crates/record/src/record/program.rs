@@ -4,7 +4,8 @@ use crate::raft::Hash64;
 use crate::record::ClientNote;
 use crate::violation::{BrokenRule, Property};
 pub use seaworthy_program::{
-    FileAction, FileOperation, Frame, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
+    FileAction, FileOperation, Frame, Lookup, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
+    WantedFile,
 };
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
@@ -57,6 +58,24 @@ pub enum ProgramNote {
         count: u64,
         /// The hash of the calls, and of all bytes that the program has sent or written with them.
         hash: Hash64,
+        /// What those calls have shown.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        observed: Vec<Observation>,
+    },
+}
+
+/// What the system calls of a program show. Only reports use it: it is in no digest and decides no verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Observation {
+    /// The node wants a file that a crash has lost or damaged.
+    Wants(WantedFile),
+    /// The client says whether a node leads.
+    Claim {
+        /// The node.
+        node: ProcessId,
+        /// Its answer.
+        leads: bool,
     },
 }
 
@@ -137,7 +156,7 @@ impl Encode for ProgramNote {
             Self::Exited(_) => digest.word(21),
             Self::Origin(_) => digest.word(23),
             Self::States(_) => digest.word(24),
-            Self::SystemCalls { count, hash } => digest.pair(25 | count << 8, hash.0),
+            Self::SystemCalls { count, hash, observed: _ } => digest.pair(25 | count << 8, hash.0),
             Self::Broke(broken) => {
                 digest.word(22);
                 digest.text(broken.0.rule_id().name());

@@ -13,8 +13,9 @@ pub use text::text;
 pub use crate::compat::in_diff::*;
 
 use crate::past::Past;
+use crate::program::note_in;
 use crate::records::Records;
-use seaworthy_checker::record::Record;
+use seaworthy_checker::record::{ProgramNote, Record};
 use seaworthy_text::time;
 use sim_core::{ProcessId, RecordKind, Stamp};
 
@@ -140,6 +141,15 @@ pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
     if let (Some((_, text)), Some((_, other_text))) = (one.1.mark(), other.1.mark()) {
         // An old trace does not know the kind of every mark.
         return one.0 == other.0 && text == other_text;
+    }
+
+    // An old trace does not know what system calls have shown.
+    let calls = |(stamp, record): &(Stamp, Record)| match note_in(record)? {
+        (process, ProgramNote::SystemCalls { count, hash, .. }) => Some((*stamp, process, *count, *hash)),
+        _ => None,
+    };
+    if let Some(own) = calls(one) {
+        return Some(own) == calls(other);
     }
 
     let are_directives = matches!((&one.1, &other.1), (Record::Declared { .. }, Record::Declared { .. }));

@@ -37,6 +37,8 @@ pub(crate) struct Finding {
     details: Vec<String>,
     /// Its cause, and the messages that the node had to count or the calls that clients have completed.
     pub(crate) reasons: Vec<String>,
+    /// What most likely leads to the cause in a whole server.
+    pub(crate) clues: Vec<String>,
     /// The stack with which a program ended.
     pub(crate) stack: Vec<String>,
     rule: String,
@@ -57,6 +59,12 @@ impl Account {
         let stalls = evidence.iter().flat_map(|evidence| &evidence.stalls);
         let stalls = stalls.flat_map(|(stall, _)| [Some(stall.begin), stall.end]).flatten();
         decide(&mut sentences, decisive.iter().copied().chain(stalls.map(|stamp| stamp.number)));
+        let clues = violation.map(|violation| explainer.clues(run, violation)).unwrap_or_default();
+        decide(&mut sentences, clues.iter().flat_map(|clue| &clue.records).copied());
+        if options.is_minimal {
+            explainer.decide_minimal(&mut sentences);
+        }
+
         let point = options.point.and_then(PointOfNoReturn::clear_step).and_then(|(before, since)| {
             let after = up_to(&sentences, since.after.number);
             // That the last event makes the failure certain is no news.
@@ -105,6 +113,7 @@ impl Account {
 
         // The evidence of a program takes no room from its events.
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
+            finding.clues = clues.into_iter().map(|clue| clue.text).collect();
             finding.stack = evidence.stack();
         }
         let number = |record| up_to(&sentences, record) as u64;
@@ -166,6 +175,7 @@ impl Finding {
                 .chain(counted)
                 .chain(states::lines(run, violation))
                 .collect(),
+            clues: Vec::new(),
             stack: Vec::new(),
             rule: match violation.hindrance() {
                 Some(hindrance) => format!("No rule is broken: {}.", hindrance.excuse()),
@@ -175,7 +185,7 @@ impl Finding {
     }
 
     pub(super) fn lines(&self) -> Vec<String> {
-        let middle = self.details.iter().chain(&self.reasons).chain(&self.stack);
+        let middle = self.details.iter().chain(&self.reasons).chain(&self.clues).chain(&self.stack);
         [&self.headline].into_iter().chain(middle).chain([&self.rule]).cloned().collect()
     }
 }

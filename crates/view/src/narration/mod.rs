@@ -3,12 +3,13 @@
 //! `account.rs` collects the parts, for a terminal and for the HTML report. `sentences/` words the events.
 //! `decisive.rs` finds those that are always listed, and `listing.rs` fills the rest of a screen. `loops.rs`
 //! and `obstacles.rs` say why a cluster is stuck. `evidence.rs` adds what only a whole program shows, and
-//! `suspects.rs` finds its source lines and logs.
+//! `suspects.rs` finds its source lines and logs. `clues.rs` says where to look first in a server.
 //!
 //! The two kinds of cluster need different explanations. Each has an [`Explainer`]: `inside.rs`, and
 //! `opaque.rs` for servers that only clients see.
 
 mod account;
+mod clues;
 mod decisive;
 mod evidence;
 mod inside;
@@ -32,6 +33,7 @@ use crate::program::stalls::Stalled;
 use crate::records::Records;
 use crate::records::goroutines::Goroutines;
 use crate::words::Words;
+use clues::Clue;
 use decisive::QuorumMessages;
 use loops::Loop;
 use obstacles::FailedWait;
@@ -60,6 +62,14 @@ trait Explainer {
         violation: &Violation,
         counted: Option<&QuorumMessages>,
     ) -> BTreeSet<u64>;
+
+    /// Returns what most likely leads to the cause, if the decisive events do not show it.
+    fn clues(&self, _: Records<'_>, _: &Violation) -> Vec<Clue> {
+        Vec::new()
+    }
+
+    /// Marks the events that are decisive because a minimal reproduction has kept them.
+    fn decide_minimal(&self, _: &mut [Sentence]) {}
 
     /// Returns the events that a cluster repeats while a wait fails, and what keeps it from progress.
     fn failed_wait(
@@ -166,12 +176,24 @@ impl Records<'_> {
         listing::lines(&events)
     }
 
-    /// Returns what only a whole program shows about a violation: its stack, its log, its stalls, its lost
-    /// writes, and where its threads wait.
+    /// Returns what only a whole program shows about a violation: its clues, its stack, its log, its stalls,
+    /// its lost writes, and where its threads wait.
     #[must_use]
     pub fn evidence(self, violation: &Violation) -> Vec<String> {
         let Account { evidence, finding, .. } = Account::of(self, Some(violation), ExplainOptions::default());
-        finding.into_iter().flat_map(|finding| finding.stack).chain(evidence).collect()
+        finding
+            .into_iter()
+            .flat_map(|finding| [finding.clues, finding.stack].concat())
+            .chain(evidence)
+            .collect()
+    }
+
+    /// Returns the facts about whole servers that most likely lead to the cause of a violation.
+    #[must_use]
+    pub fn clues(self, violation: &Violation) -> Vec<String> {
+        let explainer = explainer(self);
+        let seen = explainer.as_seen(self, violation);
+        explainer.clues(self, &seen).into_iter().map(|clue| clue.text).collect()
     }
 
     /// Returns the parts of a [`narrative`].

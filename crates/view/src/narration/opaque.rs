@@ -1,10 +1,11 @@
 //! The events of opaque servers. Their messages and timers say nothing, so an explanation has only the
 //! faults, and the calls and stalls that matter.
 
+use super::clues::{self, Clue};
 use super::decisive::QuorumMessages;
 use super::loops::Loop;
 use super::obstacles::FailedWait;
-use super::sentences::{Sentence, Shortener};
+use super::sentences::{Sentence, Shape, Shortener};
 use super::{Explainer, NODES_MAX};
 use crate::program::files::losses;
 use crate::program::note_in;
@@ -15,13 +16,13 @@ use crate::records::output;
 use crate::selection::{Class, Weight, is_stall};
 use crate::words::Words;
 use crate::words::phrase::Phrase;
-use seaworthy_checker::record::{ClientNote, Directive, ProgramNote, Record, StepResult};
+use seaworthy_checker::record::{ClientNote, Directive, Note, ProgramNote, Record, StepResult};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
 use sim_core::order::{set_of, sort_by_key};
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
-use sim_core::{ProcessId, Stamp, VirtualTime};
+use sim_core::{ProcessId, RecordKind, Stamp, VirtualTime};
 use std::collections::BTreeSet;
 
 /// The most calls that are all listed.
@@ -52,6 +53,18 @@ impl Explainer for ThroughClients {
         decisive(run, violation)
     }
 
+    fn clues(&self, run: Records<'_>, violation: &Violation) -> Vec<Clue> {
+        clues::all(run, violation)
+    }
+
+    /// Marks the faults. Shrinking has removed those that the failure does not need.
+    fn decide_minimal(&self, sentences: &mut [Sentence]) {
+        let of_steps = sentences.iter_mut().take_while(|sentence| sentence.mark != Some(MarkKind::Liveness));
+        for sentence in of_steps.filter(|sentence| is_fault(sentence)) {
+            sentence.decide();
+        }
+    }
+
     fn failed_wait(&self, _: Records<'_>, _: &Violation, _: &[Sentence]) -> (Option<Loop>, FailedWait) {
         (None, FailedWait::default())
     }
@@ -63,12 +76,14 @@ impl Explainer for ThroughClients {
     fn printed(
         &self,
         run: Records<'_>,
-        _: &Violation,
+        violation: &Violation,
         _: Option<ProcessId>,
         last: u64,
         _: &str,
     ) -> Vec<String> {
-        ProcessId::all(run.nodes).flat_map(|node| output::lane(run, node, last)).collect()
+        let mut nodes = Vec::from_iter(ProcessId::all(run.nodes));
+        sort_by_key(&mut nodes, |node| (!has_died(run, *node, last), Some(*node) != violation.node));
+        nodes.into_iter().flat_map(|node| output::lane(run, node, last)).collect()
     }
 
     fn stuck_nodes<'a>(
@@ -88,21 +103,44 @@ impl Explainer for ThroughClients {
     }
 }
 
-/// Returns the decisive records: the calls that conflict or keep failing, and the crashes around them.
+/// Returns whether an event is a fault, or another step that acts on the cluster.
+fn is_fault(sentence: &Sentence) -> bool {
+    use MarkKind::{Action, Fault, Lifecycle, Reboot, RestartWithChanges, Schedule};
+    use RecordKind::{Booted, Crashed, Paused, Resumed};
+    match sentence.mark {
+        Some(kind) => {
+            matches!(kind, Action | Fault(_) | Lifecycle(_) | Reboot | RestartWithChanges | Schedule(_))
+        }
+        None => matches!(sentence.shapes[0], Shape::Other(Booted | Crashed | Paused | Resumed)),
+    }
+}
+
+/// Returns whether a node has ended by itself, and has not started again up to a record.
+fn has_died(run: Records<'_>, node: ProcessId, record: u64) -> bool {
+    let own = run.up_to(record).iter().rev().map(|(_, it)| it).filter(|it| it.process() == Some(node));
+    own.take_while(|record| record.kind() != RecordKind::Booted).any(|record| {
+        matches!(record, Record::Panicked { .. } | Record::Noted { note: Note::StorageFailed { .. }, .. })
+            || matches!(note_in(record), Some((_, ProgramNote::Exited(_))))
+    })
+}
+
+/// Returns the decisive records: the calls that conflict or keep failing, and the crashes around them. For a
+/// death, only the crashes of its own node count.
 fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
     let exchanges = run.words(false, false).exchanges;
     let end_of = |call: u64| exchanges.at(call).and_then(|it| it.end).map_or(call, |end| end.number);
     let mut found = set_of(violation.conflicting_calls().into_iter().map(end_of));
     let since = found.first().copied().unwrap_or(u64::MAX);
     let has_waited = violation.property == Property::Convergence || violation.is_failed_step();
+    let counts = |node: &ProcessId| violation.death_kind().is_none() || violation.node == Some(*node);
 
     let mut first = SmallMap::new();
     let mut last = SmallMap::new();
     for (stamp, record) in run.up_to(violation.record) {
         let key = match (record, exchanges.at(stamp.number)) {
-            (Record::Crashed { process, .. }, _) => ("crash", Some(*process)),
-            (Record::Booted { process, life: 2.. }, _) => ("restart", Some(*process)),
-            (Record::Captioned { kind: MarkKind::Liveness, .. }, _) => ("end", None),
+            (Record::Crashed { process, .. }, _) if counts(process) => ("crash", Some(*process)),
+            (Record::Booted { process, life: 2.. }, _) if counts(process) => ("restart", Some(*process)),
+            (Record::Captioned { kind: MarkKind::Liveness, .. }, _) if has_waited => ("end", None),
             (_, Some(call)) if has_waited && call.end == Some(*stamp) => ("call", call.node),
             _ => continue,
         };

@@ -46,7 +46,7 @@ function drawExplanation(isShown) {
   });
   const options = data.options.length > 0 ? `Options: ${data.options.join("; ")}.` : "";
   if (!isShown || !violation) return void (options && byId("purpose").after(element("p", { class: "aside" }, options)));
-  const { reasons, obstacles, healing, nodes: states, caveat, evidence } = data.explanation;
+  const { reasons, clues, obstacles, healing, nodes: states, caveat, evidence } = data.explanation;
   if (figures.querySelector(".misfit") && violation.property === "linearizability") {
     figures.firstElementChild.remove();
     byId("chart").before(figures);
@@ -60,6 +60,7 @@ function drawExplanation(isShown) {
   const listed = (id, [heading, ...lines]) =>
     heading ? [element("h2", {}, heading), element("ul", { id }, ...lines.map((line) => element("li", {}, line.trim())))] : [];
   const diagnosis = [
+    ...listed("clues", clues ? ["Where to look", ...clues] : []),
     ...listed("obstacles", obstacles),
     ...(healing ? [element("p", {}, healing)] : []),
     ...listed("ends", states),

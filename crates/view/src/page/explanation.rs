@@ -9,6 +9,8 @@ use serde::Serialize;
 #[derive(Serialize)]
 pub(super) struct ExplanationData {
     reasons: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    clues: Vec<String>,
     /// A heading and its lines, as is `nodes`.
     obstacles: Vec<String>,
     healing: Option<String>,
@@ -38,7 +40,7 @@ impl ExplanationData {
         let options = ExplainOptions { is_minimal, ..ExplainOptions::default() };
         let Account { caveats, events, wait, evidence, finding, .. } =
             Account::of(run, Some(violation), options);
-        let (reasons, stack) = finding.map(|finding| (finding.reasons, finding.stack)).unwrap_or_default();
+        let (reasons, clues, stack) = finding.map(|it| (it.reasons, it.clues, it.stack)).unwrap_or_default();
         let repeats = events.iter().find(|event| event.heading.is_some()).map(|event| *event.records.start());
 
         let line = |event: ListedEvent| Line {
@@ -52,6 +54,7 @@ impl ExplanationData {
 
         Self {
             reasons,
+            clues,
             obstacles: wait.obstacles,
             healing: wait.healing,
             nodes: wait.nodes,

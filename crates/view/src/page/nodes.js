@@ -125,7 +125,8 @@ function goTo(record, since = record) {
 /** Returns the state of a node in a word. */
 function standing(state) {
   const word = STANDINGS[Math.max(state.standing, 0)];
-  return word === "up" && !isOpaque ? ROLES[Math.max(state.role, 0)] : word;
+  const role = ROLES[Math.max(state.role, 0)];
+  return word === "up" && (!isOpaque || role === "leader") ? role : word;
 }
 
 const standingOf = (node) => standing({ standing: field(node, "standing"), role: field(node, "role") });

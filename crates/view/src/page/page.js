@@ -156,7 +156,9 @@ function addControls() {
   const there = new Set();
   for (let message = 0; message < messageCount; message++) there.add(group(message));
   const explain = (name, text) => byId("undrawn").before(element("span", {}, element("i", { class: name }), text));
-  for (const name of isOpaque ? ["up", "down"] : ["leader", "candidate", "follower", "down"]) explain(`swatch ${name}`, name);
+  const claims = stretches.flat().some((state) => standing(state) === "leader") ? ["leader"] : [];
+  const standings = isOpaque ? [...claims, "up", "down"] : ["leader", "candidate", "follower", "down"];
+  for (const name of standings) explain(`swatch ${name}`, name);
   for (const [name, text] of GROUPS.filter(([name]) => there.has(name))) {
     tick("kinds", text, (isOn) => put(filter.groups, name, isOn));
     explain(`stroke ${name}`, text);

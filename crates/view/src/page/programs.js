@@ -65,10 +65,13 @@ function describeStall(record) {
 const OUTPUT_MAX = 6;
 
 /**
- * Fills the table of logs with a column for each node: the last lines that it has printed.
- * @param { { id: number }[] } shown
+ * Fills the table of logs with a column for each node: the last lines that it has printed. A node whose death is the
+ * violation comes first.
+ * @param { { id: number }[] } lanes
  */
-function drawOutput(shown) {
+function drawOutput(lanes) {
+  const dead = data.violations[0]?.property === "no_panic" ? data.violations[0].node : null;
+  const shown = [...lanes].sort((one, other) => Number(other.id === dead) - Number(one.id === dead));
   const cells = shown.map(({ id }) => {
     const lines = [];
     for (let record = chosen.record; record >= 0 && lines.length < OUTPUT_MAX; record--) {

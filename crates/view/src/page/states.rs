@@ -1,7 +1,8 @@
 //! The changes of each node's state, record by record.
 
 use super::values::{Texts, index_or_none, number, process};
-use crate::cluster::{Cluster, Reach};
+use crate::cluster::{Cluster, Reach, Standing};
+use crate::program::observed_in;
 use crate::records::Records;
 use crate::words::Words;
 use crate::words::notes::configuration;
@@ -12,6 +13,8 @@ use std::sync::Arc;
 
 /// The fields of a node. `nodes.js` names them in this order.
 const FIELDS: usize = 17;
+/// The field with the role.
+const ROLE: usize = 2;
 /// The field with the text of the configuration.
 const MEMBERS: usize = 9;
 
@@ -86,19 +89,15 @@ impl States {
         }
         self.cluster.apply(record);
 
-        match record {
-            Record::Injected { .. } => {
-                let nodes = u16::try_from(self.written.len()).unwrap_or(u16::MAX);
-                for node in ProcessId::all(nodes) {
-                    self.write_changes(at, node, words, texts);
-                }
+        if matches!(record, Record::Injected { .. }) || !observed_in(record).is_empty() {
+            let nodes = u16::try_from(self.written.len()).unwrap_or(u16::MAX);
+            for node in ProcessId::all(nodes) {
+                self.write_changes(at, node, words, texts);
             }
-            _ if self.current.version() != version => {
-                if let Some(node) = record.process().filter(|node| node.index() < self.written.len()) {
-                    self.write_changes(at, node, words, texts);
-                }
-            }
-            _ => {}
+        } else if self.current.version() != version
+            && let Some(node) = record.process().filter(|node| node.index() < self.written.len())
+        {
+            self.write_changes(at, node, words, texts);
         }
     }
 
@@ -113,7 +112,12 @@ impl States {
             texts.index_of(configuration(&state.members))
         };
 
-        let fields = fields(node, state, self.cluster.mark(node).reach, members);
+        let mark = self.cluster.mark(node);
+        let mut fields = fields(node, state, mark.reach, members);
+        if self.current.is_opaque() && mark.standing == Standing::Leader {
+            fields[ROLE] = Role::Leader as i64;
+        }
+
         for (field, (value, before)) in fields.iter().zip(&mut written.fields).enumerate() {
             if value != before {
                 self.changes.extend([

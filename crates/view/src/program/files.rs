@@ -1,16 +1,18 @@
 //! The file operations of a program, and what its crashes kept of them.
 
-use super::note_in;
+use super::{note_in, observed_in};
 use crate::text::many;
+use core::cmp::Reverse;
 use seaworthy_checker::record::wording::joined;
 use seaworthy_checker::record::{
-    FileAction, FileOperation, ProgramNote, Record, Unsynced, UnsyncedOperation,
+    FileAction, FileOperation, Lookup, Observation, ProgramNote, Record, Unsynced, UnsyncedOperation,
+    WantedFile,
 };
-use seaworthy_checker::violation::Violation;
+use seaworthy_checker::violation::{Anomaly, Facts, Violation};
 use seaworthy_text::{escaped, time, width};
 use sim_core::disk::tree::Survival;
 use sim_core::order::{set_of, sort, sort_by_key};
-use sim_core::{ProcessId, Stamp};
+use sim_core::{ProcessId, Span, Stamp};
 
 /// The most crashes or errors that are described, and the most operations of a crash.
 const CRASHES_MAX: usize = 3;
@@ -18,6 +20,9 @@ const OPERATIONS_MAX: usize = 8;
 
 /// The most files that one line names.
 const FILES_MAX: usize = 4;
+
+/// How soon a node must die after it has wanted a damaged file, so that even a usual loss is suspect.
+const DEATH_DELAY_MAX: Span = Span::from_secs(1);
 
 /// Returns an operation as what its node does: "renames /log.new to /log".
 pub(crate) fn in_words(FileOperation { action, path, .. }: &FileOperation) -> String {
@@ -33,6 +38,15 @@ pub(crate) fn in_words(FileOperation { action, path, .. }: &FileOperation) -> St
         FileAction::Remove => format!("removes {path}"),
         FileAction::Sync => format!("syncs {path}"),
         FileAction::Allocate(bytes) => format!("allocates {} for {path}", many(*bytes, "byte")),
+    }
+}
+
+/// Returns how a node comes upon a file: "reads /log".
+pub(crate) fn lookup_in_words(lookup: Lookup, file: &str) -> String {
+    match lookup {
+        Lookup::Read => format!("reads {file}"),
+        Lookup::Missing => format!("looks for {file} in vain"),
+        Lookup::Listing => format!("lists the directory that lacks {file}"),
     }
 }
 
@@ -60,7 +74,11 @@ fn fate(one: &UnsyncedOperation) -> String {
             format!("torn: {} kept{}", many(bytes, "byte"), if is_padded { ", then zeros" } else { "" })
         }
     };
-    let why = match one.why {
+    format!("{what}; {}", why_unsynced(one))
+}
+
+const fn why_unsynced(one: &UnsyncedOperation) -> &'static str {
+    match one.why {
         Unsynced::DuringSync => "its sync had not ended",
         Unsynced::BeforeSync => "the crash came before any sync",
         // A message does not explain a tear: any write can tear until its sync ends.
@@ -68,8 +86,7 @@ fn fate(one: &UnsyncedOperation) -> String {
         Unsynced::LateSync => "its sync had not ended, and the node had sent messages before that sync",
         Unsynced::NoSync => "the node sent messages without a sync",
         Unsynced::AfterKill => "the node was killed, and restarted with it still unsynced",
-    };
-    format!("{what}; {why}")
+    }
 }
 
 /// Returns what a node does, with its line: "node 0 syncs /log (files.go:68)".
@@ -135,50 +152,143 @@ pub(crate) fn other_losses(crashes: &[LossyCrash<'_>]) -> Option<String> {
     if paths.len() > FILES_MAX {
         names.push(many((paths.len() - FILES_MAX) as u64, "more file"));
     }
-    (!names.is_empty()).then(|| format!("that may be harmless: changes to {} were lost too", joined(&names)))
+    let doubt = if crashes.iter().any(|it| it.wanted.is_some()) { "" } else { "that may be harmless: " };
+    (!names.is_empty()).then(|| format!("{doubt}changes to {} were lost too", joined(&names)))
+}
+
+/// What the records say about a crash that has lost or torn file operations.
+struct RecordedCrash<'a> {
+    node: ProcessId,
+    restart: Stamp,
+    unsynced: &'a [UnsyncedOperation],
+    /// The files that its node has wanted since, in order.
+    wanted: Vec<(Stamp, &'a WantedFile)>,
+}
+
+impl<'a> RecordedCrash<'a> {
+    fn all(lines: &'a [(Stamp, Record)]) -> Vec<Self> {
+        let mut crashes: Vec<Self> = Vec::new();
+        for (stamp, record) in lines {
+            let Some((node, note)) = note_in(record) else { continue };
+            if let ProgramNote::Unsynced(unsynced) = note {
+                crashes.push(Self { node, restart: *stamp, unsynced, wanted: Vec::new() });
+            }
+
+            for observation in observed_in(record) {
+                if let Observation::Wants(file) = observation
+                    && let Some(crash) =
+                        crashes.iter_mut().rfind(|it| it.node == node && it.may_have_lost(file))
+                {
+                    crash.wanted.push((*stamp, file));
+                }
+            }
+        }
+        crashes
+    }
+
+    /// The record of a crash has only its first operations, so it may lack the one that has damaged a file.
+    fn may_have_lost(&self, file: &WantedFile) -> bool {
+        self.unsynced.first().is_some_and(|first| first.operation.number <= file.loss.operation.number)
+    }
+
+    /// Returns whether the violation is the death of its node, soon after a record.
+    fn dies_after(&self, stamp: Stamp, violation: &Violation) -> bool {
+        violation.node == Some(self.node)
+            && violation.death_kind().is_some()
+            && violation.at.since(stamp.at) <= DEATH_DELAY_MAX
+    }
+
+    /// Returns whether it comes between a write and the call that misses that write.
+    fn may_have_lost_write(&self, violation: &Violation) -> bool {
+        let anomaly = violation.facts.as_deref().and_then(Facts::anomaly);
+        let calls = violation.conflicting_calls();
+        matches!(anomaly, Some(Anomaly::LostWrite | Anomaly::MissingWrite))
+            && calls.iter().any(|call| *call < self.restart.number)
+            && calls.iter().any(|call| *call > self.restart.number)
+    }
+}
+
+/// What connects a crash with a violation, the weakest first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Connection {
+    None,
+    /// Its node has read or looked for a file whose loss may matter.
+    Wanted,
+    /// Its node has died soon after that.
+    Fatal,
+    /// The violation names one of its files, as the error of a node that cannot start does.
+    Named,
 }
 
 /// A crash that has lost or torn file operations.
 pub(crate) struct LossyCrash<'a> {
-    node: ProcessId,
+    pub(crate) node: ProcessId,
     /// The record of the restart, which shows the loss.
-    restart: Stamp,
+    pub(crate) restart: Stamp,
     unsynced: &'a [UnsyncedOperation],
-    /// Those that may explain the violation: the operations on files that it names, or else all lasting ones.
+    /// Those that may explain the violation: the operations on the files of its connection, or else all
+    /// lasting ones.
     relevant: Vec<&'a UnsyncedOperation>,
-    /// Whether the violation names one of its files, as the error of a node that cannot start does.
-    is_named: bool,
+    connection: Connection,
+    /// The file that most likely did harm, of those that the node has wanted.
+    wanted: Option<&'a WantedFile>,
 }
 
 impl<'a> LossyCrash<'a> {
-    fn new(
-        node: ProcessId,
-        restart: Stamp,
-        unsynced: &'a [UnsyncedOperation],
-        violation: &Violation,
-    ) -> Self {
-        let is_in_violation = |one: &&UnsyncedOperation| match &one.operation.action {
-            FileAction::Rename(to) | FileAction::Link(to) if names_file(&violation.what, to) => true,
-            _ => names_file(&violation.what, &one.operation.path),
+    fn new(crash: &RecordedCrash<'a>, violation: &Violation) -> Self {
+        let RecordedCrash { node, restart, unsynced, .. } = *crash;
+        let names =
+            |path: &str| violation.node.is_none_or(|it| it == node) && names_file(&violation.what, path);
+        let is_in_violation = |one: &UnsyncedOperation| match &one.operation.action {
+            FileAction::Rename(to) | FileAction::Link(to) if names(to) => true,
+            _ => names(&one.operation.path),
+        };
+        let connection_of = |(stamp, file): &(Stamp, &WantedFile)| match () {
+            () if names(&file.path) => Connection::Named,
+            () if file.lookup == Lookup::Listing && !is_lasting(&file.loss, unsynced) => Connection::None,
+            () if crash.dies_after(*stamp, violation) => Connection::Fatal,
+            () if may_matter(&file.loss) || crash.may_have_lost_write(violation) => Connection::Wanted,
+            () => Connection::None,
         };
 
         let mut relevant = Vec::from_iter(unsynced.iter().filter(|one| is_lasting(one, unsynced)));
-        let mut damaged = relevant.iter().filter(|one| one.survival != Survival::Kept);
-        let is_named = violation.node.is_none_or(|it| it == node) && damaged.any(is_in_violation);
-        relevant.retain(|one| !is_named || is_in_violation(one));
-        Self { node, restart, unsynced, relevant, is_named }
+        let connection = if relevant.iter().any(|one| one.survival != Survival::Kept && is_in_violation(one))
+        {
+            Connection::Named
+        } else {
+            crash.wanted.iter().map(connection_of).max().unwrap_or(Connection::None)
+        };
+        if connection == Connection::None {
+            return Self { node, restart, unsynced, relevant, connection, wanted: None };
+        }
+
+        let connected = crash.wanted.iter().filter(|it| connection_of(it) == connection);
+        let files = Vec::from_iter(connected.map(|(_, file)| *file));
+        let is_wanted = |path: &str| files.iter().any(|file| file.loss.operation.path == path);
+        relevant.retain(|one| is_wanted(&one.operation.path) || is_in_violation(one));
+        relevant.extend(files.iter().map(|file| &file.loss));
+        sort_by_key(&mut relevant, |one| one.operation.number);
+        relevant.dedup();
+
+        // A node dies of the last file that it has wanted. Otherwise later writes rest on the first one.
+        let wanted = if connection == Connection::Wanted {
+            files.into_iter().max_by_key(|WantedFile { lookup, loss, .. }| {
+                let is_sought = *lookup != Lookup::Listing;
+                (may_matter(loss), is_sought, *lookup == Lookup::Missing, Reverse(loss.operation.number))
+            })
+        } else {
+            files.into_iter().max_by_key(|file| file.lookup != Lookup::Listing)
+        };
+        Self { node, restart, unsynced, relevant, connection, wanted }
     }
 
     /// Returns those that may explain a violation, in order. Every correct program loses writes that it has
     /// not come to sync, so these are the suspect crashes, or else the last one of the violation's node.
     pub(crate) fn before(violation: &Violation, lines: &'a [(Stamp, Record)]) -> Vec<Self> {
-        let of = |(restart, record): &'a (Stamp, Record)| match note_in(record)? {
-            (node, ProgramNote::Unsynced(unsynced)) => Some(Self::new(node, *restart, unsynced, violation)),
-            _ => None,
-        };
-        let mut all: Vec<Self> = lines.iter().filter_map(of).collect();
-        let is_any_named = all.iter().any(|crash| crash.is_named);
-        all.retain(|crash| !crash.relevant.is_empty() && crash.is_named == is_any_named);
+        let mut all = Vec::from_iter(RecordedCrash::all(lines).iter().map(|it| Self::new(it, violation)));
+        let strongest = all.iter().map(|crash| crash.connection).max();
+        all.retain(|crash| !crash.relevant.is_empty() && Some(crash.connection) == strongest);
+
         sort_by_key(&mut all, |one| (one.is_suspect(), violation.node == Some(one.node), one.restart.number));
         let count = all.iter().filter(|one| one.is_suspect()).count().clamp(1, CRASHES_MAX);
         let mut chosen = all.split_off(all.len().saturating_sub(count));
@@ -188,19 +298,48 @@ impl<'a> LossyCrash<'a> {
 
     /// Returns whether it may have done harm.
     pub(crate) fn is_suspect(&self) -> bool {
-        self.is_named || self.relevant.iter().any(|one| may_matter(one))
+        self.is_connected() || self.relevant.iter().any(|one| may_matter(one))
+    }
+
+    /// Returns whether the violation names one of its files, or its node has wanted one.
+    pub(crate) fn is_connected(&self) -> bool {
+        self.connection != Connection::None
     }
 
     /// Returns the operation that most likely did harm.
-    fn worst(&self) -> &'a UnsyncedOperation {
+    pub(crate) fn worst(&self) -> &'a UnsyncedOperation {
+        if let Some(file) = self.wanted {
+            return &file.loss;
+        }
         let first_damaged = self.relevant.iter().find(|one| one.survival != Survival::Kept);
         self.relevant.iter().rfind(|one| may_matter(one)).or(first_damaged).unwrap_or(&self.relevant[0])
+    }
+
+    /// Says how the node comes upon the file of that operation, if it does.
+    fn lookup(&self) -> Option<String> {
+        let WantedFile { path, lookup, loss } = self.wanted?;
+        let file = match loss.operation.action {
+            _ if *path != loss.operation.path => path,
+            FileAction::MakeDirectory => "that directory",
+            _ => "that file",
+        };
+        Some(escaped(&lookup_in_words(*lookup, file)))
     }
 
     /// Returns one line about the crash.
     pub(crate) fn sentence(&self) -> String {
         let worst = self.worst();
-        format!("{}, and later crashes: {}", with_line(self.node, &worst.operation), fate(worst))
+        let lookup = self.lookup().map(|it| format!("; after its restart, it {it}")).unwrap_or_default();
+        format!("{}, and later crashes: {}{lookup}", with_line(self.node, &worst.operation), fate(worst))
+    }
+
+    /// Returns the same in whole sentences.
+    pub(crate) fn paragraph(&self) -> String {
+        let worst = self.worst();
+        let operation = with_line(self.node, &worst.operation);
+        let verb = if is_torn(worst) { "tears" } else { "undoes" };
+        let lookup = self.lookup().map(|it| format!(" After its restart, it {it}.")).unwrap_or_default();
+        format!("Before its crash, {operation}. The crash {verb} that: {}.{lookup}", why_unsynced(worst))
     }
 
     /// Returns whether the table has an operation. A lost removal brings an old file back, so it counts too.
@@ -210,13 +349,14 @@ impl<'a> LossyCrash<'a> {
         let is_old = !all.any(|other| other.action == FileAction::Create && other.path == *path);
 
         self.relevant.iter().any(|other| other.operation.number == *number)
-            || (!self.is_named && *action == FileAction::Remove && is_old)
+            || (!self.is_connected() && *action == FileAction::Remove && is_old)
     }
 
     /// Returns a heading, and what the node did with the files that matter from the first damaged operation
     /// to the crash. `restart` names a record.
     pub(crate) fn table(&self, lines: &[(Stamp, Record)], restart: impl Fn(u64) -> String) -> Vec<String> {
-        let shown = Vec::from_iter(self.unsynced.iter().filter(|one| self.is_shown(one)));
+        let known = self.unsynced.iter().chain(self.relevant.iter().copied());
+        let shown = Vec::from_iter(known.clone().filter(|one| self.is_shown(one)));
         let is_affected = |path: &String| {
             let mut operations = shown.iter().map(|one| &one.operation);
             operations
@@ -229,7 +369,7 @@ impl<'a> LossyCrash<'a> {
             let is_before =
                 node == self.node && operation.number >= first && stamp.number < self.restart.number;
             (is_before && is_affected(&operation.path)).then(|| {
-                let own = self.unsynced.iter().find(|one| one.operation.number == operation.number);
+                let own = known.clone().find(|one| one.operation.number == operation.number);
                 let at = operation.at.as_ref().map(ToString::to_string).unwrap_or_default();
                 [time(stamp.at.nanos()), in_words(operation), at, own.map(fate).unwrap_or_default()]
                     .map(|it| escaped(&it))

@@ -8,7 +8,7 @@ pub(crate) mod stalls;
 
 use crate::text::many;
 use seaworthy_checker::record::{
-    Directive, Frame, Note, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
+    Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
 use seaworthy_text::{escaped, width};
 use sim_core::{ProcessId, Span, Stamp};
@@ -22,6 +22,14 @@ pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
     match record {
         Record::Noted { process, note: Note::Program(note) } => Some((*process, note)),
         _ => None,
+    }
+}
+
+/// Returns what the system calls in a record have shown.
+pub(crate) fn observed_in(record: &Record) -> &[Observation] {
+    match note_in(record) {
+        Some((_, ProgramNote::SystemCalls { observed, .. })) => observed,
+        _ => &[],
     }
 }
 
@@ -84,6 +92,7 @@ pub(crate) fn is_go(frames: &[Frame]) -> bool {
 
 /// Returns a number of threads or goroutines, in the word for the first.
 pub(crate) fn many_threads(count: u64, first: Option<&Thread>) -> String {
+    let first = first.filter(|thread| !thread.frames.is_empty());
     many(count, first.map_or("thread", |thread| thread_noun(&thread.frames)))
 }
 

@@ -144,8 +144,8 @@ impl Reader for FromInside {
 struct ThroughClients;
 
 impl Reader for ThroughClients {
-    fn role(&self, _: Role) -> Option<Role> {
-        None
+    fn role(&self, recorded: Role) -> Option<Role> {
+        (recorded == Role::Leader).then_some(recorded)
     }
 
     fn term(&self, _: u64) -> Option<u64> {
@@ -157,7 +157,7 @@ impl Reader for ThroughClients {
     }
 
     fn legend(&self) -> &'static str {
-        "U up"
+        "U up, L leader when last asked"
     }
 
     fn caveat(&self) -> Option<&'static str> {

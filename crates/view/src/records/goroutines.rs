@@ -59,6 +59,8 @@ impl Group<'_> {
 pub(crate) struct Goroutines<'a> {
     pub(crate) node: ProcessId,
     groups: Vec<Group<'a>>,
+    /// The threads without a frame in the program's own code, such as the idle workers of a runtime.
+    others: Vec<Group<'a>>,
 }
 
 impl<'a> Goroutines<'a> {
@@ -88,7 +90,8 @@ impl<'a> Goroutines<'a> {
         }
 
         sort_by_key(&mut groups, |group| (!group.thread.holds_lock, group.wait));
-        Self { node, groups }
+        let (others, groups) = groups.into_iter().partition(|group| group.thread.frames.is_empty());
+        Self { node, groups, others }
     }
 
     /// Returns the goroutines of each node that the end of a failed run shows.
@@ -136,7 +139,8 @@ impl<'a> Goroutines<'a> {
 
     /// Returns a heading and the groups. Unless `is_full`, stacks are cut, and idle goroutines have one line.
     pub(crate) fn lines(&self, is_full: bool) -> Vec<String> {
-        let all = many_threads(count(&self.groups), self.groups.first().map(|group| group.thread));
+        let first = self.others.iter().chain(&self.groups).next().map(|group| group.thread);
+        let all = many_threads(count(&self.groups) + count(&self.others), first);
         let mut lines = vec![format!("Node {} has {all}:", self.node)];
         for groups in self.by_wait() {
             let (shown, rest) =
@@ -158,6 +162,14 @@ impl<'a> Goroutines<'a> {
             lines.extend(
                 (!rest.is_empty()).then(|| format!("  and {} more like these, elsewhere", count(rest))),
             );
+        }
+
+        for group in &self.others {
+            let predicate = escaped(&group.predicate());
+            lines.push(format!(
+                "  {} {predicate}, with no known frame in the program's own code",
+                group.count
+            ));
         }
         lines
     }

@@ -2,6 +2,7 @@
 
 pub(crate) mod goroutines;
 mod length;
+mod misfit;
 pub(crate) mod origins;
 pub(crate) mod output;
 mod program;

@@ -25,12 +25,20 @@ impl<'a> Records<'a> {
     }
 }
 
-/// Returns a heading, and the last lines and warnings of a node that differ in more than their numbers.
+/// Returns a heading, and the last lines and warnings of a node that differ in more than their numbers. It
+/// leaves out stacks, which would hide the line before them.
 pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let is_new = |(_, line): &(Stamp, LogLine)| seen.insert(line.reason().replace(char::is_numeric, ""));
     let is_useful = |(_, line): &(Stamp, LogLine)| !line.text().is_empty() && !line.text().starts_with(HINT);
-    let different = run.printed_by(node, record).filter(is_useful).filter(is_new).enumerate();
+    let printed = run.up_to(record).iter().rev().filter_map(|(stamp, record)| match note_in(record)? {
+        (process, ProgramNote::Printed(line)) if process == node && !LogLine::is_of_stack(line) => {
+            Some((*stamp, LogLine::parse(line.trim_start())))
+        }
+        _ => None,
+    });
+
+    let different = printed.filter(is_useful).filter(is_new).enumerate();
     let wanted = different.filter(|(index, (_, line))| *index < LAST_LINES || line.is_problem());
     let mut chosen: Vec<(Stamp, LogLine)> = wanted.take(LINES_MAX).map(|(_, line)| line).collect();
     chosen.reverse();

@@ -2,16 +2,18 @@
 
 use super::trace::{Trace, p};
 use super::{draw, options};
+use crate::cluster::Standing;
 use crate::{About, ExplainOptions, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, NodeRules, ProgramNote,
-    Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced, UnsyncedOperation,
+    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, Hash64, NodeRules, Observation,
+    ProgramNote, Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced,
+    UnsyncedOperation,
 };
 use seaworthy_checker::violation::Violation;
 use sim_core::disk::tree::Survival;
 use sim_core::record::MarkKind;
-use sim_core::{Observer as _, Span};
+use sim_core::{Fault, InFlight, Observer as _, Span};
 
 fn exchange(trace: &mut Trace, node: u16, request: Request, answer: Answer) {
     for note in [ClientNote::Asks(p(node)), ClientNote::Request(request), ClientNote::Answer(answer)] {
@@ -156,5 +158,52 @@ fn a_failure_that_names_no_damaged_file_lists_each_that_may_be_its_cause() {
         violation.what = what.into();
         let gist = Records::whole(3, &trace.lines).gist(&violation, 0).concat();
         assert_eq!(files.map(|(path, _)| gist.contains(path)), expected, "{gist}");
+    }
+}
+
+#[test]
+fn the_log_of_a_dead_node_comes_first_and_has_no_stack() {
+    let (mut trace, mut violation) = lost_log();
+    trace.push(Record::Booted { process: p(1), life: 2 });
+    for line in ["no index", "goroutine 1 [running]:", "main.open(0x1)", "\t/a/main.go:7 +0x1"] {
+        trace.note(2, ProgramNote::Printed(line.into()).into());
+    }
+    trace.note(2, ProgramNote::Exited("exit with status 1".into()).into()).crash(2, 0);
+    violation.record = trace.lines.len() as u64;
+    violation.node = None;
+
+    let evidence = Records::whole(3, &trace.lines).evidence(&violation);
+    assert_eq!(
+        evidence[..3],
+        ["Recent log lines of node 2:", "  40.000ms  no index", "Recent log lines of node 1:"]
+    );
+}
+
+#[test]
+fn a_claim_to_lead_lasts_until_it_is_denied_or_may_be_out_of_date() {
+    let claim = |leads| {
+        let observed = vec![Observation::Claim { node: p(2), leads }];
+        let note = ProgramNote::SystemCalls { count: 1, hash: Hash64(0), observed }.into();
+        Record::Noted { process: p(3), note }
+    };
+    let isolate = |node| Record::Injected {
+        fault: Fault::Isolate { process: p(node), in_flight: InFlight::default() },
+    };
+    let heal = || Record::Injected { fault: Fault::Heal };
+
+    let (trace, _) = lost_log();
+    for (later, expected) in [
+        (vec![isolate(2)], Standing::Leader),
+        (vec![isolate(1), heal()], Standing::Leader),
+        (vec![isolate(2), heal()], Standing::Up),
+        (vec![claim(false)], Standing::Up),
+        (vec![Record::Resumed { process: p(2) }], Standing::Up),
+        (vec![Record::Booted { process: p(2), life: 3 }], Standing::Up),
+    ] {
+        let mut cluster = Records::whole(3, &[]).cluster();
+        for record in trace.lines.iter().map(|(_, record)| record).chain([&claim(true)]).chain(&later) {
+            cluster.apply(record);
+        }
+        assert_eq!(cluster.mark(p(2)).standing, expected, "{later:?}");
     }
 }

@@ -3,7 +3,7 @@
 use super::{Words, clients};
 use crate::program::{clipped, files, frame_in_words, many_threads, stall_in_words};
 use crate::text::many;
-use seaworthy_checker::record::ProgramNote;
+use seaworthy_checker::record::{Observation, ProgramNote};
 use seaworthy_text::{inert, quoted};
 
 impl Words {
@@ -30,7 +30,11 @@ impl Words {
                 "runs code with no known source line".to_string()
             }
             ProgramNote::States(texts) => format!("has a different state from node {}", texts.other),
-            ProgramNote::SystemCalls { count, .. } => format!("has made {}", many(*count, "system call")),
+
+            ProgramNote::SystemCalls { count, observed, .. } => {
+                let calls = format!("has made {}", many(*count, "system call"));
+                Vec::from_iter([calls].into_iter().chain(observed.iter().map(in_words))).join("; ")
+            }
             ProgramNote::Stack(frames) | ProgramNote::Origin(frames) => {
                 let frames: Vec<String> = frames.iter().map(frame_in_words).collect();
                 format!("is at {}", frames.join(", called from "))
@@ -45,5 +49,13 @@ impl Words {
             ProgramNote::Unsynced(all) => format!("finds that its crash {}", files::losses(all)),
         };
         inert(&text, self.ascii)
+    }
+}
+
+fn in_words(observation: &Observation) -> String {
+    match observation {
+        Observation::Wants(file) => files::lookup_in_words(file.lookup, &file.path),
+        Observation::Claim { node, leads: true } => format!("says that node {node} leads"),
+        Observation::Claim { node, leads: false } => format!("finds no leader at node {node}"),
     }
 }

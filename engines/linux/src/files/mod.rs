@@ -9,12 +9,14 @@
 //! |---|---|
 //! | `calls.rs`, `answers.rs` | the calls, and what they return |
 //! | `freeing.rs` | when a removed file is freed |
+//! | `lookups.rs` | which calls want a file that a crash has lost or damaged |
 //! | `paths.rs` | what a path names |
 //! | `queries.rs`, `updates.rs`, `syncs.rs` | the rules of the three kinds of call |
 
 mod answers;
 mod calls;
 mod freeing;
+mod lookups;
 mod paths;
 mod queries;
 mod syncs;
@@ -34,6 +36,9 @@ use sim_core::small_map::SmallMap;
 use sim_core::{DiskError, FileId, WriteId};
 use std::collections::BTreeMap;
 use syncs::RunningSync;
+
+/// The most operations in the record of a crash.
+const REPORTED_MAX: usize = 32;
 
 /// What a [`Handle`] stands for.
 #[derive(Clone, Debug)]
@@ -87,6 +92,11 @@ impl<H: Host> Files<H> {
     /// make its name durable, as POSIX allows.
     pub fn mount(file: FileId, is_strict: bool, fx: Fx<'_, '_, H>) -> (Self, bool) {
         let is_new = fx.mount(file, &["tmp"]);
+        if is_new {
+            let id = fx.id();
+            H::notebook(fx).losses.remove(&id);
+        }
+
         let root = OpenFile::new(Inode::ROOT, Flags::default(), fx.tree());
         let files = Self {
             is_strict,
@@ -118,7 +128,9 @@ impl<H: Host> Files<H> {
         let pending = H::notebook(fx).pending.remove(&id).unwrap_or_default();
         let unsynced = pending.after_crash(fx.tree().last_crash());
         if !unsynced.is_empty() {
-            H::record(FileRecord::Unsynced(unsynced), fx);
+            Self::remember_losses(&unsynced, fx);
+            let first = unsynced.into_iter().take(REPORTED_MAX).map(|(_, operation)| operation);
+            H::record(FileRecord::Unsynced(first.collect()), fx);
         }
     }
 
@@ -164,7 +176,9 @@ impl<H: Host> Files<H> {
         fx: Fx<'_, '_, H>,
     ) -> Option<FileResult> {
         self.swap_memory(fx);
+        Self::before_call(call, fx);
         let result = self.serve(handle, call, fx);
+        self.after_call(handle, call, &result, fx);
         self.swap_memory(fx);
 
         let answer = match result {
@@ -199,11 +213,11 @@ impl<H: Host> Files<H> {
         error.into()
     }
 
-    fn record(&self, action: FileAction, path: String, fx: Fx<'_, '_, H>) -> FileOperation {
+    fn record(&self, inode: Inode, action: FileAction, path: String, fx: Fx<'_, '_, H>) -> FileOperation {
         let operation = FileOperation { number: fx.next_operation(), action, path, at: self.at.clone() };
         let id = fx.id();
         let oldest = fx.tree().oldest_pending().unwrap_or(operation.number);
-        H::notebook(fx).pending.get_or_default(id).add(&operation, oldest);
+        H::notebook(fx).pending.get_or_default(id).add(&operation, inode, oldest);
         H::record(FileRecord::Began(operation.clone()), fx);
         operation
     }
@@ -226,7 +240,8 @@ impl<H: Host> Files<H> {
         }
 
         let (action, path) = describe(self.view(fx.tree()), inode, &change);
-        let operation = self.record(action, path, fx);
+        let operation = self.record(inode, action, path, fx);
+        Self::on_change(inode, &operation, fx);
         let owner = change.owner(inode);
         let before = fx.tree().write_backs();
         fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))?;

@@ -84,8 +84,9 @@ impl<H: Host> Files<H> {
         epoch: u64,
         fx: Fx<'_, '_, H>,
     ) {
-        let path = paths::of_inode(self.view(fx.tree()), request.coverage.scope.inode);
-        let operation = self.record(FileAction::Sync, path, fx);
+        let inode = request.coverage.scope.inode;
+        let path = paths::of_inode(self.view(fx.tree()), inode);
+        let operation = self.record(inode, FileAction::Sync, path, fx);
         let sync = fx.sync_only(request.coverage, epoch);
         self.syncs.insert(sync, RunningSync { request, waiter, answer, operation, excuses: self.excuses });
     }

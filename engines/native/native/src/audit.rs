@@ -5,11 +5,12 @@
 //! - The calls themselves go into a log, which then shows the call that differs.
 //! - Refused calls become a caveat, and the hashes of real files go into capsules.
 
-use seaworthy_checker::record::{Hash64, ProgramNote};
+use seaworthy_checker::record::{Hash64, Observation, ProgramNote};
 use seaworthy_kernel::{CallRecord, Report};
-use seaworthy_linux::{FileCall, SocketCall, Update};
+use seaworthy_linux::{FileCall, Files, SocketCall, Update};
 use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_runner::{LoadedFile, SystemCall};
+use seaworthy_server::MachineHost;
 use sim_core::Digest;
 use sim_core::small_map::SmallSet;
 
@@ -27,9 +28,11 @@ impl Unrecorded {
         digest.word(hash);
     }
 
-    pub(crate) fn record(&mut self, fx: Fx<'_, '_>) {
+    /// Records the calls, with the lost files that they have wanted and with what else was `observed`.
+    pub(crate) fn record(&mut self, mut observed: Vec<Observation>, fx: Fx<'_, '_>) {
         if let Some((count, digest)) = self.0.take() {
-            fx.note(ProgramNote::SystemCalls { count, hash: Hash64(digest.value()) }.into());
+            observed.extend(Files::<MachineHost>::take_wanted(fx).into_iter().map(Observation::Wants));
+            fx.note(ProgramNote::SystemCalls { count, hash: Hash64(digest.value()), observed }.into());
         }
     }
 }

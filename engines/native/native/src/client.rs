@@ -7,6 +7,7 @@ use crate::refusals::{Change, hinders_client};
 use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
 use core::fmt::Display;
+use seaworthy_checker::record::Observation;
 use seaworthy_kernel::Setup;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::LoadedFiles;
@@ -88,10 +89,13 @@ impl ClientProgram for RunningKernel<Conversation> {
 
         // This ends: a result takes a call, and the kernel makes only a few of those at one time.
         loop {
-            let (state, seen) = self.step(&input, fx);
+            let (state, seen) = self.step_without_record(&input, fx);
+            let lines = self.role.receive(&seen.output);
+            self.record_calls(claims(lines.as_deref().unwrap_or_default(), caller), fx);
             if fx.has_stopped() {
                 return;
             }
+
             for change in seen.refusals {
                 match change {
                     Change::Refused(call) if hinders_client(&call) => ServerNode::note_refusal(call, fx),
@@ -99,7 +103,8 @@ impl ClientProgram for RunningKernel<Conversation> {
                     Change::WorkedAround(call) => ServerNode::note_workaround(&call, fx),
                 }
             }
-            self.take_output(&seen.output, caller, fx);
+            let lines = lines.unwrap_or_else(|mistake| end_for_mistake(mistake, fx));
+            self.take_output(lines, caller, fx);
 
             let timer = match state {
                 State::Waits(timer) => timer,
@@ -129,9 +134,7 @@ impl RunningKernel<Conversation> {
         self.role.take_input()
     }
 
-    fn take_output(&mut self, output: &[u8], caller: &mut Caller, fx: Fx<'_, '_>) {
-        let lines = self.role.receive(output).unwrap_or_else(|mistake| end_for_mistake(mistake, fx));
-
+    fn take_output(&mut self, lines: Vec<Line>, caller: &mut Caller, fx: Fx<'_, '_>) {
         for line in lines {
             match line {
                 Line::Output(output) => caller.on_output(output, self.machine.now(), fx),
@@ -140,6 +143,15 @@ impl RunningKernel<Conversation> {
             }
         }
     }
+}
+
+/// Returns what the lines of a client say about leaders.
+fn claims(lines: &[Line], caller: &Caller) -> Vec<Observation> {
+    let claim = |line: &Line| match line {
+        Line::Output(output) => caller.claim_in(output),
+        Line::Log(_) | Line::Description(_) => None,
+    };
+    lines.iter().filter_map(claim).collect()
 }
 
 /// Ends a client that has broken the protocol. `mistake` continues "the client …".

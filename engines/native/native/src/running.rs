@@ -6,6 +6,7 @@ use crate::refusals::Refusals;
 use crate::udp;
 use crate::world::{ProcessWorld, Seen};
 use core::fmt::Debug;
+use seaworthy_checker::record::Observation;
 use seaworthy_kernel::{Boot, Kernel, Setup, Step};
 use seaworthy_linux::{FileResult, SocketEvent};
 use seaworthy_program::{Death, Thread};
@@ -74,6 +75,20 @@ impl<R> RunningKernel<R> {
 
     /// Adds bytes to the standard input of the command, and runs it until it waits.
     pub(crate) fn step(&mut self, input: &[u8], fx: Fx<'_, '_>) -> (State, Seen) {
+        let result = self.step_without_record(input, fx);
+        self.record_calls(Vec::new(), fx);
+        result
+    }
+
+    /// Records the system calls of the last step, unless that was a hidden wake-up.
+    pub(crate) fn record_calls(&mut self, observed: Vec<Observation>, fx: Fx<'_, '_>) {
+        if !self.machine.end_hidden_wake_up() {
+            self.unrecorded.record(observed, fx);
+        }
+    }
+
+    /// Does the same as [`Self::step`], but [`Self::record_calls`] must follow before any other record.
+    pub(crate) fn step_without_record(&mut self, input: &[u8], fx: Fx<'_, '_>) -> (State, Seen) {
         let id = fx.id();
         let last_boot = page::<Boots>(fx).0.get(&id).copied();
         let random = self.machine.draw_step(fx);

@@ -219,7 +219,7 @@ impl ForeignProcess for TrialProcess {
     }
 
     fn threads(&self) -> Vec<Thread> {
-        self.0.threads()
+        self.0.threads().into_iter().filter(|thread| !thread.frames.is_empty()).collect()
     }
 
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {

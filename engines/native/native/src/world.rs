@@ -61,9 +61,6 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
 
         self.log.end_step(self.fx);
         self.audit.finish(unrecorded, self.fx);
-        if !self.machine.end_hidden_wake_up() {
-            unrecorded.record(self.fx);
-        }
         Seen { refusals: core::mem::take(&mut self.refusals.changes), ..self.seen }
     }
 

@@ -22,7 +22,7 @@ use crate::server::ConnectedServer;
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
-use seaworthy_checker::record::ClientNote;
+use seaworthy_checker::record::{ClientNote, Observation};
 use seaworthy_kv::Script;
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
@@ -398,6 +398,15 @@ impl Caller {
             knowledge(fx).note_service();
         }
         knowledge(fx).tallies.count(&job, reply.error());
+    }
+
+    /// Returns whether a node leads, if this output of the program answers that question.
+    #[must_use]
+    pub fn claim_in(&self, output: &ClientOutput) -> Option<Observation> {
+        let ClientOutput::Result(number, reply) = output else { return None };
+        let (node, _) = self.polls.iter().find(|(_, poll)| *poll == number)?;
+        let leads = matches!(reply, Reply::Served(served) if served.is_true());
+        Some(Observation::Claim { node: *node, leads })
     }
 
     /// Acts on what the program reports. Results that come after their deadlines are dropped.

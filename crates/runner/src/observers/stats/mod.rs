@@ -16,7 +16,7 @@ pub(crate) use links::{LinkTraffic, MessageGroup};
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    ClientNote, Members, MessageFacts, Note, Outcome, ProgramNote, Record, Role,
+    ClientNote, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
 };
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{RunStats, ServerObserver, Situations};
@@ -268,16 +268,19 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     return self.note_of_client(stamp.at, *process, note);
                 }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
-                if !matches!(
-                    **note,
+                let is_evidence = match &**note {
                     ProgramNote::Kept
-                        | ProgramNote::Rewound { .. }
-                        | ProgramNote::Printed(_)
-                        | ProgramNote::File(_)
-                        | ProgramNote::Origin(_)
-                        | ProgramNote::States(_)
-                        | ProgramNote::SystemCalls { .. }
-                ) {
+                    | ProgramNote::Rewound { .. }
+                    | ProgramNote::Printed(_)
+                    | ProgramNote::File(_)
+                    | ProgramNote::Origin(_)
+                    | ProgramNote::States(_) => false,
+                    ProgramNote::SystemCalls { observed, .. } => {
+                        observed.iter().any(|it| matches!(it, Observation::Wants(_)))
+                    }
+                    _ => true,
+                };
+                if is_evidence {
                     self.keep_as_evidence(stamp, record);
                 }
             }

@@ -60,7 +60,7 @@ fn position(thread: &crate::Thread) -> Position {
 }
 
 impl Kernel {
-    /// Returns the threads with the program's own code on their stacks, oldest first. Those of Go are the
+    /// Returns all threads, oldest first, each with its frames in the program's code. Those of Go are the
     /// threads of Linux, so a goroutine that waits without one is missing.
     #[must_use]
     pub fn threads(&self) -> Vec<Thread> {
@@ -73,7 +73,7 @@ impl Kernel {
             };
             Thread { waits_in: waits_in.into(), frames: stack.frames, holds_lock: false }
         });
-        threads.filter(|thread| !thread.frames.is_empty()).collect()
+        threads.collect()
     }
 
     /// Lets all stalled threads go on in the next run. Returns whether there are any.

@@ -1,0 +1,88 @@
+//! The facts about opaque servers that most likely lead to the cause of a violation: a lost file that a node
+//! has wanted, and an answer from a node that was cut off. They are no proof.
+
+use crate::program::files::LossyCrash;
+use crate::records::Records;
+use crate::words::Words;
+use seaworthy_checker::record::Record;
+use seaworthy_checker::violation::{Anomaly, Facts, Violation};
+use seaworthy_text::time;
+use sim_core::{ProcessId, Stamp};
+
+/// A few sentences, and the records of the faults that they are about.
+pub(super) struct Clue {
+    pub(super) text: String,
+    pub(super) records: Vec<u64>,
+}
+
+pub(super) fn all(run: Records<'_>, violation: &Violation) -> Vec<Clue> {
+    let words = run.words(false, false);
+    let mut clues = Vec::from_iter(answer_without_majority(run, violation, &words));
+
+    // A later call has found the write that a stale read misses, so no crash has lost it.
+    if violation.facts.as_deref().and_then(Facts::anomaly) != Some(Anomaly::StaleRead) {
+        clues.extend(lost_files(run, violation, &words));
+    }
+    clues
+}
+
+fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clue> {
+    let mut crashes = LossyCrash::before(violation, run.up_to(violation.record));
+    crashes.retain(LossyCrash::is_connected);
+
+    let clue = |alike: &[LossyCrash<'_>]| {
+        let mut text = alike[0].paragraph();
+        let mut others = Vec::from_iter(alike.iter().map(|it| it.node).filter(|node| *node != alike[0].node));
+        others.dedup();
+        if !others.is_empty() {
+            text += &format!(" The same file is hit on {}.", words.names(&others));
+        }
+        Clue { text, records: alike.iter().flat_map(|crash| crash_and_restart(run, crash)).collect() }
+    };
+    crashes
+        .chunk_by(|one, next| one.worst().operation.path == next.worst().operation.path)
+        .map(clue)
+        .collect()
+}
+
+/// Returns the records of a crash and of the restart after it.
+fn crash_and_restart(run: Records<'_>, crash: &LossyCrash<'_>) -> Vec<u64> {
+    let own = run.up_to(crash.restart.number).iter().rev().filter(|(_, record)| {
+        matches!(record, Record::Crashed { .. } | Record::Booted { .. })
+            && record.process() == Some(crash.node)
+    });
+    own.take(2).map(|(stamp, _)| stamp.number).collect()
+}
+
+/// Says that the call which fits nowhere was served by a node without a link to a majority, if it was.
+fn answer_without_majority(run: Records<'_>, violation: &Violation, words: &Words) -> Option<Clue> {
+    let end = run.misfit(violation)?;
+    let call = words.exchanges.at(end)?;
+    let node = call.node?;
+
+    let mut cluster = run.cluster();
+    let mut cut: Option<Stamp> = None;
+    for (stamp, record) in run.up_to(end) {
+        cluster.apply(record);
+        if let Record::Injected { .. } = record {
+            cut = cluster.cut_off_from(node).and(cut.or(Some(*stamp)));
+        }
+    }
+    let cut = cut.filter(|cut| cut.number < call.begin.number)?;
+    let apart = cluster.cut_off_from(node)?;
+
+    let mut text = format!(
+        "The call {} {}, although that node has been cut off from {} since {}.",
+        call.operation(),
+        call.result(),
+        words.names(&apart),
+        time(cut.at.nanos())
+    );
+    let (own, rivals): (Vec<ProcessId>, Vec<_>) = cluster.claimants().into_iter().partition(|it| *it == node);
+    if !own.is_empty() {
+        let also =
+            if rivals.is_empty() { String::new() } else { format!(", and so did {}", words.names(&rivals)) };
+        text += &format!(" When it was last asked, it claimed to be the leader{also}.");
+    }
+    Some(Clue { text, records: vec![cut.number] })
+}

@@ -1,0 +1,185 @@
+//! The summary of a server's failure leads to its cause.
+
+use super::Project;
+use crate::support::{program, root, text};
+use serde_json::Value;
+
+/// Ends a server as some loggers do: the error is indented, and is not the last line.
+const DIE: &str = "{ echo '  [ERROR] store: I do not know who I am'; echo '  [INFO] store: bye'; exit 1; }";
+
+/// Returns a project whose server runs `first` at its first start, and `later` after a loss of power. Each
+/// start also writes files that nothing reads, more often than the record of a crash can hold.
+fn after_power_loss(name: &str, first: &str, later: &str) -> Project {
+    let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";
+    let project = Project::new(name, keys);
+    let lines = [
+        "echo '==> Starting'".to_string(),
+        format!("if [ $1 = True ]; then {later} || failed=1; fi"),
+        "echo 1 > /pid\n".repeat(20),
+        format!("[ $failed ] && {DIE}"),
+        first.to_string(),
+        "echo 1 >> /diary\nexec store serve /data on\n".to_string(),
+    ];
+    project.write("start", &lines.join("\n"));
+    project.write_scenario(r#""steps": [{ "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#);
+    project
+}
+
+fn without_identity(name: &str) -> Project {
+    after_power_loss(name, "echo a > /identity", "[ -e /identity ]")
+}
+
+/// Returns a project in which a leader serves a read after a partition has deposed it.
+fn deposed_leader(name: &str) -> Project {
+    let project = Project::raft_store(name, "old_leader_reads", "no_revisions");
+    let scenario = root().join("examples/native/openraft/scenarios/read_without_barrier.json");
+    project.write("story.json", &std::fs::read_to_string(scenario).expect("the example exists"));
+    project
+}
+
+/// Returns what the debugger prints for some commands, in one line.
+fn session(project: &Project, commands: &str) -> String {
+    project.write("commands", commands);
+    let input = std::fs::File::open(project.path().join("commands")).expect("it was written");
+    let mut debugger = program();
+    debugger.current_dir(project.path()).args(["debug", "story.json", "--seed", "1"]).stdin(input);
+    let output = debugger.output().expect("the program starts");
+    Vec::from_iter(text(&output.stdout).split_whitespace()).join(" ")
+}
+
+impl Project {
+    /// Returns the texts of the decisive events in the newest capsule.
+    fn decisive_events(&self) -> String {
+        let output = self.ends("explain --quick --format json", 0, &[]);
+        let explained: Value = serde_json::from_str(&output).expect("it prints JSON");
+        let events = explained["events"].as_array().expect("it has events");
+        events.iter().filter(|it| it["is_decisive"] == true).map(|it| it["text"].to_string()).collect()
+    }
+}
+
+#[test]
+fn an_exit_has_its_fatal_line_and_the_entry_without_that_line_still_accepts_it() {
+    let project = without_identity("fatal-line");
+    let texts =
+        ["exited with status 1: [ERROR] store: I do not know who I am", "fatal line: [ERROR] store: I"];
+    let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &texts);
+
+    let (_, signature) = output.split_once("signature = \"").unwrap();
+    let (stored, _) = signature.split_once(", with the fatal line").unwrap();
+    assert!(stored.starts_with("no_panic: panicked: exit with status #"), "{stored}");
+    project.accept(stored);
+    project.ends("fuzz story.json --seed 1 --runs 1", 6, &["accepted in 1 run", "none with a new one"]);
+}
+
+#[test]
+fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
+    let project = without_identity("old-capsule");
+    project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink --capsules found", 1, &[]);
+    let capsule = std::fs::read_to_string(project.path().join(super::causes::capsule(&project))).unwrap();
+    let old = capsule.replace(", with the fatal line: [ERROR] store: I do not know who I am", "");
+    assert!(old != capsule && !old.contains("fatal line"));
+
+    project.write("old.json", &old);
+    project.ends("replay old.json", 1, &["reproduced"]);
+    project.ends("shrink old.json", 0, &[]);
+    project.ends("replay old.json", 1, &["reproduced", "minimal reproduction"]);
+}
+
+#[test]
+fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
+    for (name, first, later, expected) in [
+        ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "looks for that file in vain"]),
+        (
+            "empty",
+            ": > /id; sync /id; echo a >> /id",
+            "read a < /id",
+            ["2 bytes to /id", "it reads that file"],
+        ),
+        (
+            "renamed",
+            "echo a > /data/a; mv /data/a /data/id; sync /data",
+            "read a < /data/id",
+            ["to /data/a", "it reads /data/id"],
+        ),
+        (
+            "listed",
+            "mkdir /a; sync /a; : > /a/id",
+            "[ /a/* = /a/id ]",
+            ["creates /a/id", "lists the directory"],
+        ),
+    ] {
+        let project = after_power_loss(&format!("wanted-{name}"), first, later);
+        for (command, code) in [("run story.json --view none", 1), ("explain story.json --quick", 0)] {
+            let output = project.ends(command, code, &expected);
+            assert!(!output.contains("/pid") && !output.contains("/diary"), "{output}");
+        }
+    }
+}
+
+#[test]
+fn two_runs_observe_the_same_and_a_trace_keeps_it() {
+    for (project, observed, clue) in [
+        (without_identity("observed"), r#""wants""#, "looks for that file in vain"),
+        (deposed_leader("claims"), r#""claim""#, "it claimed to be the leader"),
+    ] {
+        let read = |name: &str| std::fs::read_to_string(project.path().join(name)).unwrap();
+        let [first, second] = ["first", "second"].map(|name| {
+            project.ends(&format!("run story.json --seed 1 --trace {name}.ndjson"), 1, &[]);
+            read(&format!("{name}.ndjson"))
+        });
+        assert!(first == second && first.contains(observed));
+
+        // An earlier version has recorded the same run without that field.
+        project.write("old.ndjson", &first.replace(r#""observed":"#, r#""unknown":"#));
+        project.ends("diff old.ndjson first.ndjson", 0, &[]);
+
+        project.ends("show first.ndjson --format html", 0, &[clue]);
+    }
+}
+
+#[test]
+fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
+    // The second start does the harm, and the third one dies of it.
+    let project = after_power_loss("decisive", ":", "[ ! -e /again ] && : > /again");
+    project.write_scenario(r#""steps": [{ "kill": 0 }, { "restart": 0 }, { "sleep": "1s" }, { "kill": 0 }]"#);
+    project.ends("fuzz story.json --seed 1 --runs 1", 1, &[]);
+
+    let events = project.decisive_events();
+    assert_eq!(events.matches("node 0 is killed").count(), 2, "{events}");
+    assert!(!events.contains("heal everything"), "{events}");
+}
+
+#[test]
+fn why_explains_the_read_of_a_deposed_leader_and_its_lane_shows_its_claim() {
+    let project = deposed_leader("deposed");
+    project.ends("run story.json --seed 1", 1, &["L leader"]);
+
+    let output = session(&project, "continue\nwhy\n");
+    let (verdict, why) = output.split_once("(debug) why").unwrap();
+    let (_, blame) = verdict.split_once("until it returns").expect(&output);
+    let end = blame.split(' ').find(|word| word.starts_with('#')).unwrap();
+    assert!(why.contains(&format!("fits nowhere returns at {end}.")), "{output}");
+    assert!(why.contains("has been cut off from nodes") && why.contains("it reads"), "{why}");
+}
+
+#[test]
+fn threads_outside_the_code_of_the_server_are_counted() {
+    let project = Project::new("idle-threads", "program = './idle'\nfolders = ['store']\narguments = []");
+    let source = r#"#include <pthread.h>
+        #include <stdlib.h>
+        #include <unistd.h>
+        int main(void) {
+            pthread_t thread;
+            pthread_create(&thread, 0, (void *(*)(void *))pause, 0);
+            pthread_create(&thread, 0, (void *(*)(void *))pause, 0);
+            return system("exec store serve /data on");
+        }"#;
+    project.compile(source, "-g -pthread -o idle");
+    project.write_scenario(r#""steps": [{ "sleep": "1ms" }]"#);
+
+    let output = session(&project, "continue\nthreads 0\n");
+    assert!(
+        output.contains("has 4 threads") && output.contains("2 wait in `pause`, with no known"),
+        "{output}"
+    );
+}
