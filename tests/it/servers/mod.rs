@@ -24,6 +24,7 @@ mod setup;
 mod starts;
 mod store_model;
 mod strace;
+mod summaries;
 mod tables;
 mod undecided;
 mod verdicts;

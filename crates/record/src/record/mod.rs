@@ -24,12 +24,12 @@ pub use client::{Action, Bytes, Call, Outcome, Return};
 pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
-pub use log_line::LogLine;
+pub use log_line::{LogLine, Severity};
 pub use note::Note;
 pub use outside::{Answer, ClientNote, Found, LeaseAction, Pair, Request, StreamEntry, Transaction};
 pub use program::{
-    FileAction, FileOperation, Frame, ProgramNote, Recognition, Site, Stall, StallKind, StateTexts, Thread,
-    Unsynced, UnsyncedOperation,
+    FileAction, FileOperation, Frame, Lookup, Observation, ProgramNote, Recognition, Site, Stall, StallKind,
+    StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
 };
 pub use sim_core::DeathKind;
 pub use step_result::{StepRefusal, StepResult};
