@@ -23,7 +23,7 @@ enum Subject {
     Kind(CaveatKind),
     Waiver(Cause),
     Note(Option<RuleId>),
-    /// A server has met an error that the simulator gave its disk.
+    /// A server has panicked at an error that the simulator gave its disk.
     DiskError,
     Text(String),
 }
@@ -50,7 +50,7 @@ impl Subject {
     fn of_problem(what: &str) -> Self {
         // Details, such as the last error or a stack, follow a semicolon.
         let problem = what.split(';').next().unwrap_or(what);
-        if DISK_ERRORS.iter().any(|error| problem.contains(error)) {
+        if problem.contains("panicked") && DISK_ERRORS.iter().any(|error| problem.contains(error)) {
             return Self::DiskError;
         }
 

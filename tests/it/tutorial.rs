@@ -70,7 +70,9 @@ fn assert_fits_a_screen(printed: &str) {
 
 /// Returns the commands that an output offers.
 fn offers<'a>(lines: impl Iterator<Item = &'a str>) -> impl Iterator<Item = &'a str> {
-    lines.filter_map(|line| line.strip_prefix("replay: ").or_else(|| line.strip_prefix("next: ")))
+    lines.filter_map(|line| {
+        ["replay: ", "next: ", "explain: "].iter().find_map(|label| line.strip_prefix(label))
+    })
 }
 
 /// The page has the whole output of each command. To regenerate it, and the commands that it copies:

@@ -88,7 +88,7 @@ fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
 #[test]
 fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
     for (name, first, later, expected) in [
-        ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "looks for that file in vain"]),
+        ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "does not find that file"]),
         (
             "empty",
             ": > /id; sync /id; echo a >> /id",
@@ -119,7 +119,7 @@ fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
 #[test]
 fn two_runs_observe_the_same_and_a_trace_keeps_it() {
     for (project, observed, clue) in [
-        (without_identity("observed"), r#""wants""#, "looks for that file in vain"),
+        (without_identity("observed"), r#""wants""#, "does not find that file"),
         (deposed_leader("claims"), r#""claim""#, "it claimed to be the leader"),
     ] {
         let read = |name: &str| std::fs::read_to_string(project.path().join(name)).unwrap();

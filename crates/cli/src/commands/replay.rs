@@ -262,6 +262,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     } else if is_drawn && let Some(played) = played {
         play.print(&played, &[what], None, context, output)?;
         capsules::print_entry(entry, capsule.lacks_verdict(), &accepted, output)?;
+        next.map_or(Ok(()), |command| output.next(&command))?;
     } else {
         let violation = &capsule.violation;
         let title = escaped(&report::on_node(violation.label(), capsule.scenario.implementation.as_deref()));
@@ -284,8 +285,8 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
 
         let folder = NearbyOptions::default().capsules;
         let offers =
-            nearby::inspection_lines(&capsule, &replayed, search.as_ref(), &subject.replay, &folder, output)?;
-        output.offer(&offers)?;
+            nearby::inspection_lines(&capsule, &replayed, search.as_ref(), &subject.replay, &folder, output);
+        output.offer(&offers.unwrap_or_else(nearby::without_lines))?;
         if let Some(command) = &next {
             output.next(command)?;
         }

@@ -43,6 +43,5 @@ fn advice(path: &Path, test: &RustTest) -> String {
             .to_string(),
     ];
     lines.extend(Tool::ALL.iter().map(|tool| tool.line(&command(tool.variable()))));
-    lines.push(format!("replay: {}", command("SEAWORTHY_FILE")));
     lines.join("\n")
 }

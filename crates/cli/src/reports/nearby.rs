@@ -109,6 +109,11 @@ pub(crate) fn inspection_lines(
     })
 }
 
+/// Says why there are no such lines. The verdict is known by then, and must stay.
+pub(crate) fn without_lines(error: Unavailable) -> Vec<String> {
+    vec![escaped(&format!("could not write a capsule of this run: {error}"))]
+}
+
 /// Adds the result of a search, and the binaries of a run that are not those of its capsule.
 pub(crate) fn add_json(
     document: &mut Value,

@@ -188,14 +188,8 @@ fn check(
     };
 
     let offers = if exit != Exit::Clean && args.format == Format::Text {
-        nearby::inspection_lines(
-            &capsule,
-            &replayed,
-            search.as_ref(),
-            &replay,
-            &args.nearby.capsules,
-            output,
-        )?
+        nearby::inspection_lines(&capsule, &replayed, search.as_ref(), &replay, &args.nearby.capsules, output)
+            .unwrap_or_else(nearby::without_lines)
     } else {
         Vec::new()
     };

@@ -53,7 +53,8 @@ impl Severity {
     fn of_letter(line: &str) -> Option<Self> {
         let (letter, rest) = line.split_at_checked(1)?;
         let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-        if ![4, 8].contains(&digits) && !rest.starts_with(" | ") {
+        let has_date = [4, 8].contains(&digits) && rest[digits..].starts_with(' ');
+        if !has_date && !rest.starts_with(" | ") {
             return None;
         }
 
@@ -132,8 +133,10 @@ impl LogLine {
         let mut in_capitals =
             words.take(WORDS_BEFORE_LEVEL_MAX).filter(|it| !it.contains(char::is_lowercase));
 
+        // A sentence such as "panic recovered" says nothing about the end of the program.
+        let is_sentence = first.contains(char::is_lowercase) && text.starts_with(&format!("{first} "));
         Severity::of_letter(text)
-            .or_else(|| Severity::named(first))
+            .or_else(|| Severity::named(first).filter(|level| !is_sentence || *level != Severity::Fatal))
             .or_else(|| in_capitals.find_map(Severity::named))
     }
 
@@ -149,7 +152,10 @@ impl LogLine {
         let is_function = |name: &str| name == "panic" || (name.contains('.') && !name.contains(' '));
         let is_call = line.ends_with(')') && line.split_once('(').is_some_and(|(name, _)| is_function(name));
         let is_source = line.starts_with('\t') && [".go:", ".s:", "\tat "].iter().any(|it| line.contains(it));
-        is_call || is_source || line.starts_with("created by ") || Self::begins_stack(line)
+        (is_call && !line.contains(": "))
+            || is_source
+            || line.starts_with("created by ")
+            || Self::begins_stack(line)
     }
 
     /// Returns whether the line is a warning or worse.
@@ -234,6 +240,9 @@ mod tests {
             ("12:00:01 [main] ERROR Store - no log", Some(Severity::Error)),
             ("INFO peer says FATAL", Some(Severity::Routine)),
             ("no fatal error", None),
+            ("critical section entered", None),
+            ("F1234abcd is the new id", None),
+            ("fatal: no log", Some(Severity::Fatal)),
             ("panic_on_error = true", None),
             ("é", None),
         ] {

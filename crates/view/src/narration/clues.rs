@@ -35,7 +35,7 @@ fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clu
         let mut others = Vec::from_iter(alike.iter().map(|it| it.node).filter(|node| *node != alike[0].node));
         others.dedup();
         if !others.is_empty() {
-            text += &format!(" The same file is hit on {}.", words.names(&others));
+            text += &format!(" Crashes also damage this file on {}.", words.names(&others));
         }
         Clue { text, records: alike.iter().flat_map(|crash| crash_and_restart(run, crash)).collect() }
     };

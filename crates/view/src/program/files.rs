@@ -45,7 +45,7 @@ pub(crate) fn in_words(FileOperation { action, path, .. }: &FileOperation) -> St
 pub(crate) fn lookup_in_words(lookup: Lookup, file: &str) -> String {
     match lookup {
         Lookup::Read => format!("reads {file}"),
-        Lookup::Missing => format!("looks for {file} in vain"),
+        Lookup::Missing => format!("does not find {file}"),
         Lookup::Listing => format!("lists the directory that lacks {file}"),
     }
 }
@@ -270,14 +270,14 @@ impl<'a> LossyCrash<'a> {
         sort_by_key(&mut relevant, |one| one.operation.number);
         relevant.dedup();
 
-        // A node dies of the last file that it has wanted. Otherwise later writes rest on the first one.
+        // A node dies of the last suspect file that it has wanted. Otherwise later writes rest on the first.
         let wanted = if connection == Connection::Wanted {
             files.into_iter().max_by_key(|WantedFile { lookup, loss, .. }| {
                 let is_sought = *lookup != Lookup::Listing;
                 (may_matter(loss), is_sought, *lookup == Lookup::Missing, Reverse(loss.operation.number))
             })
         } else {
-            files.into_iter().max_by_key(|file| file.lookup != Lookup::Listing)
+            files.into_iter().max_by_key(|file| (file.lookup != Lookup::Listing, may_matter(&file.loss)))
         };
         Self { node, restart, unsynced, relevant, connection, wanted }
     }

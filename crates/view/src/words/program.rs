@@ -56,6 +56,6 @@ fn in_words(observation: &Observation) -> String {
     match observation {
         Observation::Wants(file) => files::lookup_in_words(file.lookup, &file.path),
         Observation::Claim { node, leads: true } => format!("says that node {node} leads"),
-        Observation::Claim { node, leads: false } => format!("finds no leader at node {node}"),
+        Observation::Claim { node, leads: false } => format!("does not report node {node} as the leader"),
     }
 }

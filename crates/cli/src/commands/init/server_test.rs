@@ -51,9 +51,16 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     output.line(&format!("add this to {}:\n", shown(&manifest)))?;
     output.raw(format!("[dev-dependencies]\n{dependencies}\n").as_bytes())?;
 
-    output.line("for faster runs, append the profile to that file, or to the root of its workspace:\n")?;
-    let append = format!("cat {} >> {}\n\n", quoted(&argument(&profile_path)), quoted(&argument(&manifest)));
-    output.raw(append.as_bytes())?;
+    if text.contains("[profile.") {
+        // TOML allows each table only once.
+        output.line(&format!("for faster runs, merge {} into your profiles\n", shown(&profile_path)))?;
+    } else {
+        output
+            .line("for faster runs, append the profile to that file, or to the root of its workspace:\n")?;
+        let append =
+            format!("cat {} >> {}\n\n", quoted(&argument(&profile_path)), quoted(&argument(&manifest)));
+        output.raw(append.as_bytes())?;
+    }
 
     output.next(&format!("cargo test --manifest-path {} --test simulation", quoted(&argument(&manifest))))?;
     Ok(Exit::Clean)
