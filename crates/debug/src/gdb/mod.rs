@@ -43,7 +43,7 @@ pub(crate) fn attach(
         return Err(format!("gdb cannot attach to node {node}: expected a server on the native engine"));
     }
 
-    let begin = event.checked_sub(1).map_or(recording.range().start() - 1, |before| recording.seen(before));
+    let begin = if event == 0 { recording.range().start() - 1 } else { recording.seen(event - 1) };
     let end = if recording.is_end_kept() { recording.seen(recording.last()) } else { u64::MAX };
     let command = GdbCommand { program: program.into(), options: words.collect() };
     let follower = Arc::new(Mutex::new(Follower::new(node, process, command, begin..end)));

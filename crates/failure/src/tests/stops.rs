@@ -99,7 +99,7 @@ fn check_failure_after_gap(time_limit: Option<Duration>) {
     let lock = Mutex::new(());
     let changed = Condvar::new();
     let watching = Watcher::show_with(move |position| {
-        let guard = lock.lock().unwrap();
+        let guard = lock.lock().expect("no thread panics");
         match position.map(|position| position.seed) {
             Some(1) => drop(changed.wait_while(guard, |()| !stop.is_set())),
             Some(6) => {
@@ -110,15 +110,15 @@ fn check_failure_after_gap(time_limit: Option<Duration>) {
         }
     });
 
-    let ended = search.run().unwrap();
+    let ended = search.run().expect("the search and its results are valid");
     assert_eq!(Vec::from_iter(ended.results.failed().map(|run| run.seed.0)), [5]);
     assert_eq!(ended.results.runs(), 1);
 
-    let stored = CampaignResults::parse(&ended.results.text()).unwrap();
+    let stored = CampaignResults::parse(&ended.results.text()).expect("the search and its results are valid");
     assert_eq!(stored.holes().is_empty(), time_limit.is_some(), "only a planned run can be missing");
     let resumed = Search { failures_max: 99, ..Search::of_scenario(&scenario(name, RESTART), 8) };
     drop(watching);
-    assert_eq!(resumed.resume(stored).unwrap().results.runs(), 8);
+    assert_eq!(resumed.resume(stored).expect("the search and its results are valid").results.runs(), 8);
 }
 
 #[test]

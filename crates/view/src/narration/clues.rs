@@ -65,7 +65,7 @@ fn answer_without_majority(run: Records<'_>, violation: &Violation, words: &Word
     for (stamp, record) in run.up_to(end) {
         cluster.apply(record);
         if let Record::Injected { .. } = record {
-            cut = cluster.cut_off_from(node).and(cut.or(Some(*stamp)));
+            cut = if cluster.cut_off_from(node).is_some() { cut.or(Some(*stamp)) } else { None };
         }
     }
     let cut = cut.filter(|cut| cut.number < call.begin.number)?;
