@@ -262,6 +262,11 @@ impl Debugger {
 
     fn seek(&mut self, direction: Direction, rest: &str) -> Answer {
         let (recording, at) = self.place();
+        if let Some(text) = rest.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+            let found = recording.find_text(at, direction, text);
+            return Ok(self.go_if_found(found, direction));
+        }
+
         let goal = match rest {
             "" => return self.move_by(direction, ""),
             "role" => Goal::Role,
@@ -280,12 +285,15 @@ impl Debugger {
             })?),
         };
 
-        match recording.find(at, direction, goal) {
-            Some(event) => Ok(self.go(event)),
-            None => Ok(format!(
-                "none {}\n",
-                if direction == Direction::Forward { "after this event" } else { "before this event" }
-            )),
+        let found = recording.find(at, direction, goal);
+        Ok(self.go_if_found(found, direction))
+    }
+
+    fn go_if_found(&mut self, found: Option<usize>, direction: Direction) -> String {
+        match (found, direction) {
+            (Some(event), _) => self.go(event),
+            (None, Direction::Forward) => "none after this event\n".to_string(),
+            (None, Direction::Back) => "none before this event\n".to_string(),
         }
     }
 

@@ -4,7 +4,7 @@ use super::recording::Recording;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_runner::{Inspection, Inspector, Run};
 use seaworthy_scenario::{Predicate, PredicateError};
-use sim_core::{Fault, ProcessId};
+use sim_core::{Fault, ProcessId, Stamp};
 
 /// The direction of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,9 +64,28 @@ impl Recording {
     /// Returns the nearest event before or after `from` that matches.
     #[must_use]
     pub fn find(&self, from: usize, direction: Direction, goal: Goal) -> Option<usize> {
+        self.nearest(from, direction, &|event| goal.is_met(self, *event))
+    }
+
+    /// Returns the nearest event that sends a message with a text among its kept bytes, or prints that text.
+    pub(super) fn find_text(&self, from: usize, direction: Direction, text: &str) -> Option<usize> {
+        let has_text = |(stamp, record): &(Stamp, Record)| match record {
+            Record::Sent { .. } => self
+                .payloads()
+                .sent_by(stamp.number)
+                .is_some_and(|it| String::from_utf8_lossy(it).contains(text)),
+            Record::Noted { note: Note::Program(note), .. } => {
+                matches!(&**note, ProgramNote::Printed(line) if line.contains(text))
+            }
+            _ => false,
+        };
+        self.nearest(from, direction, &|event| self.records(*event).iter().any(has_text))
+    }
+
+    fn nearest(&self, from: usize, direction: Direction, is_it: &dyn Fn(&usize) -> bool) -> Option<usize> {
         match direction {
-            Direction::Forward => (from + 1..self.count()).find(|event| goal.is_met(self, *event)),
-            Direction::Back => (0..from).rev().find(|event| goal.is_met(self, *event)),
+            Direction::Forward => (from + 1..self.count()).find(is_it),
+            Direction::Back => (0..from).rev().find(is_it),
         }
     }
 

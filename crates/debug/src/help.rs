@@ -5,7 +5,7 @@ pub(super) const HELP: &str = "\
 You are at one event of a run, named by a record: #31 is record 31.
 MOVE   step, back [N]       go one event forwards or back, or N          (s, b)
        next, prev [WHAT]    go to the nearest message of node `2`, or `role`,
-                            `commit`, `fault` or `violation`             (n, p)
+                            `commit`, `fault`, `violation` or `\"text\"`   (n, p)
        prev cause           go to the event that caused this one
        goto WHERE           `31`, `12.5ms`, `start` or `end`                (g)
        continue, reverse    go to the next violation or breakpoint      (c, rc)

@@ -274,3 +274,10 @@ fn datagrams_are_captured_and_the_lines_of_nodes_are_merged_in_order() {
         assert_eq!(datagrams, ["8000 62656174"; 100]);
     }
 }
+
+#[test]
+fn the_debugger_finds_a_text_in_messages_and_in_printed_lines() {
+    let commands = "next \"afloat\"\nprev \"serving\"\nprev \"afloat\"";
+    let texts = ["PUT /keys/ship", "serving 0 records", "none before this event"];
+    debug(&careless("search"), commands, 0, &texts);
+}

@@ -151,6 +151,17 @@ fn gdb_sees_a_node_go_down_and_attaches_to_its_next_start_and_cannot_change_it()
 }
 
 #[test]
+fn at_a_reboot_gdb_attaches_to_the_new_process() {
+    if lacks("gdb") {
+        return;
+    }
+    let project = in_c("reboot", C_SERVER, &format!(r#"{PUT}, {{ "reboot": 0 }}"#));
+
+    let commands = [r#"next "blue""#, "next fault", &gdb("0", &["break open_log", "continue"])];
+    session(&project, &commands, &["Breakpoint 1, open_log", SAME_RUN]);
+}
+
+#[test]
 fn at_a_crash_gdb_chooses_the_server_behind_its_script_and_stops_at_the_signal() {
     if lacks("gdb") {
         return;

@@ -183,3 +183,19 @@ fn threads_outside_the_code_of_the_server_are_counted() {
         "{output}"
     );
 }
+
+#[test]
+fn an_explanation_names_the_first_crash_that_tore_the_same_file() {
+    let project = without_identity("torn-twice");
+    let lines = [
+        "if [ $1 = True ]; then read a < /id; [ $(wc -c < /id) -lt 40000 ] || exit 1; fi",
+        ": >> /id; sync /id /; printf %4000s a >> /id",
+        "exec store serve /data on\n",
+    ];
+    project.write("start", &lines.join("\n"));
+    let crash = r#"{ "crash": { "nodes": 0, "keep": "prefix", "torn": true } }"#;
+    let round = format!(r#"{crash}, {{ "restart": 0 }}, {{ "sleep": "2s" }}"#);
+    project.write_scenario(&format!(r#""steps": [{{ "repeat": {{ "times": 40, "steps": [{round}] }} }}]"#));
+
+    project.ends("explain story.json --quick", 0, &["The file is first torn before the restart at"]);
+}

@@ -30,6 +30,9 @@ pub(super) struct Follower {
     wanted: Option<String>,
     /// The names of the programs that it has passed over.
     others: SmallSet<String>,
+    /// The record at which the node starts in the current event, and the processes that it had before.
+    pub(super) start: Option<u64>,
+    replaced: Vec<ProgramId>,
     command: GdbCommand,
     /// The numbers of records when gdb may attach, and after the last event.
     records: Range<u64>,
@@ -58,13 +61,26 @@ impl Follower {
         records: Range<u64>,
     ) -> Self {
         let last = Stamp { number: 0, at: VirtualTime::ZERO };
-        Self { node, wanted, others: SmallSet::new(), command, records, last, session: None }
+        Self {
+            node,
+            wanted,
+            others: SmallSet::new(),
+            start: None,
+            replaced: Vec::new(),
+            command,
+            records,
+            last,
+            session: None,
+        }
     }
 
     /// Looks at the node after an event. Returns whether the run is still needed.
     pub(super) fn between_events(&mut self, machine: Option<&dyn Traceable>, last: Stamp) -> bool {
         self.last = last;
         if let Some(machine) = machine {
+            if self.start.is_some_and(|start| last.number < start) {
+                self.replaced = machine.programs().iter().map(|program| program.id).collect();
+            }
             self.attach_if_due(machine);
         }
 
@@ -127,7 +143,8 @@ impl Follower {
             return;
         }
 
-        let programs = machine.programs();
+        let mut programs = machine.programs();
+        programs.retain(|program| !self.replaced.contains(&program.id));
         let candidates = programs.iter().filter(|program| self.is_wanted(program));
         let Some(chosen) = candidates.min_by_key(|it| (Reverse(it.threads.len()), it.waits_for_child)) else {
             self.others.extend(programs.into_iter().map(|program| program.name));

@@ -20,6 +20,7 @@ use crate::parse;
 use crate::recording::Recording;
 use follower::Follower;
 use launch::GdbCommand;
+use seaworthy_checker::record::Record;
 use seaworthy_program::tracing;
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::{Inspection, Inspector, Run};
@@ -46,7 +47,11 @@ pub(crate) fn attach(
     let begin = if event == 0 { recording.range().start() - 1 } else { recording.seen(event - 1) };
     let end = if recording.is_end_kept() { recording.seen(recording.last()) } else { u64::MAX };
     let command = GdbCommand { program: program.into(), options: words.collect() };
-    let follower = Arc::new(Mutex::new(Follower::new(node, process, command, begin..end)));
+    let mut follower = Follower::new(node, process, command, begin..end);
+    let is_start = |record: &Record| matches!(record, Record::Booted { process, .. } if *process == node);
+    follower.start = recording.records(event).iter().find(|it| is_start(&it.1)).map(|it| it.0.number);
+
+    let follower = Arc::new(Mutex::new(follower));
     let lock = || follower.lock().unwrap_or_else(PoisonError::into_inner);
 
     let look = |inspection: &Inspection<'_>| {

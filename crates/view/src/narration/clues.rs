@@ -37,7 +37,13 @@ fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clu
         if !others.is_empty() {
             text += &format!(" Crashes also damage this file on {}.", words.names(&others));
         }
-        Clue { text, records: alike.iter().flat_map(|crash| crash_and_restart(run, crash)).collect() }
+
+        let mut records = Vec::from_iter(alike.iter().flat_map(|crash| crash_and_restart(run, crash)));
+        if let Some((restart, sentence)) = alike[0].earlier_tear(run.up_to(violation.record)) {
+            text += &format!(" {sentence}");
+            records.push(restart);
+        }
+        Clue { text, records }
     };
     crashes
         .chunk_by(|one, next| one.worst().operation.path == next.worst().operation.path)

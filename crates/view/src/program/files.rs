@@ -326,6 +326,24 @@ impl<'a> LossyCrash<'a> {
         Some(escaped(&lookup_in_words(*lookup, file)))
     }
 
+    /// Returns the restart after the first crash that tore the same file, with a sentence, if that was an
+    /// earlier one. A recovery that keeps a torn record loses data only at a later start.
+    pub(crate) fn earlier_tear(&self, lines: &[(Stamp, Record)]) -> Option<(u64, String)> {
+        let path = &self.worst().operation.path;
+        let mut crashes = RecordedCrash::all(lines);
+        crashes.retain(|crash| crash.node == self.node && crash.restart.number < self.restart.number);
+
+        crashes.iter().find_map(|RecordedCrash { restart, unsynced, .. }| {
+            let torn = unsynced.iter().find(|one| is_torn(one) && one.operation.path == *path)?;
+            let at = time(restart.at.nanos());
+            let write = with_line(self.node, &torn.operation);
+            Some((
+                restart.number,
+                format!("The file is first torn before the restart at {at}, when {write}."),
+            ))
+        })
+    }
+
     /// Returns one line about the crash.
     pub(crate) fn sentence(&self) -> String {
         let worst = self.worst();
@@ -337,9 +355,9 @@ impl<'a> LossyCrash<'a> {
     pub(crate) fn paragraph(&self) -> String {
         let worst = self.worst();
         let operation = with_line(self.node, &worst.operation);
-        let verb = if is_torn(worst) { "tears" } else { "undoes" };
+        let effect = if is_torn(worst) { "tears that write" } else { "undoes that change" };
         let lookup = self.lookup().map(|it| format!(" After its restart, it {it}.")).unwrap_or_default();
-        format!("Before its crash, {operation}. The crash {verb} that: {}.{lookup}", why_unsynced(worst))
+        format!("Before its crash, {operation}. The crash {effect}: {}.{lookup}", why_unsynced(worst))
     }
 
     /// Returns whether the table has an operation. A lost removal brings an old file back, so it counts too.

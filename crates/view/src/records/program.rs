@@ -99,7 +99,7 @@ impl<'a> Records<'a> {
         };
         let mut lines: Vec<String> = shown.iter().map(line).collect();
         if stalls > GIST_MAX as u64 {
-            lines.push(format!("the run has {stalls} stalls; `explain` shows those that matter"));
+            lines.push(format!("the run has {stalls} stalls; shrinking looks for those that matter"));
         }
         lines
     }
