@@ -157,7 +157,7 @@ fn the_program_names_the_lines_for_the_capsule_of_a_test_but_no_command_from_the
 
         let advice = refusal("explain");
         shell.assert_opens(&advice, &["The minimal reproduction"]);
-        assert_has(&shell.run(&format!("SEAWORTHY_SHRINK=0 {}", line(&advice, "replay: ")), 101), &["FAIL "]);
+        assert!(!advice.contains("replay: "), "such a line would pass after the test is renamed");
         for verb in ["debug", "replay", "regress"] {
             assert_eq!(line(&refusal(verb), "debug: "), line(&advice, "debug: "));
         }
