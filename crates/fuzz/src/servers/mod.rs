@@ -13,6 +13,7 @@ mod faults;
 mod forming;
 mod operations;
 mod size;
+pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
 mod thrift;

@@ -1,12 +1,11 @@
 //! What an operator does to a server during the faults.
 
 use super::Drawing;
+use super::steps::{MEMBERSHIP, administer, plain_operations};
 use crate::shares::Percent;
 use seaworthy_node::{Declaration, ServerOffer};
-use seaworthy_scenario::{Administer, RestartWith, Step, Target, Version};
+use seaworthy_scenario::{RestartWith, Step, Target, Version};
 use sim_core::Span;
-
-const MEMBERSHIP: [&str; 2] = [ServerOffer::REMOVE, ServerOffer::JOIN];
 
 impl Drawing<'_> {
     /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
@@ -40,8 +39,7 @@ impl Drawing<'_> {
 
     /// Repeats one administrative operation or all, in half of the runs. Crashes interrupt some of them.
     pub(super) fn administration(&mut self, first: Span) {
-        let offered = self.server.administration.iter().map(String::as_str);
-        let mut names: Vec<&str> = offered.filter(|name| !MEMBERSHIP.contains(name)).collect();
+        let mut names = plain_operations(self.server);
         if names.is_empty() || self.stream.coin() {
             return;
         }
@@ -90,10 +88,6 @@ impl Drawing<'_> {
     }
 
     fn administer(&mut self, at: Span, name: &str, node: Target) {
-        let operation = name.parse().expect("the names of operations are checked when a client connects");
-        let wait = MEMBERSHIP.contains(&name);
-        let step =
-            Administer { operation, node, within: self.of_timeout(Percent(300)), wait, may_fail: true };
-        self.timeline.at(at, Step::Administer(step));
+        self.timeline.at(at, administer(name, node, &self.scenario));
     }
 }

@@ -5,14 +5,15 @@
 use super::script::Script;
 use super::{Aim, TrialError};
 use crate::one;
+use crate::servers::steps::partition_into;
 use crate::shares::Percent;
 use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
     Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
-    Nodes, OperationRef, Partition, SiteAction, Sleep, StallThread, Step, Target,
+    Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
 };
-use sim_core::{InFlight, Span};
+use sim_core::Span;
 
 /// One of this many trials ends with a loss of power, which shows what the recovery has left unsynced.
 const LAST_CRASH_ONE_IN: u64 = 4;
@@ -238,10 +239,7 @@ fn has_isolated_node(steps: &[Step]) -> bool {
 /// connects those quorums, so whatever it has forgotten is lost.
 fn change_sides(script: &mut Script<'_>, node: u16) {
     let name: Name = "apart".parse().expect("that is a name");
-    let join = |side| {
-        let groups = vec![Target::List(vec![side, Target::node(node)])];
-        Step::Partition(Partition { groups, in_flight: InFlight::Drop })
-    };
+    let join = |side| partition_into(vec![Target::List(vec![side, Target::node(node)])]);
 
     script.add(Step::Bind(Bind { name: name.clone(), to: Target::Isolated }));
     script.add(join(Target::Isolated));

@@ -1,15 +1,11 @@
 //! Appends steps to a scenario. Its times are shares of the shortest election timeout.
 
+use crate::servers::steps::{administer, with_peers};
 use crate::shares::Percent;
 use crate::{one, stream_for};
 use seaworthy_node::ServerOffer;
-use seaworthy_scenario::{
-    Administer, Call, ClientSet, Cut, Ends, Links, Name, Nodes, Scenario, Sleep, Step, Target,
-};
+use seaworthy_scenario::{Call, ClientSet, Cut, Links, Name, Nodes, Scenario, Sleep, Step, Target};
 use sim_core::{InFlight, RandomStream, Span};
-
-/// How long an administrative operation may take.
-const OPERATION_MAX: Percent = Percent(300);
 
 /// Each client of a test makes one call in this time, but only a few in a row, so that some are left.
 const CALL_INTERVAL: Percent = Percent(20);
@@ -103,31 +99,15 @@ impl<'a> Script<'a> {
 
     /// Cuts the links between a node and its peers. Clients still reach it.
     pub(super) fn cut_off(&mut self, node: u16) {
-        self.add(Step::Cut(Cut { ends: with_peers(node), in_flight: InFlight::Drop }));
+        self.add(Step::Cut(Cut { ends: with_peers(Target::node(node)), in_flight: InFlight::Drop }));
     }
 
     pub(super) fn reconnect(&mut self, node: u16) {
-        self.add(Step::Join(Links { ends: with_peers(node) }));
+        self.add(Step::Join(Links { ends: with_peers(Target::node(node)) }));
     }
 
-    /// Begins an operation that the client offers. Waits for its end only if it changes the members.
     pub(super) fn administer(&mut self, name: &str, node: u16) {
-        let operation = name.parse().expect("the names of operations are checked when a client connects");
-        let within = self.span(OPERATION_MAX);
-        let wait = changes_members(name);
-        self.add(Step::Administer(Administer {
-            operation,
-            node: Target::node(node),
-            within,
-            wait,
-            may_fail: true,
-        }));
-    }
-
-    /// Returns the administrative operations that leave the members as they are.
-    pub(super) fn plain_operations(&self) -> Vec<&'a str> {
-        let all = self.server.administration.iter().map(String::as_str);
-        all.filter(|name| !changes_members(name)).collect()
+        self.add(administer(name, Target::node(node), &self.scenario));
     }
 }
 
@@ -136,12 +116,4 @@ fn calls_of<'a>(client: &Name, scenario: &'a Scenario) -> impl Iterator<Item = &
         Step::Call(call) if call.client == *client => Some(call),
         _ => None,
     })
-}
-
-fn changes_members(operation: &str) -> bool {
-    [ServerOffer::REMOVE, ServerOffer::JOIN].contains(&operation)
-}
-
-fn with_peers(node: u16) -> Ends {
-    Ends::Between(Target::node(node), Target::all_but(Target::node(node)))
 }

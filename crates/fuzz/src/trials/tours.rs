@@ -5,6 +5,7 @@
 
 use super::TrialError;
 use super::script::Script;
+use crate::servers::steps::{MEMBERSHIP, plain_operations};
 use crate::shares::Percent;
 use crate::{one, random_node};
 use core::ops::Range;
@@ -53,7 +54,7 @@ impl Tour {
         let nodes = script.scenario.nodes;
         match self {
             Self::Election | Self::CatchUp => nodes >= 3,
-            Self::Operations => !script.plain_operations().is_empty(),
+            Self::Operations => !plain_operations(script.server).is_empty(),
             Self::Restart => true,
             Self::Replacement => nodes >= 3 && script.server.administers(ServerOffer::REMOVE),
             Self::Forming => nodes > 1 && !script.server.restarts_differently,
@@ -147,7 +148,7 @@ fn operation(script: &mut Script<'_>, name: &str, node: u16, length: Percent) ->
 }
 
 fn operations(script: &mut Script<'_>) -> Vec<Phase> {
-    let mut names = script.plain_operations();
+    let mut names = plain_operations(script.server);
     script.stream.shuffle(&mut names);
 
     let mut phases = Vec::new();
@@ -177,7 +178,7 @@ fn restart(script: &mut Script<'_>, node: u16) -> Phase {
 
 fn replacement(script: &mut Script<'_>, node: u16) -> Vec<Phase> {
     let mut phases = Vec::new();
-    for name in [ServerOffer::REMOVE, ServerOffer::JOIN] {
+    for name in MEMBERSHIP {
         if script.server.administers(name) {
             // A server may refuse the change until its cluster has been stable for a while.
             script.await_election();

@@ -3,10 +3,9 @@
 use super::group;
 use crate::random_node;
 use crate::servers::Drawing;
+use crate::servers::steps::{partition_into, with_peers};
 use crate::shares::{Percent, weighted};
-use seaworthy_scenario::{
-    Cut, Ends, Held, HeldLinks, Hold, Isolate, LinkRule, Links, Nodes, Partition, Step, Target,
-};
+use seaworthy_scenario::{Cut, Ends, Held, HeldLinks, Hold, Isolate, LinkRule, Links, Nodes, Step, Target};
 use sim_core::{Bandwidth, InFlight, Latency, RandomStream, Ratio, Span};
 
 /// The most times that a link goes down in one fault.
@@ -53,18 +52,9 @@ impl Shape {
     ];
 }
 
-/// Returns the step that lets messages pass only within each group, and among the other nodes.
-pub(super) const fn partition_into(groups: Vec<Target>) -> Step {
-    Step::Partition(Partition { groups, in_flight: InFlight::Drop })
-}
-
 /// Returns the step that ends a `partition`, and leaves cut and held links as they are.
 pub(super) fn end_of_partition() -> Step {
     partition_into(vec![Target::All])
-}
-
-pub(super) fn with_peers(node: Target) -> Ends {
-    Ends::Between(node.clone(), Target::all_but(node))
 }
 
 impl Drawing<'_> {

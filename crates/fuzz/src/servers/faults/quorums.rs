@@ -3,9 +3,10 @@
 //! That node, the *pivot*, is all that carries the writes and votes of one quorum to the next. With five
 //! nodes, first only 0, 1 and 2 can talk, and then only 2, 3 and 4: whatever node 2 forgets is lost.
 
-use super::network::{end_of_partition, partition_into};
+use super::network::end_of_partition;
 use super::{Fault, group};
 use crate::servers::Drawing;
+use crate::servers::steps::partition_into;
 use crate::shares::Percent;
 use seaworthy_scenario::{Nodes, Step, Target};
 use sim_core::Span;

@@ -3,9 +3,10 @@
 //! That work has few file operations, so a crash at a random time seldom falls between them. These sequences
 //! cause the work, and count the operations from there.
 
-use super::network::{end_of_partition, partition_into, with_peers};
+use super::network::end_of_partition;
 use super::{Fault, group};
 use crate::servers::Drawing;
+use crate::servers::steps::{partition_into, with_peers};
 use crate::shares::Percent;
 use seaworthy_scenario::{Isolate, Nodes, Step, Target};
 use sim_core::{InFlight, Span};
