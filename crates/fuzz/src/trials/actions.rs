@@ -11,7 +11,7 @@ use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
     Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
-    Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
+    Nodes, OperationRef, Scenario, SiteAction, Sleep, StallThread, Step, Target,
 };
 use sim_core::Span;
 
@@ -64,6 +64,10 @@ impl Aim {
         }
 
         let next = script.scenario.steps.drain(place.step..).next();
+        let removes = matches!(&self.action, Action::Administer(name) if name == ServerOffer::REMOVE);
+        if removes && !can_lose_member(&script.scenario, next.as_ref()) {
+            return Err(TrialError::DoesNotFit);
+        }
         if place.offset > Span::ZERO {
             if !matches!(next, Some(Step::Sleep(Sleep::For(span))) if span >= place.offset) {
                 return Err(TrialError::DoesNotFit);
@@ -101,7 +105,10 @@ impl Aim {
         let site = Some(Box::new(site.clone()));
         let step = match (&self.action, line) {
             (Action::Crash | Action::CrashAll, _) => {
-                Step::CrashAt(CrashAt { node, operation, when, keep: None, site })
+                // The first crash at a sync leaves exactly what the syncs before it have stored. The crashes
+                // at other operations draw what survives.
+                let keep = (is_sync && self.round == 0).then(Vec::new);
+                Step::CrashAt(CrashAt { node, operation, when, keep, site })
             }
             (Action::Kill, _) => Step::KillAt(KillAt { node, operation, when, site }),
             (Action::Error, _) => {
@@ -158,8 +165,6 @@ impl Aim {
                 outage(script);
                 script.add(Step::Resume(one(node)));
             }
-            // Few servers promise to go on with less than two members.
-            Action::Administer(name) if name == ServerOffer::REMOVE && !can_lose_member(script) => {}
             Action::Administer(name) => {
                 script.administer(name, node);
                 script.work(Percent(20));
@@ -209,10 +214,11 @@ fn is_forming(script: &Script<'_>) -> bool {
     script.scenario.program.while_forming && !has_waited
 }
 
-fn can_lose_member(script: &Script<'_>) -> bool {
+/// Returns whether two members would remain, also after the `next` step. Few servers go on with less.
+fn can_lose_member(scenario: &Scenario, next: Option<&Step>) -> bool {
     let removes =
         |step: &&Step| matches!(step, Step::Administer(it) if it.operation.as_str() == ServerOffer::REMOVE);
-    usize::from(script.scenario.nodes) >= 3 + script.scenario.steps.iter().filter(removes).count()
+    usize::from(scenario.nodes) >= 3 + scenario.steps.iter().chain(next).filter(removes).count()
 }
 
 fn work_if_formed(script: &mut Script<'_>, share: Percent) {

@@ -47,6 +47,7 @@ fn each_action_fits_each_step_of_each_tour_and_keeps_the_steps_before_it() {
         (0..).map(|seed| draw_for(Strategy::Portfolio, seed, &node)).find(|it| it.nodes == 3).unwrap();
     let scenario_of =
         |trial: &Trial| trial.scenario(drawn.clone(), &node).unwrap_or_else(|_| panic!("{trial}"));
+    let is_removal = |step: &Step| matches!(step, Step::Administer(it) if it.operation.as_str() == "remove");
 
     for tour in Tour::ALL {
         let parent = Trial { tour: Some(tour), aims: Vec::new() };
@@ -57,6 +58,10 @@ fn each_action_fits_each_step_of_each_tour_and_keeps_the_steps_before_it() {
                     let offset = Span::from_nanos(matches!(kind, Step::Sleep(_)).into());
                     let place = Place { step, offset, node: 1, visit: visit.clone() };
                     let trial = parent.with(Aim { action, round: 0, place });
+                    if trial.to_string().contains(":remove") && steps[..=step].iter().any(is_removal) {
+                        assert_eq!(trial.scenario(drawn.clone(), &node), Err(TrialError::DoesNotFit));
+                        continue;
+                    }
 
                     let own = scenario_of(&trial).steps;
                     assert_eq!(own[..step], steps[..step]);
@@ -65,6 +70,16 @@ fn each_action_fits_each_step_of_each_tour_and_keeps_the_steps_before_it() {
                 }
             }
         }
+    }
+}
+
+#[test]
+fn only_the_first_crash_at_a_sync_loses_all_that_is_not_durable() {
+    let node = offering_everything();
+    for (round, action, expected) in [(0, "sync", Some(vec![])), (1, "sync", None), (0, "rename", None)] {
+        let trial: Trial = format!("restart+crash,{round},1,0,0,1,{action},/log,").parse().unwrap();
+        let scenario = trial.scenario(draw_for(Strategy::Portfolio, 1, &node), &node).unwrap();
+        assert!(matches!(&scenario.steps[1], Step::CrashAt(crash) if crash.keep == expected), "{trial}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! Chooses which action to try at which moment. The pair with the lowest rank comes first.
 //!
-//! Most groups take the *basic* pairs: a crash and an error at each site, and a crash at each promise. The
-//! other groups keep a server with hundreds of sites from getting nothing else.
+//! Most groups take the *basic* pairs: a crash at each promise, and then a crash and an error at each site.
+//! The other groups keep a server with hundreds of sites from getting nothing else.
 
 use super::{Field, Planned};
 use crate::trials::Aim;
@@ -28,6 +28,7 @@ const FOR_EACH_FAILURE_OF_MOMENT: u64 = 50;
 const FOR_OTHER_LANE: u64 = 500;
 const FOR_OTHER_SHARD: u64 = 200;
 const FOR_LATER: u64 = 100;
+const FOR_BASIC_SITE: u64 = 10;
 const FOR_RANDOM_PARENT: u64 = 5;
 const FOR_EACH_TRY_OF_MOMENT: u64 = 3;
 const BY_CHANCE_MAX: u64 = 4;
@@ -70,6 +71,7 @@ impl<'a> Pair<'a> {
             (FOR_OTHER_LANE, (hash % field.lane.count != field.lane.index).into()),
             (FOR_OTHER_SHARD, ((hash >> 32) % field.shard.count != field.shard.index).into()),
             (FOR_LATER, (self.is_basic() != wants_basic).into()),
+            (FOR_BASIC_SITE, (self.is_basic() && self.moment.kind == Kind::Site).into()),
             (FOR_RANDOM_PARENT, self.sightings().all(|it| it.parent.tour.is_none()).into()),
             (FOR_EACH_TRY_OF_MOMENT, tries_of_moment),
             (1, self.moment.visits.clamp(1, VISITS_MAX).ilog2().into()),
@@ -183,6 +185,15 @@ mod tests {
         assert_eq!(groups_with(&all, "frequent", &Action::Crash), 0);
 
         all.all.get_mut("rare").unwrap().tries = [("crash".into(), 1), ("error".into(), 1)].into();
+        assert!(groups_with(&all, "frequent", &Action::Crash) > 40);
+    }
+
+    #[test]
+    fn a_promise_gets_its_crash_before_a_rarer_site() {
+        let mut all = two_sites();
+        let promise = all.all.get_mut("frequent").unwrap();
+        promise.kind = Kind::Promise;
+        promise.visits = 32;
         assert!(groups_with(&all, "frequent", &Action::Crash) > 40);
     }
 

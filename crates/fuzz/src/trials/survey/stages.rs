@@ -1,8 +1,10 @@
 //! Finds the stages of the work that a tour causes: its start, its first syncs, and its end.
 //!
 //! A server may store everything from one line. Its sites then cannot tell a vote from an entry, but the
-//! order of its syncs can.
+//! order of its syncs can. Their files tell two ways of doing the same work apart, such as a catch-up from
+//! the log and one from a snapshot.
 
+use super::shapes::masked;
 use super::{Survey, Visit, note_of};
 use crate::trials::moments::Kind;
 use crate::trials::tours::Phase;
@@ -21,7 +23,8 @@ struct Part {
     node: u16,
     /// Its file operations and its lines.
     all: Vec<usize>,
-    syncs: Vec<usize>,
+    /// Its syncs, each with the shape of its path.
+    syncs: Vec<(usize, String)>,
 }
 
 impl Survey<'_> {
@@ -36,7 +39,7 @@ impl Survey<'_> {
 
             let connected = (0..self.run.scenario.nodes).filter(|node| !self.is_isolated(*node));
             let mut parts = Vec::from_iter(connected.map(|node| self.part(node, records.clone())));
-            sort_by_key(&mut parts, |part| part.syncs.first().copied().unwrap_or(usize::MAX));
+            sort_by_key(&mut parts, |part| part.syncs.first().map_or(usize::MAX, |(index, _)| *index));
             for (part, order) in parts.iter().zip(["first", "second", "third"]) {
                 self.add_part(phase, &format!("{} on the {order} node", phase.name), part);
             }
@@ -59,8 +62,10 @@ impl Survey<'_> {
             if matches!(note, ProgramNote::File(_) | ProgramNote::Printed(_)) {
                 part.all.push(index);
             }
-            if matches!(note, ProgramNote::File(operation) if operation.action == FileAction::Sync) {
-                part.syncs.push(index);
+            if let ProgramNote::File(operation) = note
+                && operation.action == FileAction::Sync
+            {
+                part.syncs.push((index, masked(&operation.path)));
             }
         }
         part
@@ -76,9 +81,9 @@ impl Survey<'_> {
 
         let kind = if phase.has_promises { Kind::Promise } else { Kind::Stage };
         let count = if phase.node.is_some() { SYNCS_OF_ONE } else { SYNCS_OF_EACH };
-        for (number, index) in (1..=count).zip(syncs) {
+        for (number, (index, path)) in (1..=count).zip(syncs) {
             self.add(
-                format!("sync {number} of {work}"),
+                format!("sync {number} of {work}, on {path}"),
                 kind,
                 Visit { index: *index, node: *node, is_at_file: true },
             );
