@@ -28,7 +28,7 @@ const FOR_EACH_FAILURE_OF_MOMENT: u64 = 50;
 const FOR_OTHER_LANE: u64 = 500;
 const FOR_OTHER_SHARD: u64 = 200;
 const FOR_LATER: u64 = 100;
-const FOR_BASIC_SITE: u64 = 10;
+const FOR_BASIC_SITE: u64 = 45;
 const FOR_RANDOM_PARENT: u64 = 5;
 const FOR_EACH_TRY_OF_MOMENT: u64 = 3;
 const BY_CHANCE_MAX: u64 = 4;
@@ -59,6 +59,13 @@ impl<'a> Pair<'a> {
         }
     }
 
+    /// Returns how many tries do not count. A broken promise shows only if the right node wins the next
+    /// election, so its crash is due again whenever the number of its tours has doubled.
+    fn free_tries(&self) -> u64 {
+        let is_promise = self.moment.kind == Kind::Promise && self.is_basic();
+        if is_promise { self.moment.visits.max(1).ilog2().into() } else { 0 }
+    }
+
     fn rank(&self, field: &Field<'_>, wants_basic: bool) -> u64 {
         let mut digest = Digest::new();
         digest.text(self.name);
@@ -66,7 +73,7 @@ impl<'a> Pair<'a> {
 
         let tries_of_moment = self.moment.all_tries();
         let parts = [
-            (FOR_EACH_TRY, self.tries),
+            (FOR_EACH_TRY, self.tries.saturating_sub(self.free_tries())),
             (FOR_EACH_FAILURE_OF_MOMENT, self.moment.failures),
             (FOR_OTHER_LANE, (hash % field.lane.count != field.lane.index).into()),
             (FOR_OTHER_SHARD, ((hash >> 32) % field.shard.count != field.shard.index).into()),
@@ -127,8 +134,12 @@ fn with_one_parent<'a>(
 ) -> Vec<(&'a Pair<'a>, &'a Sighting)> {
     let Some(best) = pairs.first() else { return Vec::new() };
     let mut ways = Vec::from_iter(best.sightings());
-    sort_by_key(&mut ways, |sighting| (sighting.parent.tour.is_none(), sighting.cost));
-    let way = if best.is_basic() && best.tries == 0 { ways[0] } else { *stream.pick(&ways) };
+    if best.moment.kind == Kind::Promise && best.tries > 0 {
+        ways.reverse();
+    } else {
+        sort_by_key(&mut ways, |sighting| (sighting.parent.tour.is_none(), sighting.cost));
+    }
+    let way = if best.is_basic() && best.tries <= best.free_tries() { ways[0] } else { *stream.pick(&ways) };
 
     let mut chosen: Vec<(&Pair<'_>, &Sighting)> = Vec::new();
     for pair in pairs.iter().take_while(|pair| pair.rank - best.rank <= GROUP_MARGIN) {
@@ -189,12 +200,18 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_gets_its_crash_before_a_rarer_site() {
+    fn a_promise_gets_its_crash_before_a_rarer_site_and_again_after_twice_as_many_tours() {
         let mut all = two_sites();
-        let promise = all.all.get_mut("frequent").unwrap();
-        promise.kind = Kind::Promise;
-        promise.visits = 32;
-        assert!(groups_with(&all, "frequent", &Action::Crash) > 40);
+        for (visits, tries, is_due) in
+            [(1, 0, true), (1, 1, false), (2, 1, true), (3, 2, false), (4, 2, true)]
+        {
+            let promise = all.all.get_mut("frequent").unwrap();
+            promise.kind = Kind::Promise;
+            promise.visits = visits;
+            promise.tries = [("crash".into(), tries)].into();
+            assert_eq!(groups_with(&all, "frequent", &Action::Crash) > 40, is_due);
+            assert_eq!(groups_with(&all, "rare", &Action::Crash) == 0, is_due);
+        }
     }
 
     #[test]
