@@ -121,6 +121,11 @@ impl Moments {
         add(&mut self.random_cost, later.random_cost);
     }
 
+    /// Returns a moment, and adds it if it is new.
+    pub(super) fn entry(&mut self, name: String, kind: Kind) -> &mut Moment {
+        self.all.entry(name).or_insert_with(|| Moment { kind, ..Moment::default() })
+    }
+
     /// Returns the number of moments of each kind.
     pub(super) fn counts(&self) -> BTreeMap<Kind, usize> {
         let mut counts = BTreeMap::new();
@@ -160,7 +165,7 @@ impl Moment {
         self.tries.values().copied().fold(0, u64::saturating_add)
     }
 
-    fn merge(&mut self, later: &Self) {
+    pub(super) fn merge(&mut self, later: &Self) {
         add(&mut self.visits, later.visits);
         self.has_crash |= later.has_crash;
         self.has_error |= later.has_error;

@@ -7,8 +7,8 @@ mod ranking;
 mod starts;
 
 use super::Trial;
-use super::moments::{Kind, Moment, Moments, add};
-use super::survey::{ObservedRun, PROCESS_COST, survey};
+use super::moments::{Kind, Moments, add};
+use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
 use super::tours::{Phase, Tour};
 use crate::{Scope, stream_for, within_model};
 use seaworthy_node::Declaration;
@@ -109,11 +109,13 @@ impl Aiming {
     /// Learns from a random run. All of those come before the first trial.
     pub fn add_random_run(&mut self, moments: &Moments) {
         self.learned.merge(moments);
+        join_random_names(&mut self.learned, &Moments::default());
     }
 
     /// Returns the next trial, unless all are done. It stays the next until [`Self::add_trial`].
     pub fn next(&mut self, field: &Field<'_>) -> Option<NextTrial> {
         if self.learned.trial_cost() == 0 {
+            join_random_names(&mut self.learned, field.known);
             self.learned.retain_news(field.known);
         }
 
@@ -144,8 +146,10 @@ impl Aiming {
         let has_failed = !news.signatures.is_empty();
         let is_known = |it| field.known.signatures.contains(it) || self.learned.signatures.contains(it);
         let is_repetition = has_failed && news.signatures.iter().all(is_known);
-        news.retain_news(field.known);
-        news.retain_news(&self.learned);
+        for earlier in [field.known, &self.learned] {
+            join_random_names(&mut news, earlier);
+            news.retain_news(earlier);
+        }
         self.learned.merge(&news);
         self.count(cost, has_failed);
 
@@ -171,7 +175,7 @@ impl Aiming {
         let cost = cost.max(PROCESS_COST);
 
         if let Some(((name, kind), aim)) = moment.zip(trial.aims.last()) {
-            let moment = self.learned.all.entry(name).or_insert_with(|| Moment { kind, ..Moment::default() });
+            let moment = self.learned.entry(name, kind);
             add(moment.tries.entry(aim.action.to_string()).or_default(), 1);
             add(&mut moment.failures, has_failed.into());
             add(&mut self.learned.aimed_cost, cost);

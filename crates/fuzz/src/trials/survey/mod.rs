@@ -74,6 +74,23 @@ pub(super) fn survey(
     (moments, copy + survey.costs.last().copied().unwrap_or(run.outcome.records))
 }
 
+/// Joins each site with one that has a `*` in place of one of its words, here or among the `known` moments.
+/// Some random names look like words, and would otherwise be new and rare sites for ever.
+pub(super) fn join_random_names(moments: &mut Moments, known: &Moments) {
+    let sites = moments.all.iter().filter(|(_, moment)| moment.kind == Kind::Site);
+    for name in Vec::from_iter(sites.map(|(name, _)| name.clone())) {
+        let Some((action, rest)) = name.split_once(" of ") else { continue };
+        let (path, at) = rest.split_at(rest.rfind(" at ").unwrap_or(rest.len()));
+        let mut wider = shapes::wider_shapes(path).map(|path| format!("{action} of {path}{at}"));
+
+        if let Some(wider) = wider.find(|it| moments.all.contains_key(it) || known.all.contains_key(it))
+            && let Some(moment) = moments.all.remove(&name)
+        {
+            moments.entry(wider, Kind::Site).merge(&moment);
+        }
+    }
+}
+
 fn costs(run: ObservedRun<'_>) -> Vec<u64> {
     let first = run.step_starts.first().map_or(0, |stamp| stamp.number);
     let mut sum = 0;

@@ -5,13 +5,16 @@
 /// The most characters of a template.
 const TEMPLATE_MAX: usize = 80;
 
+/// The fewest characters of a random name.
+const RANDOM_MIN: usize = 6;
+
 /// The beginnings of the message in a structured line.
 const MESSAGE_KEYS: [&str; 5] = ["\"msg\":\"", "\"message\":\"", "\"msg\": \"", "\"message\": \"", "msg=\""];
 
 /// Returns whether a word looks like a number or a random name.
 fn is_variable(word: &str) -> bool {
     let capitals = word.chars().filter(char::is_ascii_uppercase).count();
-    let is_mixed = word.len() >= 6 && capitals < word.len() && capitals * 4 > word.len();
+    let is_mixed = word.len() >= RANDOM_MIN && capitals < word.len() && capitals * 4 > word.len();
     is_mixed || word.contains(|c: char| c.is_ascii_digit())
 }
 
@@ -31,6 +34,12 @@ pub(super) fn masked(text: &str) -> String {
         if is_plain { shape += separator } else { add_star(&mut shape) }
     }
     shape
+}
+
+/// Returns the shapes that a path would have if one more of its words were a random name.
+pub(super) fn wider_shapes(shape: &str) -> impl Iterator<Item = String> {
+    let words = shape.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() >= RANDOM_MIN);
+    words.map(|word| masked(&shape.replace(word, "*")))
 }
 
 /// Adds a `*`. A list of numbers gets only one.
