@@ -29,7 +29,7 @@ mod unused;
 
 pub use own::{lacking_setting, misdeclared, with_known_settings, wrong_restart};
 pub use runner::Runner;
-pub use steps::{can_do, deep_refusal, refusal};
+pub use steps::{can_do, deep_refusal, reads_lines, refusal};
 pub use unused::unused;
 
 use seaworthy_node::{Declaration, Feature};

@@ -105,7 +105,9 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
     lacking_feature(step, node).map(Lack::Feature).or(by_ability).or(other)
 }
 
-fn reads_lines(predicate: &Predicate) -> bool {
+/// Returns whether a predicate, or a part of it, looks at the lines that nodes print.
+#[must_use]
+pub fn reads_lines(predicate: &Predicate) -> bool {
     matches!(predicate, Predicate::Printed(_)) || predicate.parts().iter().any(reads_lines)
 }
 

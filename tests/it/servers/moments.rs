@@ -102,3 +102,15 @@ fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
     project.write("story.json", &story.replace("INFO *", "WARN *"));
     project.ends(RUN, 1, &["no such line was printed"]);
 }
+
+#[test]
+fn a_pass_says_if_printed_has_not_seen_a_whole_line() {
+    let project = Project::new("long-line", "");
+    let absent = r#"{ "assert": { "not": { "printed": "lost" } } }"#;
+    for (width, steps, warns) in [(2_000, absent, false), (2_001, absent, true), (2_001, "", false)] {
+        let script = format!("printf %{width}s x; echo; exec store serve /data on");
+        project.set(&format!("program = 'sh'\nfolders = ['store']\narguments = ['-c', '{script}']"));
+        write_steps(&project, steps);
+        assert_eq!(project.ends(RUN, 0, &[]).contains("`printed` may have missed"), warns);
+    }
+}
