@@ -99,6 +99,9 @@ class Etcd:
                 if "result" not in reply:
                     raise OSError(reply)
                 yield reply["result"]
+        # The gateway writes an error without a newline.
+        if rest:
+            raise OSError(rest)
 
     def on_keys(self, path: str, **request: Any) -> Any:
         reply = self.call("kv/" + path, **request)
