@@ -126,7 +126,11 @@ fn a_trial_outside_the_scope_is_skipped() {
 fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
     let name = |path: &str, at: &str| site(path, at).to_string();
     let wide = name("/data/state.*", "s.c:4");
-    let others = [name("/data/state.new", "s.c:4"), name("/data/state.backup", "s.c:9")];
+    let others = [
+        name("/data/state.new", "s.c:4"),
+        name("/data/state.backup", "s.c:9"),
+        name("/data/state.backup-*", "s.c:4"),
+    ];
 
     let mut aiming = Aiming::default();
     for name in [&name("/data/state.Mscuyt", "s.c:4"), &wide].into_iter().chain(&others) {
@@ -134,6 +138,6 @@ fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
         run.entry(name.clone(), moments::Kind::Site).visits = 1;
         aiming.add_random_run(&run);
     }
-    assert_eq!(aiming.learned().all.len(), 3);
+    assert_eq!(aiming.learned().all.len(), 4);
     assert_eq!(aiming.learned().all[&wide].visits, 2);
 }

@@ -8,6 +8,9 @@ const TEMPLATE_MAX: usize = 80;
 /// The fewest characters of a random name.
 const RANDOM_MIN: usize = 6;
 
+/// What stands between the numbers of a list.
+const SEPARATORS: [char; 6] = [' ', ',', '.', ':', '-', '+'];
+
 /// The beginnings of the message in a structured line.
 const MESSAGE_KEYS: [&str; 5] = ["\"msg\":\"", "\"message\":\"", "\"msg\": \"", "\"message\": \"", "msg=\""];
 
@@ -39,12 +42,15 @@ pub(super) fn masked(text: &str) -> String {
 /// Returns the shapes that a path would have if one more of its words were a random name.
 pub(super) fn wider_shapes(shape: &str) -> impl Iterator<Item = String> {
     let words = shape.split(|c: char| !c.is_alphanumeric()).filter(|word| word.len() >= RANDOM_MIN);
-    words.map(|word| masked(&shape.replace(word, "*")))
+    // A word before a number is a prefix, as in `tmp-snapshot-*`.
+    let is_prefix =
+        move |word: &&str| SEPARATORS.iter().any(|between| shape.contains(&format!("{word}{between}*")));
+    words.filter(move |word| !is_prefix(word)).map(|word| masked(&shape.replace(word, "*")))
 }
 
 /// Adds a `*`. A list of numbers gets only one.
 fn add_star(shape: &mut String) {
-    let kept = shape.trim_end_matches([' ', ',', '.', ':', '-', '+']);
+    let kept = shape.trim_end_matches(SEPARATORS);
     if kept.ends_with('*') { shape.truncate(kept.len()) } else { shape.push('*') }
 }
 
