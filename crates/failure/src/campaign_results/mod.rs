@@ -174,7 +174,7 @@ impl Campaign {
             ("node", there.node().to_string(), self.node().to_string()),
             ("--beyond-model", there.is_beyond_model().to_string(), self.is_beyond_model().to_string()),
             ("runs in a chunk", there.runs_per_chunk().to_string(), self.runs_per_chunk().to_string()),
-            ("trials", there.has_trials.to_string(), self.has_trials.to_string()),
+            ("--no-trials", (!there.has_trials).to_string(), (!self.has_trials).to_string()),
             ("scenario", name(there), name(self)),
             (
                 "mutation",

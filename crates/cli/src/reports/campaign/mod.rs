@@ -419,10 +419,8 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
     let (withheld, groups): (Vec<_>, Vec<_>) =
         groups.iter().partition(|group| group.shortest.lacks_verdict());
     if !withheld.is_empty() {
-        let count: usize = withheld.iter().map(|group| group.all.len()).sum();
-        let runs = reach::made(results);
-        output
-            .line(&format!("no verdict in {count} of {runs}, for {}", counted(withheld.len(), "reason")))?;
+        let share = reach::share(&withheld, results);
+        output.line(&format!("no verdict in {share}, for {}", counted(withheld.len(), "reason")))?;
     }
 
     let failed: usize = groups.iter().map(|group| group.all.len()).sum();
@@ -432,7 +430,7 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
         format!("with {} kinds of failure", groups.len())
     };
     if failed > 1 || (failed == 1 && !withheld.is_empty()) {
-        output.line(&format!("{failed} of {} failed, {kinds}", reach::made(results)))
+        output.line(&format!("{} failed, {kinds}", reach::share(&groups, results)))
     } else {
         Ok(())
     }

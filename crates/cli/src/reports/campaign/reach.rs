@@ -15,6 +15,18 @@ pub(super) fn made(results: &CampaignResults) -> String {
     runs_and_trials(results.runs(), results.trials())
 }
 
+/// Says how many of those have one of these failures: "1 of 12 runs and 9 of 50 trials".
+pub(super) fn share(groups: &[&Group<'_>], results: &CampaignResults) -> String {
+    let runs = groups.iter().flat_map(|group| seeds(group)).count();
+    let of_runs = format!("{runs} of {}", runs_and_trials(results.runs(), 0));
+    if results.trials() == 0 {
+        return of_runs;
+    }
+
+    let trials = groups.iter().map(|group| group.all.len()).sum::<usize>() - runs;
+    format!("{of_runs} and {trials} of {}", runs_and_trials(0, results.trials()))
+}
+
 /// Says how many runs and trials have one kind of failure.
 pub(super) fn size(group: &Group<'_>) -> String {
     let runs = seeds(group).count();
