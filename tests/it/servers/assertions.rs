@@ -91,3 +91,31 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
         serde_json::json!({ "reached": 2, "held": 0 })
     );
 }
+
+#[test]
+fn a_trial_aims_at_an_assertion() {
+    let script = "(sleep 0.5; say sometimes true true true 'a late step') &";
+    let project = asserting("moment", script, "");
+    let untried = |runs| {
+        let report = project.json(&format!("fuzz --seed 1 --runs {runs}"));
+        report["moments"]["untried_moments"].to_string().contains("the assertion `a late step`")
+    };
+    assert!(untried(1));
+    assert!(!untried(24));
+}
+
+#[test]
+fn only_a_search_without_a_time_ends_at_five_kinds_of_failure() {
+    let word = "$(od -An -N4 -tx4 /dev/urandom | tr 0-9 g-p)";
+    let script = format!("[ $1 = True ] && say always true true false \"kind{word}\"");
+    let project = asserting("kinds", &script, "");
+    let search = "fuzz --seed 1 --jobs 1 --no-trials --no-shrink --no-capsule --results results";
+    project.ends(&format!("{search} --runs 1000"), 1, &["looking for up to 5 kinds"]);
+    let results = || std::fs::read_to_string(project.path().join("results")).unwrap();
+    let with_five = results();
+
+    project.ends(&format!("{search} --runs 1000"), 1, &[]);
+    assert!(results() == with_five);
+    project.ends(&format!("{search} --time 2s"), 1, &["until the time is up"]);
+    assert!(results().len() > with_five.len());
+}

@@ -47,6 +47,9 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
     assert!(line.contains(" --trial "), "{line}");
     project.ends(&format!("replay {line} --output trial.json"), 1, &["reproduced: the digest is the same"]);
     project.ends(&format!("explain {line} --whole"), 0, &["/data/lock"]);
+    project.ends(&format!("shrink {line}"), 0, &["/data/lock"]);
+    let (code, session) = project.debug(line, "continue\nquit\n");
+    assert!(code == 0 && session.contains("/data/lock"), "{session}");
 
     assert!(std::fs::read_to_string(project.path().join("trial.json")).unwrap().contains("\"site\""));
     project.ends("run trial.json", 1, &["/data/lock"]);
