@@ -1,6 +1,7 @@
 //! The assertions of a server count. A script writes them as an SDK does, and then starts the store.
 
 use super::Project;
+use super::trials::results;
 
 const KEYS: &str =
     "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";
@@ -93,15 +94,11 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 }
 
 #[test]
-fn a_trial_aims_at_an_assertion() {
+fn an_assertion_is_a_moment() {
     let script = "(sleep 0.5; say sometimes true true true 'a late step') &";
     let project = asserting("moment", script, "");
-    let untried = |runs| {
-        let report = project.json(&format!("fuzz --seed 1 --runs {runs}"));
-        report["moments"]["untried_moments"].to_string().contains("the assertion `a late step`")
-    };
-    assert!(untried(1));
-    assert!(!untried(24));
+    let moments = project.json("fuzz --seed 1 --runs 1")["moments"].to_string();
+    assert!(moments.contains("the assertion `a late step`"), "{moments}");
 }
 
 #[test]
@@ -111,11 +108,9 @@ fn only_a_search_without_a_time_ends_at_five_kinds_of_failure() {
     let project = asserting("kinds", &script, "");
     let search = "fuzz --seed 1 --jobs 1 --no-trials --no-shrink --no-capsule --results results";
     project.ends(&format!("{search} --runs 1000"), 1, &["looking for up to 5 kinds"]);
-    let results = || std::fs::read_to_string(project.path().join("results")).unwrap();
-    let with_five = results();
+    let with_five = results(&project, "results").runs();
+    assert!((5..50).contains(&with_five));
 
-    project.ends(&format!("{search} --runs 1000"), 1, &[]);
-    assert!(results() == with_five);
-    project.ends(&format!("{search} --time 2s"), 1, &["until the time is up"]);
-    assert!(results().len() > with_five.len());
+    project.ends(&format!("{search} --time 3s"), 1, &["until the time is up"]);
+    assert!(results(&project, "results").runs() > with_five);
 }

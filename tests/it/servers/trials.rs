@@ -26,7 +26,7 @@ fn with_lock_file(name: &str) -> Project {
     project
 }
 
-fn results(project: &Project, file: &str) -> CampaignResults {
+pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
     let text = std::fs::read_to_string(project.path().join(file)).expect("the campaign has written it");
     CampaignResults::parse(&text).expect("it is valid")
 }
