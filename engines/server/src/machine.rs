@@ -214,10 +214,10 @@ impl<T> Machine<T> {
     }
 
     /// Returns whether the program has had an error of its disk, and has not both stored data and served a
-    /// new call since.
+    /// new write since. A storage engine may keep its error until the next write, and serve reads until then.
     pub fn has_open_disk_error(&self, fx: Fx<'_, '_>) -> bool {
         let id = fx.id();
-        let has_served = |time| knowledge(fx).served.has_served_since(id, time);
+        let has_served = |time| knowledge(fx).served.has_written_since(id, time);
         self.files.excuses_exit() && !self.stored_again_at().is_some_and(has_served)
     }
 

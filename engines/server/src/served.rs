@@ -79,8 +79,8 @@ struct KindHistory {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ServedCalls {
     kinds: SmallMap<CallKind, KindHistory>,
-    /// When the latest call began that each node has served.
-    latest: SmallMap<ProcessId, VirtualTime>,
+    /// The nodes that have served a call, each with the beginning of its latest write, if it has served one.
+    nodes: SmallMap<ProcessId, Option<VirtualTime>>,
     /// The keys that have taken a put.
     pub(crate) written_keys: BTreeSet<u64>,
 }
@@ -88,8 +88,11 @@ pub(crate) struct ServedCalls {
 impl ServedCalls {
     pub(crate) fn add(&mut self, job: &Job, success: Success) {
         let Some(kind) = CallKind::of(job) else { return };
-        let latest = self.latest.get_or_insert(success.node, success.began);
-        *latest = success.began.max(*latest);
+        let latest_write = self.nodes.get_or_default(success.node);
+        // The other kinds may succeed without a change, as a failed comparison does.
+        if matches!(kind, CallKind::Write | CallKind::Lease | CallKind::Execute) {
+            *latest_write = Some(success.began).max(*latest_write);
+        }
 
         if let (Job::Key(call), CallKind::Write) = (job, kind) {
             self.written_keys.insert(call.key);
@@ -111,9 +114,13 @@ impl ServedCalls {
         self.kinds.get(&kind).map(|history| history.last_job.clone())
     }
 
-    /// Returns whether a node has served a call that began at this time or later.
-    pub(crate) fn has_served_since(&self, node: ProcessId, time: VirtualTime) -> bool {
-        self.latest.get(&node).is_some_and(|began| *began >= time)
+    pub(crate) fn has_served(&self, node: ProcessId) -> bool {
+        self.nodes.contains_key(&node)
+    }
+
+    /// Returns whether a node has served a write that began at this time or later.
+    pub(crate) fn has_written_since(&self, node: ProcessId, time: VirtualTime) -> bool {
+        self.nodes.get(&node).is_some_and(|began| *began >= Some(time))
     }
 
     /// Returns whether followers serve a kind: two nodes have served it, too soon for an election.

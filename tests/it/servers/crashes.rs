@@ -109,14 +109,15 @@ fn each_kind_of_early_crash_is_a_violation() {
 }
 
 #[test]
-fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served() {
+fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write() {
     let project = Project::raft_store("old-error", "retries_disk asserts_later", "");
     fails_until_accepted(&project, "old_disk_error.json", &["no_panic", "node 1 panicked: Assertion"]);
 
-    // Without clients, the node stores the entries of a new leader, but serves no call.
+    // The node stores the entries of a new leader, but serves only a read.
     project.switch("retries_disk asserts_later", "");
     let steps = r#"[{ "fail_write": { "nodes": 1, "what": "fsync" } }, { "kill": [0, 2] },
-        { "sleep": "2s" }, { "restart": [0, 2] }, { "pause": 2 }, { "sleep": "20s" }]"#;
+        { "sleep": "2s" }, { "restart": [0, 2] }, { "pause": 2 }, { "sleep": "5s" },
+        { "call": { "get": "a", "to": 1, "expect": "ok" } }, { "sleep": "15s" }]"#;
     project.write("idle.json", &format!(r#"{{ "name": "idle", "nodes": 3, "steps": {steps} }}"#));
     project.ends("run idle.json", 0, &["excused"]);
 }

@@ -19,7 +19,7 @@ use seaworthy_checker::violation::Facts;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::ClientOperation;
 use sim_core::small_map::{SmallMap, SmallSet};
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{ProcessId, Span};
 
 /// The errors after which a node gets its caveat. The pauses between them add up to about three seconds.
 const ERRORS_MAX: u32 = 12;
@@ -213,8 +213,7 @@ impl Service<'_, '_> {
 
     fn is_expected_to_serve(&mut self, node: ProcessId, kind: CallKind) -> bool {
         let served = &knowledge(self.driver).served;
-        served.has_served_since(node, VirtualTime::ZERO)
-            && served.is_served_by_followers(kind, self.server.election_timeout_min())
+        served.has_served(node) && served.is_served_by_followers(kind, self.server.election_timeout_min())
     }
 
     /// Asks a node until it serves, or has answered with `errors_max` errors. It is an outage only if every
