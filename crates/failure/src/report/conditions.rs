@@ -150,6 +150,9 @@ impl<'a> Conditions<'a> {
     /// Describes the disks of this run. Only [`milder_disk`] says what other disks have shown.
     fn disk(&self) -> String {
         let power = match self.run.power_losses {
+            PowerLosses { count: 0, .. } if self.was_healed && !self.run.disk_faults.is_empty() => {
+                "no step cuts the power, but the last check does if a running node has had a disk error"
+            }
             PowerLosses { count: 0, .. } => "no node loses power",
             PowerLosses { without_journal: 0, leaves_zeros: true, .. } => {
                 "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
