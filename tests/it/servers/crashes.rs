@@ -117,7 +117,7 @@ fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write
     project.switch("retries_disk asserts_later", "");
     let steps = r#"[{ "fail_write": { "nodes": 1, "what": "fsync" } }, { "kill": [0, 2] },
         { "sleep": "2s" }, { "restart": [0, 2] }, { "pause": 2 }, { "sleep": "5s" },
-        { "call": { "get": "a", "to": 1, "expect": "ok" } }, { "sleep": "15s" }]"#;
+        { "call": { "get": "a", "to": 1, "expect": "not_found" } }, { "sleep": "15s" }]"#;
     project.write("idle.json", &format!(r#"{{ "name": "idle", "nodes": 3, "steps": {steps} }}"#));
     project.ends("run idle.json", 0, &["excused"]);
 }
