@@ -23,6 +23,9 @@ use tempfile::TempDir;
 const SOCKET: &str = "socket";
 const OUTPUT: &str = "output";
 
+/// A program has a folder with this ending if its machine has an image in place of the real system.
+const DEBUG_FILES: &str = "usr/lib/debug";
+
 /// What gdb must know before it connects. The last three give clearer errors than our refusals.
 const SETTINGS: [&str; 7] = [
     "set sysroot",
@@ -94,6 +97,13 @@ impl GdbCommand {
         command.arg("-quiet").args(&stopped.file);
         for setting in SETTINGS {
             command.args(["-iex", setting]);
+        }
+
+        if let Some(debug_files) = stopped.folders.iter().find(|it| it.ends_with(DEBUG_FILES)) {
+            // Below the image itself, gdb would follow absolute links to the real system. Our folder has no
+            // libraries, so gdb takes them all from the search path.
+            command.arg("-iex").arg(joined("set sysroot", folder.as_os_str()));
+            command.arg("-iex").arg(joined("set debug-file-directory", debug_files.as_os_str()));
         }
 
         let folders = Vec::from_iter(stopped.folders.iter().map(|folder| folder.as_os_str()));

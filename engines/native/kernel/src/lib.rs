@@ -32,6 +32,7 @@
 //! | `memory` | address spaces, the loader, the vDSO, and the probes for coverage |
 //! | `descriptors` | the table of descriptors, pipes, polling and sockets |
 //! | `files` | paths: the simulated disk, real folders that are only read, `/proc` and `/dev` |
+//! | `root` | an unpacked image in place of the real system |
 //! | `processor`, `identity` | what `cpuid`, `uname` and the like say |
 //! | `stalls` | stacks, and threads that stall |
 //! | `tracing` | what gdb sees, and its breakpoints and steps |
@@ -65,6 +66,7 @@ mod image;
 mod library;
 mod memory;
 mod processor;
+mod root;
 mod scheduler;
 mod setup;
 mod signals;
@@ -79,6 +81,7 @@ pub use busy_waits::BusyWaits;
 pub use calls::signatures::Signature;
 pub use image::Image;
 pub use library::Library;
+pub use root::Root;
 pub use setup::{Mount, Setup};
 pub use world::{CallRecord, Report, Stream, World};
 
@@ -96,6 +99,7 @@ use sim_core::RandomStream;
 use sim_core::small_map::SmallMap;
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
+use syscalls::Errno;
 use tasks::{Controls, FutexWait, Futexes, Priorities};
 use time::Timers;
 
@@ -311,6 +315,7 @@ impl Kernel {
     /// # Errors
     ///
     /// If the program cannot be loaded, or the real machine cannot run any. That is no verdict.
+    /// If the disk refuses a [writable file](Setup::writable_files), the death is an exit.
     pub fn boot(
         setup: Arc<Setup>,
         last: Option<Boot>,
@@ -352,6 +357,11 @@ impl Kernel {
         match started {
             Ok(()) => Ok(kernel),
             Err(Incomplete::Unsupported(why)) => Err(unsupported(why)),
+            Err(error @ Incomplete::Failed(Errno::ENOSPC | Errno::EIO)) => Err(Death {
+                kind: DeathKind::Exit,
+                message: format!("the disk cannot take the writable `files`: {error}"),
+                stack: Vec::new(),
+            }),
             Err(other) => Err(unsupported(format!("`{}` cannot start: {other}", kernel.setup.command[0]))),
         }
     }

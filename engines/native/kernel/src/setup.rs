@@ -1,6 +1,7 @@
 //! What a machine starts with.
 
 use crate::library::Library;
+use crate::root::Root;
 use seaworthy_program::coverage::FunctionCoverage;
 use sim_core::Span;
 use std::path::PathBuf;
@@ -13,6 +14,10 @@ pub struct Setup {
     pub command: Vec<String>,
     /// The working directory of that program, in place of `/`.
     pub directory: Option<String>,
+    /// A directory that the machine creates if it is missing.
+    pub provided_directory: Option<String>,
+    /// The image that the machine sees in place of the real system.
+    pub root: Option<Arc<Root>>,
     /// The name and the value of each environment variable. The machine adds none.
     pub environment: Vec<(String, String)>,
     /// The path and the contents of files that are not on the disk, and can only be read or run. A relative
@@ -20,6 +25,10 @@ pub struct Setup {
     pub files: Vec<(String, String)>,
     /// The same for files that are no text, and cannot be run.
     pub data_files: Vec<(String, Arc<[u8]>)>,
+    /// The paths and the permissions of those [files](Self::files) that do not have the usual ones.
+    pub file_modes: Vec<(String, u16)>,
+    /// The paths of those that are not mounted, but written once to each disk.
+    pub writable_files: Vec<String>,
     /// The real files and folders that programs may read, besides the system's programs and libraries.
     pub mounts: Vec<Mount>,
     /// The number of the machine, which gives it its name and its address: 0 is `node0` at 10.0.0.1.
@@ -59,9 +68,13 @@ impl Setup {
         Self {
             command,
             directory: None,
+            provided_directory: None,
+            root: None,
             environment: Vec::new(),
             files: Vec::new(),
             data_files: Vec::new(),
+            file_modes: Vec::new(),
+            writable_files: Vec::new(),
             mounts: Vec::new(),
             machine: 0,
             nodes: 1,
@@ -74,6 +87,11 @@ impl Setup {
             library,
             coverage: None,
         }
+    }
+
+    /// Returns the permissions of one of the [files](Self::files).
+    pub(crate) fn mode_of(&self, path: &str) -> u16 {
+        self.file_modes.iter().find(|(other, _)| other == path).map_or(0o755, |(_, mode)| *mode)
     }
 }
 

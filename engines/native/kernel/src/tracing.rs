@@ -149,6 +149,7 @@ impl Traceable for Kernel {
         for mount in &self.setup.mounts {
             folders.extend(mount.real.ancestors().take(2).map(PathBuf::from));
         }
+        folders.extend(self.setup.root.iter().flat_map(|root| root.folders_for_gdb()));
         folders.dedup();
 
         let threads = self.threads_in(task).map(|(id, thread)| stopped_thread(*id, thread)).collect();

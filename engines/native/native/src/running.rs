@@ -128,6 +128,10 @@ impl<R> RunningKernel<R> {
 
         let state = match result {
             Ok(timer) => State::Waits(timer),
+            // No program has started, so neither a status nor the log explains this death.
+            Err(death) if self.kernel.is_none() => {
+                State::Ended { death, has_succeeded: false, shell_status: None }
+            }
             Err(death) => {
                 let shell_status = self.kernel.as_ref().and_then(Kernel::shell_status);
                 let status = self.kernel.take().and_then(|kernel| kernel.exit_status());

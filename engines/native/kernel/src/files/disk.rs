@@ -93,7 +93,8 @@ impl Current<'_> {
             FileCall::Update(..) | FileCall::Sync(_) => true,
         };
         if has_record {
-            let place = self.innermost_frame();
+            // The writable files of the setup come before any program.
+            let place = if self.process().program.is_empty() { None } else { self.innermost_frame() };
             self.world.set_place(place);
         }
         self.world.file(waiter, handle, call).map(answer_of).transpose()

@@ -11,6 +11,8 @@
 //! | `/proc`, `/sys`, the devices in `/dev`, `/etc/hosts` and the like | the simulator |
 //! | the [real paths](crate::Setup::mounts) and [files](crate::Setup::files) of the setup | the user |
 //!
+//! A machine with a [root](crate::Root) mounts nothing of the real system. Its image lies below the disk.
+//!
 //! We resolve every path name by name, and the target of a symbolic link is a path of the machine. So no link
 //! leads to a real file that is not mounted. For example, `/opt/python -> /usr/bin/python3` works, and
 //! `/opt/home -> /home` leads nowhere.
@@ -21,7 +23,7 @@
 //! | file | contents |
 //! |---|---|
 //! | `node.rs`, `paths.rs` | what a path names, and how it is found |
-//! | `mounts.rs`, `generated/`, `processes.rs` | the mounts; the texts that we provide; `/proc/PID` |
+//! | `mounts/`, `generated/`, `processes.rs` | the mounts; the texts that we provide; `/proc/PID` |
 //! | `live.rs`, `missing.rs` | the texts that change; the paths whose miss is a refused call |
 //! | `disk.rs` | the calls to `seaworthy-linux`, and the wait for a sync |
 //! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
@@ -73,7 +75,7 @@ use syscalls::Errno;
 /// All that a machine knows about files, besides its disk.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Files {
-    /// The mounts, which never change after the start.
+    /// The mounts. After the start, they only learn which directories of the disk belong to the image.
     mounts: Arc<Mounts>,
     open: BTreeMap<FileId, OpenFile>,
     /// How often each file of the disk is among those.

@@ -71,26 +71,33 @@ impl Current<'_> {
     }
 
     fn make_directory(&mut self, argument: PathArgument, mode: i32) -> Result {
-        let at = self.find_name(argument)?.vacant()?;
+        let at = self.find_vacant(argument)?;
         let mode = self.masked(mode & 0o1777);
         self.create_name(&at, Update::MakeDirectory { path: &at.path, mode })
     }
 
     fn make_link(&mut self, target: u64, argument: PathArgument) -> Result {
         let target = self.read_path(target)?;
-        let at = self.find_name(argument)?.vacant()?;
+        let at = self.find_vacant(argument)?;
         self.create_name(&at, Update::SymbolicLink { path: &at.path, target: &target })
     }
 
-    fn is_above_mount(&self, node: &DiskNode) -> bool {
-        self.kernel.files.mounts.parent(node.inode).is_some()
+    /// Fails if a directory must keep its name, because it is above a mount or belongs to the image.
+    fn check_unpinned(&mut self, node: &DiskNode, error: Errno) -> Result<()> {
+        if let Some(directory) = self.kernel.files.mounts.image_at(node.inode).cloned() {
+            self.report_change_of_image(&directory);
+        }
+        fail_if(self.kernel.files.mounts.parent(node.inode).is_some(), error)
     }
 
     fn remove_name(&mut self, argument: PathArgument, flags: i32) -> Result {
         fail_if(flags & !libc::AT_REMOVEDIR != 0, Errno::EINVAL)?;
         let is_directory = flags != 0;
-        let node = self.find_name(argument)?.existing()?.writable()?;
-        fail_if(is_directory && self.is_above_mount(&node), Errno::ENOTEMPTY)?;
+        let node = self.find_name(argument)?.existing()?;
+        let node = self.for_change(node)?;
+        if is_directory {
+            self.check_unpinned(&node, Errno::ENOTEMPTY)?;
+        }
         self.check_parent(&node.at)?;
 
         let before = self.status_for_events(&node.at);
@@ -106,8 +113,8 @@ impl Current<'_> {
 
         let from = self.find_name(from)?;
         let to = self.find_name(to)?;
-        let from = from.existing()?.writable()?;
-        fail_if(self.is_above_mount(&from), Errno::EBUSY)?;
+        let from = self.for_change(from.existing()?)?;
+        self.check_unpinned(&from, Errno::EBUSY)?;
         if flags == libc::RENAME_EXCHANGE {
             to.existing()?;
             return Err(self.refuse("renameat2(RENAME_EXCHANGE)", Errno::EINVAL));
@@ -115,14 +122,13 @@ impl Current<'_> {
 
         let to = match to {
             Found::Node(node) => {
-                let replaced = node.writable()?;
-                fail_if(
-                    from.kind == FileKind::Directory && self.is_above_mount(&replaced),
-                    Errno::ENOTEMPTY,
-                )?;
+                let replaced = self.for_change(node)?;
+                if from.kind == FileKind::Directory {
+                    self.check_unpinned(&replaced, Errno::ENOTEMPTY)?;
+                }
                 replaced.at
             }
-            free => free.vacant()?,
+            free => self.vacant(free)?,
         };
         self.check_move(&from, &to)?;
 
@@ -141,7 +147,7 @@ impl Current<'_> {
         fail_if(flags & !(libc::AT_SYMLINK_FOLLOW | libc::AT_EMPTY_PATH) != 0, Errno::EINVAL)?;
         let unfollowed = if flags & libc::AT_SYMLINK_FOLLOW == 0 { libc::AT_SYMLINK_NOFOLLOW } else { 0 };
         let from = self.find_subject(Subject::Path(from, flags | unfollowed))?;
-        let to = self.find_name(to)?.vacant()?;
+        let to = self.find_vacant(to)?;
 
         let Node::Disk(DiskNode { at, inode, .. }) = from else { return Err(Errno::EXDEV.into()) };
         // A descriptor can name a file that has been removed.
@@ -159,7 +165,7 @@ impl Current<'_> {
         subject.check_flags(0)?;
         match self.find_subject(subject)? {
             Node::Fixed(Fixed { source: Source::Stream { .. } | Source::Device(_), .. }) => Ok(None),
-            other => Ok(Some(other.writable()?.at)),
+            other => Ok(Some(self.for_change(other)?.at)),
         }
     }
 

@@ -80,7 +80,7 @@ pub(super) enum Source {
     Real(Real),
     Text {
         bytes: Arc<[u8]>,
-        is_executable: bool,
+        permissions: u16,
     },
     /// A symbolic link with its target.
     Link(Vec<u8>),
@@ -107,8 +107,17 @@ pub(super) enum Source {
 pub(super) struct Real {
     pub(super) path: PathBuf,
     pub(super) status: RealStatus,
-    /// Whether it belongs to the system, and not to a mount.
-    pub(super) is_system: bool,
+    pub(super) origin: Origin,
+}
+
+/// What a real file belongs to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Origin {
+    System,
+    /// The [root](crate::Root).
+    Image,
+    /// A mount of the user.
+    User,
 }
 
 /// A device, with its minor number.
@@ -140,7 +149,7 @@ pub(super) type Writer = fn(&mut Current<'_>, TaskId) -> Vec<u8>;
 
 impl Source {
     pub(super) fn text(text: impl AsRef<[u8]>) -> Self {
-        Self::Text { bytes: text.as_ref().into(), is_executable: false }
+        Self::Text { bytes: text.as_ref().into(), permissions: 0o644 }
     }
 
     pub(super) fn link(target: &str) -> Self {

@@ -180,7 +180,8 @@ impl Current<'_> {
 
         let node = if must_create || (creates && !matches!(found, Found::Node(_))) {
             let mode = self.masked(mode);
-            let created = self.create_file(&found.vacant()?, flags, mode)?;
+            let at = self.vacant(found)?;
+            let created = self.create_file(&at, flags, mode)?;
             self.announce(&created.at, libc::IN_OPEN);
             Node::Disk(created)
         } else {
@@ -243,6 +244,7 @@ impl Current<'_> {
         fail_if(kind == FileKind::Directory && (changes || flags & libc::O_CREAT != 0), Errno::EISDIR)?;
         if kind == FileKind::Regular && changes && fixed.named_thread().is_none() {
             self.report_read_only(&fixed.path);
+            self.report_change_of_image(&fixed);
             return Err(Errno::EROFS.into());
         }
         if flags & libc::O_PATH == 0 {
@@ -305,7 +307,8 @@ impl Current<'_> {
 
     /// Creates the name of a Unix socket, and returns a number that no other one has.
     pub(crate) fn create_socket_file(&mut self, path: &[u8]) -> Result {
-        let at = self.find(libc::AT_FDCWD, path, false)?.vacant()?;
+        let found = self.find(libc::AT_FDCWD, path, false)?;
+        let at = self.vacant(found)?;
         let mode = self.masked(0o777) | SOCKET_MARK;
         let created = self.create_file(&at, libc::O_CREAT | libc::O_EXCL, mode)?;
         self.close_on_disk(created.at.base);

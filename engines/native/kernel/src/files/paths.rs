@@ -66,24 +66,15 @@ pub(super) enum Found {
     Node(Node),
     /// The name is free, and on the disk.
     Vacant(DiskPath),
-    /// The name is free, and in a mount.
-    Absent,
+    /// The name is free, and in this directory, which is not on the disk.
+    Absent(Fixed),
 }
 
 impl Found {
     pub(super) fn existing(self) -> Result<Node> {
         match self {
             Self::Node(node) => Ok(node),
-            Self::Vacant(_) | Self::Absent => Err(Errno::ENOENT.into()),
-        }
-    }
-
-    /// Returns the place for something new.
-    pub(super) fn vacant(self) -> Result<DiskPath> {
-        match self {
-            Self::Node(_) => Err(Errno::EEXIST.into()),
-            Self::Vacant(at) => Ok(at),
-            Self::Absent => Err(Errno::EROFS.into()),
+            Self::Vacant(_) | Self::Absent(_) => Err(Errno::ENOENT.into()),
         }
     }
 }
@@ -96,6 +87,32 @@ pub(super) fn names(path: &[u8]) -> impl Iterator<Item = &[u8]> {
 impl Current<'_> {
     pub(super) fn read_path(&mut self, address: u64) -> Result<Vec<u8>> {
         self.read_string(address, PATH_MAX)
+    }
+
+    /// Returns the place for something new.
+    pub(super) fn vacant(&mut self, found: Found) -> Result<DiskPath> {
+        match found {
+            Found::Node(_) => Err(Errno::EEXIST.into()),
+            Found::Vacant(at) => Ok(at),
+            Found::Absent(directory) => {
+                self.report_change_of_image(&directory);
+                Err(Errno::EROFS.into())
+            }
+        }
+    }
+
+    /// Finds the place for the last name of a path, which a call creates.
+    pub(super) fn find_vacant(&mut self, argument: PathArgument) -> Result<DiskPath> {
+        let found = self.find_name(argument)?;
+        self.vacant(found)
+    }
+
+    /// Returns a node that a call has found and wants to change.
+    pub(super) fn for_change(&mut self, node: Node) -> Result<DiskNode> {
+        if let Node::Fixed(fixed) = &node {
+            self.report_change_of_image(fixed);
+        }
+        node.writable()
     }
 
     pub(super) fn find_subject(&mut self, subject: Subject) -> Result<Node> {
@@ -207,8 +224,14 @@ impl Current<'_> {
 
         let at = directory.at.join(name);
         match self.find_on_disk(&at) {
-            Ok((node, _)) => Ok(Found::Node(Node::Disk(node))),
+            Ok((node, _)) => {
+                self.join_with_image(directory.inode, name, &node)?;
+                Ok(Found::Node(Node::Disk(node)))
+            }
             Err(Incomplete::Failed(Errno::ENOENT)) => {
+                if let Some(fixed) = self.in_image(directory.inode, name)? {
+                    return Ok(Found::Node(Node::Fixed(fixed)));
+                }
                 if let Some(b"/dev") = self.kernel.files.mounts.parent(directory.inode) {
                     self.report_miss(b"/dev", name);
                 }
@@ -225,9 +248,10 @@ impl Current<'_> {
                 let last_slash = directory.path.iter().rposition(|byte| *byte == b'/').unwrap_or(0);
                 self.walk(Node::ROOT, &directory.path[..last_slash], true, &mut 0)
             }
-            _ => Ok(self.source_in(directory, name)?.map_or(Found::Absent, |source| {
-                Found::Node(Node::Fixed(Fixed { path: join(&directory.path, name), source }))
-            })),
+            _ => Ok(match self.source_in(directory, name)? {
+                Some(source) => Found::Node(Node::Fixed(Fixed { path: join(&directory.path, name), source })),
+                None => Found::Absent(directory.clone()),
+            }),
         }
     }
 

@@ -53,7 +53,7 @@ impl Current<'_> {
             _ => return Err(Errno::EINVAL.into()),
         }
 
-        let at = self.find_name(argument)?.vacant()?;
+        let at = self.find_vacant(argument)?;
         fail_if(at.path.ends_with(b"/"), Errno::ENOENT)?;
         let mode = self.masked(mode);
         if kind == libc::S_IFIFO {

@@ -1,6 +1,6 @@
 //! The calls that describe a file, list a directory, or move a position.
 
-use super::node::{DiskNode, Fixed, Identity, Node, Source, join};
+use super::node::{DiskNode, Fixed, Identity, Node, Origin, Source, join};
 use super::paths::{PathArgument, Subject};
 use crate::Current;
 use crate::abi::{Plain, Stat, StatFs, Statx, Time};
@@ -45,8 +45,11 @@ impl Metadata {
     fn of_fixed(identity: Identity, source: &Source) -> Self {
         let kind = source.kind();
         let permissions = match source {
+            Source::Real(real) if real.origin == Origin::Image && !real.status.is_public => {
+                if real.status.is_executable { 0o700 } else { 0o600 }
+            }
             Source::Real(real) if real.status.is_executable => 0o755,
-            Source::Text { is_executable: true, .. } => 0o755,
+            Source::Text { permissions, .. } => u64::from(*permissions),
             _ => match kind {
                 FileKind::Regular => 0o644,
                 FileKind::Device | FileKind::Pipe => 0o666,
@@ -67,9 +70,15 @@ impl Metadata {
             times: [FIRST_DAY.cast_signed(); 3],
         };
         match source {
-            Source::Real(real) if real.is_system => {
+            Source::Real(real) if real.origin == Origin::System => {
                 metadata.owner = 0;
                 metadata.times = [real.status.modified; 3];
+            }
+            // Python checks its compiled modules by these seconds. Other times would only tell copies apart.
+            Source::Real(real)
+                if real.origin == Origin::Image && real.path.extension().is_some_and(|it| it == "py") =>
+            {
+                metadata.times = [real.status.modified - real.status.modified % SECOND.cast_signed(); 3];
             }
             Source::Device(device) => metadata.minor = *device as u64,
             Source::Stream { mode, .. } => metadata.mode = (*mode).into(),
@@ -366,7 +375,13 @@ impl Current<'_> {
         let (mut entries, sources) = match directory {
             Node::Disk(node) => {
                 self.seek_on_disk(node.at.base, 0, Some(Whence::Start))?;
-                (self.list_on_disk(node.at.base, u64::MAX)?, self.kernel.files.mounts.within(&path))
+                let entries = self.list_on_disk(node.at.base, u64::MAX)?;
+                let mut sources = self.image_sources(node.inode)?;
+                for on_disk in &entries {
+                    sources.remove(&on_disk.name);
+                }
+                sources.extend(self.kernel.files.mounts.within(&path));
+                (entries, sources)
             }
             Node::Fixed(fixed) => {
                 let parent = self.walk(directory.clone(), b"..", true, &mut 0)?.existing()?;

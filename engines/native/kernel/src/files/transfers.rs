@@ -445,7 +445,8 @@ impl Current<'_> {
 
     fn truncate_path(&mut self, subject: Subject, length: i64) -> Result {
         offset_of(length)?;
-        let node = self.find_subject(subject)?.writable()?;
+        let node = self.find_subject(subject)?;
+        let node = self.for_change(node)?;
         self.check_permissions(&node.at, libc::W_OK)?;
         let opened = self.open_on_disk(&node.at, libc::O_WRONLY, 0)?;
         let result = self.resize(&opened, Update::Resize(length));

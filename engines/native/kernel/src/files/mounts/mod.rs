@@ -3,8 +3,11 @@
 //! The directories above a mount are ordinary ones of the disk, so a server can write next to its
 //! configuration file. They are durable from the start, and cannot be removed or renamed.
 
+mod image;
+mod writable;
+
 use super::generated;
-use super::node::{DiskPath, Fixed, Node, Real, Source, join, unreadable};
+use super::node::{DiskPath, Fixed, Node, Origin, Real, Source, join, unreadable};
 use super::paths::{Found, names};
 use crate::Current;
 use crate::call::{Incomplete, Result, fail_if};
@@ -14,7 +17,7 @@ use crate::world::Report;
 use seaworthy_linux::{Handle, Update};
 use sim_core::Digest;
 use sim_core::disk::tree::Inode;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
@@ -46,20 +49,33 @@ fn is_system_setting(name: &str) -> bool {
     SYSTEM_SETTINGS.iter().any(|start| name.starts_with(start))
 }
 
+fn misplaced(path: &str, error: &Incomplete) -> Incomplete {
+    Incomplete::Unsupported(format!("nothing can be put at `{}`: {error}", path.escape_debug()))
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Mounts {
     /// The mounts in each directory, by its path and their names.
     by_directory: SmallMap<Vec<u8>, SmallMap<Vec<u8>, Source>>,
-    /// The paths of the directories of the disk that are above a mount.
+    /// The paths of the directories of the disk that are above a mount, or belong to the image.
     parents: SmallMap<Inode, Vec<u8>>,
     /// The real path without links, and the path on the machine, of each mount of the user.
     user_paths: Vec<(PathBuf, PathBuf)>,
+    /// The directory of the image below each directory of the disk that has one, and has been looked up.
+    image: SmallMap<Inode, Fixed>,
+    /// The paths at which the image does not show, even if the disk has nothing there.
+    covered: SmallSet<Vec<u8>>,
 }
 
 impl Mounts {
-    /// Returns the path of a directory of the disk, if it is above a mount.
+    /// Returns the path of a directory of the disk, if it is above a mount or belongs to the image.
     pub(super) fn parent(&self, directory: Inode) -> Option<&[u8]> {
         self.parents.get(&directory).map(Vec::as_slice)
+    }
+
+    /// Returns the directory of the image that lies below one of the disk.
+    pub(super) fn image_at(&self, directory: Inode) -> Option<&Fixed> {
+        self.image.get(&directory)
     }
 
     /// Returns the mount that has a name in a directory of the disk.
@@ -87,7 +103,10 @@ impl Current<'_> {
     /// Adds all mounts. A later one hides an earlier one with its path.
     pub(super) fn add_mounts(&mut self) -> Result<()> {
         let setup = self.kernel.setup.clone();
-        self.mount_system()?;
+        match &setup.root {
+            Some(root) => self.mount_image(root)?,
+            None => self.mount_system()?,
+        }
         for (directory, sources) in generated::mounts(&setup, &self.host_name()) {
             self.mount_in(directory.as_bytes(), sources)?;
         }
@@ -101,20 +120,26 @@ impl Current<'_> {
         }
         for mount in by_path.values().flatten() {
             let real = mount.real.canonicalize().map_err(|error| unreadable(&mount.real, &error))?;
-            let Some(source) = self.real_source(real.clone(), false)? else {
+            let Some(source) = self.real_source(real.clone(), Origin::User)? else {
                 return Err(unreadable(&real, &std::io::Error::other("it is neither a file nor a folder")));
             };
             self.mounts_mut().user_paths.push((real, mount.path.clone().into()));
             self.mount(&mount.path, source)?;
         }
 
-        for (path, text) in &setup.files {
-            self.mount(path, Source::Text { bytes: text.as_bytes().into(), is_executable: true })?;
+        for (path, text) in setup.files.iter().filter(|(path, _)| !setup.writable_files.contains(path)) {
+            self.mount(
+                path,
+                Source::Text { bytes: text.as_bytes().into(), permissions: setup.mode_of(path) },
+            )?;
         }
         for (path, bytes) in &setup.data_files {
-            self.mount(path, Source::Text { bytes: bytes.clone(), is_executable: false })?;
+            self.mount(path, Source::Text { bytes: bytes.clone(), permissions: 0o644 })?;
         }
-        Ok(())
+        if let Some(path) = &setup.provided_directory {
+            self.provide_directory(path.as_bytes()).map_err(|error| misplaced(path, &error))?;
+        }
+        self.add_writable_files(&setup)
     }
 
     fn mount_system(&mut self) -> Result<()> {
@@ -127,7 +152,7 @@ impl Current<'_> {
         // The directory comes first, so that its inode does not depend on the real one.
         self.provide_directory(b"/etc")?;
         for path in SYSTEM.map(String::from).into_iter().chain(needed.map(|name| format!("/etc/{name}"))) {
-            if let Some(source) = self.real_source(path.clone().into(), true)? {
+            if let Some(source) = self.real_source(path.clone().into(), Origin::System)? {
                 self.mount(&path, source)?;
             }
         }
@@ -143,9 +168,7 @@ impl Current<'_> {
         let (directory, name) = trimmed.rsplit_once('/').unwrap_or(("", trimmed));
         let mounted = fail_if(matches!(name, "" | "." | ".."), Errno::EINVAL)
             .and_then(|()| self.mount_in(directory.as_bytes(), vec![(name, source)]));
-        mounted.map_err(|error| {
-            Incomplete::Unsupported(format!("nothing can be put at `{}`: {error}", path.escape_debug()))
-        })
+        mounted.map_err(|error| misplaced(path, &error))
     }
 
     fn mount_in(&mut self, directory: &[u8], sources: Vec<(&str, Source)>) -> Result<()> {
@@ -161,11 +184,14 @@ impl Current<'_> {
         let mut reached = self.note_parent(&directory)?;
         for name in names(path) {
             match self.walk(directory.clone(), name, true, &mut 0)? {
+                Found::Node(Node::Fixed(fixed)) if image::is_directory(&fixed) => {
+                    self.put_on_disk(&fixed.path)?
+                }
                 Found::Node(_) => {}
                 Found::Vacant(DiskPath { base, path }) => {
                     self.update(base, Update::ProvideDirectory(&path))?;
                 }
-                Found::Absent => {
+                Found::Absent(_) => {
                     let mounts = self.mounts_mut().by_directory.get_or_default(reached);
                     mounts.insert(name.to_vec(), Source::Directory);
                 }
@@ -191,25 +217,30 @@ impl Current<'_> {
     }
 
     /// Returns what a machine sees of a real path.
-    fn real_source(&self, path: PathBuf, is_system: bool) -> Result<Option<Source>> {
+    fn real_source(&self, path: PathBuf, origin: Origin) -> Result<Option<Source>> {
         let status = self.kernel.setup.library.status(&path).map_err(|error| unreadable(&path, &error))?;
         // A system file that only some users may read is hidden, so that the user makes no difference.
-        let Some(status) = status.filter(|status| status.is_public || !is_system) else { return Ok(None) };
+        let Some(status) = status.filter(|status| status.is_public || origin != Origin::System) else {
+            return Ok(None);
+        };
 
         Ok(Some(match status.kind {
             RealKind::Link(target) => {
-                let target = if is_system { target } else { self.kernel.files.mounts.translate(&target) };
+                let target = match origin {
+                    Origin::System | Origin::Image => target,
+                    Origin::User => self.kernel.files.mounts.translate(&target),
+                };
                 Source::Link(target.into_os_string().into_vec())
             }
-            RealKind::Regular | RealKind::Directory => Source::Real(Real { path, status, is_system }),
+            RealKind::Regular | RealKind::Directory => Source::Real(Real { path, status, origin }),
         }))
     }
 
     fn real_source_in(&self, directory: &Real, name: &[u8]) -> Result<Option<Source>> {
-        if !directory.is_system && name == Mount::HIDDEN.as_bytes() {
+        if directory.origin == Origin::User && name == Mount::HIDDEN.as_bytes() {
             return Ok(None);
         }
-        self.real_source(directory.path.join(OsStr::from_bytes(name)), directory.is_system)
+        self.real_source(directory.path.join(OsStr::from_bytes(name)), directory.origin)
     }
 
     /// Reports a file that a program opens or executes, if it is a regular file of the real machine.
