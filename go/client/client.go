@@ -23,7 +23,7 @@ type Client[C any] struct {
 	// Connect returns a connection to one node. It is called again if it fails, and the connection must outlast the context.
 	Connect func(ctx context.Context, node Node) (C, error)
 	// Close closes a connection. If it is set, a connection is replaced after an operation with an unknown outcome. Without it,
-	// the connection must recover by itself.
+	// the connection must recover by itself. The native engine always replaces one on which an operation outlasts its context.
 	Close func(c C)
 	// Setup prepares a new cluster, for example by creating a table. It is tried on each node in turn until it succeeds.
 	Setup func(ctx context.Context, c C) error

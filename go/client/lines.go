@@ -106,7 +106,7 @@ func serve[C any](c Client[C]) {
 			users = r.Users
 			c.describe()
 		} else {
-			go c.run(r.task(), connections)
+			go c.runWithinLimit(r.task(), connections)
 		}
 	}
 }
@@ -173,18 +173,18 @@ func (c *Client[C]) describe() {
 }
 
 func reportEvent(task int, event Event) {
-	emit(message{"task": task, "event": message{"position": event.Position, "key": event.Key, "value": event.Value}})
+	emitFor(task, message{"task": task, "event": message{"position": event.Position, "key": event.Key, "value": event.Value}})
 }
 
 func reportProgress(task int, position uint64) {
-	emit(message{"task": task, "progress": position})
+	emitFor(task, message{"task": task, "progress": position})
 }
 
 func reportResult(t task, status int, r result) {
 	m := message{"task": t.number, "result": results[status]}
 	if status != succeeded {
 		m["error"] = r.values[0]
-		emit(m)
+		emitFor(t.number, m)
 		return
 	}
 
@@ -207,7 +207,7 @@ func reportResult(t task, status int, r result) {
 	if r.hasPosition && slices.Contains([]string{"Put", "Get", "CompareAndSwap", "Delete", "Range", "Transact"}, t.operation) {
 		m["revision"] = r.position
 	}
-	emit(m)
+	emitFor(t.number, m)
 }
 
 func reportAssertion(name, details string) {

@@ -13,6 +13,9 @@ import (
 	"time"
 )
 
+// Most tasks of these tests have no time at all, and a real machine may be slow.
+func init() { grace = time.Second }
+
 // converse sends the first line of each exchange to a client, and expects the others.
 func converse(t *testing.T, c Client[int], exchanges [][]string) {
 	printed, writer := io.Pipe()
@@ -139,5 +142,30 @@ func TestFurtherOperationsGetTheirArguments(t *testing.T) {
 			`{"task":8,"operation":"watch_from","position":5,"pause_ms":1,"timeout_ms":5}`,
 			`{"event":{"key":"k","position":5,"value":""},"task":8}`, `{"progress":6,"task":8}`, `{"result":"ok","task":8}`,
 		},
+	})
+}
+
+func TestACallThatBlocksIsAnsweredOnceAndLosesItsConnection(t *testing.T) {
+	connections := make(chan int, 2)
+	connections <- 1
+	connections <- 2
+	released := make(chan bool)
+	closed := make(chan int)
+	c := Client[int]{
+		Connect: func(context.Context, Node) (int, error) { return <-connections, nil },
+		Close:   func(connection int) { closed <- connection },
+		Put: func(context.Context, int, string, string) error {
+			<-released
+			return nil
+		},
+		State: func(_ context.Context, connection int) (string, error) {
+			close(released)
+			return fmt.Sprint(connection, <-closed), nil
+		},
+	}
+
+	converse(t, c, [][]string{
+		{`{"task":1,"operation":"put","timeout_ms":1}`, `{"error":"context deadline exceeded","result":"unknown","task":1}`},
+		{`{"task":2,"operation":"state","timeout_ms":9000}`, `{"result":"ok","task":2,"value":"2 1"}`},
 	})
 }

@@ -28,6 +28,9 @@ replaced after an unknown outcome. It needs either `put` and `get`, or `append` 
 
 An exception means that the outcome is unknown, unless it is `NoEffect`. So never retry a write: it could take effect twice.
 
+A call that blocks beyond its time limit is answered for you, and later calls get a new connection. The old one is closed when the
+call returns.
+
 Every run starts several clients, and pays for each of their imports. So this file has `Socket` and `Http`, and imports little.
 """
 
@@ -66,6 +69,9 @@ RESULTS = {
 WITH_REVISION = ("put", "get", "compare_and_swap", "delete", "range", "transact")
 WATCHES = ("watch", "watch_from")
 
+# The seconds after its time limit in which a call can still report its own error.
+GRACE = 0.05
+
 # These say that the client is wrong, not the server. They end the run without a verdict.
 MISTAKES = (AssertionError, AttributeError, ImportError, NameError, NotImplementedError, SyntaxError, TypeError)
 
@@ -91,7 +97,7 @@ _users: list[str] = []
 _current = _thread._local()
 
 _output = 1
-_output_lock = _thread.allocate_lock()
+_output_lock = _thread.RLock()
 
 
 def founders() -> list[Node]:
@@ -112,7 +118,7 @@ def write_id() -> str:
 
 def progress(position: int) -> None:
     """Reports that the server claims to have sent the current watch all changes up to a position."""
-    _emit({"task": _current.task["task"], "progress": position})
+    _watchdog.report({"progress": position})
 
 
 def time_left() -> float | None:
@@ -174,6 +180,7 @@ def serve(
         "deduplicates": deduplicates,
         "value_max": value_max,
     })
+    _thread.start_new_thread(_watchdog.run, ())
     _Workers(connection).work()
 
 
@@ -192,6 +199,64 @@ def _emit(message: Json) -> None:
             line = line[os.write(_output, line):]
 
 
+class _Watchdog:
+    """Answers the tasks that block beyond their limits. The lock of the output guards it, so nothing follows a result."""
+
+    def __init__(self) -> None:
+        # The tasks without a result, each with the time at which it gets one, and that result.
+        self.open: dict[int, tuple[float | None, Json]] = {}
+        # The alarm of a finished task stays set. So most tasks find an earlier one, and need no system call.
+        self.alarm: float | None = None
+        self.bell = _thread.allocate_lock()
+
+    def begin(self, task: Json) -> None:
+        _current.task = task
+        _current.revision = None
+        with _output_lock:
+            self.open[task["task"]] = (None, {})
+            self.limit(_deadline(task))
+
+    def limit(self, deadline: float | None, succeeds: bool = False) -> None:
+        """Sets the deadline of the current task. Raises `TimeoutError` if the task has been answered."""
+        _current.deadline = deadline
+        due = None if deadline is None else deadline + GRACE
+        result = {"result": "ok"} if succeeds else {"result": "unknown", "error": "the call blocks, and has timed out"}
+        with _output_lock:
+            if _current.task["task"] not in self.open:
+                raise TimeoutError("timed out")
+            self.open[_current.task["task"]] = (due, result)
+            if due is not None and (self.alarm is None or due < self.alarm):
+                self.alarm = due
+                if self.bell.locked():
+                    self.bell.release()
+
+    def report(self, fields: Json) -> None:
+        with _output_lock:
+            if _current.task["task"] in self.open:
+                _emit({"task": _current.task["task"], **fields})
+
+    def end(self) -> bool:
+        """Returns whether the current task still needs its result."""
+        with _output_lock:
+            return self.open.pop(_current.task["task"], None) is not None
+
+    def run(self) -> None:
+        while True:
+            with _output_lock:
+                now = time.monotonic()
+                for number, (due, result) in list(self.open.items()):
+                    if due is not None and due <= now:
+                        del self.open[number]
+                        _emit({"task": number, **result})
+                times = [self.alarm, *(due for due, _ in self.open.values())]
+                self.alarm = min((due for due in times if due is not None and due > now), default=None)
+                timeout = -1 if self.alarm is None else min(self.alarm - now, _thread.TIMEOUT_MAX)
+            self.bell.acquire(timeout=timeout)
+
+
+_watchdog = _Watchdog()
+
+
 class _Workers:
     """The threads that run tasks. One of them always waits for the next line, so no task delays another."""
 
@@ -206,10 +271,7 @@ class _Workers:
     def work(self) -> None:
         try:
             while task := self.next_task():
-                result = self.run(task)
-                with self.lock:
-                    self.idle += 1
-                _emit({"task": task["task"], **result})
+                self.finish(task, *self.run(task))
         except BaseException:  # noqa: BLE001 - Nothing else would end the other threads.
             sys.excepthook(*sys.exc_info())
             os._exit(1)
@@ -225,29 +287,42 @@ class _Workers:
                 self.idle -= 1
         return json.loads(line) if line else None
 
-    def run(self, task: Json) -> Json:
+    def run(self, task: Json) -> tuple[Json, Any]:
+        """Returns the result of a task, and its connection if it has got one."""
         node = Node(task["node"])
-        _begin(task)
+        _watchdog.begin(task)
         try:
             connection = self.take(node, is_for_watch=task["operation"] in WATCHES)
         except MISTAKES:
             raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
-            return _failure("unconnected", error)
+            return _failure("unconnected", error), None
 
         try:
+            _watchdog.limit(_current.deadline, succeeds=task["operation"] == "watch_from")
             result = {"result": "ok", **_execute(connection, task)}
         except MISTAKES:
             raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
             result = _failure("no_effect" if isinstance(error, NoEffect) else "unknown", error)
+        return result, connection
 
-        if result["result"] == "unknown" or task["operation"] in WATCHES:
-            _close(connection)
-        else:
+    def finish(self, task: Json, result: Json, connection: Any) -> None:
+        is_in_time = _watchdog.end()
+        is_reusable = is_in_time and result["result"] in ("ok", "no_effect") and task["operation"] not in WATCHES
+        if is_reusable:
             with self.lock:
-                self.unused.setdefault(node.index, []).append(connection)
-        return result
+                self.unused.setdefault(task["node"]["index"], []).append(connection)
+                self.idle += 1
+        if is_in_time:
+            _emit({"task": task["task"], **result})
+
+        # Closing may block too, so it follows the result. Only this thread may do it: a call that still runs could
+        # otherwise use a descriptor that belongs to another connection by then.
+        if not is_reusable:
+            _close(connection)
+            with self.lock:
+                self.idle += 1
 
     def take(self, node: Node, is_for_watch: bool) -> Any:
         with self.lock:
@@ -256,10 +331,8 @@ class _Workers:
         return self.connection(node)
 
 
-def _begin(task: Json) -> None:
-    _current.task = task
-    _current.deadline = time.monotonic() + task["timeout_ms"] / 1000
-    _current.revision = None
+def _deadline(task: Json) -> float:
+    return time.monotonic() + int(task["timeout_ms"]) / 1000
 
 
 def _failure(result: str, error: Exception) -> Json:
@@ -285,7 +358,7 @@ def _execute(connection: Any, task: Json) -> Json:
     if operation == "read":
         values = []
         for position in task["positions"]:
-            _begin(task)
+            _watchdog.limit(_deadline(task))
             values.append(method(position))
         return {"values": values}
     if operation in WATCHES:
@@ -313,11 +386,11 @@ def _execute(connection: Any, task: Json) -> Json:
 def _watch(method: Any, task: Json) -> None:
     """Reports the events of a watch. One from a position succeeds when its time is up."""
     if task["operation"] == "watch":
-        _current.deadline = None
+        _watchdog.limit(None)
 
     try:
         for position, key, value in method(task["position"]) if "position" in task else method():
-            _emit({"task": task["task"], "event": {"position": position, "key": key, "value": value}})
+            _watchdog.report({"event": {"position": position, "key": key, "value": value}})
             if task.get("pause_ms"):
                 time.sleep(task["pause_ms"] / 1000)
             time_left()

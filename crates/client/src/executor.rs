@@ -18,9 +18,9 @@ impl Wake for Unparker {
 
 /// Runs a future on this thread, for a client whose library blocks and that has no runtime.
 ///
-/// A blocking call holds up all other tasks, and cannot be cancelled: limit it with
-/// [`time_left`](crate::time_left). So a client that blocks must not offer `watch`, `leader` or an invariant,
-/// which have to run next to other tasks.
+/// Make its calls through [`Blocking`](crate::Blocking). A call that blocks this thread holds up all other
+/// tasks, and cannot be cancelled. A client with such calls must limit them with
+/// [`time_left`](crate::time_left), and must not offer `watch`, `leader` or an invariant.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     let waker = Waker::from(Arc::new(Unparker(thread::current())));
     let mut context = Context::from_waker(&waker);

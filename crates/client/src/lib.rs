@@ -23,7 +23,7 @@
 //!
 //! An error means that the outcome of an operation is unknown, unless it is [`NoEffect`]. So never retry a
 //! write: it could take effect twice. An operation is cancelled at its time limit. A panic ends the run
-//! without a verdict. Print logs with `eprintln!`.
+//! without a verdict. Print logs with `eprintln!`. If your library blocks, use [`Blocking`].
 //!
 //! The crate speaks the protocol of `seaworthy manual client-protocol`. A new operation is a method in
 //! `client.rs`, and its fields are in `protocol.rs`.
@@ -35,6 +35,7 @@
     reason = "a client is a guest: its clock, threads, environment and output are simulated"
 )]
 
+mod blocking;
 mod client;
 mod connections;
 mod events;
@@ -47,6 +48,7 @@ mod task;
 mod tests;
 mod watcher;
 
+pub use blocking::Blocking;
 pub use client::{Client, Found};
 pub use connections::NoEffect;
 pub use executor::block_on;

@@ -33,6 +33,8 @@ class Probe:
     def put(self, key: str, value: str) -> None:
         while key == "slow":
             threading.Event().wait(time_left())
+        if key == "stuck":
+            threading.Event().wait()
         if key == "follower":
             raise NoEffect(value)
         revision(7)

@@ -143,6 +143,11 @@ fn check_failures(client: &mut Client) {
     let slow = Task { limit: Span::from_millis(3), ..task(put("slow")) };
     assert!(matches!(client.reply(&slow), Reply::Unknown(why) if why.ends_with("timed out")));
     assert_eq!(client.reply(&task(Job::State)), served(&["connection 2 of node4"], None));
+
+    // This call ignores its time limit, and never returns.
+    let stuck = Task { limit: Span::from_millis(50), ..task(put("stuck")) };
+    assert!(matches!(client.reply(&stuck), Reply::Unknown(why) if why.ends_with("timed out")));
+    assert_eq!(client.reply(&task(Job::State)), served(&["connection 3 of node4"], None));
 }
 
 /// Checks that a task runs next to a watch, which only that task ends.

@@ -1,12 +1,12 @@
 //! A client with every operation and no server. `tests/clients/probe.py` is its twin.
 
 use seaworthy_client::{
-    Client, Found, NoEffect, Node, block_on, expect, founders, revision, users, write_id,
+    Blocking, Client, Found, NoEffect, Node, block_on, expect, founders, revision, users, write_id,
 };
 use std::future::{pending, poll_fn};
 use std::io::{Write, stdout};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, OnceLock};
+use std::sync::{Barrier, Mutex, OnceLock};
 use std::task::{Poll, Waker};
 
 /// The name of the test that is the client.
@@ -32,13 +32,21 @@ fn with_keys() -> Client<u64> {
     .setup(async |_| Ok(stdout().write_all(b"half a line")?))
     .put(async |_, key, value| match key {
         "slow" => pending().await,
+        "stuck" => {
+            let barrier = Blocking::connect(|| Ok(Barrier::new(2))).await?;
+            barrier.call(|barrier| Ok(barrier.wait())).await.map(drop)
+        }
         "follower" => Err(NoEffect(value.into()).into()),
         _ => {
             revision(7);
             Ok(())
         }
     })
-    .get(async |_, key| Ok(Some(key.into())))
+    .get(async |_, key| {
+        let key = key.to_string();
+        let echo = Blocking::connect(move || Ok(key)).await?;
+        echo.call(|key| Ok(Some(key.clone()))).await
+    })
     .compare_and_swap(async |_, key, old, new| Ok(Some(format!("{key} {} {new}", old.unwrap_or("none")))))
     .delete(async |_, key| panic!("{key}"))
 }
