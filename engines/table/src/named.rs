@@ -108,7 +108,9 @@ fn table_of(
         None => (1..1, DeTable::new()),
     };
     let keys = parse(keys)?;
-    let keeps_client_folders = !has_client || keys.contains_key("client_folders");
+    // In the file, these keys are for the client of the table, or of the one that it is `like`.
+    let [keeps_folders, keeps_root, keeps_venv] =
+        ["client_folders", "client_root", "client_venv"].map(|key| !has_client || keys.contains_key(key));
     own.extend(keys);
     if !is_server(&own) {
         return Err((span, "this node is no whole server: expected a `program`".to_string()));
@@ -119,9 +121,14 @@ fn table_of(
         if !has_client && native.client.is_none() && read.directory.is_none() {
             return Err((span, "this node has no `client`: add `.client(TEST)` to the server".to_string()));
         }
-        if !keeps_client_folders {
-            // Those are for the client of the table, or of the one that it is `like`.
+        if !keeps_folders {
             native.client_folders.clear();
+        }
+        if !keeps_root {
+            native.client_root = None;
+        }
+        if !keeps_venv {
+            native.client_venv = None;
         }
     }
     Ok(read.server)

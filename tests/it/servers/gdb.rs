@@ -1,6 +1,7 @@
 //! Drives the real gdb through the debugger's command `gdb`, on servers in C and in Rust.
 
 use super::Project;
+use super::images::with_image;
 use crate::support::{interruptible_program, lacks, rest_after, root, succeeds};
 use std::process::Command;
 
@@ -256,4 +257,15 @@ fn a_node_that_is_no_native_server_is_refused() {
     let project = Project(crate::support::directory_with("servers-gdb-builtin", &[]));
     project.write_scenario(r#""steps": [{ "sleep": "1s" }]"#);
     session(&project, &["gdb 0"], &["expected a server on the native engine"]);
+}
+
+#[test]
+fn gdb_takes_the_libraries_of_a_server_from_its_image() {
+    if lacks("gdb") {
+        return;
+    }
+    let project = with_image("gdb-image", "");
+    project.write_scenario(&format!(r#""steps": [{PUT}]"#));
+    let line = gdb("0", &["break fdatasync", "continue", "info sharedlibrary"]);
+    session(&project, &[&line], &["rootfs/shipped/libc.so"]);
 }

@@ -13,6 +13,7 @@ mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;
 mod hosts;
+mod images;
 mod libraries;
 mod moments;
 mod no_verdict;

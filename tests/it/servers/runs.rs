@@ -4,14 +4,14 @@ use super::Project;
 use crate::support::{program, text};
 use serde_json::Value;
 
-const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12, "mix": { "get": 1, "put": 2 } },
+pub(super) const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12, "mix": { "get": 1, "put": 2 } },
     "steps": [{ "sleep": "20ms" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "20ms" }, { "crash": 0 }, { "restart": 0 }]"#;
 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 
 /// Returns the digest of the scenario of a project, with `cpuid` trapped or not.
-fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String {
+pub(super) fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String {
     let mut command = program();
     command.current_dir(project.path()).env("SEAWORTHY_TRAP_CPUID", u8::from(traps_cpuid).to_string());
     command.args(["run", "story.json", "--format", "json", "--seed", &seed.to_string()]);

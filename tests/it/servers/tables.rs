@@ -26,6 +26,13 @@ fn a_wrong_key_is_refused() {
         ("before = [['sh', '{{ hots }}']]", "2:22", "undefined variable `hots`"),
         ("folders = 'lib'", "2:11", "a list of real paths"),
         ("folders = { '/a/../b' = 'store' }", "2:13", "an absolute path on the machine"),
+        ("working_directory = 'app'", "2:21", "an absolute path on the machine"),
+        ("files.a = { mode = '600' }", "2:11", "has no `text`"),
+        ("files.a = { text = '', mode = '680' }", "2:31", "an octal mode"),
+        ("files.a = { text = '', writable = 1 }", "2:35", "`true` or `false`"),
+        ("root = 'store'", "2:8", "an unpacked image"),
+        ("root = '.'", "2:8", "contains the project file"),
+        ("client_venv = 'store'", "2:15", "expected a virtual environment"),
         ("memory = '4GB'", "2:10", "such as \"512MiB\""),
         ("disk = '99999999999999999GiB'", "2:8", "expected 1MiB to 1024GiB"),
     ];

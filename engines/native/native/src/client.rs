@@ -61,7 +61,8 @@ impl NativeClient {
             }
             Some(Death { message, .. }) => format!(
                 "ends before it describes itself: {}\n\
-                 it sees only the system, the files in `client`, and `client_folders`",
+                 it sees only the system, the files in `client`, and `client_folders`\n\
+                 `client_venv` adds a virtual environment, and `client_root` replaces the system",
                 escaped(message)
             ),
             None => SILENT.to_string(),

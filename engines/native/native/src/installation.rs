@@ -1,6 +1,6 @@
 //! What every machine of one kind has: its programs, its real files, its environment and its limits.
 
-use seaworthy_kernel::{Library, Mount, Setup};
+use seaworthy_kernel::{Library, Mount, Root, Setup};
 use seaworthy_server::Launch;
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
@@ -21,6 +21,12 @@ const ENVIRONMENT: [(&str, &str); 5] =
 #[derive(Clone, Debug)]
 pub(crate) struct Installation {
     pub(crate) mounts: Vec<Mount>,
+    pub(crate) root: Option<Arc<Root>>,
+    pub(crate) working_directory: Option<String>,
+    pub(crate) file_modes: Vec<(String, u16)>,
+    pub(crate) writable_files: Vec<String>,
+    /// The directory with the packages of a virtual environment.
+    pub(crate) python_path: Option<String>,
     pub(crate) memory_max: u64,
     pub(crate) traps_cpuid: bool,
     pub(crate) library: Arc<Library>,
@@ -44,13 +50,19 @@ impl Installation {
         let mut environment = SmallMap::from(ENVIRONMENT.map(|(name, value)| (name.into(), value.into())));
         environment.insert("PATH".to_string(), format!("{NAMED}:{}", SYSTEM_PATH.join(":")));
         environment.insert("LD_LIBRARY_PATH".to_string(), format!("{NAMED}:{NAMED}/lib"));
+        environment.extend(self.python_path.clone().map(|path| ("PYTHONPATH".to_string(), path)));
         environment.extend(launch.environment.iter().cloned());
 
         let command = [&[program.to_string()], arguments].concat();
         Setup {
             environment: environment.into_iter().collect(),
             files: launch.files.clone(),
+            file_modes: self.file_modes.clone(),
+            writable_files: self.writable_files.clone(),
             mounts: self.mounts.clone(),
+            root: self.root.clone(),
+            directory: self.working_directory.clone(),
+            provided_directory: self.working_directory.clone(),
             machine: at.machine,
             nodes: at.nodes,
             memory_max: self.memory_max,

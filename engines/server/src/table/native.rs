@@ -16,6 +16,18 @@ pub struct NativeTable {
     pub client: Option<Command>,
     /// What the client may read.
     pub client_folders: Vec<Folder>,
+    /// The unpacked image that the nodes see in place of the real system.
+    pub root: Option<Template>,
+    /// The same for the clients.
+    pub client_root: Option<Template>,
+    /// The virtual environment of a client in Python.
+    pub client_venv: Option<Template>,
+    /// The absolute path on the machine at which the server and its commands start, in place of `/`.
+    pub working_directory: Option<String>,
+    /// The path and the permissions of each configuration file that has a `mode`.
+    pub file_modes: Vec<(String, u16)>,
+    /// The paths of the configuration files that are on the disk.
+    pub writable_files: Vec<String>,
     /// The most bytes of memory of a node, if the table sets them.
     pub memory: Option<u64>,
     /// Whether a panic in Rust fails the run even if the server survives it.

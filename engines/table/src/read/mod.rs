@@ -1,5 +1,6 @@
 //! Reads the `[node.NAME]` table of a whole server.
 
+mod files;
 mod native;
 
 use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
@@ -13,7 +14,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 21] = [
+const KEYS: [&str; 25] = [
     "go",
     "server",
     "program",
@@ -35,6 +36,10 @@ const KEYS: [&str; 21] = [
     "memory",
     "disk",
     "panics",
+    "root",
+    "working_directory",
+    "client_root",
+    "client_venv",
 ];
 
 /// The keys of which a table has only one. If it has one, it takes neither from the table that it is `like`.
@@ -133,7 +138,7 @@ fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), Span
     let arguments = keys.get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
     server.arguments = arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?;
     server.environment = entries(keys.get("environment"), check_variable, template)?;
-    server.files = files(keys.get("files"))?;
+    files::read(keys.get("files"), server)?;
 
     server.sizes =
         keys.get("sizes").map_or_else(|| Ok(vec![SIZE_DEFAULT]), |sizes| alternatives(sizes, size))?;
@@ -255,29 +260,6 @@ fn check_name(name: &str) -> Result<(), &'static str> {
     let is_valid = name.starts_with(|c: char| c.is_ascii_alphabetic())
         && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     is_valid.then_some(()).ok_or("expected a name for templates: a letter, then letters, digits and `_`")
-}
-
-fn files(value: Option<&Value<'_>>) -> Result<Vec<(String, Template)>, SpannedError> {
-    let mut earlier: Vec<String> = Vec::new();
-    let check_path = |path: &str| {
-        // A server starts in the root directory.
-        let path = path.strip_prefix('/').or_else(|| path.strip_prefix("./")).unwrap_or(path);
-        if path.contains(['\0', '{']) || path.split('/').any(|name| matches!(name, "" | "." | "..")) {
-            return Err("expected the path of a file, without `..` and without a template");
-        }
-
-        let path = format!("{path}/");
-        if earlier.iter().any(|other| other.starts_with(&path) || path.starts_with(other)) {
-            return Err("another file has this path, or one above or below it");
-        }
-        earlier.push(path);
-        Ok(())
-    };
-
-    entries(value, check_path, |contents| match contents.get_ref() {
-        DeValue::Table(_) => Err(expected(contents, "a string, and quotes around a path with a dot")),
-        _ => template(contents),
-    })
 }
 
 fn size(value: &Value<'_>) -> Result<u16, SpannedError> {

@@ -6,7 +6,18 @@ use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 6] = ["client", "before", "folders", "client_folders", "memory", "panics"];
+const KEYS: [&str; 10] = [
+    "client",
+    "before",
+    "folders",
+    "client_folders",
+    "memory",
+    "panics",
+    "root",
+    "working_directory",
+    "client_root",
+    "client_venv",
+];
 
 /// The most commands of `before`, and the most folders in a list.
 const ITEMS_MAX: usize = 256;
@@ -28,9 +39,26 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         folders: keys.get("folders").map(folders).transpose()?.unwrap_or_default(),
         client: keys.get("client").map(client).transpose()?,
         client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),
+        root: keys.get("root").map(path).transpose()?,
+        client_root: keys.get("client_root").map(path).transpose()?,
+        client_venv: keys.get("client_venv").map(path).transpose()?,
+        working_directory: keys.get("working_directory").map(working_directory).transpose()?.flatten(),
+        file_modes: Vec::new(),
+        writable_files: Vec::new(),
         memory: keys.get("memory").map(limit).transpose()?,
         fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
     }))
+}
+
+/// Returns `None` for `/`, which is the default.
+fn working_directory(value: &Value<'_>) -> Result<Option<String>, SpannedError> {
+    let Text { span, text } = string(value)?;
+    if text == "/" {
+        return Ok(None);
+    }
+    let path = text.strip_suffix('/').unwrap_or(text);
+    Folder::check_path(path).map_err(|why| (span, why.to_string()))?;
+    Ok(Some(path.to_string()))
 }
 
 fn fails(value: &Value<'_>) -> Result<bool, SpannedError> {

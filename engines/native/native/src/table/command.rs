@@ -1,7 +1,7 @@
 //! Prepares the machine of a single command: an empty one, or the first node of a table.
 
 use super::mounts::{FOLDER_OPTION, Located, Mounts};
-use super::{FOLDERS, bare_installation, libraries, mount_node, programs};
+use super::{FOLDERS, bare_installation, libraries, mount_node, node_installation, programs};
 use crate::installation::Position;
 use crate::trial::{Conditions, Trial};
 use seaworthy_kernel::{Library, Setup};
@@ -15,7 +15,7 @@ use std::path::Path;
 ///
 /// If the table is wrong, a file is missing, or the program cannot start.
 pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<PreparedCommand, ServerError> {
-    let mut installation = bare_installation(traps_cpuid)?;
+    let bare = bare_installation(traps_cpuid)?;
     let mut conditions = Conditions { seed: command.seed, time_max: command.time_max, disk: None };
     let mut mounts = Mounts::new(Path::new("."), FOLDERS, &[]);
     let mut launch = Launch::default();
@@ -24,21 +24,24 @@ pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<Pr
     if let Some(node) = &command.node {
         launch = Templates::checked(node.table)?.first_launch();
         mounts = Mounts::new(&node.directory, FOLDERS, &node.table.files);
-        mount_node(node.native, &mut mounts, &installation.library)?;
-        installation.memory_max = node.native.memory.unwrap_or(installation.memory_max);
+        mount_node(node.native, &mut mounts, &bare.library)?;
         conditions.disk = node.table.disk;
         position.nodes = node.table.sizes[0];
     }
 
     let mut mounts = mounts.for_command_line();
-    let program = mount_command(command, &mut mounts, &installation.library).map_err(without_position)?;
-    installation.mounts = mounts.into_list();
+    let program = mount_command(command, &mut mounts, &bare.library).map_err(without_position)?;
+    let installation = match &command.node {
+        Some(node) => node_installation(node.native, mounts, &bare),
+        None => mounts.install(&bare),
+    };
     launch.environment.extend_from_slice(command.environment);
     programs::check(&program, &installation, &launch, FOLDER_OPTION)
         .map_err(|why| ServerError::Build(why.to_string()))?;
 
     let setup = installation.setup(&program.path, command.arguments, &launch, position);
-    let setup = Setup { directory: command.directory.map(String::from), ..setup };
+    let setup =
+        Setup { directory: command.directory.map(String::from).or(installation.working_directory), ..setup };
     Ok(Box::new(move |print| Trial::run_command(setup, conditions, print)))
 }
 

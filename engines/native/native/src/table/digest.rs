@@ -1,6 +1,7 @@
 //! Hashes what a table runs, so that saved results notice another build. No real path enters the hash.
 
 use super::mounts::{Located, shown};
+use crate::installation::Installation;
 use seaworthy_kernel::{Library, Mount};
 use seaworthy_server::{NativeTable, ServerError, ServerTable};
 use sim_core::Digest;
@@ -20,7 +21,7 @@ pub(super) fn of(
     table: &ServerTable,
     native: &NativeTable,
     programs: &[&Located],
-    mounts: &[&Mount],
+    machines: [&Installation; 2],
     library: &Library,
 ) -> Result<String, ServerError> {
     let mut digest = Digest::new();
@@ -34,8 +35,26 @@ pub(super) fn of(
         }
     }
 
+    // Only the keys that a table has enter its hash, which stored results contain.
+    if let Some(directory) = &native.working_directory {
+        digest.text(&format!("working_directory {directory}"));
+    }
+    for (path, mode) in &native.file_modes {
+        digest.text(&format!("mode {mode} {path}"));
+    }
+    for path in &native.writable_files {
+        digest.text(&format!("writable {path}"));
+    }
+    for (key, machine) in ["root", "client_root"].into_iter().zip(machines) {
+        if let Some(root) = &machine.root {
+            digest.text(key);
+            digest.word(of_folder(&root.real, library));
+        }
+    }
+
+    let mounts = machines.into_iter().flat_map(|machine| &machine.mounts);
     let of_programs = programs.iter().map(|program| (&program.path, program.real.as_ref()));
-    let of_mounts = mounts.iter().map(|mount| (&mount.path, Some(&mount.real)));
+    let of_mounts = mounts.map(|mount| (&mount.path, Some(&mount.real)));
     for (path, real) in of_programs.chain(of_mounts) {
         digest.text(path);
         match real {

@@ -6,6 +6,7 @@ mod digest;
 mod libraries;
 mod mounts;
 mod programs;
+mod venv;
 
 pub use command::prepare_command;
 
@@ -65,8 +66,8 @@ pub fn load(
     let (mut client, client_program) = client(native, &mut surroundings, &bare)?;
 
     let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
-    let mounts: Vec<_> = server.installation.mounts.iter().chain(&client.installation.mounts).collect();
-    let digest = digest::of(table, native, &programs, &mounts, &bare.library)?;
+    let digest =
+        digest::of(table, native, &programs, [&server.installation, &client.installation], &bare.library)?;
 
     let described = client.describe();
     if let Ok((_, used)) = &described {
@@ -92,6 +93,11 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
     })?;
     Ok(Installation {
         mounts: Vec::new(),
+        root: None,
+        working_directory: None,
+        file_modes: Vec::new(),
+        writable_files: Vec::new(),
+        python_path: None,
         memory_max: Setup::MEMORY_MAX,
         traps_cpuid,
         library: Arc::default(),
@@ -103,12 +109,26 @@ fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
     [&native.program].into_iter().chain(native.before.iter().map(|command| &command.program))
 }
 
-/// Lets a machine see the folders of a node, and those programs with their libraries.
+/// Returns the machine of a node that sees these files.
+fn node_installation(native: &NativeTable, mounts: Mounts<'_>, bare: &Installation) -> Installation {
+    Installation {
+        working_directory: native.working_directory.clone(),
+        file_modes: native.file_modes.clone(),
+        writable_files: native.writable_files.clone(),
+        memory_max: native.memory.unwrap_or(bare.memory_max),
+        ..mounts.install(bare)
+    }
+}
+
+/// Lets a machine see the root and the folders of a node, and those programs with their libraries.
 fn mount_node(
     native: &NativeTable,
     mounts: &mut Mounts<'_>,
     library: &Library,
 ) -> Result<Vec<Located>, ServerError> {
+    if let Some(root) = &native.root {
+        mounts.set_root(root, library)?;
+    }
     for folder in &native.folders {
         mounts.add_folder(folder)?;
     }
@@ -134,8 +154,7 @@ fn server(
         programs::check_script(program, arguments, &mounts).map_err(|why| written.error(why.to_string()))?;
     }
 
-    let memory_max = native.memory.unwrap_or(bare.memory_max);
-    let installation = Installation { mounts: mounts.into_list(), memory_max, ..bare.clone() };
+    let installation = node_installation(native, mounts, bare);
     for (program, written) in programs.iter().zip(programs_of(native)) {
         programs::check(program, &installation, launch, FOLDERS)
             .map_err(|why| written.error(why.to_string()))?;
@@ -158,6 +177,9 @@ fn client(
     bare: &Installation,
 ) -> Result<(NativeClient, Located), ServerError> {
     let mut mounts = Mounts::new(surroundings.directory, CLIENT_FOLDERS, &[]);
+    if let Some(root) = &native.client_root {
+        mounts.set_root(root, &bare.library)?;
+    }
     for folder in &native.client_folders {
         mounts.add_folder(folder)?;
     }
@@ -180,8 +202,10 @@ fn client(
         }
     };
 
+    let python_path =
+        native.client_venv.as_ref().map(|written| venv::add(written, &program, &mut mounts)).transpose()?;
     let memory_max = native.memory.unwrap_or(0).max(bare.memory_max);
-    let installation = Installation { mounts: mounts.into_list(), memory_max, ..bare.clone() };
+    let installation = Installation { memory_max, python_path, ..mounts.install(bare) };
     if let Some(command) = &native.client {
         let checked = programs::check(&program, &installation, &Launch::default(), CLIENT_FOLDERS);
         checked.map_err(|why| command.program.error(why.to_string()))?;

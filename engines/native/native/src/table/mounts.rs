@@ -3,16 +3,21 @@
 //! A machine sees the system's directories, and only those other files that the table names. Each of these
 //! is at `/opt/NAME`, unless the table chooses a path, or it lies in a folder that the machine sees. So no
 //! run depends on the path of the project, or on the files next to a client.
+//! With a root, the machine sees that image in place of the system's directories.
 
-use crate::installation::{NAMED, SYSTEM_PATH};
+use crate::installation::{Installation, NAMED, SYSTEM_PATH};
 use core::fmt;
-use seaworthy_kernel::Mount;
+use seaworthy_kernel::{Library, Mount, Root};
 use seaworthy_server::{Folder, ServerError, Template};
 use seaworthy_text::escaped;
 use std::path::{Component, Path, PathBuf};
+use std::sync::Arc;
 
-/// The real directories with programs that every machine sees.
+/// The real directories with programs that every machine without a root sees.
 const SYSTEM: [&str; 3] = ["/usr", "/bin", "/sbin"];
+
+/// The most links and `..` on the way to a program in a root.
+const DETOURS_MAX: usize = 256;
 
 /// The option that names a folder on the command line.
 pub(super) const FOLDER_OPTION: &str = "--folder";
@@ -53,6 +58,7 @@ pub(super) struct Mounts<'a> {
     list: Vec<Mount>,
     /// The libraries that lie next to its programs.
     pub(super) libraries: Vec<Mount>,
+    root: Option<Arc<Root>>,
 }
 
 impl<'a> Mounts<'a> {
@@ -60,7 +66,7 @@ impl<'a> Mounts<'a> {
     pub(super) fn new(directory: &'a Path, key: &'static str, generated: &[(String, Template)]) -> Self {
         let absolute = |path: &str| format!("/{}", path.trim_start_matches("./").trim_start_matches('/'));
         let generated = generated.iter().map(|(path, _)| absolute(path)).collect();
-        Self { directory, key, generated, list: Vec::new(), libraries: Vec::new() }
+        Self { directory, key, generated, list: Vec::new(), libraries: Vec::new(), root: None }
     }
 
     /// Takes all further paths from the command line, where they begin at the current directory.
@@ -72,8 +78,9 @@ impl<'a> Mounts<'a> {
         self.key != FOLDER_OPTION
     }
 
-    pub(super) fn into_list(self) -> Vec<Mount> {
-        [self.list, self.libraries].concat()
+    /// Returns a machine that sees these files.
+    pub(super) fn install(self, bare: &Installation) -> Installation {
+        Installation { mounts: [self.list, self.libraries].concat(), root: self.root, ..bare.clone() }
     }
 
     /// Returns the real path for one on the machine, if that is within a named file or folder.
@@ -92,7 +99,8 @@ impl<'a> Mounts<'a> {
         })
     }
 
-    pub(super) fn add_folder(&mut self, Folder { path, real: written }: &Folder) -> Result<(), ServerError> {
+    /// Returns the real path of a file or folder that the user has named, without links.
+    pub(super) fn existing(&self, written: &Template) -> Result<PathBuf, ServerError> {
         let real = self.real_path(written)?;
         let real =
             real.canonicalize().map_err(|error| missing(written, &real, &error, "correct the path"))?;
@@ -101,7 +109,21 @@ impl<'a> Mounts<'a> {
                  runs\nname the files and folders in it that the machine needs";
             return Err(written.error(message.into()));
         }
+        Ok(real)
+    }
 
+    /// Lets the machine see an unpacked image in place of the real system.
+    pub(super) fn set_root(&mut self, written: &Template, library: &Library) -> Result<(), ServerError> {
+        let real = self.existing(written)?;
+        if let Err(error) = real.read_dir() {
+            return Err(missing(written, &real, &error, "name the directory of an unpacked image"));
+        }
+        self.root = Some(Arc::new(Root::read(real, library)));
+        Ok(())
+    }
+
+    pub(super) fn add_folder(&mut self, Folder { path, real: written }: &Folder) -> Result<(), ServerError> {
+        let real = self.existing(written)?;
         let path = path.clone().map_or_else(|| self.usual_path(written), Ok)?;
         self.add(path, real).map(drop).map_err(|why| written.error(why.to_string()))
     }
@@ -117,6 +139,9 @@ impl<'a> Mounts<'a> {
         }
 
         let real = self.real_path(written)?;
+        if self.root.is_some() && text.starts_with('/') && (is_system(text) || !real.exists()) {
+            return Err(not_in_image(written));
+        }
         let remedy = remedy_for_words(text).unwrap_or("build it, or correct the path");
         real.metadata().map_err(|error| missing(written, &real, &error, remedy))?;
         self.add_file(written, &real)
@@ -124,6 +149,9 @@ impl<'a> Mounts<'a> {
 
     /// Returns an argument of the client. If it names a real file, that is its path on the machine.
     pub(super) fn add_argument(&mut self, written: &Template) -> Result<String, ServerError> {
+        if self.root.is_some() && written.text.starts_with('/') {
+            return Ok(written.text.clone());
+        }
         match self.real_path(written) {
             Ok(real) if real.is_file() && self.find(&written.text).is_none() => {
                 Ok(self.add_file(written, &real)?.path)
@@ -153,9 +181,42 @@ impl<'a> Mounts<'a> {
             return Some(Located { path: path.into(), real: None });
         }
 
-        let is_system = SYSTEM.iter().any(|directory| Path::new(path).starts_with(directory));
-        let real = self.in_named(Path::new(path)).or_else(|| is_system.then(|| path.into()))?;
+        let real = match &self.root {
+            Some(root) => self.in_root(root, Path::new(path))?,
+            None => self.in_named(Path::new(path)).or_else(|| is_system(path).then(|| path.into()))?,
+        };
         real.is_file().then(|| Located { path: path.into(), real: Some(real) })
+    }
+
+    /// Returns the real path for an absolute one on a machine with a root. It follows each link as that
+    /// machine does, because the real system would follow it out of the root.
+    fn in_root(&self, root: &Root, path: &Path) -> Option<PathBuf> {
+        let whole = Mount { path: "/".into(), real: root.real.clone() };
+        let mut path = path.to_path_buf();
+        for _ in 0..DETOURS_MAX {
+            let mount = self.list.iter().find(|mount| path.starts_with(&mount.path)).unwrap_or(&whole);
+            let mut reached = PathBuf::from(&mount.path);
+            let mut real = mount.real.clone();
+            let mut rest = path.strip_prefix(&mount.path).ok()?.components();
+            loop {
+                let Some(name) = rest.next() else { return Some(real) };
+                if name == Component::ParentDir {
+                    reached.pop();
+                    break;
+                }
+                real.push(name);
+                if let Ok(target) = real.read_link() {
+                    // A link in a named folder may have the real path of such a folder.
+                    let named = if *mount == whole { None } else { self.path_of(&target) };
+                    reached.push(named.map_or(target, PathBuf::from));
+                    break;
+                }
+                reached.push(name);
+            }
+            reached.extend(rest);
+            path = reached;
+        }
+        None
     }
 
     /// Looks where the machine's `PATH` does, and then in that of the user. So `python3` is that of the
@@ -165,6 +226,9 @@ impl<'a> Mounts<'a> {
         let mut directories = [NAMED].into_iter().chain(SYSTEM_PATH);
         if let Some(seen) = directories.find_map(|directory| self.find(&format!("{directory}/{name}"))) {
             return Ok(seen);
+        }
+        if self.root.is_some() {
+            return Err(not_in_image(written));
         }
 
         let of_user = std::env::var_os("PATH").unwrap_or_default();
@@ -231,6 +295,16 @@ impl<'a> Mounts<'a> {
     fn project(&self) -> PathBuf {
         self.directory.canonicalize().unwrap_or_else(|_| self.directory.into())
     }
+}
+
+fn is_system(path: &str) -> bool {
+    SYSTEM.iter().any(|directory| Path::new(path).starts_with(directory))
+}
+
+fn not_in_image(program: &Template) -> ServerError {
+    let remedy = remedy_for_words(&program.text)
+        .unwrap_or("write its absolute path in the image, or begin the path of a real file with `./`");
+    program.error(format!("the image has no program `{}`\n{remedy}", escaped(&program.text)))
 }
 
 /// Returns the remedy for a missing program that looks like a whole command line.
