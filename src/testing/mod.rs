@@ -54,7 +54,7 @@ pub use cluster::{CallError, Cluster, Finished};
 pub use failure::FOLDER;
 pub use machine::{Machine, Model, Store};
 #[cfg(feature = "servers")]
-pub use server::Server;
+pub use server::{Server, ServerFile};
 #[cfg(feature = "servers")]
 pub use service::{Service, ServiceModel};
 pub use sim_core::Span;

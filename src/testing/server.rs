@@ -49,8 +49,46 @@ pub struct Server {
     project: Option<PathBuf>,
     /// The keys that the test has set, each with its value in TOML.
     keys: BTreeMap<String, String>,
+    /// The files in the key `files`.
+    files: Vec<ServerFile>,
     /// The name of the test that is its client.
     client: Option<String>,
+}
+
+/// A configuration file of a [`Server`] that has a mode, or is writable.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[must_use = "pass it to `Server::file`"]
+pub struct ServerFile {
+    path: String,
+    text: String,
+    mode: Option<u32>,
+    is_writable: bool,
+}
+
+impl ServerFile {
+    /// Describes a read-only file by its path on the machine, and the template of its contents.
+    pub fn new(path: &str, text: &str) -> Self {
+        Self { path: path.into(), text: text.into(), mode: None, is_writable: false }
+    }
+
+    /// Sets its permissions, such as `0o600`. The default is `0o755`.
+    pub fn mode(self, mode: u32) -> Self {
+        Self { mode: Some(mode), ..self }
+    }
+
+    /// Says whether it is written to each new disk, where the server can change it.
+    pub fn writable(self, is_writable: bool) -> Self {
+        Self { is_writable, ..self }
+    }
+
+    fn value(&self) -> String {
+        let text = toml_string(&self.text);
+        if self.mode.is_none() && !self.is_writable {
+            return text;
+        }
+        let mode = self.mode.map(|mode| format!(", mode = \"{mode:o}\"")).unwrap_or_default();
+        format!("{{ text = {text}{mode}, writable = {} }}", self.is_writable)
+    }
 }
 
 impl Server {
@@ -58,13 +96,19 @@ impl Server {
     /// Reports call it by the name of that file, with `_` for each character that a node's name cannot have.
     pub fn new(program: impl AsRef<Path>) -> Self {
         let name = node_name(&program.as_ref().file_name().unwrap_or_default().to_string_lossy());
-        Self { name, project: None, keys: BTreeMap::new(), client: None }.program(program)
+        Self { name, project: None, keys: BTreeMap::new(), files: Vec::new(), client: None }.program(program)
     }
 
     /// Describes a server by the table `[node.NAME]` of a project file. Each further method replaces a key of
     /// that table. The file's `[[accept]]` entries do not hold for tests.
     pub fn from_project(file: impl AsRef<Path>, name: &str) -> Self {
-        Self { name: name.into(), project: Some(file.as_ref().into()), keys: BTreeMap::new(), client: None }
+        Self {
+            name: name.into(),
+            project: Some(file.as_ref().into()),
+            keys: BTreeMap::new(),
+            files: Vec::new(),
+            client: None,
+        }
     }
 
     /// Sets the path of the program.
@@ -113,7 +157,34 @@ impl Server {
 
     /// Sets the path and the contents of each configuration file.
     pub fn files<'a>(self, files: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
-        self.with("files", table(files, toml_string))
+        let files = files.into_iter().map(|(path, text)| ServerFile::new(path, text)).collect();
+        Self { files, ..self }.with_files()
+    }
+
+    /// Adds a file to those that this test has set. Together they replace the `files` of a project's table.
+    pub fn file(mut self, file: ServerFile) -> Self {
+        self.files.push(file);
+        self.with_files()
+    }
+
+    /// Sets the directory of an unpacked image, which the nodes see in place of the real system.
+    pub fn root(self, path: impl AsRef<Path>) -> Self {
+        self.with("root", path_value(path))
+    }
+
+    /// Sets the same for the client.
+    pub fn client_root(self, path: impl AsRef<Path>) -> Self {
+        self.with("client_root", path_value(path))
+    }
+
+    /// Sets the virtual environment of the Python client that the project's table names.
+    pub fn client_venv(self, path: impl AsRef<Path>) -> Self {
+        self.with("client_venv", path_value(path))
+    }
+
+    /// Sets the directory of the machine in which the server starts. The default is `/`.
+    pub fn working_directory(self, path: &str) -> Self {
+        self.with("working_directory", toml_string(path))
     }
 
     /// Sets the commands that prepare a new disk, each with its arguments.
@@ -186,6 +257,11 @@ impl Server {
     /// By default it gives a warning.
     pub fn fail_on_panic(self, fails: bool) -> Self {
         self.with("panics", toml_string(if fails { "fail" } else { "warn" }))
+    }
+
+    fn with_files(self) -> Self {
+        let value = table(self.files.iter().map(|file| (file.path.as_str(), file)), ServerFile::value);
+        self.with("files", value)
     }
 
     fn with(mut self, key: &str, value: String) -> Self {

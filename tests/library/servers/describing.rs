@@ -42,6 +42,8 @@ fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
         program = 'x'
         client = 'client.py'
         client_folders = ['missing']
+        client_root = 'missing'
+        client_venv = 'missing'
         [node.old]
         like = 'store'
     ";
@@ -69,4 +71,24 @@ fn a_setting_may_be_a_boolean_or_a_number() {
 fn a_bug_that_no_template_reads_is_refused() {
     let builder = Cluster::builder().server(server().arguments(["0"])).bug("no_sync");
     assert_has(&failure(|| drop(builder.start())), &["the bug `no_sync` changes nothing"]);
+}
+
+#[test]
+fn a_test_sets_the_working_directory_and_files_with_a_mode() {
+    let script = "test $(stat -c %a /app/key) = 600 && cat plain >> key";
+    let key = ServerFile::new("key", "secret").mode(0o600).writable(true);
+    let server = server().working_directory("/app").files([("plain", "text")]).file(key);
+    assert_serves(server.before([["sh", "-c", script]]));
+}
+
+#[test]
+fn a_test_sets_the_roots_and_the_virtual_environment() {
+    let empty = folder("server-empty-root");
+    for (server, expected) in [
+        (server().root(&empty).program("sh"), "the image has no program `sh`"),
+        (server().client_root(&empty), "cannot run"),
+        (server().client_venv(&empty), "expected a virtual environment"),
+    ] {
+        assert_has(&failure(|| drop(Cluster::builder().server(server))), &[expected]);
+    }
 }
