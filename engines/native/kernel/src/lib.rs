@@ -27,7 +27,7 @@
 //! | `calls` | the table of system calls, the types of their arguments, the dispatch and the log |
 //! | `call` | the result of a call, how it waits, and how it reads and writes memory |
 //! | `abi` | the structures of Linux |
-//! | `tasks` | threads, processes, `execve`, futexes and priorities |
+//! | `tasks` | threads, processes, `execve`, futexes, priorities and further commands |
 //! | `signals`, `time` | signals and their frames; clocks, sleeps and timers |
 //! | `memory` | address spaces, the loader, the vDSO, and the probes for coverage |
 //! | `descriptors` | the table of descriptors, pipes, polling and sockets |
@@ -83,6 +83,7 @@ pub use image::Image;
 pub use library::Library;
 pub use root::Root;
 pub use setup::{Mount, Setup};
+pub use tasks::CommandResult;
 pub use world::{CallRecord, Report, Stream, World};
 
 use call::{Attempt, Incomplete, Wait};
@@ -100,7 +101,7 @@ use sim_core::small_map::SmallMap;
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
 use syscalls::Errno;
-use tasks::{Controls, FutexWait, Futexes, Priorities};
+use tasks::{Command, Controls, FutexWait, Futexes, Priorities};
 use time::Timers;
 
 system_calls! {
@@ -221,6 +222,8 @@ struct Process {
     orphan_signal: Option<Signal>,
     /// Whether the thread that has made it with `vfork` still waits.
     holds_parent: bool,
+    /// The number of the [command](Kernel::add_command) to which it belongs.
+    command: Option<u64>,
     /// How it has ended. It stays until its parent has asked.
     end: Option<End>,
 }
@@ -244,6 +247,7 @@ impl Process {
             adopts_orphans: false,
             orphan_signal: None,
             holds_parent: false,
+            command: None,
             end: None,
         }
     }
@@ -285,6 +289,9 @@ pub struct Kernel {
     processes: SmallMap<TaskId, Process>,
     /// The process of the first program. The kernel ends with it.
     first: TaskId,
+    commands: SmallMap<u64, Command>,
+    /// Whether a command was ever added. Other machines skip the work for them.
+    has_had_commands: bool,
     spaces: Spaces,
     descriptors: Descriptors,
     files: Files,
@@ -343,6 +350,8 @@ impl Kernel {
             threads: SmallMap::from([(first, thread)]),
             processes: SmallMap::from([(first, Process::first(first, now))]),
             first,
+            commands: SmallMap::new(),
+            has_had_commands: false,
             spaces: Spaces::default(),
             descriptors: Descriptors::default(),
             files: Files::default(),

@@ -45,6 +45,9 @@ pub trait World {
     /// Takes note of something that has happened on the machine.
     fn report(&mut self, report: Report<'_>);
 
+    /// Learns which [command](crate::Kernel::add_command) causes the next calls and reports, if any.
+    fn set_command(&mut self, _number: Option<u64>) {}
+
     /// Takes the bytes that a program prints, before they are split into [lines](Report::Printed).
     fn take_output(&mut self, _stream: Stream, _bytes: &[u8]) {}
 

@@ -66,6 +66,11 @@ impl Current<'_> {
     /// Reports each line that some bytes finish.
     pub(super) fn print(&mut self, stream: Stream, source: Source<'_>) -> Result {
         let bytes = self.fetch(source, usize::MAX)?;
+        if let Some(command) = self.command() {
+            command.print(stream, &bytes);
+            return Ok(bytes.len() as u64);
+        }
+
         self.world.take_output(stream, &bytes);
         let mut line = core::mem::take(&mut self.kernel.descriptors.streams.unfinished[stream as usize]);
 

@@ -79,13 +79,22 @@ system_calls! {
 impl Current<'_> {
     /// Prepares the files of the machine, and gives the first process the directory `/`.
     pub(crate) fn start_files(&mut self) -> Result<()> {
+        self.enter_root();
+        self.update(Handle::ROOT, Update::StampNames)?;
+        self.add_mounts()?;
+        self.enter_first_directory()
+    }
+
+    /// Gives a process without a parent its directory and its umask.
+    pub(crate) fn enter_root(&mut self) {
         self.kernel
             .files
             .processes
             .insert(self.process, ProcessFiles { directory: Node::ROOT, umask: 0o022 });
-        self.update(Handle::ROOT, Update::StampNames)?;
-        self.add_mounts()?;
+    }
 
+    /// Moves it on to the directory of the setup.
+    pub(crate) fn enter_first_directory(&mut self) -> Result<()> {
         let Some(path) = self.kernel.setup.directory.clone() else { return Ok(()) };
         let found = self.find(libc::AT_FDCWD, path.as_bytes(), true).and_then(|found| found.existing());
         found.and_then(|node| self.enter_directory(node)).map(drop).map_err(|error| {

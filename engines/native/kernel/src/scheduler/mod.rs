@@ -98,6 +98,9 @@ impl Kernel {
         self.make_deferred_socket_calls(world);
 
         loop {
+            if self.has_had_commands {
+                self.tend_commands(world);
+            }
             if let Some(death) = &self.death {
                 return Err(death.clone());
             }
@@ -108,7 +111,12 @@ impl Kernel {
             self.fire_timers();
             match self.choose() {
                 Some(_) if self.now >= limit => return Ok(Some(self.step_time())),
-                Some(thread) => self.current(thread, world).take_turn(),
+                Some(thread) => {
+                    if self.has_had_commands {
+                        world.set_command(self.command_of(thread));
+                    }
+                    self.current(thread, world).take_turn();
+                }
                 None => match self.next_time() {
                     Some(time) if time < limit => self.now = time,
                     later => return Ok(later.map(|time| self.boot.step_time_at(time))),

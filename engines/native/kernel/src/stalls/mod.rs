@@ -150,6 +150,7 @@ impl Current<'_> {
     fn visit_call(&mut self, call: Sysno, is_after: bool) {
         if !self.world.stalls().can_stall_at(call.name(), is_after)
             || !is_site(call)
+            || self.process().command.is_some()
             || self.world.has_stopped()
         {
             return;
@@ -231,6 +232,9 @@ impl Current<'_> {
             return Ok(None);
         }
         let is_drawn = breakpoints.visit(self.kernel.spaces.get_mut(space), address)?;
+        if self.process().command.is_some() {
+            return Ok(None);
+        }
 
         let site =
             Site { call: Site::LINE.into(), is_after: false, frames: self.frames_of_site(Position::Line) };

@@ -33,18 +33,21 @@ impl Current<'_> {
         self.open_standard_streams()?;
 
         let setup = self.kernel.setup.clone();
-        let arguments: Vec<Vec<u8>> = setup.command.iter().map(|it| it.clone().into_bytes()).collect();
+        let start = self.prepare_words(&setup.command)?;
+        self.replace_program(start)
+    }
+
+    /// Finds what runs a path with its arguments, in the environment of the setup.
+    pub(super) fn prepare_words(&mut self, words: &[String]) -> Result<Start> {
+        let setup = self.kernel.setup.clone();
+        let arguments: Vec<Vec<u8>> = words.iter().map(|it| it.clone().into_bytes()).collect();
         let environment =
             setup.environment.iter().map(|(name, value)| format!("{name}={value}").into_bytes());
         let path = arguments.first().cloned().unwrap_or_default();
 
-        match self.prepare(path, arguments, environment.collect()) {
-            Ok(start) => self.replace_program(start),
-            Err(NotRunnable { path, why, .. }) => Err(Incomplete::Unsupported(format!(
-                "`{}` {why}",
-                String::from_utf8_lossy(&path).escape_debug()
-            ))),
-        }
+        self.prepare(path, arguments, environment.collect()).map_err(|NotRunnable { path, why, .. }| {
+            Incomplete::Unsupported(format!("`{}` {why}", String::from_utf8_lossy(&path).escape_debug()))
+        })
     }
 
     pub(super) fn execute(&mut self, path: u64, arguments: u64, environment: u64) -> Result {
@@ -153,7 +156,7 @@ impl Current<'_> {
         })
     }
 
-    fn replace_program(&mut self, start: Start) -> Result<()> {
+    pub(super) fn replace_program(&mut self, start: Start) -> Result<()> {
         self.abandon_all_mutexes()?;
         self.kernel.threads.retain(|id, other| other.process != self.process || *id == self.thread);
         self.kernel.forget_ended_waiters();

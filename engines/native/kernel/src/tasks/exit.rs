@@ -73,6 +73,10 @@ impl Current<'_> {
             }
             let (kind, message) = end.death();
             self.die(kind, message);
+        } else if self.process().command.is_some() {
+            if let Some(command) = self.command() {
+                command.note_end(id, end);
+            }
         } else if end.status() != 0 && self.kernel.death.is_none() {
             let (kind, message) = end.death();
             let death = Death { kind, message, stack: self.stack() };

@@ -4,6 +4,7 @@
 //! daemon.
 
 mod clone;
+mod commands;
 mod control;
 mod exec;
 mod exit;
@@ -11,6 +12,8 @@ mod futex;
 mod priorities;
 mod robust;
 
+pub(crate) use commands::Command;
+pub use commands::CommandResult;
 pub(crate) use control::{Controls, NAME_SIZE};
 pub(crate) use futex::{FutexWait, Futexes};
 pub(crate) use priorities::Priorities;
