@@ -1,6 +1,7 @@
 //! Checks what a server and its client declare, and makes an implementation of them.
 
 use crate::cluster::ThroughClients;
+use crate::commands::Occasion;
 use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
 use crate::server::{ConnectedServer, Placement, Server, tree};
@@ -8,7 +9,8 @@ use crate::task::{LEASE_PREFIX, TRANSACTION_KEYS};
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{
-    BUILTIN, ClientOperation, Declaration, Difference, Implementation, Program, Recognition, ServerOffer,
+    BUILTIN, ClientOperation, Declaration, Difference, IdleChoice, Implementation, Program, Recognition,
+    ServerOffer,
 };
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::ForeignConfig;
@@ -18,7 +20,7 @@ use seaworthy_runner::internals::{
     Choices, ClusterKind, ForeignProgram, InvalidTiming, implementation_of, key_numbers, own_timing,
 };
 use seaworthy_scenario::{Name, Scenario, UnusedKeys};
-use seaworthy_text::escaped;
+use seaworthy_text::{escaped, short};
 use sim_core::small_map::SmallSet;
 use std::sync::Arc;
 
@@ -80,6 +82,8 @@ enum OfferError {
     AppendAndPublish,
     LeaseWithStaleReads,
     RedeliversWithoutLog,
+    AlsoInTable(String),
+    UnknownSetting(String),
 }
 
 impl fmt::Display for OfferError {
@@ -108,6 +112,13 @@ impl fmt::Display for OfferError {
                 f.write_str("has `Lease` and stale reads: only current reads show when a lease ends")
             }
             Self::RedeliversWithoutLog => f.write_str("redelivers, which only the watch of a log may do"),
+
+            Self::AlsoInTable(name) => {
+                write!(f, "has `{name}`, and so has the table's `operator`: remove one of them")
+            }
+            Self::UnknownSetting(name) => {
+                write!(f, "reads the setting `{}`: add it to the table's `settings`", escaped(&short(name)))
+            }
         }
     }
 }
@@ -138,7 +149,7 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
     program.has_sockets = true;
     program.may_diverge = engine.may_diverge();
     program.shares_starts = engine.shares_starts();
-    program.recognition = recognition(&offer, client.has_stale_reads);
+    program.recognition = recognition(&server, &offer, client.has_stale_reads);
     program.server = Some(offer.clone());
 
     let declaration = Declaration::try_new(&server.name, &server.version)
@@ -146,9 +157,17 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
         .with_differences([Difference::PanicsAfterDataLoss])
         .with_program(program);
 
-    let ClientDescription { has_stale_reads, is_consecutive, redelivers, invariants, .. } = client;
-    let server =
-        Arc::new(ConnectedServer { server, offer, has_stale_reads, is_consecutive, redelivers, invariants });
+    let ClientDescription { has_stale_reads, is_consecutive, redelivers, invariants, settings, .. } = client;
+    let server = Arc::new(ConnectedServer {
+        server,
+        offer,
+        has_stale_reads,
+        is_consecutive,
+        redelivers,
+        invariants,
+        client_settings: settings,
+        setup_limit: engine.setup_limit(),
+    });
     Ok(implementation_of(declaration, Arc::new(ServerProgram { server, engine })))
 }
 
@@ -170,8 +189,22 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Off
         }
     }
 
-    let operations =
-        ClientOperation::ALL.into_iter().filter(|operation| client.operations.contains(operation));
+    let mut offered = client.operations.clone();
+    for rule in server.rules() {
+        let is_new = match &rule.occasion {
+            Occasion::Setup | Occasion::AfterStart => true,
+            Occasion::Administer(name) => administration.insert(name.clone()),
+            Occasion::Leader => {
+                offered.push(ClientOperation::Leader);
+                !client.operations.contains(&ClientOperation::Leader)
+            }
+        };
+        if !is_new {
+            return Err(OfferError::AlsoInTable(rule.occasion.to_string()));
+        }
+    }
+
+    let operations = ClientOperation::ALL.into_iter().filter(|operation| offered.contains(operation));
     Ok(ServerOffer {
         sizes: server.sizes.clone(),
         operations: operations.collect(),
@@ -179,8 +212,26 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Off
         restarts_differently: restarts_differently(server),
         deduplicates: client.deduplicates,
         value_max: client.value_max.try_into().unwrap_or(u32::MAX),
-        idle_choices: server.idle_choices.clone(),
+        idle_choices: idle_choices(server, client)?,
     })
+}
+
+/// Returns the choices that change nothing, neither through templates nor through the client.
+fn idle_choices(server: &Server, client: &ClientDescription) -> Result<Vec<IdleChoice>, OfferError> {
+    for name in &client.settings {
+        if !server.settings.iter().any(|setting| setting.name == *name) {
+            return Err(OfferError::UnknownSetting(name.clone()));
+        }
+    }
+
+    let mut idle = server.idle_choices.clone();
+    idle.retain(|choice| match choice {
+        IdleChoice::UnusedSetting { name } | IdleChoice::EqualValues { name, .. } => {
+            !client.settings.contains(name)
+        }
+        _ => true,
+    });
+    Ok(idle)
 }
 
 /// Returns whether the first or the last founder of the usual cluster starts in another way the second time.
@@ -234,11 +285,12 @@ fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
     Ok(())
 }
 
-fn recognition(offer: &ServerOffer, has_stale_reads: bool) -> Recognition {
+fn recognition(server: &Server, offer: &ServerOffer, has_stale_reads: bool) -> Recognition {
     let operations = offer.operations.iter().map(|operation| operation.name());
     let names: Vec<&str> = operations.chain(offer.administration.iter().map(String::as_str)).collect();
 
-    let mut recognised = vec![format!("a client with {}", names.join(", "))];
+    let source = if server.operator.is_some() { "a client and an operator" } else { "a client" };
+    let mut recognised = vec![format!("{source} with {}", names.join(", "))];
     if has_stale_reads {
         recognised.push(Recognition::STALE_READS.to_string());
     }
@@ -282,7 +334,7 @@ impl ForeignProgram for ServerProgram {
     }
 
     fn find_unused(&self, scenario: &Scenario, unused: &mut UnusedKeys) {
-        crate::unused::find(&self.server.server, scenario, unused);
+        crate::unused::find(&self.server, scenario, unused);
     }
 
     fn node(self: Arc<Self>, choices: Arc<Choices>, node: NodeConfig) -> Arc<dyn ForeignConfig> {

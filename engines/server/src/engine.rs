@@ -6,7 +6,7 @@ use core::fmt;
 use seaworthy_node::ClientOperation;
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, KeptStarts};
-use sim_core::DiskView;
+use sim_core::{DiskView, Span};
 use std::sync::Arc;
 
 /// Runs the programs of one version of a server.
@@ -23,6 +23,11 @@ pub trait Engine: Send + Sync {
 
     /// Starts the process of a client.
     fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
+
+    /// Returns the time limit of the client's `Setup`, unless it is that of any other task.
+    fn setup_limit(&self) -> Option<Span> {
+        None
+    }
 
     /// Returns whether its programs [may diverge](seaworthy_node::Abilities::may_diverge).
     fn may_diverge(&self) -> bool {
@@ -49,6 +54,8 @@ pub struct ClientDescription {
     pub administration: Vec<String>,
     /// The names of its invariants.
     pub invariants: Vec<String>,
+    /// The names of the settings that it reads.
+    pub settings: Vec<String>,
     /// Whether it can add a node to the cluster.
     pub can_join: bool,
     /// Whether it can remove a node from the cluster.

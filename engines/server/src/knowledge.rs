@@ -3,6 +3,7 @@
 //! It all comes from answers, so it can be out of date or uncertain. For example, a node whose `remove` has
 //! timed out is neither a member nor removed: its [`Standing`] is `Uncertain`.
 
+use crate::commands::NamedTexts;
 use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error};
 use crate::task::{LEASE_PREFIX, Reply, bytes};
@@ -74,6 +75,8 @@ pub(crate) struct Knowledge {
 
     /// What the clients of the workload do. They take it when they begin, so it is no part of a shared start.
     pub(crate) workload: Workload,
+    /// The values with which the run begins, of the settings that the clients read.
+    pub(crate) client_settings: NamedTexts,
     /// The clients whose programs have started, and are not ready for a task yet.
     pub(crate) loading: SmallSet<ProcessId>,
 

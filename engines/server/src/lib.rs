@@ -11,6 +11,7 @@
 //!   that its server deduplicates. Otherwise it could take effect twice.
 //! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations and
 //!   invariants, and reads everything back at the end.
+//!   A table may name commands for some of that work, which run on the nodes.
 //! - The death of a client says nothing about the server, so its run has no verdict.
 //!
 //! For example, a client puts `k0 = 1` on node 2, which answers and then loses power. At the end the operator
@@ -31,6 +32,7 @@
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `node.rs` | how a node starts and ends |
+//! | `commands.rs`, `duties.rs` | the commands of a table's `operator` and their outputs; which of them a node runs |
 //! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
 //! | `tallies.rs`, `served.rs` | how the calls of each operation have ended; which kinds each node has served |
@@ -69,7 +71,9 @@
 pub mod call_log;
 mod client;
 mod cluster;
+mod commands;
 mod connect;
+mod duties;
 mod engine;
 pub mod exec;
 mod knowledge;
@@ -84,15 +88,18 @@ mod task;
 mod unused;
 
 pub use client::Caller;
+pub use commands::{CommandRule, NamedTexts, Occasion};
 pub use connect::{ConnectError, implementation};
+pub use duties::{CommandEnd, CommandStart, Duties};
 pub use engine::{ClientDescription, Engine, NoDescription};
 pub use machine::{Machine, MachineHost, stalls};
 pub use node::ServerNode;
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 #[doc(hidden)]
 pub use seaworthy_program::coverage;
-pub use server::{Launch, LaunchError, Launcher, Placement, Server};
+pub use server::{CommandLauncher, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{
-    BuiltClient, Command, Folder, NativeTable, ServerError, ServerTable, SettingValue, Template, Templates,
+    BuiltClient, Command, Folder, NativeTable, OperatorCommand, ServerError, ServerTable, SettingValue,
+    Template, Templates,
 };
 pub use task::{Argument, ClientOutput, Job, Reply, Served, Task, operation_of_call, operation_of_request};

@@ -7,6 +7,7 @@
 //! No node may crash. But until the first write, nothing shows that the simulator can run the server. So the
 //! run goes on after such an early crash, and fails only if the cluster serves later.
 
+use crate::commands::{CommandRule, Obstacle, command_log};
 use crate::knowledge::{Standing, knowledge};
 use crate::machine::MachineHost;
 use crate::server::{ConnectedServer, Launch, Placement, tree};
@@ -20,6 +21,7 @@ use seaworthy_runner::adapter::program::{Fx, Notebook, beyond_limit, page, panic
 use seaworthy_runner::internals::Choices;
 use seaworthy_text::escaped;
 use sim_core::disk::tree::Tree;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
 use std::sync::Arc;
 
@@ -36,6 +38,10 @@ pub(crate) enum Forming {
     /// One has waited, with success or not.
     Waited,
 }
+
+/// The page of the run's notebook that says whether the latest start of each node was on a new disk.
+#[derive(Clone, Debug, Default)]
+struct NewDisks(SmallMap<ProcessId, bool>);
 
 /// One process of a server, apart from its program.
 #[derive(Clone)]
@@ -57,6 +63,9 @@ impl ServerNode {
     /// The age by which Linux has stored a change, by default. Pages become due after 30 s, the flusher wakes
     /// every 5 s, and ext4 commits its journal every 5 s.
     const WRITE_BACK: Span = Span::from_secs(40);
+
+    /// How often a node or a command looks for an output that it waits for.
+    pub const OUTPUT_POLL: Span = Span::from_millis(100);
 
     pub(crate) const fn new(
         server: Arc<ConnectedServer>,
@@ -95,7 +104,37 @@ impl ServerNode {
             knowledge(fx).restarted.insert(node);
         }
 
-        let launch = (self.server.server.launch)(&self.placement(is_new_disk, fx));
+        self.fill_launch(is_new_disk, fx)
+    }
+
+    /// Returns what the program starts with. Call it again while an output is [awaited](Launch::awaited).
+    pub fn fill_launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
+        let placement = self.placement(is_new_disk, fx);
+        let launch = (self.server.server.launch)(&placement);
+        let launch = launch.unwrap_or_else(|error| beyond_limit(&error.to_string(), fx));
+
+        let node = fx.id();
+        page::<NewDisks>(fx).0.insert(node, is_new_disk);
+        let obstacles = &mut command_log(fx).obstacles;
+        obstacles.remove(&node);
+        if let Some(output) = &launch.awaited {
+            let text = format!("the server waits for the output `{output}` before it starts");
+            obstacles.insert(node, Obstacle { text, first_error: None, is_doubtful: true });
+        }
+        launch
+    }
+
+    pub(crate) fn rules(&self) -> &[CommandRule] {
+        self.server.server.rules()
+    }
+
+    /// Returns the arguments of the command with an index.
+    pub(crate) fn fill_command(&self, index: usize, subject: Option<ProcessId>, fx: Fx<'_, '_>) -> Launch {
+        let node = fx.id();
+        let is_new_disk = page::<NewDisks>(fx).0.get(&node) == Some(&true);
+        let placement = Placement { subject: subject.map(|it| it.0), ..self.placement(is_new_disk, fx) };
+        let operator = self.server.server.operator.as_ref().expect("the table has this command");
+        let launch = (operator.launch)(index, &placement);
         launch.unwrap_or_else(|error| beyond_limit(&error.to_string(), fx))
     }
 
@@ -117,6 +156,8 @@ impl ServerNode {
             bug: self.choices.bug.clone().filter(|bug| !bug.is_empty()),
             is_joining,
             is_restart: !is_new_disk,
+            outputs: command_log(fx).outputs.clone(),
+            subject: None,
         }
     }
 

@@ -4,6 +4,8 @@
 //! result of the call that waits for it, and in the run after that the program answers its client.
 
 use crate::client::Caller;
+use crate::commands::Order;
+use crate::duties::Duties;
 use crate::machine::Machine;
 use crate::node::ServerNode;
 use core::fmt::Debug;
@@ -94,6 +96,11 @@ pub trait NodeProgram: Program {
 
     /// Lets all stalled threads go on in the next run. Returns whether there are any.
     fn end_stalls(&mut self) -> bool;
+
+    /// Returns the commands that run next to it, if its engine can run any.
+    fn duties(&mut self) -> Option<&mut Duties> {
+        None
+    }
 }
 
 /// The program of a client.
@@ -197,6 +204,13 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
             Request::Terminate => {
                 self.node.note_sigterm();
                 self.program.terminate();
+                self.run(fx);
+            }
+            Request::Operate(order) => {
+                let order = order.downcast_ref::<Order>().expect("only this crate gives a node orders");
+                if let Some(duties) = self.program.duties() {
+                    duties.add(order.clone(), &self.node, fx);
+                }
                 self.run(fx);
             }
             // A server takes all other requests from its clients. Its clock still sees the time.

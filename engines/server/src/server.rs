@@ -1,5 +1,6 @@
 //! A whole server, which only its clients see: what it is, and how a node of it starts.
 
+use crate::commands::{CommandRule, NamedTexts, Occasion};
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, IdleChoice, ServerOffer, Setting, TimeoutRange};
@@ -31,7 +32,41 @@ pub struct Server {
     pub disk: Option<u64>,
     /// Returns what a node starts with. An error ends the run without a verdict.
     pub launch: Arc<Launcher>,
+    /// The commands that run on its nodes, if it has any.
+    pub operator: Option<Operator>,
 }
+
+impl Server {
+    pub(crate) fn rules(&self) -> &[CommandRule] {
+        self.operator.as_ref().map(|operator| operator.rules.as_slice()).unwrap_or_default()
+    }
+
+    pub(crate) fn has_command(&self, occasion: &Occasion) -> bool {
+        self.rules().iter().any(|rule| rule.occasion == *occasion)
+    }
+
+    /// Returns the time in which each command of a series can reach its limit once, and then succeed.
+    pub(crate) fn time_for(&self, occasion: &Occasion) -> Span {
+        let series = self.rules().iter().filter(|rule| rule.occasion == *occasion);
+        series.fold(Span::ZERO, |sum, rule| sum.plus(rule.timeout.times(2)))
+    }
+}
+
+/// The commands that run on the nodes of a server.
+#[derive(Clone)]
+pub struct Operator {
+    /// The rule of each command.
+    pub rules: Vec<CommandRule>,
+    /// Returns the arguments of the command with an index.
+    pub launch: Arc<CommandLauncher>,
+    /// The settings whose effect only a run shows: a command reads them, or a template with an output.
+    pub settings: Vec<String>,
+    /// The bugs for which the same holds.
+    pub bugs: Vec<String>,
+}
+
+/// The type of [`Operator::launch`].
+pub type CommandLauncher = dyn Fn(usize, &Placement) -> Result<Launch, LaunchError> + Send + Sync;
 
 /// The type of [`Server::launch`].
 pub type Launcher = dyn Fn(&Placement) -> Result<Launch, LaunchError> + Send + Sync;
@@ -70,6 +105,10 @@ pub struct Placement {
     pub is_joining: bool,
     /// Whether the node has run on its disk before.
     pub is_restart: bool,
+    /// What commands have printed so far.
+    pub outputs: NamedTexts,
+    /// The node that a command adds or removes.
+    pub subject: Option<u16>,
 }
 
 impl Placement {
@@ -101,6 +140,8 @@ pub struct Launch {
     pub files: Vec<(String, String)>,
     /// The arguments of each command that prepares a new disk.
     pub before: Vec<Vec<String>>,
+    /// An output that a template reads, and that does not exist yet. The other fields lack that template.
+    pub awaited: Option<String>,
 }
 
 /// A server whose client has described itself.
@@ -115,6 +156,10 @@ pub(crate) struct ConnectedServer {
     pub(crate) redelivers: bool,
     /// The names of the client's invariants.
     pub(crate) invariants: Vec<String>,
+    /// The names of the settings that the client reads.
+    pub(crate) client_settings: Vec<String>,
+    /// The time limit of the client's `Setup`, unless it is that of any other task.
+    pub(crate) setup_limit: Option<Span>,
 }
 
 impl ConnectedServer {

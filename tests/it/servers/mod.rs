@@ -17,6 +17,7 @@ mod images;
 mod libraries;
 mod moments;
 mod no_verdict;
+mod operator;
 mod raft_store;
 mod refusals;
 mod repetitions;

@@ -13,7 +13,7 @@ use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::LoadedFiles;
 use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_server::{
-    Caller, ClientDescription, ClientProgram, Launch, Machine, NoDescription, ServerNode,
+    Caller, ClientDescription, ClientProgram, Launch, Machine, NamedTexts, NoDescription, ServerNode,
 };
 use seaworthy_text::escaped;
 
@@ -41,7 +41,7 @@ impl NativeClient {
 
     /// Runs the client until it has answered the greeting. Also returns the real files that it has used.
     pub(crate) fn describe(&self) -> Result<(ClientDescription, LoadedFiles), NoDescription> {
-        let mut conversation = Conversation::begin(&[], &[]);
+        let mut conversation = Conversation::begin(&[], &[], &NamedTexts::new());
         let mut trial = Trial::start(self.setup(Position::ALONE), conversation.take_input());
         let mut log = Vec::new();
         while let Some(output) = trial.next_output() {
@@ -78,7 +78,8 @@ impl NativeClient {
         let (machine, _) = Machine::start(false, life, fx);
         Caller::set_loading(true, fx);
         fx.notebook::<Notebook>().files.extend(self.modules.sources.iter().cloned());
-        let mut program = RunningKernel::new(machine, Conversation::begin(caller.founders(), caller.users()));
+        let conversation = Conversation::begin(caller.founders(), caller.users(), Caller::settings(fx));
+        let mut program = RunningKernel::new(machine, conversation);
         program.begin(self.setup(Position { machine: fx.id().0, nodes: caller.node_count() }).into());
         program
     }
@@ -127,6 +128,7 @@ impl RunningKernel<Conversation> {
     fn due_input(&mut self, caller: &mut Caller, fx: Fx<'_, '_>) -> Vec<u8> {
         caller.on_time(self.machine.now(), fx);
         for (number, task) in caller.take_tasks() {
+            self.role.set_outputs(Caller::outputs(fx));
             self.role.send(number, &task);
         }
         if let Err(mistake) = self.role.check_silence() {

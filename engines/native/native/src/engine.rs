@@ -7,10 +7,15 @@ use seaworthy_runner::adapter::program::{ForeignProcess, Fx, KeptStarts};
 use seaworthy_server::{
     Caller, ClientDescription, Engine, NoDescription, ServerNode, client_process, node_process,
 };
+use sim_core::Span;
+use std::sync::Arc;
+
+/// The time limit of a client's `Setup`, which may work only once.
+const SETUP_LIMIT: Span = Span::from_secs(20);
 
 /// A server and its client.
 pub(crate) struct NativeEngine {
-    pub(crate) server: NativeServer,
+    pub(crate) server: Arc<NativeServer>,
     pub(crate) client: NativeClient,
     pub(crate) description: Result<ClientDescription, NoDescription>,
 }
@@ -28,6 +33,10 @@ impl Engine for NativeEngine {
     fn start_client(&self, caller: Caller, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
         let program = self.client.start(&caller, life, fx);
         client_process(program, caller, fx)
+    }
+
+    fn setup_limit(&self) -> Option<Span> {
+        Some(SETUP_LIMIT)
     }
 
     fn may_diverge(&self) -> bool {

@@ -13,6 +13,7 @@
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
 //! | `starts.rs` | how much of the real machine the copies of formed clusters may take |
 //! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
+//! | `commands.rs` | the commands of the table's `operator`, next to a server |
 //! | `client.rs`, `protocol/` | the program of a client; its JSON lines |
 //! | `python/` | compiles the modules of a client in Python, once for all runs |
 //! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
@@ -27,6 +28,7 @@
 mod assertions;
 mod audit;
 mod client;
+mod commands;
 mod deaths;
 mod engine;
 mod installation;

@@ -6,10 +6,12 @@
 //! prepared once the last sync has ended. If the node stops earlier, its next start gets an empty disk and
 //! runs all commands again, because a command such as `format` cannot run twice.
 //!
+//! Nothing runs while a template of the node misses an output of the `operator`.
+//!
 //! # Other processes
 //!
 //! The crash of any process of a server counts like that of its first. Other ends of a child are the
-//! business of its parent.
+//! business of its parent. The commands of the `operator` are no processes of the server.
 //!
 //! # Deaths without a verdict
 //!
@@ -26,18 +28,20 @@
 //! nothing, also after a restart. By the same rule, `seaworthy-server` doubts a cluster that does not serve.
 
 use crate::assertions;
+use crate::commands::Commands;
 use crate::deaths::{is_bus_error, is_crash};
 use crate::installation::{Installation, Position};
 use crate::refusals::Change;
 use crate::running::{RunningKernel, State};
-use crate::world::EPOCH;
+use crate::world::{EPOCH, Seen};
+use core::mem::take;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{Kernel, Setup};
 use seaworthy_linux::{FileCall, Files, Handle, SyncCall};
 use seaworthy_program::coverage::FunctionCoverage;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, Notebook, die, page, withhold_verdict};
-use seaworthy_server::{Machine, MachineHost, NodeProgram, ServerNode};
+use seaworthy_server::{Duties, Launch, Machine, MachineHost, NodeProgram, ServerNode};
 use seaworthy_text::escaped;
 use sim_core::ProcessId;
 use sim_core::small_map::SmallSet;
@@ -54,6 +58,8 @@ pub(crate) struct NativeServer {
     pub(crate) program: String,
     /// The program of each command of `before`.
     pub(crate) before: Vec<String>,
+    /// The program of each command of the `operator`.
+    pub(crate) operator: Vec<String>,
     /// Whether a panic in Rust ends the node even if its server would survive it.
     pub(crate) fails_on_panic: bool,
     pub(crate) coverage: Option<Arc<FunctionCoverage>>,
@@ -69,17 +75,26 @@ struct History {
 /// The role of a node.
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
+    server: Arc<NativeServer>,
+    is_new_disk: bool,
+    /// Whether its templates miss an output. Nothing is `waiting` until they have it.
+    awaits_output: bool,
+    commands: Commands,
     /// The commands that have not begun. The last one is the server.
     waiting: VecDeque<Arc<Setup>>,
     /// The program of the last one that has begun.
     current: String,
     /// Whether it has got SIGTERM before its server has begun.
     is_cancelled: bool,
-    fails_on_panic: bool,
 }
 
 impl NativeServer {
-    pub(crate) fn start(&self, node: &ServerNode, life: u32, fx: Fx<'_, '_>) -> RunningKernel<Node> {
+    pub(crate) fn start(
+        self: &Arc<Self>,
+        node: &ServerNode,
+        life: u32,
+        fx: Fx<'_, '_>,
+    ) -> RunningKernel<Node> {
         let id = fx.id();
         if page::<History>(fx).unprepared.contains(&id) {
             fx.discard_tree();
@@ -90,40 +105,67 @@ impl NativeServer {
         Files::<MachineHost>::track_losses(fx);
 
         let launch = node.launch(is_new_disk, fx);
-        let at = Position { machine: id.0, nodes: node.node_count() };
+        if is_new_disk {
+            page::<History>(fx).unprepared.insert(id);
+        }
 
+        let mut role = Node {
+            server: self.clone(),
+            is_new_disk,
+            awaits_output: false,
+            commands: Commands::new(self.operator.clone()),
+            waiting: VecDeque::new(),
+            current: String::new(),
+            is_cancelled: false,
+        };
+        role.plan(&launch, node, fx);
+        RunningKernel::new(machine, role)
+    }
+}
+
+impl Node {
+    /// Lists the commands of `before` and the server, unless an output is missing.
+    fn plan(&mut self, launch: &Launch, node: &ServerNode, fx: Fx<'_, '_>) {
+        self.awaits_output = launch.awaited.is_some();
+        if self.awaits_output {
+            return;
+        }
+
+        let native = &self.server;
+        let at = Position { machine: fx.id().0, nodes: node.node_count() };
         let setup = |program: &str, arguments: &[String]| Setup {
             poll_interval: node.choices().poll_interval.unwrap_or_default(),
             has_one_core: node.choices().one_core,
-            coverage: self.coverage.clone(),
-            ..self.installation.setup(program, arguments, &launch, at)
+            coverage: native.coverage.clone(),
+            ..native.installation.setup(program, arguments, launch, at)
         };
 
-        let mut waiting = VecDeque::new();
-        if is_new_disk {
-            page::<History>(fx).unprepared.insert(id);
-            for (program, arguments) in self.before.iter().zip(&launch.before) {
-                waiting.push_back(Arc::new(setup(program, arguments)));
+        if self.is_new_disk {
+            for (program, arguments) in native.before.iter().zip(&launch.before) {
+                self.waiting.push_back(Arc::new(setup(program, arguments)));
             }
         }
-        let mut server = setup(&self.program, &launch.arguments);
+        let mut server = setup(&native.program, &launch.arguments);
         assertions::set_output(&mut server, fx);
-        waiting.push_back(Arc::new(server));
-
-        let role = Node {
-            waiting,
-            current: String::new(),
-            is_cancelled: false,
-            fails_on_panic: self.fails_on_panic,
-        };
-        RunningKernel::new(machine, role)
+        self.waiting.push_back(Arc::new(server));
     }
 }
 
 impl NodeProgram for RunningKernel<Node> {
     fn run_node(&mut self, node: &ServerNode, fx: Fx<'_, '_>) {
         if self.role.is_cancelled {
-            return self.end(exit("SIGTERM has ended the commands of `before`"), node, fx);
+            let what =
+                if self.role.awaits_output { "the wait for an output" } else { "the commands of `before`" };
+            return self.end(exit(&format!("SIGTERM has ended {what}")), node, fx);
+        }
+        if self.role.awaits_output {
+            self.machine.show_wake_up(fx);
+            let launch = node.fill_launch(self.role.is_new_disk, fx);
+            self.role.plan(&launch, node, fx);
+            if self.role.awaits_output {
+                let next = self.machine.now().saturating_add(ServerNode::OUTPUT_POLL.nanos());
+                return self.machine.set_wake(Some(next), fx);
+            }
         }
         if self.is_idle() {
             if self.machine.files.is_syncing() {
@@ -132,10 +174,10 @@ impl NodeProgram for RunningKernel<Node> {
             if self.machine.files.has_failed() {
                 return self.end(exit("the commands of `before` cannot prepare the disk"), node, fx);
             }
-            self.begin_next(fx);
+            self.begin_next(node, fx);
         }
 
-        let (state, seen) = self.step(&[], fx);
+        let (state, seen) = self.step_with_commands(node, fx);
         let panic = self.log.last_panic.unreported.take();
         if !self.is_preparing() {
             for change in seen.refusals {
@@ -155,7 +197,7 @@ impl NodeProgram for RunningKernel<Node> {
             }
 
             match panic {
-                Some(panic) if self.role.fails_on_panic && !fx.has_stopped() => {
+                Some(panic) if self.role.server.fails_on_panic && !fx.has_stopped() => {
                     return self.end(panic, node, fx);
                 }
                 Some(panic) => ServerNode::warn_of_panic(&panic, fx),
@@ -166,7 +208,10 @@ impl NodeProgram for RunningKernel<Node> {
         match state {
             // It has crashed at a write, or a stall has killed it.
             _ if fx.has_stopped() => {}
-            State::Waits(timer) => self.machine.set_wake(timer, fx),
+            State::Waits(timer) => {
+                let next = timer.into_iter().chain(self.role.commands.duties.deadline()).min();
+                self.machine.set_wake(next, fx);
+            }
             State::Ended { has_succeeded: true, .. } if self.is_preparing() => self.sync_disk(fx),
             State::Ended { death, .. } => self.end(death, node, fx),
         }
@@ -174,6 +219,7 @@ impl NodeProgram for RunningKernel<Node> {
 
     fn terminate(&mut self) {
         self.role.is_cancelled = self.is_preparing();
+        self.role.commands.duties.close();
         if let Some(kernel) = &mut self.kernel {
             kernel.terminate();
         }
@@ -182,14 +228,41 @@ impl NodeProgram for RunningKernel<Node> {
     fn end_stalls(&mut self) -> bool {
         self.kernel.as_mut().is_some_and(Kernel::end_stalls)
     }
+
+    fn duties(&mut self) -> Option<&mut Duties> {
+        Some(&mut self.role.commands.duties)
+    }
 }
 
 impl RunningKernel<Node> {
     fn is_preparing(&self) -> bool {
-        !self.role.waiting.is_empty()
+        self.role.awaits_output || !self.role.waiting.is_empty()
     }
 
-    fn begin_next(&mut self, fx: Fx<'_, '_>) {
+    fn step_with_commands(&mut self, node: &ServerNode, fx: Fx<'_, '_>) -> (State, Seen) {
+        if let Some(kernel) = &mut self.kernel {
+            self.role.commands.before_step(kernel, &mut self.machine, node, fx);
+        }
+
+        let (state, mut seen) = self.step_without_record(&[], fx);
+        for (number, call) in take(&mut seen.command_refusals) {
+            self.role.commands.note_refusal(number, call);
+        }
+        if !fx.has_stopped()
+            && let Some(kernel) = &mut self.kernel
+        {
+            self.role.commands.after_step(kernel, &mut self.machine, node, fx);
+        }
+
+        let claims = take(&mut self.role.commands.duties.claims);
+        self.record_calls(claims, fx);
+        for line in take(&mut self.role.commands.duties.lines) {
+            fx.note(ProgramNote::Printed(line.into()).into());
+        }
+        (state, seen)
+    }
+
+    fn begin_next(&mut self, node: &ServerNode, fx: Fx<'_, '_>) {
         let setup = self.role.waiting.pop_front().expect("the process ends with its server");
         self.role.current.clone_from(&setup.command[0]);
         self.begin(setup);
@@ -198,6 +271,7 @@ impl RunningKernel<Node> {
             self.is_server = true;
             let id = fx.id();
             page::<History>(fx).unprepared.remove(&id);
+            self.role.commands.duties.begin(node, self.machine.now(), fx);
         }
     }
 

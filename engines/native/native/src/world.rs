@@ -28,6 +28,8 @@ pub(crate) struct Seen {
     pub(crate) printed: Vec<Printed>,
     /// The calls that the kernel has refused, and those that the program has worked around.
     pub(crate) refusals: Vec<Change>,
+    /// The calls that it has refused the operator's commands, each with the number of its command.
+    pub(crate) command_refusals: Vec<(u64, String)>,
     /// The crashes of other processes than the first.
     pub(crate) crashes: Vec<Death>,
 }
@@ -40,6 +42,8 @@ pub(crate) struct ProcessWorld<'a, 'w> {
     assertions: Option<&'a mut Assertions>,
     /// Whether the standard output has the answers of a client.
     has_answers: bool,
+    /// The operator's command that runs now. What it does says nothing about the server.
+    command: Option<u64>,
     seen: Seen,
     audit: Audit,
     fx: Fx<'a, 'w>,
@@ -60,6 +64,7 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
             refusals,
             assertions,
             has_answers,
+            command: None,
             seen: Seen::default(),
             audit: Audit::default(),
             fx,
@@ -101,7 +106,7 @@ impl World for ProcessWorld<'_, '_> {
     fn socket(&mut self, number: u64, call: SocketCall<'_>) -> Result<SocketAnswer, Errno> {
         self.note_activity();
         self.audit.on_socket(&call);
-        if let SocketCall::Send(_) = call {
+        if self.command.is_none() && matches!(call, SocketCall::Send(_)) {
             self.refusals.on_send();
         }
         self.machine.sockets.call(number, call, self.fx)
@@ -110,7 +115,9 @@ impl World for ProcessWorld<'_, '_> {
     fn send_datagram(&mut self, datagram: Datagram) -> Result<(), Errno> {
         self.note_activity();
         self.audit.on_bytes(&datagram.bytes);
-        self.refusals.on_send();
+        if self.command.is_none() {
+            self.refusals.on_send();
+        }
         datagram.send::<MachineHost>(udp::message, self.fx)
     }
 
@@ -136,6 +143,7 @@ impl World for ProcessWorld<'_, '_> {
         }
 
         match report {
+            Report::Asserted { .. } | Report::Called(_) if self.command.is_some() => {}
             Report::Printed(Stream::Output, line) if self.has_answers => {
                 self.seen.output.extend_from_slice(line);
                 self.seen.output.push(b'\n');
@@ -151,7 +159,10 @@ impl World for ProcessWorld<'_, '_> {
                 }
             }
             Report::Stack(frames) => self.log.last_panic.next_stack = frames,
-            Report::Refused(call) => self.refusals.on_refusal(call),
+            Report::Refused(call) => match self.command {
+                Some(number) => self.seen.command_refusals.push((number, call.into())),
+                None => self.refusals.on_refusal(call),
+            },
             Report::Called(call) => self.refusals.on_call(&call),
             Report::ChildFailed { death, status } => {
                 if let Some(crash) = self.log.last_panic.crash_of_child(death, status, self.machine.now()) {
@@ -167,6 +178,10 @@ impl World for ProcessWorld<'_, '_> {
             }
             Report::Used { .. } => {}
         }
+    }
+
+    fn set_command(&mut self, number: Option<u64>) {
+        self.command = number;
     }
 
     fn take_output(&mut self, stream: Stream, bytes: &[u8]) {

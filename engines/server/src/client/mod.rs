@@ -7,6 +7,7 @@
 //!
 //! Times are nanoseconds on the clock of that instance.
 
+mod commands;
 mod further_calls;
 mod invariants;
 pub(crate) mod large_values;
@@ -16,6 +17,7 @@ mod worker;
 
 pub(crate) use worker::append;
 
+use crate::commands::command_log;
 use crate::knowledge::{Standing, knowledge};
 use crate::served::Success;
 use crate::server::ConnectedServer;
@@ -66,6 +68,8 @@ enum Attempt {
     Due(u64),
     /// The instance works on the task with this number.
     Running(u64),
+    /// A command does the task on its node. The next look for its reply is at this time.
+    OnNode(u64),
 }
 
 impl Attempt {
@@ -203,6 +207,7 @@ impl Caller {
     #[must_use]
     pub fn deadline(&self) -> Option<u64> {
         let next = match &self.open {
+            Some(OpenTask { attempt: Attempt::OnNode(look), deadline, .. }) => Some(*look.min(deadline)),
             Some(open) => open.attempt.due().or(Some(open.deadline)),
             None => self.next_task_at(),
         };
@@ -237,6 +242,7 @@ impl Caller {
             return;
         }
 
+        self.look_for_reply(now, fx);
         // An operation that no step waits for goes on, but nothing needs its result.
         self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
         self.end_watch_of_operator(None, fx);
@@ -252,6 +258,7 @@ impl Caller {
     pub fn on_time(&mut self, now: u64, fx: Fx<'_, '_>) {
         let is_due = |time: Option<u64>| time.is_some_and(|time| time <= now);
         self.tend_watches(now, fx);
+        self.look_for_reply(now, fx);
         if is_due(self.invariants.due) {
             self.check_invariants(now, fx);
         }
@@ -326,7 +333,12 @@ impl Caller {
         fx.note(ClientNote::Asks(task.node).into());
         records::begin(&task.job, self.server.has_stale_reads, fx);
 
-        let attempt = Attempt::Running(self.send(&task));
+        let attempt = if command_log(fx).occasion_of(&task.job).is_some() {
+            command_log(fx).reply = None;
+            Attempt::OnNode(now.saturating_add(commands::LOOK_MIN))
+        } else {
+            Attempt::Running(self.send(&task))
+        };
         let deadline = now.saturating_add(task.duration_max().nanos());
         let began = fx.now();
         self.open = Some(OpenTask { task, began, deadline, attempt, reply: Reply::timeout(), retries: 0 });
@@ -354,7 +366,8 @@ impl Caller {
 
     /// Ends the open task, if there is one.
     fn end(&mut self, mut reply: Reply, now: u64, fx: Fx<'_, '_>) {
-        let Some(OpenTask { task: Task { job, node, .. }, began, retries, .. }) = self.open.take() else {
+        let Some(OpenTask { task: Task { job, node, .. }, began, retries, attempt, .. }) = self.open.take()
+        else {
             return;
         };
         match &mut reply {
@@ -367,14 +380,16 @@ impl Caller {
             _ => {}
         }
         records::end(&job, &reply, fx);
-        if reply.error().is_none() {
+        // The success of a command does not show that its server serves.
+        let has_served = reply.error().is_none() && !matches!(attempt, Attempt::OnNode(_));
+        if has_served {
             let success = Success { node, began, ended: fx.now() };
             knowledge(fx).served.add(&job, success);
         }
 
         let standing = &mut knowledge(fx).standings[node.index()];
         match reply {
-            Reply::Served(_) if *standing == Standing::Joining => *standing = Standing::Member,
+            Reply::Served(_) if has_served && *standing == Standing::Joining => *standing = Standing::Member,
             Reply::Unknown(_) => self.process += u64::from(self.surroundings.clients),
             _ => {}
         }

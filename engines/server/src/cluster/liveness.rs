@@ -5,8 +5,9 @@
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
 use super::damage;
-use super::operator::knowledge;
+use super::operator::{knowledge, page, with_obstacle};
 use super::service::{Breach, Outage, Service, doubt_outage, patience};
+use crate::commands::CommandLog;
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Property, node_list};
@@ -14,6 +15,7 @@ use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
 use seaworthy_runner::internals::{Driver, Halt, Liveness};
 use seaworthy_scenario::Core;
+use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
 
@@ -64,6 +66,10 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let found = read.and_then(|()| service.find_breach());
     let operation = service.last_operation;
 
+    // A run gets here with an open setup only if its cluster has formed under faults.
+    let has_lost_setup =
+        page::<CommandLog>(driver).open_setup.is_some() && knowledge(driver).false_start.is_none();
+
     match found {
         Ok(None) if server.invariants.is_empty() => Ok(()),
         // The operator begins and ends one more check of the invariants in this time.
@@ -78,8 +84,14 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
             liveness.note_excuse(why.into());
             Ok(())
         }
+        Err(Outage::Unserved { error, .. }) if has_lost_setup => {
+            let why = "a fault may have interrupted a `setup` that works only once";
+            liveness.note_excuse(format!("{why}: {}", escaped(&error)));
+            Ok(())
+        }
         Err(Outage::Unserved { node, error }) => {
             doubt_outage(driver, &error);
+            let error = with_obstacle(driver, error);
             let was_down = node.is_some_and(|node| down.contains(&node));
             let facts = if was_down {
                 Facts::NotRestarted { within, error, operation }

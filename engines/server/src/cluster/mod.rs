@@ -15,6 +15,7 @@ mod start;
 
 use crate::call_log;
 use crate::client::{Caller, Surroundings};
+use crate::commands::CommandLog;
 use crate::engine::{Engine, OnEngine};
 use crate::knowledge::{Knowledge, Standing};
 use crate::server::ConnectedServer;
@@ -22,7 +23,7 @@ use operator::{knowledge, known, reachable};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
-use seaworthy_runner::adapter::program::KeptStarts;
+use seaworthy_runner::adapter::program::{KeptStarts, Notebook};
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Cluster, Evaluator};
@@ -217,7 +218,10 @@ impl ClusterKind for ThroughClients {
     }
 
     fn untested(&self, sim: &Cluster<'_>) -> Vec<String> {
-        known(sim).map(Knowledge::caveats).unwrap_or_default()
+        let mut caveats = known(sim).map(Knowledge::caveats).unwrap_or_default();
+        let log = sim.notebook::<Notebook>().and_then(Notebook::page::<CommandLog>);
+        caveats.extend(log.map(CommandLog::caveats).unwrap_or_default());
+        caveats
     }
 
     fn calls(&self, sim: &Cluster<'_>) -> Activity {

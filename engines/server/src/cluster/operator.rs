@@ -1,5 +1,6 @@
 //! Gives tasks to the operator, which is the last process, and reads what the clients have learnt.
 
+use crate::commands::{CommandLog, Obstacle, Occasion, Order};
 use crate::knowledge::{Knowledge, Standing};
 use crate::task::{Job, Reply, Task};
 use core::any::Any;
@@ -34,9 +35,44 @@ pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
     nodes
 }
 
-/// Gives the operator a task.
+/// Gives the operator a task. If the table has a command for it, the task's node runs that.
 pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
-    driver.request(operator(driver), Request::Operate(Arc::new(task)));
+    let Some(occasion) = page::<CommandLog>(driver).occasion_of(&task.job) else {
+        driver.request(operator(driver), Request::Operate(Arc::new(task)));
+        return;
+    };
+
+    let node = task.node;
+    let subject = if let Job::Administer { subject, .. } = &task.job { *subject } else { None };
+    let deadline = driver.sim.now().after(task.client_limit());
+    let is_poll = occasion == Occasion::Leader;
+    if !is_poll {
+        // The operator still records the task, and keeps its time limit.
+        driver.request(operator(driver), Request::Operate(Arc::new(task)));
+        page::<CommandLog>(driver).orders += 1;
+    }
+
+    let order = Order { occasion, subject, deadline, number: page::<CommandLog>(driver).orders };
+    let is_up = driver.request(node, Request::Operate(Arc::new(order)));
+    if !is_up && !is_poll {
+        page::<CommandLog>(driver).reply = Some(Reply::Unconnected(format!("node {node} is down")));
+    }
+}
+
+/// Returns what holds up the nodes that run and must serve.
+pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
+    let mut nodes = knowledge(driver).serving();
+    nodes.retain(|node| driver.sim.is_up(*node));
+    let log = page::<CommandLog>(driver);
+    nodes.into_iter().filter_map(|node| Some((node, log.obstacles.get(&node)?.clone()))).collect()
+}
+
+/// Adds the first of those obstacles to the error of an outage.
+pub(super) fn with_obstacle(driver: &mut Driver<'_>, error: String) -> String {
+    match obstacles(driver).first() {
+        Some((node, obstacle)) => format!("{error}; on node {node}, {}", obstacle.text),
+        None => error,
+    }
 }
 
 /// Lets the operator check these invariants from now on.

@@ -6,8 +6,9 @@
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
 use super::health::begins_healthy;
-use super::operator::{knowledge, known, page, start_invariants};
+use super::operator::{knowledge, known, page, start_invariants, with_obstacle};
 use super::service::{Outage, Service, doubt_outage, patience};
+use crate::commands::{CommandLog, Obstacle, Occasion};
 use crate::knowledge::Standing;
 use crate::node::Forming;
 use crate::server::ConnectedServer;
@@ -24,6 +25,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     let of_founder = if is_forming { Standing::Joining } else { Standing::Member };
     let standing = |node| if founders.contains(node) { of_founder } else { Standing::Spare };
     knowledge(driver).standings = all_nodes(&driver.sim).map(standing).collect();
+    note_table(driver, server);
 
     if is_forming {
         *page(driver) = Forming::InSteps;
@@ -60,6 +62,23 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         start_invariants(driver, &server.invariants);
     }
     driver.check()
+}
+
+/// Notes the commands of the table, and the settings for the clients, before any process starts.
+fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
+    for setting in server.server.settings.iter().filter(|it| server.client_settings.contains(&it.name)) {
+        let default = &setting.values[0];
+        let value = driver.scenario.program.settings.get(&setting.name).unwrap_or(default).clone();
+        knowledge(driver).client_settings.insert(setting.name.clone(), value);
+    }
+
+    let founder = knowledge(driver).serving().first().copied();
+    let log = page::<CommandLog>(driver);
+    log.offered = server.server.rules().iter().map(|rule| rule.occasion.clone()).collect();
+    if server.server.has_command(&Occasion::Setup) {
+        let text = "no command of `setup` has ended".to_string();
+        log.open_setup = founder.map(|node| (node, Obstacle { text, ..Obstacle::default() }));
+    }
 }
 
 /// Gives the clients the workload of this run, and starts it unless a step must do that.
@@ -172,6 +191,7 @@ fn await_first_write(
         Err(Outage::Halted(halt)) => return Err(halt),
         Err(Outage::Unserved { node, error }) if must_serve => {
             doubt_outage(driver, &error);
+            let error = with_obstacle(driver, error);
             return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));
         }
         Err(Outage::Unserved { .. }) => {

@@ -2,7 +2,7 @@
 //!
 //! A setting may matter only for one node, only at a restart, or only together with another setting. So two
 //! values count as equal only if each template gives the same text in all those situations. If there are too
-//! many situations to try, nothing is reported.
+//! many situations to try, nothing is reported. Neither is a choice that a command reads.
 
 use super::{ServerTable, Template, Templates};
 use crate::server::Placement;
@@ -14,7 +14,7 @@ const RENDERINGS_MAX: usize = 10_000;
 /// Returns the choices that make no difference in a cluster of any of the table's sizes.
 pub(super) fn idle_choices(table: &ServerTable, templates: &Templates) -> Vec<IdleChoice> {
     let mut idle = Vec::new();
-    for setting in &table.settings {
+    for setting in table.settings.iter().filter(|it| !table.is_read_in_run("settings", &it.name)) {
         let name = setting.name.clone();
         let choice = Choice::Setting(setting);
         if !table.templates().any(|template| choice.may_affect(template)) {
@@ -25,7 +25,7 @@ pub(super) fn idle_choices(table: &ServerTable, templates: &Templates) -> Vec<Id
         }
     }
 
-    for (name, _) in &table.bugs {
+    for (name, _) in table.bugs.iter().filter(|(name, _)| !table.is_read_in_run("bugs", name)) {
         if equal_alternatives(Choice::Bug(name), table, templates).is_some() {
             idle.push(IdleChoice::Bug { name: name.clone() });
         }

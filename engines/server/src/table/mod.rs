@@ -2,16 +2,17 @@
 
 mod effects;
 mod native;
+mod outputs;
 mod templates;
 #[cfg(test)]
 mod tests;
 mod value;
 
-pub use native::{BuiltClient, Command, Folder, NativeTable};
+pub use native::{BuiltClient, Command, Folder, NativeTable, OperatorCommand};
 pub use templates::Templates;
 pub use value::SettingValue;
 
-use crate::server::Server;
+use crate::server::{Operator, Server};
 use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{Setting, TimeoutRange};
@@ -102,6 +103,7 @@ impl ServerTable {
     #[must_use]
     pub fn server(&self, templates: Templates, built: Option<&str>) -> Server {
         let version = self.version.as_deref().or(built).or(self.variant.as_deref()).unwrap_or(LOCAL);
+        let templates = Arc::new(templates);
         Server {
             name: self.name.clone(),
             version: version.to_string(),
@@ -112,15 +114,50 @@ impl ServerTable {
             timing: self.timing(),
             start_interval: self.start_interval,
             disk: self.disk,
+            operator: self.operator(templates.clone()),
             launch: Arc::new(move |placement| templates.launch(placement)),
         }
+    }
+
+    fn operator(&self, templates: Arc<Templates>) -> Option<Operator> {
+        if self.commands().is_empty() {
+            return None;
+        }
+
+        let settings = self.settings.iter().map(|setting| &setting.name);
+        let bugs = self.bugs.iter().map(|(name, _)| name);
+        Some(Operator {
+            rules: self.commands().iter().map(|command| command.rule.clone()).collect(),
+            launch: Arc::new(move |index, placement| templates.launch_command(index, placement)),
+            settings: settings.filter(|name| self.is_read_in_run("settings", name)).cloned().collect(),
+            bugs: bugs.filter(|name| self.is_read_in_run("bugs", name)).cloned().collect(),
+        })
+    }
+
+    /// Returns whether a template that only a run can fill in may read `variable.field`.
+    fn is_read_in_run(&self, variable: &str, field: &str) -> bool {
+        let outputs = self.output_names();
+        let waiting = self.templates().filter(|it| outputs.iter().any(|name| it.may_read("outputs", name)));
+        waiting.chain(self.command_templates()).any(|template| template.may_read(variable, field))
+    }
+
+    fn commands(&self) -> &[OperatorCommand] {
+        self.native.as_ref().map(|native| native.operator.as_slice()).unwrap_or_default()
+    }
+
+    fn output_names(&self) -> Vec<&str> {
+        self.commands().iter().filter_map(|command| command.rule.output.as_deref()).collect()
+    }
+
+    fn command_templates(&self) -> impl Iterator<Item = &Template> {
+        self.commands().iter().flat_map(|command| &command.run.arguments)
     }
 
     /// Returns all templates.
     fn templates(&self) -> impl Iterator<Item = &Template> {
         let named = self.environment.iter().chain(&self.files).map(|(_, template)| template);
         let before = self.before().iter().flat_map(|command| &command.arguments);
-        self.arguments.iter().chain(named).chain(before)
+        self.arguments.iter().chain(named).chain(before).chain(self.command_templates())
     }
 
     /// Returns the value of a setting that has this text.

@@ -1,6 +1,8 @@
 //! The keys of a table whose server is a Linux program. Paths are as the user has written them.
 
 use super::Template;
+use crate::commands::{CommandRule, Occasion};
+use seaworthy_node::ServerOffer;
 use std::path::PathBuf;
 
 /// The keys that only a table with a `program` has.
@@ -10,6 +12,8 @@ pub struct NativeTable {
     pub program: Template,
     /// The commands that prepare a new disk. Their arguments are templates.
     pub before: Vec<Command>,
+    /// The commands that run next to the server.
+    pub operator: Vec<OperatorCommand>,
     /// What the server and those commands may read.
     pub folders: Vec<Folder>,
     /// The client, unless it is a Go package. Its arguments are no templates.
@@ -50,6 +54,23 @@ pub struct Command {
     pub program: Template,
     /// The words after that.
     pub arguments: Vec<Template>,
+}
+
+/// A command of the table's `operator`.
+#[derive(Clone, Debug)]
+pub struct OperatorCommand {
+    /// What runs. Its arguments are templates.
+    pub run: Command,
+    /// When it runs, and what its end means.
+    pub rule: CommandRule,
+}
+
+impl OperatorCommand {
+    /// Returns whether it adds or removes a node.
+    pub(super) fn has_subject(&self) -> bool {
+        let Occasion::Administer(name) = &self.rule.occasion else { return false };
+        [ServerOffer::JOIN, ServerOffer::REMOVE].contains(&name.as_str())
+    }
 }
 
 /// A real file or folder that a machine may read.

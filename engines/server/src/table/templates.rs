@@ -1,5 +1,6 @@
 //! Fills in the arguments, the environment and the configuration files of a node.
 
+use super::outputs::Outputs;
 use super::{ServerError, ServerTable, SettingValue, Template};
 use crate::server::{Launch, LaunchError, Placement, tree};
 use core::net::Ipv4Addr;
@@ -11,6 +12,7 @@ use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use sim_core::small_map::{SmallMap, SmallSet};
 use std::io;
+use std::sync::{Arc, OnceLock};
 
 /// The most instructions that a template executes.
 const FUEL: u64 = 100_000;
@@ -52,6 +54,12 @@ impl From<Mistake<'_>> for ServerError {
     }
 }
 
+impl From<Mistake<'_>> for LaunchError {
+    fn from(Mistake { template, message, .. }: Mistake<'_>) -> Self {
+        Self { template: template.text.clone(), message }
+    }
+}
+
 impl Templates {
     /// Compiles the templates, and tries them for each node, each kind of start, each value and each bug.
     ///
@@ -81,6 +89,10 @@ impl Templates {
         let templates = Self { table: table.clone(), compiled };
         for placement in samples(table) {
             templates.fill(&placement)?;
+            for (index, command) in table.commands().iter().enumerate() {
+                let subject = command.has_subject().then_some(0);
+                templates.fill_command(index, &Placement { subject, ..placement.clone() })?;
+            }
         }
         Ok(templates)
     }
@@ -94,10 +106,12 @@ impl Templates {
 
     /// Returns what a node starts with.
     pub(super) fn launch(&self, placement: &Placement) -> Result<Launch, LaunchError> {
-        self.fill(placement).map_err(|Mistake { template, message, .. }| LaunchError {
-            template: template.text.clone(),
-            message,
-        })
+        self.fill(placement).map_err(LaunchError::from)
+    }
+
+    /// Returns the arguments of the operator's command with an index.
+    pub(super) fn launch_command(&self, index: usize, placement: &Placement) -> Result<Launch, LaunchError> {
+        self.fill_command(index, placement).map_err(LaunchError::from)
     }
 
     /// Returns what one template gives, unless it fails or is left out.
@@ -108,39 +122,80 @@ impl Templates {
         kept(template, output.take())
     }
 
-    fn fill<'a>(&'a self, placement: &Placement) -> Result<Launch, Mistake<'a>> {
-        let context = object(variables(&self.table, placement));
-        let mut output = BoundedText { bytes: Vec::new(), remaining: SIZE_MAX };
-        let mut render = |template: &'a Template| {
-            let compiled = self.compiled.get_template(&template.text);
-            if let Err(error) =
-                compiled.and_then(|one| one.render_captured_to(&context, &mut output).map(drop))
-            {
-                let mut mistake = Mistake::new(template, &error);
-                mistake.message += &format!("\nthis is for node {} of {}", placement.node, placement.count);
-                return Err(mistake);
-            }
-            Ok(output.take())
-        };
-
-        let mut launch = Launch::default();
-        for template in &self.table.arguments {
-            launch.arguments.extend(word(template, render(template)?)?);
-        }
+    fn fill(&self, placement: &Placement) -> Result<Launch, Mistake<'_>> {
+        let mut filler = Filler::new(self, placement);
+        let mut launch = Launch { arguments: filler.words(&self.table.arguments)?, ..Launch::default() };
         for (name, template) in &self.table.environment {
-            launch.environment.extend(word(template, render(template)?)?.map(|text| (name.clone(), text)));
+            launch
+                .environment
+                .extend(word(template, filler.render(template)?)?.map(|text| (name.clone(), text)));
         }
         for (path, template) in &self.table.files {
-            launch.files.extend(kept(template, render(template)?).map(|text| (path.clone(), text)));
+            launch.files.extend(kept(template, filler.render(template)?).map(|text| (path.clone(), text)));
         }
         for command in self.table.before() {
-            let mut arguments = Vec::new();
-            for template in &command.arguments {
-                arguments.extend(word(template, render(template)?)?);
-            }
-            launch.before.push(arguments);
+            launch.before.push(filler.words(&command.arguments)?);
         }
-        Ok(launch)
+        Ok(Launch { awaited: filler.awaited, ..launch })
+    }
+
+    fn fill_command(&self, index: usize, placement: &Placement) -> Result<Launch, Mistake<'_>> {
+        let mut filler = Filler::new(self, placement);
+        let arguments = filler.words(&self.table.commands()[index].run.arguments)?;
+        Ok(Launch { arguments, awaited: filler.awaited, ..Launch::default() })
+    }
+}
+
+/// Fills in the templates of one start, or of one command.
+struct Filler<'a> {
+    templates: &'a Templates,
+    placement: &'a Placement,
+    variables: SmallMap<&'static str, Value>,
+    text: BoundedText,
+    /// The first output that a template has missed.
+    awaited: Option<String>,
+}
+
+impl<'a> Filler<'a> {
+    fn new(templates: &'a Templates, placement: &'a Placement) -> Self {
+        let text = BoundedText { bytes: Vec::new(), remaining: SIZE_MAX };
+        Self { templates, placement, variables: variables(&templates.table, placement), text, awaited: None }
+    }
+
+    /// Returns what a template gives. That is nothing if it misses an output.
+    fn render<'t>(&mut self, template: &'t Template) -> Result<String, Mistake<'t>> {
+        let missing = Arc::new(OnceLock::<String>::new());
+        let outputs = Outputs { texts: self.placement.outputs.clone(), missing: missing.clone() };
+        if let Some(variable) = self.variables.get_mut("outputs") {
+            *variable = Value::from_object(outputs);
+        }
+
+        let context = object(self.variables.clone());
+        let compiled = self.templates.compiled.get_template(&template.text);
+        let result = compiled.and_then(|one| one.render_captured_to(&context, &mut self.text).map(drop));
+        let text = self.text.take();
+
+        if let Some(name) = missing.get()
+            && self.templates.table.output_names().contains(&name.as_str())
+        {
+            self.awaited.get_or_insert_with(|| name.clone());
+            return Ok(String::new());
+        }
+        if let Err(error) = result {
+            let Placement { node, count, .. } = self.placement;
+            let mut mistake = Mistake::new(template, &error);
+            mistake.message += &format!("\nthis is for node {node} of {count}");
+            return Err(mistake);
+        }
+        Ok(text)
+    }
+
+    fn words<'t>(&mut self, templates: &'t [Template]) -> Result<Vec<String>, Mistake<'t>> {
+        let mut words = Vec::new();
+        for template in templates {
+            words.extend(word(template, self.render(template)?)?);
+        }
+        Ok(words)
     }
 }
 
@@ -186,6 +241,10 @@ fn check_names<'a>(
     used: &SmallSet<String>,
     table: &ServerTable,
 ) -> Result<(), Mistake<'a>> {
+    let changes = table.commands().iter().filter(|command| command.has_subject());
+    let has_subject = changes.flat_map(|it| &it.run.arguments).any(|other| core::ptr::eq(other, template));
+    let placement = Placement { subject: has_subject.then_some(0), ..Placement::default() };
+
     for path in used {
         let names: Vec<&str> = path.split('.').collect();
         let (what, name, known): (_, _, Vec<&str>) = match names[..] {
@@ -195,7 +254,8 @@ fn check_names<'a>(
             ["bugs", name, ..] => ("bug", name, table.bugs.iter().map(|(name, _)| &**name).collect()),
             // The library also lists a variable that the template sets within a branch.
             _ if find_word(&template.text, "set").is_some() => continue,
-            _ => ("variable", names[0], variables(table, &Placement::default()).into_keys().collect()),
+            ["outputs", name, ..] => ("output", name, table.output_names()),
+            _ => ("variable", names[0], variables(table, &placement).into_keys().collect()),
         };
 
         if !known.contains(&name) {
@@ -260,7 +320,7 @@ fn variables(table: &ServerTable, placement: &Placement) -> SmallMap<&'static st
     let settings =
         placement.settings.iter().map(|(name, text)| (name.clone(), table.value(name, text).in_template()));
 
-    SmallMap::from([
+    let mut variables: SmallMap<&'static str, Value> = SmallMap::from([
         ("index", placement.node.into()),
         ("id", (placement.node + 1).into()),
         ("host", host(placement.node).into()),
@@ -275,7 +335,21 @@ fn variables(table: &ServerTable, placement: &Placement) -> SmallMap<&'static st
         ("bugs", object(bugs)),
         ("heartbeat_ms", (table.heartbeat_ns / NANOS_PER_MILLI).into()),
         ("election_timeout_ms", (table.election_timeout_ns[0] / NANOS_PER_MILLI).into()),
-    ])
+    ]);
+    if !table.output_names().is_empty() {
+        // A `Filler` sets its value for each template.
+        variables.insert("outputs", Value::UNDEFINED);
+    }
+    if let Some(node) = placement.subject {
+        let fields: [(&str, Value); 4] = [
+            ("index", node.into()),
+            ("id", (node + 1).into()),
+            ("host", host(node).into()),
+            ("ip", ip(node).into()),
+        ];
+        variables.insert("subject", object(fields));
+    }
+    variables
 }
 
 /// Returns a map for a template.

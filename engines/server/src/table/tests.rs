@@ -63,7 +63,7 @@ fn an_empty_result_is_left_out_and_an_empty_string_is_kept() {
 
     let kept = vec![("b".to_string(), String::new())];
     let arguments = vec![String::new()];
-    let expected = Launch { arguments, environment: kept.clone(), files: kept, before: Vec::new() };
+    let expected = Launch { arguments, environment: kept.clone(), files: kept, ..Launch::default() };
     assert_eq!(launch(&table, 3), Ok(expected));
 }
 

@@ -275,7 +275,8 @@ impl ClientOutput {
     }
 }
 
-fn line(text: &str) -> String {
+/// Returns a text as one short line.
+pub(crate) fn line(text: &str) -> String {
     text.trim().chars().take(TEXT_MAX).map(|it| if it.is_control() { ' ' } else { it }).collect()
 }
 

@@ -14,7 +14,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 25] = [
+const KEYS: [&str; 26] = [
     "go",
     "server",
     "program",
@@ -40,6 +40,7 @@ const KEYS: [&str; 25] = [
     "working_directory",
     "client_root",
     "client_venv",
+    "operator",
 ];
 
 /// The keys of which a table has only one. If it has one, it takes neither from the table that it is `like`.

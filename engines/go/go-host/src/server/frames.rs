@@ -107,6 +107,7 @@ pub(super) fn read_description(frame: &Value<'_>) -> Option<ClientDescription> {
         operations: ClientOperation::ALL.into_iter().filter(|operation| has(operation.name())).collect(),
         administration: administration.items().iter().map(Value::text).collect(),
         invariants: Vec::new(),
+        settings: Vec::new(),
         can_join: has("Join"),
         can_remove: has("Remove"),
         has_stale_reads: has("StaleReads"),

@@ -50,6 +50,7 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, LineE
         operations: ClientOperation::ALL.into_iter().filter(|operation| has(name_of(*operation))).collect(),
         administration: SmallSet::from_iter(administration).into_iter().collect(),
         invariants: fields.optional("invariants")?.unwrap_or_default(),
+        settings: fields.optional("settings")?.unwrap_or_default(),
         can_join: has(ServerOffer::JOIN),
         can_remove: has(ServerOffer::REMOVE),
         has_stale_reads: fields.optional("stale_reads")?.unwrap_or(false),

@@ -24,7 +24,7 @@ use error::LineError;
 use fields::Fields;
 use messages::Expected;
 use seaworthy_node::operations::Returns;
-use seaworthy_server::{ClientDescription, ClientOutput, Job, Task};
+use seaworthy_server::{ClientDescription, ClientOutput, Job, NamedTexts, Task};
 use seaworthy_text::{escaped, short};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
@@ -96,6 +96,9 @@ pub(crate) struct Conversation {
     /// What it has printed since its last line break.
     unfinished: Vec<u8>,
     is_described: bool,
+    /// The outputs of commands, and whether the next task must bring them.
+    outputs: NamedTexts,
+    has_new_outputs: bool,
     /// The tasks without a result, by their numbers.
     open: SmallMap<u64, Expected>,
     /// The time limits of all tasks before the latest, and that of the latest. `None` after the first result.
@@ -103,22 +106,33 @@ pub(crate) struct Conversation {
 }
 
 impl Conversation {
-    /// Greets a client, and tells it the nodes with which the cluster begins, and its users.
-    pub(crate) fn begin(founders: &[ProcessId], users: &[&str]) -> Self {
+    /// Greets a client, and tells it the nodes with which the cluster begins, its users and its settings.
+    pub(crate) fn begin(founders: &[ProcessId], users: &[&str], settings: &NamedTexts) -> Self {
         let mut input = Vec::new();
-        requests::write_greeting(founders, users, &mut input);
+        requests::write_greeting(founders, users, settings, &mut input);
         Self {
             input,
             unfinished: Vec::new(),
             is_described: false,
+            outputs: NamedTexts::new(),
+            has_new_outputs: false,
             open: SmallMap::new(),
             silence: Some([Span::ZERO; 2]),
         }
     }
 
+    /// Lets the next task bring the outputs of commands, if they have changed.
+    pub(crate) fn set_outputs(&mut self, outputs: &NamedTexts) {
+        if self.outputs != *outputs {
+            self.outputs.clone_from(outputs);
+            self.has_new_outputs = true;
+        }
+    }
+
     /// Adds a task to the client's input.
     pub(crate) fn send(&mut self, number: u64, task: &Task) {
-        requests::write_task(number, task, &mut self.input);
+        let outputs = core::mem::take(&mut self.has_new_outputs).then_some(&self.outputs);
+        requests::write_task(number, task, outputs, &mut self.input);
         self.open.insert(number, Expected::of(&task.job));
 
         // The other tasks follow each other.

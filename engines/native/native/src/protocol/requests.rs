@@ -6,7 +6,7 @@
 use super::VERSION;
 use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
-use seaworthy_server::{Argument, Job, Task};
+use seaworthy_server::{Argument, Job, NamedTexts, Task};
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -38,11 +38,14 @@ struct Greeting<'a> {
     founders: Vec<Node>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     users: &'a [&'a str],
+    #[serde(skip_serializing_if = "NamedTexts::is_empty")]
+    settings: &'a NamedTexts,
 }
 
 struct TaskLine<'a> {
     number: u64,
     task: &'a Task,
+    outputs: Option<&'a NamedTexts>,
 }
 
 impl Serialize for TaskLine<'_> {
@@ -82,17 +85,25 @@ impl Serialize for TaskLine<'_> {
             }
             _ => {}
         }
+        if let Some(outputs) = self.outputs {
+            line.serialize_entry("outputs", outputs)?;
+        }
         line.end()
     }
 }
 
-pub(super) fn write_greeting(founders: &[ProcessId], users: &[&str], out: &mut Vec<u8>) {
+pub(super) fn write_greeting(
+    founders: &[ProcessId],
+    users: &[&str],
+    settings: &NamedTexts,
+    out: &mut Vec<u8>,
+) {
     let founders = founders.iter().copied().map(Node::new).collect();
-    write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users }, out);
+    write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users, settings }, out);
 }
 
-pub(super) fn write_task(number: u64, task: &Task, out: &mut Vec<u8>) {
-    write_line(&TaskLine { number, task }, out);
+pub(super) fn write_task(number: u64, task: &Task, outputs: Option<&NamedTexts>, out: &mut Vec<u8>) {
+    write_line(&TaskLine { number, task, outputs }, out);
 }
 
 fn json_of(argument: Argument<'_>) -> Value {

@@ -3,7 +3,8 @@
 use super::mounts::{Located, shown};
 use crate::installation::Installation;
 use seaworthy_kernel::{Library, Mount};
-use seaworthy_server::{NativeTable, ServerError, ServerTable};
+use seaworthy_server::{NativeTable, OperatorCommand, ServerError, ServerTable};
+use serde_json::json;
 use sim_core::Digest;
 use std::collections::VecDeque;
 use std::fs::{self, DirEntry};
@@ -38,6 +39,11 @@ pub(super) fn of(
     // Only the keys that a table has enter its hash, which stored results contain.
     if let Some(directory) = &native.working_directory {
         digest.text(&format!("working_directory {directory}"));
+    }
+    for OperatorCommand { run, rule } in &native.operator {
+        let arguments = Vec::from_iter(run.arguments.iter().map(|argument| &argument.text));
+        let parts = json!([arguments, rule.output, rule.no_effect, rule.timeout.nanos()]);
+        digest.text(&format!("operator {} {parts}", rule.occasion));
     }
     for (path, mode) in &native.file_modes {
         digest.text(&format!("mode {mode} {path}"));

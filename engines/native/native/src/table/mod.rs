@@ -74,7 +74,11 @@ pub fn load(
         client.modules = CompiledModules::of(&client.installation, &client.arguments, used)?;
     }
 
-    let engine = NativeEngine { server, client, description: described.map(|(description, _)| description) };
+    let engine = NativeEngine {
+        server: Arc::new(server),
+        client,
+        description: described.map(|(description, _)| description),
+    };
     let node = implementation(table.server(templates, None), Arc::new(engine));
     let node = node.map_err(|error| match (&error, &native.client) {
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
@@ -104,9 +108,10 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
     })
 }
 
-/// Returns the server, and then the programs of `before`.
+/// Returns the server, and then the programs of `before` and of the `operator`.
 fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
-    [&native.program].into_iter().chain(native.before.iter().map(|command| &command.program))
+    let commands = native.before.iter().chain(native.operator.iter().map(|command| &command.run));
+    [&native.program].into_iter().chain(commands.map(|command| &command.program))
 }
 
 /// Returns the machine of a node that sees these files.
@@ -140,7 +145,7 @@ fn mount_node(
     Ok(programs)
 }
 
-/// Returns what the nodes run, and their programs: the server, and then those of `before`.
+/// Returns what the nodes run, and their programs: the server, and then those of its commands.
 fn server(
     native: &NativeTable,
     mut mounts: Mounts<'_>,
@@ -160,10 +165,12 @@ fn server(
             .map_err(|why| written.error(why.to_string()))?;
     }
 
+    let (before, operator) = programs[1..].split_at(native.before.len());
     let server = NativeServer {
         installation,
         program: programs[0].path.clone(),
-        before: programs[1..].iter().map(|program| program.path.clone()).collect(),
+        operator: operator.iter().map(|program| program.path.clone()).collect(),
+        before: before.iter().map(|program| program.path.clone()).collect(),
         fails_on_panic: native.fails_on_panic,
         coverage: None,
     };

@@ -4,6 +4,7 @@
 //!
 //! | module | asks |
 //! |---|---|
+//! | `setup.rs` | for the setup of a new cluster |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `operations.rs` | for each kind of read and write again, through each node |
@@ -14,11 +15,13 @@ mod failed_disks;
 mod operations;
 mod promises;
 mod read_back;
+mod setup;
 
 pub(super) use promises::Breach;
 
-use super::operator::{ask_last, knowledge, operate, poll, reachable};
+use super::operator::{ask_last, knowledge, obstacles, operate, page, poll, reachable};
 use crate::client::append;
+use crate::commands::{CommandLog, Occasion};
 use crate::knowledge::{Knowledge, Standing};
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, Task, bytes};
@@ -148,8 +151,8 @@ impl<'r, 's> Service<'r, 's> {
 
     /// Waits until the cluster is set up and takes a write.
     pub(super) fn await_write(&mut self) -> Result<Probe, Outage> {
-        if !knowledge(self.driver).is_set_up && self.server.offer.offers(ClientOperation::Setup) {
-            self.retry_on_any(|service, node| service.attempt(Job::Setup, node))?;
+        if !knowledge(self.driver).is_set_up {
+            self.set_up()?;
         }
         knowledge(self.driver).is_set_up = true;
 
@@ -309,6 +312,9 @@ impl<'r, 's> Service<'r, 's> {
 
     /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
     fn ping(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
+        // The status of a command does not say whether the server has answered.
+        let can_poll = self.server.offer.offers(ClientOperation::Leader)
+            && !self.server.server.has_command(&Occasion::Leader);
         Ok(match self.ask(probe.read.clone(), node)? {
             // A node may answer such a read before it has joined the cluster.
             Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {
@@ -318,7 +324,7 @@ impl<'r, 's> Service<'r, 's> {
             Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::State) => {
                 self.attempt(Job::State, node)?.map(drop)
             }
-            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::Leader) => {
+            Reply::NoEffect(_) if can_poll => {
                 let reply =
                     poll(self.driver, &[node], self.limit)?.remove(&node).unwrap_or_else(Reply::timeout);
                 Attempt::from(reply).map(drop)
@@ -369,18 +375,21 @@ impl<'r, 's> Service<'r, 's> {
 /// no longer than the run.
 pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
     let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
-    server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off)
+    let for_commands = server.server.time_for(&Occasion::AfterStart);
+    server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off).plus(for_commands)
 }
 
 /// Leaves the run without a verdict if the cluster may fail to serve because a node has missed a system call,
-/// or cannot start at all. `error` is the last one of the client.
+/// cannot start at all, or is held up by its table. `error` is the last one of the client.
 pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
+    let of_table = doubt_table(driver);
     let known = knowledge(driver);
-    let (node, mut why) = match (known.missed_calls.last(), &known.false_start) {
-        (Some((node, call)), _) => {
+    let (node, mut why) = match (known.missed_calls.last(), &known.false_start, &of_table) {
+        (_, None, Some((node, why))) => (node, why.clone()),
+        (Some((node, call)), ..) => {
             (node, format!("Seaworthy has refused it `{call}`, and the cluster does not serve"))
         }
-        (None, Some((node, death))) => {
+        (None, Some((node, death)), _) => {
             (node, format!("{death}; it ended at its first start, and the cluster has never served"))
         }
         _ => return,
@@ -391,6 +400,15 @@ pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
 
     let doubt = (*node, why);
     driver.sim.notebook_mut::<Notebook>().unsupported.get_or_insert(doubt);
+}
+
+/// Returns a node on which the table's `operator` may be the cause of an outage, and why.
+fn doubt_table(driver: &mut Driver<'_>) -> Option<(ProcessId, String)> {
+    if let Some((node, _)) = &page::<CommandLog>(driver).open_setup {
+        return Some((*node, "the table's `setup` has not succeeded".into()));
+    }
+    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_doubtful)?;
+    Some((node, format!("{}; the cluster does not serve", obstacle.text)))
 }
 
 const fn half_as_long_again(span: Span) -> Span {

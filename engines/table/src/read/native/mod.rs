@@ -1,12 +1,14 @@
 //! Reads the keys that only a server with a `program` has. It looks at no other file.
 
+mod operator;
+
 use super::{Keys, entries, limit, list, template};
 use crate::values::{SpannedError, Text, Value, expected, string};
 use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 10] = [
+const KEYS: [&str; 11] = [
     "client",
     "before",
     "folders",
@@ -17,6 +19,7 @@ const KEYS: [&str; 10] = [
     "working_directory",
     "client_root",
     "client_venv",
+    "operator",
 ];
 
 /// The most commands of `before`, and the most folders in a list.
@@ -36,6 +39,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
     Ok(Some(NativeTable {
         program: path(program)?,
         before: keys.get("before").map(commands).transpose()?.unwrap_or_default(),
+        operator: keys.get("operator").map(operator::read).transpose()?.unwrap_or_default(),
         folders: keys.get("folders").map(folders).transpose()?.unwrap_or_default(),
         client: keys.get("client").map(client).transpose()?,
         client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),

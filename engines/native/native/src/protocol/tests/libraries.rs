@@ -36,7 +36,9 @@ impl Client {
         let mut process =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let output = BufReader::new(process.stdout.take().unwrap());
-        Self { process, output, conversation: Conversation::begin(&[ProcessId(4)], &["ann"]), last_number: 0 }
+        let settings = NamedTexts::from([("mode".into(), "fast".into())]);
+        let conversation = Conversation::begin(&[ProcessId(4)], &["ann"], &settings);
+        Self { process, output, conversation, last_number: 0 }
     }
 
     fn send(&mut self, task: &Task) -> u64 {
@@ -79,6 +81,7 @@ fn check_probe(command: &mut Command) {
     let description = ClientDescription {
         operations: ClientOperation::ALL.into_iter().filter(|it| !of_models.contains(it)).collect(),
         invariants: Vec::new(),
+        settings: Vec::new(),
         administration: vec!["compact".into()],
         can_join: true,
         can_remove: true,

@@ -1,0 +1,64 @@
+//! Sets a new cluster up: waits for the commands of the table's `setup`, and then runs the client's.
+
+use super::{Attempt, Outage, Service};
+use crate::cluster::operator::{operate, page};
+use crate::commands::{CommandLog, Occasion, first_and_last};
+use crate::task::{Job, Reply, Task};
+use seaworthy_node::ClientOperation;
+use sim_core::Span;
+
+impl Service<'_, '_> {
+    pub(super) fn set_up(&mut self) -> Result<(), Outage> {
+        let for_commands = self.server.server.time_for(&Occasion::Setup);
+        self.with_more_patience(for_commands, Self::await_commands)?;
+        if !self.server.offer.offers(ClientOperation::Setup) {
+            return Ok(());
+        }
+
+        let Some(limit) = self.server.setup_limit else {
+            return self.retry_on_any(|service, node| service.attempt(Job::Setup, node)).map(drop);
+        };
+        // Each node may drop a request in silence before the cluster has a leader.
+        let limit = limit.max(self.limit);
+        let for_round = limit.times(self.candidates.len() as u64);
+        self.with_more_patience(for_round, |service| service.set_up_through_client(limit))
+    }
+
+    fn with_more_patience<T>(&mut self, more: Span, wait: impl FnOnce(&mut Self) -> T) -> T {
+        let usual = self.patience;
+        self.patience = usual.plus(more);
+        let result = wait(self);
+        self.patience = usual;
+        result
+    }
+
+    fn await_commands(&mut self) -> Result<(), Outage> {
+        self.retry(None, |service| {
+            let log = page::<CommandLog>(service.driver);
+            let Some((node, setup)) = &log.open_setup else { return Ok(Attempt::Served(())) };
+            // The setup may depend on the start of its node, or on its `after_start`.
+            let other = log.obstacles.get(node).map(|it| format!("; {}", it.text)).unwrap_or_default();
+            Ok(Attempt::Failed(format!("{}{other}", setup.text)))
+        })
+    }
+
+    fn set_up_through_client(&mut self, limit: Span) -> Result<(), Outage> {
+        self.last_operation = Some(Job::Setup.name().into());
+        let mut first: Option<String> = None;
+        let result = self.retry_on_any(|service, node| {
+            let reply = operate(service.driver, Task::new(Job::Setup, node, limit))?;
+            // Every server refuses connections at first, which explains nothing.
+            if let Reply::NoEffect(error) | Reply::Unknown(error) = &reply {
+                first.get_or_insert_with(|| error.clone());
+            }
+            Ok(Attempt::from(reply).map(drop))
+        });
+
+        match (result, first) {
+            (Err(Outage::Unserved { node, error }), Some(first)) => {
+                Err(Outage::Unserved { node, error: first_and_last(&first, &error) })
+            }
+            (result, _) => result,
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! The commands of a table's `operator`: when each one runs, and what a run has learnt from them.
+//!
+//! Commands belong to a table, and their outputs to the cluster. The cluster gives a node an [`Order`]
+//! directly, and the reply comes back through the [`CommandLog`], so no fault of the network hits either.
+
+use crate::task::{Job, Reply};
+use core::fmt;
+use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_text::escaped;
+use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::{ProcessId, Span, VirtualTime};
+use std::collections::BTreeMap;
+
+/// Texts by their names: the outputs of commands, or the values of settings.
+pub type NamedTexts = BTreeMap<String, String>;
+
+/// When a command runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Occasion {
+    /// Once for a new cluster, on its first founder.
+    Setup,
+    /// After each start of each node.
+    AfterStart,
+    /// When a step needs to know whether a node leads.
+    Leader,
+    /// For the administrative operation with this name, which may be `join` or `remove`.
+    Administer(String),
+}
+
+impl fmt::Display for Occasion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Setup => "setup",
+            Self::AfterStart => "after_start",
+            Self::Leader => "leader",
+            Self::Administer(name) => name.as_str(),
+        })
+    }
+}
+
+/// When a command runs, and what its end means.
+#[derive(Clone, Debug)]
+pub struct CommandRule {
+    /// When it runs.
+    pub occasion: Occasion,
+    /// The name under which its standard output is kept after a success.
+    pub output: Option<String>,
+    /// It has had no effect if it exits with an error, and has printed one of these texts.
+    pub no_effect: Vec<String>,
+    /// The time limit of an attempt of `setup` or `after_start`. Other commands have that of their task.
+    pub timeout: Span,
+}
+
+/// Asks a node to run the command for a task.
+#[derive(Clone, Debug)]
+pub(crate) struct Order {
+    pub(crate) occasion: Occasion,
+    pub(crate) subject: Option<ProcessId>,
+    pub(crate) deadline: VirtualTime,
+    /// The value of [`CommandLog::orders`] when it was given.
+    pub(crate) number: u64,
+}
+
+/// Why a node, its `setup` or its `after_start` does not get on.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Obstacle {
+    /// The words for it.
+    pub(crate) text: String,
+    pub(crate) first_error: Option<String>,
+    /// Whether the table or the simulator may be the cause, and not the server.
+    pub(crate) is_doubtful: bool,
+}
+
+/// The page of the run's notebook for commands.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CommandLog {
+    pub(crate) outputs: NamedTexts,
+    /// The occasions for which the cluster's table has commands.
+    pub(crate) offered: Vec<Occasion>,
+
+    /// The number of commands of `setup` that have succeeded.
+    pub(crate) setup_count: usize,
+    /// The node that must run the others, and why it has not. `None` once there are no others.
+    pub(crate) open_setup: Option<(ProcessId, Obstacle)>,
+    /// What holds up the latest start of each node, or its `after_start`.
+    pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
+    /// The names of the commands of `setup` and `after_start` that have ever succeeded.
+    pub(crate) succeeded: SmallSet<String>,
+    /// The refused calls despite which one of those has succeeded.
+    pub(crate) harmless_refusals: SmallSet<String>,
+
+    /// The number of orders for administrative operations, and the reply to the last one.
+    pub(crate) orders: u64,
+    pub(crate) reply: Option<Reply>,
+}
+
+pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
+    page(fx)
+}
+
+impl CommandLog {
+    /// Returns the occasion of the command that does a job, unless the client does it.
+    pub(crate) fn occasion_of(&self, job: &Job) -> Option<Occasion> {
+        let occasion = match job {
+            Job::Leader => Occasion::Leader,
+            Job::Administer { name, .. } => Occasion::Administer(name.clone()),
+            _ => return None,
+        };
+        self.offered.contains(&occasion).then_some(occasion)
+    }
+
+    /// Describes what the table may still hold up at the end of the run.
+    pub(crate) fn caveats(&self) -> Vec<String> {
+        let doubtful = self.obstacles.iter().filter(|(_, it)| it.is_doubtful);
+        doubtful.map(|(node, it)| format!("on node {node}, {}", escaped(&it.text))).collect()
+    }
+}
+
+/// Words the errors of something that was repeated. The first often explains the later ones.
+pub(crate) fn first_and_last(first: &str, last: &str) -> String {
+    if first == last { last.into() } else { format!("{last}; its first error: {first}") }
+}

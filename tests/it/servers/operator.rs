@@ -1,0 +1,169 @@
+//! The commands of a table's `operator`, and their outputs.
+
+use super::Project;
+
+const RUN: &str = "run story.json --seed 1 --view full";
+
+/// A store that serves only after a command has given it the key, at each start.
+const SEALED: &str = r#"program = 'sh'
+folders = ['store']
+files.start = """
+rm -f /tmp/key
+until [ -e /tmp/key ]; do sleep 1; done
+exec store serve /data on
+"""
+arguments = ['/start']
+"#;
+
+const INIT: &str = r#"files.secret = '{"keys": ["key"]}'
+operator.setup = [
+    { run = ['sh', '-c', 'mkdir /data/once && sync && sleep 4 && cat /secret'], output = 'init' },
+]
+operator.after_start = [['touch', '/tmp/{{ outputs.init.keys[0] }}']]"#;
+
+const RESTART: &str = r#""steps": [{ "crash": 0 }, { "restart": 0 }]"#;
+
+/// Returns the scenario for one administrative operation.
+fn administer(name: &str) -> String {
+    format!(r#""steps": [{{ "administer": {{ "operation": "{name}", "nodes": 0, "within": "2s" }} }}]"#)
+}
+
+#[test]
+fn the_output_of_a_slow_setup_survives_a_crash_and_the_run_repeats() {
+    let project = Project::new("operator-sealed", &format!("{SEALED}{INIT}"));
+    project.write_scenario(RESTART);
+
+    let output = project.ends(RUN, 0, &[]);
+    assert_eq!(output.matches("`setup` has succeeded").count(), 1, "{output}");
+    assert_eq!(output.matches("`after_start` has succeeded").count(), 2, "{output}");
+    assert_eq!(project.ends(RUN, 0, &[]), output);
+    // The later seeds begin with a copy of the start.
+    project.ends("run story.json --seeds 0..3", 0, &[]);
+}
+
+#[test]
+fn a_fault_that_loses_the_secret_of_the_setup_is_no_failure() {
+    let project = Project::new("operator-lost", &format!("{SEALED}{INIT}"));
+    project.write_scenario(
+        r#""program": { "while_forming": true },
+        "steps": [{ "sleep": "2s" }, { "kill": 0 }, { "restart": 0 }]"#,
+    );
+    project.ends("run story.json", 0, &["interrupted a `setup`"]);
+}
+
+#[test]
+fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
+    let script = "[ -e /tmp/once ] && exit 8; : > /tmp/once; echo no quorum >&2; exit 7";
+    let keys = format!("operator.setup = [{{ run = ['sh', '-c', '{script}'], timeout = '1s' }}]");
+    let project = Project::new("operator-broken", &keys);
+    project.write_scenario(RESTART);
+    project.ends("run story.json", 3, &["status 8; its first error: exit with status 7: no quorum"]);
+}
+
+#[test]
+fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
+    let project = Project::new("operator-outage", "");
+    project.write_scenario(RESTART);
+    for (script, code) in [("exit 5", 3), (r#"{{ "exit 5" if restart else ": > /tmp/key" }}"#, 1)] {
+        project.set(&format!(
+            "{SEALED}operator.after_start = [{{ run = ['sh', '-c', '{script}'], timeout = '1s' }}]"
+        ));
+        project.ends("run story.json", code, &["command 1 of `after_start` fails: exit with status 5"]);
+    }
+}
+
+#[test]
+fn a_node_waits_for_the_output_that_its_start_reads() {
+    let keys = r#"operator.setup = [{ run = ['echo', 'token'], output = 'mode' }]
+arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;
+    let project = Project::new("operator-token", keys);
+    project.write("story.json", r#"{ "name": "story", "nodes": 2, "steps": [{ "sleep": "1s" }] }"#);
+    project.ends("run story.json", 3, &["unknown mode token"]);
+}
+
+#[test]
+fn a_command_shares_the_node_but_cannot_fail_it_and_dies_with_its_children() {
+    let keys = r#"environment.LOG = '/data/log'
+operator.leader = ['sh', '-c', 'test -s "$LOG"']
+operator.administer.crash = ['sh', '-c', 'kill -SEGV $$']
+operator.administer.hang = ['sh', '-c', '(sleep 2; : > /tmp/late) & store raw']
+operator.administer.look = ['test', '!', '-e', '/tmp/late']"#;
+    let project = Project::new("operator-ends", keys);
+    project.write_scenario(
+        r#""steps": [
+            { "administer": { "operation": "crash", "nodes": "leader", "may_fail": true } },
+            { "administer": { "operation": "hang", "nodes": 0, "within": "1s", "may_fail": true } },
+            { "sleep": "3s" },
+            { "administer": { "operation": "look", "nodes": 0 } }
+        ]"#,
+    );
+    let run = || project.ends(RUN, 0, &["ended by SIGSEGV", "killed at its time limit"]);
+    assert_eq!(run(), run());
+}
+
+#[test]
+fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
+    let project = Project::new("operator-join", "");
+    project.write(
+        "story.json",
+        r#"{ "name": "story", "nodes": 2, "members": { "voters": [0] }, "steps": [
+            { "administer": { "operation": "join", "nodes": 1, "within": "1s", "may_fail": true } },
+            { "administer": { "operation": "join", "nodes": 1, "within": "1s" } }
+        ] }"#,
+    );
+    let run = "['sh', '-c', 'echo busy for {{ subject.host }}; exit 1']";
+    for (text, expected) in
+        [("busy", "`join` failed: exit with status 1: busy for node1"), ("idle", "may still be a member")]
+    {
+        project.set(&format!("operator.join = {{ run = {run}, no_effect = '{text}' }}"));
+        project.ends("run story.json", 1, &[expected]);
+    }
+}
+
+#[test]
+fn a_shutdown_kills_the_commands_of_its_node() {
+    let project = Project::new("operator-shutdown", "operator.after_start = [['sleep', '20']]");
+    project.write_scenario(r#""steps": [{ "sleep": "1s" }, { "shutdown": 0 }]"#);
+    project.ends(RUN, 0, &["killed at the shutdown"]);
+}
+
+#[test]
+fn an_output_has_a_limit() {
+    let keys = "operator.administer.dump = { run = ['head', '-c', '65537', '/dev/zero'], output = 'all' }";
+    let project = Project::new("operator-limit", keys);
+    project.write_scenario(&administer("dump"));
+    project.ends("run story.json", 3, &["the output `all` has more than 65536 bytes"]);
+}
+
+#[test]
+fn a_setting_that_a_command_reads_is_used() {
+    let keys = "settings.a = [1, 2]\noperator.administer.check = ['test', '{{ settings.a }}', '=', '2']";
+    let project = Project::new("operator-setting", keys);
+    project.ends("check-node --skip start,write,clients,restart", 0, &["PASS settings"]);
+    project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": 2 }} }}, {}"#, administer("check")));
+    assert!(!project.ends("run story.json", 0, &[]).contains("has no effect"));
+}
+
+#[test]
+fn a_wrong_operator_is_refused() {
+    let project = Project::new("operator-mistakes", "");
+    project.write_scenario(RESTART);
+    project.write(
+        "client.sh",
+        r#"echo '{"protocol":1,"operations":["put","get","leader"],"settings":["a"]}'; cat > /dev/null"#,
+    );
+    for (keys, expected) in [
+        ("operator.start = []", "unknown key `start`"),
+        ("operator.setup = [{ output = 'a' }]", "has no `run`"),
+        ("operator.setup = [['echo', '{{ outputs.a }}']]", "undefined output `a`"),
+        ("operator.leader = ['echo', '{{ subject.ip }}']", "undefined variable `subject`"),
+        ("operator.leader = { run = ['true'], output = 'a' }", "only its status counts"),
+        ("operator.remove = { run = ['true'], no_effect = '' }", "expected a text"),
+        ("operator.administer.join = ['true']", "is a key of `operator`"),
+        ("client = ['sh', 'client.sh']\noperator.leader = ['true']", "has `leader`, and so has the table's"),
+        ("client = ['sh', 'client.sh']", "reads the setting `a`"),
+    ] {
+        project.set(keys);
+        project.ends("run story.json", 3, &[expected]);
+    }
+}
