@@ -78,6 +78,8 @@ type Client[C any] struct {
 	Deduplicates bool
 	// ValueMax is the most bytes in a value. If it is set, some runs write large values.
 	ValueMax int
+	// Settings names the settings of the table that the client reads with [Setting]. The Go engine ignores it.
+	Settings []string
 
 	// Watch reports the changes of all keys, or the entries of the log, in order and without gaps. It may begin anywhere, and has
 	// no time limit. When it returns, a new watch begins.

@@ -37,6 +37,7 @@ type (
 		Allowed              bool
 		Reads                []string
 		Conditions, Writes   map[string]string
+		Settings, Outputs    map[string]string
 	}
 	message map[string]any
 )
@@ -101,9 +102,15 @@ func emit(m message) {
 func serve[C any](c Client[C]) {
 	connections := &pool[C]{client: &c, open: map[route]*connection[C]{}}
 	handle = func(r request) {
+		if r.Outputs != nil {
+			outputsLock.Lock()
+			outputs = r.Outputs
+			outputsLock.Unlock()
+		}
 		if r.Operation == "hello" {
 			founders = r.Founders
 			users = r.Users
+			settings = r.Settings
 			c.describe()
 		} else {
 			go c.runWithinLimit(r.task(), connections)
@@ -160,7 +167,7 @@ func (c *Client[C]) describe() {
 		}
 	}
 
-	emit(message{
+	description := message{
 		"protocol":     protocol,
 		"operations":   operations,
 		"administer":   slices.Sorted(maps.Keys(c.Administer)),
@@ -169,7 +176,11 @@ func (c *Client[C]) describe() {
 		"redelivers":   c.Redelivers,
 		"deduplicates": c.Deduplicates,
 		"value_max":    max(c.ValueMax, 0),
-	})
+	}
+	if len(c.Settings) > 0 {
+		description["settings"] = c.Settings
+	}
+	emit(description)
 }
 
 func reportEvent(task int, event Event) {

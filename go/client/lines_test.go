@@ -169,3 +169,22 @@ func TestACallThatBlocksIsAnsweredOnceAndLosesItsConnection(t *testing.T) {
 		{`{"task":2,"operation":"state","timeout_ms":9000}`, `{"result":"ok","task":2,"value":"2 1"}`},
 	})
 }
+
+func TestAClientGetsSettingsAndKeepsOutputs(t *testing.T) {
+	outputs = nil
+	get := func(_ context.Context, _ int, key string) (string, error) {
+		text, err := Output(key)
+		return Setting("mode") + text, err
+	}
+
+	converse(t, Client[int]{Connect: connect, Get: get, Settings: []string{"mode"}}, [][]string{
+		{
+			`{"operation":"hello","protocol":1,"settings":{"mode":"fast"}}`,
+			`{"administer":null,"consecutive":false,"deduplicates":false,"operations":["get"],` +
+				`"protocol":1,"redelivers":false,"settings":["mode"],"stale_reads":false,"value_max":0}`,
+		},
+		{`{"task":1,"operation":"get","key":"a"}`, `{"error":"there is no output ` + "`a`" + ` so far","result":"unknown","task":1}`},
+		{`{"task":2,"operation":"get","key":"a","outputs":{"a":"7"}}`, `{"result":"ok","task":2,"value":"fast7"}`},
+		{`{"task":3,"operation":"get","key":"a"}`, `{"result":"ok","task":3,"value":"fast7"}`},
+	})
+}

@@ -92,6 +92,8 @@ class Node:
 
 _founders: list[Node] = []
 _users: list[str] = []
+_settings: dict[str, str] = {}
+_outputs: dict[str, str] = {}
 
 # The task that each thread works on, with its deadline and its revision.
 _current = _thread._local()
@@ -108,6 +110,19 @@ def founders() -> list[Node]:
 def users() -> list[str]:
     """Returns the users that `setup` must create, without their permission. Only a run that uses `permit` has any."""
     return list(_users)
+
+
+def setting(name: str) -> str:
+    """Returns the value of a setting at the beginning of the run, as a text such as "false" or "64"."""
+    assert name in _settings, f"pass `{name}` in the `settings` of `serve`, and read it only in an operation"
+    return _settings[name]
+
+
+def output(name: str) -> str:
+    """Returns what a command of the table's `operator` has printed, or raises `LookupError` if none has so far."""
+    if name not in _outputs:
+        raise LookupError(f"there is no output `{name}` so far")
+    return _outputs[name]
 
 
 def write_id() -> str:
@@ -154,12 +169,14 @@ def serve(
     redelivers: bool = False,
     deduplicates: bool = False,
     value_max: int = 0,
+    settings: list[str] | None = None,
 ) -> None:
     """Runs the client until its standard input ends.
 
     `stale_reads` says that a read may return an old state, and `consecutive` that positions or revisions rise by one.
     `redelivers` says that a watch of the log may repeat entries, and `deduplicates` that the server executes a write only once
     for each `write_id()`. With `value_max`, some runs write values of up to that many bytes.
+    `settings` names those that the client reads with `setting`.
     """
     # Whatever else the program prints goes to its log, and cannot get into a message.
     global _output
@@ -170,6 +187,7 @@ def serve(
     hello = json.loads(sys.stdin.buffer.readline())
     _founders.extend(map(Node, hello["founders"]))
     _users.extend(hello.get("users", []))
+    _settings.update(hello.get("settings", {}))
     _emit({
         "protocol": PROTOCOL,
         "operations": [name for name in OPERATIONS if hasattr(connection, name)],
@@ -179,6 +197,7 @@ def serve(
         "redelivers": redelivers,
         "deduplicates": deduplicates,
         "value_max": value_max,
+        **({"settings": settings} if settings else {}),
     })
     _thread.start_new_thread(_watchdog.run, ())
     _Workers(connection).work()
@@ -280,12 +299,15 @@ class _Workers:
     def next_task(self) -> Json | None:
         with self.reading:
             line = sys.stdin.buffer.readline()
+            task: Json | None = json.loads(line) if line else None
+            if task:
+                _outputs.update(task.get("outputs", {}))
         with self.lock:
             if self.idle == 1:
                 _thread.start_new_thread(self.work, ())
             else:
                 self.idle -= 1
-        return json.loads(line) if line else None
+        return task
 
     def run(self, task: Json) -> tuple[Json, Any]:
         """Returns the result of a task, and its connection if it has got one."""

@@ -40,6 +40,7 @@ impl<C: 'static> Client<C> {
             redelivers: false,
             deduplicates: false,
             value_max: 0,
+            settings: Vec::new(),
         };
         Self { offer }
     }
@@ -75,6 +76,12 @@ impl<C: 'static> Client<C> {
     /// Lets some runs write values of up to this many bytes.
     pub fn value_max(mut self, bytes: usize) -> Self {
         self.offer.value_max = bytes;
+        self
+    }
+
+    /// Declares the settings of the table that the client reads with [`setting`](crate::setting).
+    pub fn settings<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
+        self.offer.settings = names.into_iter().map(String::from).collect();
         self
     }
 

@@ -53,7 +53,7 @@ pub use client::{Client, Found};
 pub use connections::NoEffect;
 pub use executor::block_on;
 pub use protocol::{Node, Transaction, expect};
-pub use serve::{founders, users};
+pub use serve::{founders, output, setting, users};
 pub use task::{revision, time_left, write_id};
 pub use watcher::Watcher;
 

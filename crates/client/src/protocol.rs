@@ -47,6 +47,8 @@ pub(crate) struct Hello {
     pub(crate) founders: Vec<Node>,
     #[serde(default)]
     pub(crate) users: Vec<String>,
+    #[serde(default)]
+    pub(crate) settings: BTreeMap<String, String>,
 }
 
 /// A task as the simulator writes it, with the fields of all operations.
@@ -57,6 +59,7 @@ pub(crate) struct Request {
     pub(crate) node: Node,
     pub(crate) timeout_ms: u64,
     pub(crate) id: Option<String>,
+    pub(crate) outputs: Option<BTreeMap<String, String>>,
     #[serde(alias = "prefix")]
     key: Option<String>,
     value: Option<String>,

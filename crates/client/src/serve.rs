@@ -10,13 +10,14 @@ use std::collections::BTreeMap;
 use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 
 /// A client needs both operations of one of these pairs.
 const PAIRS: [[&str; 2]; 4] = [["put", "get"], ["append", "read"], ["publish", "read"], ["execute", "ping"]];
 
 static HELLO: OnceLock<Hello> = OnceLock::new();
+static OUTPUTS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 
 /// Returns the nodes with which the cluster begins.
 ///
@@ -34,6 +35,24 @@ pub fn founders() -> &'static [Node] {
 #[track_caller]
 pub fn users() -> &'static [String] {
     &HELLO.get().expect("only operations ask for the users").users
+}
+
+/// Returns the value of a setting at the beginning of the run, as a text such as `"false"` or `"64"`.
+///
+/// # Panics
+/// Before the first operation, or unless the client [declares](crate::Client::settings) the setting.
+#[track_caller]
+pub fn setting(name: &str) -> &'static str {
+    let Some(value) = HELLO.get().expect("only operations ask for settings").settings.get(name) else {
+        panic!("the client reads the setting `{name}`: declare it with `Client::settings`")
+    };
+    value
+}
+
+/// Returns what a command of the table's `operator` has printed, or an error if none has so far.
+pub fn output(name: &str) -> Result<String> {
+    let outputs = OUTPUTS.lock().unwrap_or_else(PoisonError::into_inner);
+    outputs.get(name).cloned().ok_or_else(|| format!("there is no output `{name}` so far").into())
 }
 
 /// The further fields of a success, or a failure.
@@ -63,6 +82,7 @@ pub(crate) struct Offer<C> {
     pub(crate) redelivers: bool,
     pub(crate) deduplicates: bool,
     pub(crate) value_max: usize,
+    pub(crate) settings: Vec<String>,
 }
 
 impl<C> Offer<C> {
@@ -102,7 +122,11 @@ impl<C> Offer<C> {
         let input = events.take_input(context.waker());
         for line in input.lines {
             if HELLO.get().is_some() {
-                tasks.push(Box::pin(self.run(Arc::clone(events), parse(&line))));
+                let mut request: Request = parse(&line);
+                if let Some(outputs) = request.outputs.take() {
+                    *OUTPUTS.lock().unwrap_or_else(PoisonError::into_inner) = outputs;
+                }
+                tasks.push(Box::pin(self.run(Arc::clone(events), request)));
             } else {
                 HELLO.get_or_init(|| parse(&line));
                 self.description().emit();
@@ -118,7 +142,7 @@ impl<C> Offer<C> {
 
     fn description(&self) -> Message {
         let names = |handlers: &Handlers<C>| handlers.keys().cloned().collect::<Vec<_>>();
-        let message = Message::of("protocol", VERSION)
+        let mut message = Message::of("protocol", VERSION)
             .with("operations", names(&self.operations))
             .with("administer", names(&self.administration))
             .with("stale_reads", self.has_stale_reads)
@@ -126,6 +150,9 @@ impl<C> Offer<C> {
             .with("redelivers", self.redelivers)
             .with("deduplicates", self.deduplicates)
             .with("value_max", self.value_max);
+        if !self.settings.is_empty() {
+            message = message.with("settings", &self.settings);
+        }
         if self.invariants.is_empty() { message } else { message.with("invariants", names(&self.invariants)) }
     }
 

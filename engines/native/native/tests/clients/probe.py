@@ -9,9 +9,11 @@ from seaworthy_client import (
     NoEffect,
     expect,
     founders,
+    output,
     progress,
     revision,
     serve,
+    setting,
     time_left,
     users,
     write_id,
@@ -40,6 +42,8 @@ class Probe:
         revision(7)
 
     def get(self, key: str) -> str | None:
+        if key == "table":
+            return f"{setting('mode')} {output('token')}"
         return key or None
 
     def compare_and_swap(self, key: str, expected: str | None, value: str) -> str:
@@ -111,4 +115,4 @@ class Probe:
         expect(False, "sorted", 21)
 
 
-serve(Probe, stale_reads=True, deduplicates=True, value_max=500)
+serve(Probe, stale_reads=True, deduplicates=True, value_max=500, settings=["mode"])

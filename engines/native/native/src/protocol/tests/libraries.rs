@@ -81,7 +81,7 @@ fn check_probe(command: &mut Command) {
     let description = ClientDescription {
         operations: ClientOperation::ALL.into_iter().filter(|it| !of_models.contains(it)).collect(),
         invariants: Vec::new(),
-        settings: Vec::new(),
+        settings: vec!["mode".into()],
         administration: vec!["compact".into()],
         can_join: true,
         can_remove: true,
@@ -98,6 +98,7 @@ fn check_probe(command: &mut Command) {
     check_watch(&mut client);
     check_further_operations(&mut client);
     check_watch_from(&mut client);
+    check_settings_and_outputs(&mut client);
 
     client.send(&task(administer("compact", None)));
     let assertion = ClientOutput::Assertion { name: "sorted".into(), details: "21".into() };
@@ -108,6 +109,16 @@ fn check_probe(command: &mut Command) {
     client.send(&task(on_key("k", Action::Delete)));
     assert_eq!(client.next(), None);
     assert!(!client.process.wait().unwrap().success());
+}
+
+fn check_settings_and_outputs(client: &mut Client) {
+    let get = task(on_key("table", Action::Get));
+    assert!(matches!(client.reply(&get), Reply::Unknown(error) if error.contains("no output `token`")));
+
+    for token in ["a", "a", "b"] {
+        client.conversation.set_outputs(&NamedTexts::from([("token".into(), token.into())]));
+        assert_eq!(client.reply(&get), served(&[format!("fast {token}").as_str()], None));
+    }
 }
 
 fn check_successes(client: &mut Client) {

@@ -1,7 +1,8 @@
 //! A client with every operation and no server. `tests/clients/probe.py` is its twin.
 
 use seaworthy_client::{
-    Blocking, Client, Found, NoEffect, Node, block_on, expect, founders, revision, users, write_id,
+    Blocking, Client, Found, NoEffect, Node, block_on, expect, founders, output, revision, setting, users,
+    write_id,
 };
 use std::future::{pending, poll_fn};
 use std::io::{Write, stdout};
@@ -43,7 +44,12 @@ fn with_keys() -> Client<u64> {
         }
     })
     .get(async |_, key| {
-        let key = key.to_string();
+        let key = if key == "table" {
+            format!("{} {}", setting("mode"), output("token")?)
+        } else {
+            key.to_string()
+        };
+
         let echo = Blocking::connect(move || Ok(key)).await?;
         echo.call(|key| Ok(Some(key.clone()))).await
     })
@@ -104,5 +110,5 @@ fn the_probe_is_a_complete_client() {
             expect(false, "sorted", 21);
             Ok(())
         });
-    block_on(client.stale_reads(true).deduplicates(true).value_max(500).serve());
+    block_on(client.stale_reads(true).deduplicates(true).value_max(500).settings(["mode"]).serve());
 }
