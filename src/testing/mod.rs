@@ -43,6 +43,8 @@ mod replicas;
 #[cfg(feature = "servers")]
 mod server;
 #[cfg(feature = "servers")]
+mod server_operator;
+#[cfg(feature = "servers")]
 mod service;
 pub(crate) mod used_seeds;
 mod view;
@@ -55,6 +57,8 @@ pub use failure::FOLDER;
 pub use machine::{Machine, Model, Store};
 #[cfg(feature = "servers")]
 pub use server::{Server, ServerFile};
+#[cfg(feature = "servers")]
+pub use server_operator::{ServerCommand, ServerOperator};
 #[cfg(feature = "servers")]
 pub use service::{Service, ServiceModel};
 pub use sim_core::Span;

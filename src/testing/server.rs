@@ -264,7 +264,7 @@ impl Server {
         self.with("files", value)
     }
 
-    fn with(mut self, key: &str, value: String) -> Self {
+    pub(super) fn with(mut self, key: &str, value: String) -> Self {
         self.keys.insert(key.into(), value);
         self
     }
@@ -397,15 +397,18 @@ fn setting_value(value: impl Into<Value>) -> String {
     }
 }
 
-fn strings(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+pub(super) fn strings(texts: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     list(texts.into_iter().map(|text| toml_string(text.as_ref())))
 }
 
-fn list(values: impl IntoIterator<Item = impl Display>) -> String {
+pub(super) fn list(values: impl IntoIterator<Item = impl Display>) -> String {
     format!("[{}]", Vec::from_iter(values.into_iter().map(|value| value.to_string())).join(", "))
 }
 
-fn table<'a, T>(entries: impl IntoIterator<Item = (&'a str, T)>, write: impl Fn(T) -> String) -> String {
+pub(super) fn table<'a, T>(
+    entries: impl IntoIterator<Item = (&'a str, T)>,
+    write: impl Fn(T) -> String,
+) -> String {
     let entries = entries.into_iter().map(|(key, value)| format!("{} = {}", toml_string(key), write(value)));
     format!("{{ {} }}", Vec::from_iter(entries).join(", "))
 }

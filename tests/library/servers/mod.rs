@@ -4,6 +4,7 @@ mod describing;
 mod driving;
 mod keeping;
 mod mistakes;
+mod operating;
 #[expect(dead_code, reason = "it is a module only so that it is formatted and linted")]
 mod program;
 mod queue;

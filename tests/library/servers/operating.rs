@@ -1,0 +1,48 @@
+//! The commands of an operator, and what a client learns from its table.
+
+use super::{PROGRAM, server};
+use crate::support::{assert_has, failure, folder};
+use seaworthy::client::{Client, Node, block_on, output, setting, time_left};
+use seaworthy::prelude::*;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+/// Needs no server. Its setup always fails, and says what it has got.
+#[test]
+fn demanding_client() {
+    static ATTEMPTS: AtomicU32 = AtomicU32::new(0);
+
+    let client = Client::new(async |node: &Node| Ok(node.index)).settings(["token"]).setup(async |_| {
+        let attempt = ATTEMPTS.fetch_add(1, Ordering::SeqCst);
+        let token = output("token")?;
+        let verdict = if token == setting("token") { "right" } else { "wrong" };
+        Err(format!("attempt {attempt} has {} s and the {verdict} token", time_left()?.as_secs()).into())
+    });
+    block_on(client.put(async |_, _, _| Ok(())).get(async |_, _| Ok(None)).serve());
+}
+
+fn assert_gets_token(server: Server) {
+    let server = server.client(demanding_client).settings([("token", ["t0"])]);
+    let report = failure(|| drop(Cluster::builder().server(server).start()));
+    let in_one_line = Vec::from_iter(report.split_whitespace()).join(" ");
+    assert_has(&in_one_line, &["its first error: attempt 0 has 19 s and the right token"]);
+}
+
+#[test]
+fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
+    let operator = ServerOperator::new()
+        .after_start(ServerCommand::new(["echo", "{{ index }}"]).output("index").timeout(millis(500)))
+        .setup(ServerCommand::new(["echo", "t{{ outputs.index }}"]).output("token"))
+        .leader(["true"])
+        .join(ServerCommand::new(["echo", "{{ subject.ip }}"]).no_effect(["busy"]))
+        .remove(["echo", "{{ subject.id }}"])
+        .administer("compact", ["true"]);
+    assert_gets_token(server().operator(operator));
+}
+
+#[test]
+fn a_test_takes_the_operator_of_a_project() {
+    let file = folder("server-operator").join("seaworthy.toml");
+    let table = "[node.store.operator]\nsetup = [{ run = ['echo', 't0'], output = 'token' }]";
+    std::fs::write(&file, table).unwrap();
+    assert_gets_token(Server::from_project(file, "store").program(&*PROGRAM).arguments(["0"]).sizes([1]));
+}
