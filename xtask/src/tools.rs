@@ -140,6 +140,11 @@ pub(crate) fn conda(job: &Job, name: &str) -> Result<PathBuf> {
     provide(job, name, find, || conda_install(job, name))
 }
 
+/// Returns the directory with the programs of one version of a package of conda-forge.
+pub(crate) fn conda_programs(job: &Job, package: &str) -> Result<PathBuf> {
+    provide(job, package, || existing(prefix_of(package).join("bin")), || conda_install(job, package))
+}
+
 /// Returns the path of Go 1.26 or newer. Debian's is too old.
 pub(crate) fn go(job: &Job) -> Result<PathBuf> {
     const PACKAGE: &str = "go-nocgo=1.26";
