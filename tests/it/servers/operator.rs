@@ -58,6 +58,9 @@ fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
     let project = Project::new("operator-broken", &keys);
     project.write_scenario(RESTART);
     project.ends("run story.json", 3, &["status 8; its first error: exit with status 7: no quorum"]);
+
+    project.write_scenario(r#""program": { "while_forming": true }, "steps": [{ "sleep": "1s" }]"#);
+    project.ends("run story.json", 3, &["`setup` has not succeeded"]);
 }
 
 #[test]

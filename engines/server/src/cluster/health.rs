@@ -8,7 +8,7 @@ use seaworthy_checker::violation::Property;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::build::disks;
 use seaworthy_runner::internals::Driver;
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Scenario, Step};
 use sim_core::{Bandwidth, LinkQuality, ProcessId, Ratio, Span};
 
 /// A healthy link or disk is at least this many times faster than the shortest election timeout.
@@ -23,6 +23,17 @@ fn is_good_link(link: &LinkQuality, server: &ConnectedServer) -> bool {
         && link.corrupt == Ratio::ZERO
         && link.bandwidth == Bandwidth::UNLIMITED
         && link.latency.longest() <= delay_max(server)
+}
+
+/// Returns whether a scenario does more to a healthy cluster than to wait, to call it and to look at it.
+pub(super) fn may_have_faults(scenario: &Scenario, server: &ConnectedServer) -> bool {
+    let is_calm = |step: &Step| {
+        step.predicate().is_some()
+            || matches!(step, Step::Sleep(_) | Step::Call(_) | Step::StartClients(_) | Step::StopClients(_))
+    };
+    !begins_healthy(scenario, server)
+        || !scenario.down.is_empty()
+        || scenario.has_step(&|step| !is_calm(step))
 }
 
 /// Returns whether the links and disks are good enough from the start that the cluster must serve.

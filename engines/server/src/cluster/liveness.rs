@@ -5,6 +5,7 @@
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
 use super::damage;
+use super::health::may_have_faults;
 use super::operator::{knowledge, page, with_obstacle};
 use super::service::{Breach, Outage, Service, doubt_outage, patience};
 use crate::commands::CommandLog;
@@ -66,9 +67,9 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let found = read.and_then(|()| service.find_breach());
     let operation = service.last_operation;
 
-    // A run gets here with an open setup only if its cluster has formed under faults.
-    let has_lost_setup =
-        page::<CommandLog>(driver).open_setup.is_some() && knowledge(driver).false_start.is_none();
+    let has_lost_setup = page::<CommandLog>(driver).open_setup.is_some()
+        && knowledge(driver).false_start.is_none()
+        && may_have_faults(&driver.scenario, server);
 
     match found {
         Ok(None) if server.invariants.is_empty() => Ok(()),
