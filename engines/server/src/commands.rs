@@ -86,12 +86,14 @@ pub(crate) struct CommandLog {
     pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
     /// The names of the commands of `setup` and `after_start` that have ever succeeded.
     pub(crate) succeeded: SmallSet<String>,
-    /// The refused calls despite which one of those has succeeded.
+    /// The refused calls despite which a command has succeeded.
     pub(crate) harmless_refusals: SmallSet<String>,
 
     /// The number of orders for administrative operations, and the reply to the last one.
     pub(crate) orders: u64,
     pub(crate) reply: Option<Reply>,
+    /// The refused call that may have made a command of the current step fail.
+    pub(crate) missed_call: Option<String>,
 }
 
 pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
@@ -107,6 +109,11 @@ impl CommandLog {
             _ => return None,
         };
         self.offered.contains(&occasion).then_some(occasion)
+    }
+
+    /// Returns the last of these refused calls that no successful command has done without.
+    pub(crate) fn missed_among(&self, refusals: &[String]) -> Option<String> {
+        refusals.iter().rfind(|call| !self.harmless_refusals.contains(call.as_str())).cloned()
     }
 
     /// Describes what the table may still hold up at the end of the run.

@@ -206,8 +206,15 @@ impl Duties {
         if has_succeeded && let Some(name) = &rule.output {
             keep_output(name, &end.output, fx);
         }
+        let log = command_log(fx);
+        if has_succeeded {
+            log.harmless_refusals.extend(end.refusals.iter().cloned());
+        }
 
         if let Some(order) = &duty.order {
+            if rule.occasion != Occasion::Leader && order.number == log.orders {
+                log.missed_call = log.missed_among(&end.refusals);
+            }
             // No record has the error of a poll, and a broken command would look like a follower.
             if rule.occasion == Occasion::Leader
                 && !has_succeeded
@@ -218,7 +225,6 @@ impl Duties {
             let reply = self.reply_for(rule, end);
             self.reply(order, reply, fx);
         } else if has_succeeded {
-            command_log(fx).harmless_refusals.extend(end.refusals.iter().cloned());
             self.continue_series(duty.index, node, now, fx);
         } else {
             self.note_failure(duty.index, end, node, fx);
@@ -297,7 +303,7 @@ impl Duties {
         self.lines.push(format!("({name} has failed: {error})"));
 
         let log = command_log(fx);
-        let missed = end.refusals.iter().rfind(|call| !log.harmless_refusals.contains(call.as_str()));
+        let missed = log.missed_among(&end.refusals);
         let is_doubtful = missed.is_some() || end.signal.is_some() || !log.succeeded.contains(&name);
         let refusal = missed.map(|call| format!("; Seaworthy has refused it `{call}`")).unwrap_or_default();
 

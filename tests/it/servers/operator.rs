@@ -170,3 +170,13 @@ fn a_wrong_operator_is_refused() {
         project.ends("run story.json", 3, &[expected]);
     }
 }
+
+#[test]
+fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
+    let keys = "operator.administer.raw = ['store', 'raw']\noperator.administer.wrong = ['false']";
+    let project = Project::new("operator-refused", keys);
+    project.write_scenario(&administer("raw"));
+    project.ends("run story.json", 3, &["`raw` has failed after Seaworthy had refused it"]);
+    project.write_scenario(&administer("wrong"));
+    project.ends("run story.json", 1, &["`wrong` failed"]);
+}

@@ -4,7 +4,8 @@
 //! it need not serve, may exit, and blocks every later `join`.
 
 use super::damage;
-use super::operator::{ask_last, assign, knowledge, operate, reachable};
+use super::operator::{ask_last, assign, doubt, knowledge, operate, page, reachable};
+use crate::commands::CommandLog;
 use crate::knowledge::Standing;
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::StepRefusal;
@@ -33,6 +34,7 @@ impl Answered {
 pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
     let name = step.operation.as_str();
     let limit = step.within;
+    page::<CommandLog>(driver).missed_call = None;
     let task = Task::new(Job::Administer { name: name.into(), subject: None }, node, limit);
     let Answered { by, reply } = match name {
         ServerOffer::JOIN => add_server(driver, node, limit)?,
@@ -48,6 +50,10 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
     match reply {
         Reply::Served(_) => driver.result.add_effect(true),
         Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) if !step.may_fail => {
+            if let Some(call) = page::<CommandLog>(driver).missed_call.take() {
+                let why = format!("`{name}` has failed after Seaworthy had refused it `{call}`: {error}");
+                doubt(driver, by.unwrap_or(node), why);
+            }
             return Err(driver.impossible(format!("`{name}` failed: {}", escaped(&error))));
         }
         Reply::NoEffect(_) | Reply::Unconnected(_) => driver.result.add_effect(false),

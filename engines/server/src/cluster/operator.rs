@@ -59,6 +59,11 @@ pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
     }
 }
 
+/// Leaves the run without a verdict, because the table or the simulator may be the cause.
+pub(super) fn doubt(driver: &mut Driver<'_>, node: ProcessId, why: String) {
+    driver.sim.notebook_mut::<Notebook>().unsupported.get_or_insert((node, why));
+}
+
 /// Returns what holds up the nodes that run and must serve.
 pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
     let mut nodes = knowledge(driver).serving();

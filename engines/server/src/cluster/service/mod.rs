@@ -19,7 +19,7 @@ mod setup;
 
 pub(super) use promises::Breach;
 
-use super::operator::{ask_last, knowledge, obstacles, operate, page, poll, reachable};
+use super::operator::{ask_last, doubt, knowledge, obstacles, operate, page, poll, reachable};
 use crate::client::append;
 use crate::commands::{CommandLog, Occasion};
 use crate::knowledge::{Knowledge, Standing};
@@ -29,7 +29,6 @@ use attempt::Attempt;
 use core::ops::ControlFlow::{self, Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
-use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
 
@@ -398,8 +397,8 @@ pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
         why += &format!(": {error}");
     }
 
-    let doubt = (*node, why);
-    driver.sim.notebook_mut::<Notebook>().unsupported.get_or_insert(doubt);
+    let node = *node;
+    doubt(driver, node, why);
 }
 
 /// Returns a node on which the table's `operator` may be the cause of an outage, and why.
