@@ -278,7 +278,9 @@ impl Duties {
         } else {
             let id = fx.id();
             command_log(fx).obstacles.remove(&id);
-            self.plan(&rule.occasion, ordinal(index, node), node, now);
+            if !self.plan(&rule.occasion, ordinal(index, node), node, now) {
+                command_log(fx).ready.insert(id);
+            }
         }
     }
 

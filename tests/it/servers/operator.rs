@@ -125,8 +125,9 @@ fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
 
 #[test]
 fn a_shutdown_kills_the_commands_of_its_node() {
-    let project = Project::new("operator-shutdown", "operator.after_start = [['sleep', '20']]");
-    project.write_scenario(r#""steps": [{ "sleep": "1s" }, { "shutdown": 0 }]"#);
+    let project =
+        Project::new("operator-shutdown", "operator.after_start = [['sleep', '{{ 20 if restart else 0 }}']]");
+    project.write_scenario(r#""steps": [{ "reboot": 0 }, { "sleep": "1s" }, { "shutdown": 0 }]"#);
     project.ends(RUN, 0, &["killed at the shutdown"]);
 }
 
@@ -179,4 +180,16 @@ fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
     project.ends("run story.json", 3, &["`raw` has failed after Seaworthy had refused it"]);
     project.write_scenario(&administer("wrong"));
     project.ends("run story.json", 1, &["`wrong` failed"]);
+}
+
+#[test]
+fn the_steps_wait_for_the_commands_after_the_first_start() {
+    let look = "operator.administer.look = ['test', '-e', '/tmp/ready']";
+    let project =
+        Project::new("operator-ready", &format!("operator.after_start = [['touch', '/tmp/ready']]\n{look}"));
+    project.write_scenario(&administer("look"));
+    project.ends("run story.json", 0, &[]);
+
+    project.set(&format!("operator.after_start = [{{ run = ['false'], timeout = '1s' }}]\n{look}"));
+    project.ends("run story.json", 3, &["`after_start` has not succeeded", "exit with status 1"]);
 }

@@ -6,15 +6,18 @@
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
 use super::health::begins_healthy;
-use super::operator::{knowledge, known, page, start_invariants, with_obstacle};
+use super::operator::{doubt, knowledge, known, page, start_invariants, with_obstacle};
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::commands::{CommandLog, Obstacle, Occasion};
 use crate::knowledge::Standing;
 use crate::node::Forming;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_runner::Cluster;
+use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
+use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
 
@@ -56,7 +59,10 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
 
     if starting.len() * 2 > founders.voters.len() {
         let must_serve = starting.len() == founders.voters.len() && begins_healthy(&driver.scenario, server);
-        await_first_write(driver, server, starting, must_serve)?;
+        await_first_write(driver, server, starting.clone(), must_serve)?;
+        if must_serve && server.server.has_command(&Occasion::AfterStart) {
+            await_commands(driver, server, &starting)?;
+        }
     }
     if !server.invariants.is_empty() {
         start_invariants(driver, &server.invariants);
@@ -79,6 +85,25 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
         let text = "no command of `setup` has ended".to_string();
         log.open_setup = founder.map(|node| (node, Obstacle { text, ..Obstacle::default() }));
     }
+}
+
+/// Waits until `after_start` has succeeded on all these nodes. Their server may serve before that.
+fn await_commands(
+    driver: &mut Driver<'_>,
+    server: &ConnectedServer,
+    nodes: &[ProcessId],
+) -> Result<(), Halt> {
+    let late_node = |sim: &Cluster<'_>| {
+        let log = sim.notebook::<Notebook>()?.page::<CommandLog>()?;
+        nodes.iter().copied().find(|node| !log.ready.contains(node))
+    };
+    let within = patience(driver, server);
+    driver.await_state(within, &|sim| late_node(sim).is_none())?;
+
+    let Some(node) = late_node(&driver.sim) else { return Ok(()) };
+    let why = with_obstacle(driver, "the table's `after_start` has not succeeded".into());
+    doubt(driver, node, why.clone());
+    Err(driver.impossible(escaped(&why)))
 }
 
 /// Gives the clients the workload of this run, and starts it unless a step must do that.
