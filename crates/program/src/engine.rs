@@ -76,6 +76,8 @@ pub enum Output {
     Frame(Vec<u8>),
     /// It printed a line, here without its end.
     Line(String),
+    /// It printed too much, so the engine has shortened the last line or drops the next ones.
+    LogCut,
     /// The next frame comes from a call in this line, if its own code has made the call.
     At(Option<Frame>),
     /// These calls in its own code, innermost first, cause the next message, write or applied entry.

@@ -98,8 +98,6 @@ pub(crate) struct Knowledge {
     pub(crate) early_crashes: Vec<(ProcessId, Facts)>,
     /// The founders that a crash has stopped before the steps began.
     pub(crate) crashed_founders: SmallSet<ProcessId>,
-    /// Whether the records lack some of what a node has printed.
-    pub(crate) has_cut_log: bool,
     /// The number of writes that the operator has tried.
     pub(crate) probes: u64,
     /// The result of the operator's last task.

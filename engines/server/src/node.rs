@@ -186,13 +186,6 @@ impl ServerNode {
         missed.map(|(_, call)| call.clone())
     }
 
-    /// Notes that the records lack some of what a program has printed, unless it is a client.
-    pub fn note_cut_log(fx: Fx<'_, '_>) {
-        let process = fx.id().index();
-        let known = knowledge(fx);
-        known.has_cut_log |= process < known.standings.len();
-    }
-
     /// Adds a caveat about a panic that the process may survive.
     pub fn warn_of_panic(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
         let reason = message.strip_prefix("panic: ").unwrap_or(message);

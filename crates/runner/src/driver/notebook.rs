@@ -8,7 +8,7 @@ use crate::observers::{Cluster, all_nodes};
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts};
 use seaworthy_program::{PlannedStall, Stalls};
-use seaworthy_scenario::Jump;
+use seaworthy_scenario::{Jump, Scenario};
 use sim_core::ProcessId;
 
 /// Describes where a thread is to stall.
@@ -22,7 +22,7 @@ pub(crate) fn point(stall: &PlannedStall) -> String {
 }
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
-pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Caveat> {
+pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &Scenario) -> Vec<Caveat> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
     let mut caveats = Vec::new();
 
@@ -37,6 +37,9 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind) -> Vec<Cavea
     }
     for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
         caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
+    }
+    if let Some(what) = sim.observer().stats.lines.caveat(scenario, &notebook.cut_logs) {
+        caveats.push(Caveat::new(CaveatFacts::ServerProblem { what: what.to_string() }, &[]));
     }
     for path in notebook.written_back.iter().cloned() {
         caveats.push(Caveat::new(CaveatFacts::WrittenBack { path }, &[]));

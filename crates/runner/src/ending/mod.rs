@@ -217,7 +217,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let mut program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster);
+        let mut program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster, whole);
         let calls = kinds.cluster.calls(&sim);
         let untested = kinds.cluster.untested(&sim);
         let notebook = sim.notebook::<Notebook>();

@@ -2,8 +2,7 @@
 
 use crate::deaths::LastPanic;
 use seaworthy_checker::record::ProgramNote;
-use seaworthy_runner::adapter::program::Fx;
-use seaworthy_server::ServerNode;
+use seaworthy_runner::adapter::program::{Fx, note_cut_log};
 use sim_core::record::Capture;
 
 /// The most bytes of a line.
@@ -37,7 +36,7 @@ impl Log {
 
         self.count += 1;
         if self.count > LINES_MAX || (line.len() > LINE_MAX && without_colours(line).len() > LINE_MAX) {
-            ServerNode::note_cut_log(fx);
+            note_cut_log(fx);
         }
         if self.count <= LINES_MAX {
             fx.note(ProgramNote::Printed(text.into()).into());

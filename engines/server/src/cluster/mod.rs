@@ -202,10 +202,6 @@ impl ClusterKind for ThroughClients {
     }
 
     fn check_last(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        let reads_log = |step: &Step| step.predicate().is_some_and(seaworthy_fit::reads_lines);
-        if knowledge(driver).has_cut_log && driver.scenario.has_step(&reads_log) {
-            driver.warn("`printed` may have missed a text: a node has printed too much at once".to_string());
-        }
         start::check_early_crash(driver)
     }
 

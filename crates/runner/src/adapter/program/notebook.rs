@@ -8,7 +8,7 @@ use core::any::Any;
 use seaworthy_outcome::{CallLog, LoadedFiles};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -44,6 +44,8 @@ pub struct Notebook {
     pub repeater: Option<Repeater>,
     /// The messages with which programs have died. Any other panic in their processes is a bug of ours.
     pub(crate) deaths: BTreeSet<String>,
+    /// The processes that have printed more than their records hold.
+    pub(crate) cut_logs: SmallSet<ProcessId>,
     stalls: Vec<Stalls>,
     installs: SmallMap<ProcessId, Installs>,
     pages: Vec<Box<dyn Page>>,
@@ -80,6 +82,12 @@ impl Clone for Box<dyn Page> {
 /// Returns the page of the type `T` in the notebook of the run.
 pub fn page<'a, T: Any + Clone + Default + Send + Sync>(fx: Fx<'a, '_>) -> &'a mut T {
     fx.notebook::<Notebook>().page_mut()
+}
+
+/// Notes that the engine has shortened or dropped a line that this process has printed.
+pub fn note_cut_log(fx: Fx<'_, '_>) {
+    let process = fx.id();
+    fx.notebook::<Notebook>().cut_logs.insert(process);
 }
 
 impl Notebook {

@@ -4,9 +4,9 @@
 //! themselves. The newest ones are kept from the first mark on, or from the beginning if a step may ask for
 //! those. Other runs only count their lines.
 
-use seaworthy_scenario::{Predicate, PredicateError, Printed, Step};
+use seaworthy_scenario::{Predicate, PredicateError, Printed, Scenario, Step};
 use sim_core::ProcessId;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -123,6 +123,13 @@ impl PrintedLines {
         if found.is_some() || is_complete { Ok(found) } else { Err(PredicateError::ForgottenLines) }
     }
 
+    /// Returns a caveat if a step reads the lines, and a node is among the processes whose logs were `cut`.
+    pub(crate) fn caveat(&self, scenario: &Scenario, cut: &SmallSet<ProcessId>) -> Option<&'static str> {
+        let reads_lines = |step: &Step| step.predicate().is_some_and(seaworthy_fit::reads_lines);
+        let may_miss = cut.iter().any(|process| process.0 < self.nodes) && scenario.has_step(&reads_lines);
+        may_miss.then_some("`printed` may have missed a text: a node has printed too much at once")
+    }
+
     fn newest_first(&self, since: u64) -> impl Iterator<Item = &Line> {
         self.kept.iter().rev().take_while(move |line| line.number > since)
     }
@@ -135,8 +142,24 @@ impl PrintedLines {
 #[cfg(test)]
 mod tests {
     use super::{LINES_MAX, PrintedLines};
-    use seaworthy_scenario::{PredicateError, Printed};
+    use seaworthy_scenario::{PredicateError, Printed, Scenario};
     use sim_core::ProcessId;
+    use sim_core::small_map::SmallSet;
+
+    #[test]
+    fn a_cut_log_gives_a_caveat_only_if_it_belongs_to_a_node_and_a_step_reads_lines() {
+        let text = r#"{ "name": "reads", "nodes": 2, "steps": [{ "assert": { "printed": "leads" } }] }"#;
+        let reads = Scenario::parse("reads.json", text).unwrap();
+        let lines = PrintedLines::new(2, true);
+
+        let mut cut = SmallSet::default();
+        cut.insert(ProcessId(2));
+        assert_eq!(lines.caveat(&reads, &cut), None);
+
+        cut.insert(ProcessId(1));
+        assert!(lines.caveat(&reads, &cut).is_some());
+        assert_eq!(lines.caveat(&Scenario::new("empty", 2), &cut), None);
+    }
 
     #[test]
     fn a_line_that_is_no_longer_kept_is_an_error_unless_a_watch_has_seen_it() {

@@ -4,7 +4,7 @@ use super::{RunningProgram, StalledThread};
 use crate::frames::ToProgram;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_program::{Death, DeathKind, Frame, Input, Output, StallKind};
-use seaworthy_runner::adapter::program::{Fx, die};
+use seaworthy_runner::adapter::program::{Fx, die, note_cut_log};
 use seaworthy_server::stalls;
 
 /// The most steps per event. The simulator answers some frames at once, so a program could ask for ever.
@@ -59,6 +59,7 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
             Output::At(frame) => role.program().machine.files.at = frame,
             Output::Origin(frames) => role.on_origin(frames),
             Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
+            Output::LogCut => note_cut_log(fx),
             Output::Stalled { id, stall } => {
                 let program = role.program();
                 let until = program.machine.now().saturating_add(stall.span.nanos());

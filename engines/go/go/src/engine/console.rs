@@ -50,6 +50,11 @@ impl Console {
         self.lines += 1;
         if self.lines <= LINES_MAX {
             outputs.push(Output::Line(text(&self.last)));
+            if self.last.len() > LINE_MAX {
+                outputs.push(Output::LogCut);
+            }
+        } else if self.lines == LINES_MAX + 1 {
+            outputs.push(Output::LogCut);
         }
     }
 

@@ -153,10 +153,10 @@ fn printed_text_becomes_a_limited_number_of_lines() {
         [line("error"), line("one line"), frame, line("builtin 1"), line("\u{fffd}unfinished")]
     );
     node.ask("flood");
-    assert_eq!(node.outputs[0], line(&("é".repeat(LINE_MAX / 2) + "…")));
+    assert_eq!(node.outputs[..2], [line(&("é".repeat(LINE_MAX / 2) + "…")), Output::LogCut]);
     assert_eq!(
-        node.outputs[LINES_MAX - 1..],
-        [line("198"), line("(only the first 200 of 1001 lines are shown)")]
+        node.outputs[LINES_MAX..],
+        [line("198"), Output::LogCut, line("(only the first 200 of 1001 lines are shown)")]
     );
 }
 
