@@ -43,13 +43,13 @@ impl<'a> Conditions<'a> {
     /// Returns the server, the steps and the disk as printable lines.
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
-        [self.server(), self.steps(), vec![self.disk()]].concat()
+        [self.server(), self.steps(), vec![disk(self.run)]].concat()
     }
 
     /// Returns the lines without the steps, for a report that lists its events.
     #[must_use]
     pub fn lines_without_steps(&self) -> Vec<String> {
-        [self.server(), vec![self.disk()]].concat()
+        [self.server(), vec![disk(self.run)]].concat()
     }
 
     /// Returns the conditions as JSON.
@@ -146,32 +146,34 @@ impl<'a> Conditions<'a> {
         }
         lines
     }
+}
 
-    /// Describes the disks of this run. Only [`milder_disk`] says what other disks have shown.
-    fn disk(&self) -> String {
-        let power = match self.run.power_losses {
-            PowerLosses { count: 0, .. } if self.was_healed && !self.run.disk_faults.is_empty() => {
-                "no step cuts the power, but the last check does if a running node has had a disk error"
-            }
-            PowerLosses { count: 0, .. } => "no node loses power",
-            PowerLosses { without_journal: 0, leaves_zeros: true, .. } => {
-                "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
-                 that may be harsher than ext4 and XFS"
-            }
-            PowerLosses { without_journal: 0, .. } => {
-                "power is lost with an ordered journal and whole sectors, as on ext4 and XFS"
-            }
-            PowerLosses { tears_sector: true, .. } => {
-                "power is lost without an ordered journal, and a write tears inside a sector: harsher than \
-                 ext4 and XFS"
-            }
-            PowerLosses { .. } => "power is lost without an ordered journal: harsher than ext4 and XFS",
-        };
-
-        match &self.run.disk_faults[..] {
-            [] => format!("disk: {power}"),
-            faults => format!("disk: {}; {power}", faults.join(", ")),
+/// Describes the disks of a run. Only [`milder_disk`] says what other disks have shown.
+fn disk(run: &ServerRun) -> String {
+    let power = match run.power_losses {
+        PowerLosses { count: 0, .. } => "no node loses power",
+        PowerLosses { without_journal: 0, leaves_zeros: true, .. } => {
+            "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
+             that may be harsher than ext4 and XFS"
         }
+        PowerLosses { without_journal: 0, .. } => {
+            "power is lost with an ordered journal and whole sectors, as on ext4 and XFS"
+        }
+        PowerLosses { tears_sector: true, .. } => {
+            "power is lost without an ordered journal, and a write tears inside a sector: harsher than \
+             ext4 and XFS"
+        }
+        PowerLosses { .. } => "power is lost without an ordered journal: harsher than ext4 and XFS",
+    };
+    let cause = if run.power_losses.in_last_check {
+        "the last check cuts the power after a disk error; "
+    } else {
+        ""
+    };
+
+    match &run.disk_faults[..] {
+        [] => format!("disk: {cause}{power}"),
+        faults => format!("disk: {}; {cause}{power}", faults.join(", ")),
     }
 }
 

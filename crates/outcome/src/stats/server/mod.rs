@@ -58,4 +58,7 @@ pub struct PowerLosses {
     /// Whether one left a file that has grown without its data.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub leaves_zeros: bool,
+    /// Whether the liveness check caused one, on a node whose disk had failed.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub in_last_check: bool,
 }

@@ -11,7 +11,7 @@ use seaworthy_checker::record::{
 use seaworthy_scenario::Scenario;
 use seaworthy_text::escaped;
 use sim_core::disk::tree::Survival;
-use sim_core::record::MarkKind;
+use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{
     ClockChange, Fault, Interest, LinkQuality, PanicReport, ProcessId, Ratio, RecordKind, VirtualTime,
 };
@@ -38,6 +38,8 @@ pub struct ServerObserver {
     has_served: bool,
     /// Whether the liveness check has begun, whose changes heal the cluster.
     is_healing: bool,
+    /// Whether that check has announced its next crash, as it does for a node whose disk has failed.
+    is_crash_announced: bool,
     /// The ends of processes that their disks excuse, in words. Such an end may have another cause.
     pub excused_ends: BTreeSet<String>,
     /// The deaths of processes that nothing has excused.
@@ -143,6 +145,7 @@ impl ServerObserver {
     fn caption(&mut self, at: VirtualTime, kind: MarkKind, text: &str) {
         use MarkKind::{Check, FailedExpectation, Failure, Liveness, Waiver};
         self.is_healing |= kind == Liveness;
+        self.is_crash_announced = self.is_healing && kind == MarkKind::Fault(FaultKind::Crash);
         if self.is_healing || matches!(kind, MarkKind::Note | Check | Waiver | FailedExpectation | Failure) {
             return;
         }
@@ -207,14 +210,15 @@ impl ServerObserver {
     }
 
     fn lose_power(&mut self, node: ProcessId, kind: Kind) {
-        // The liveness check may stop a node that it leaves out.
-        if self.is_healing {
+        // The liveness check may also crash a node that it leaves out. Nothing reads that disk again.
+        if self.is_healing && !core::mem::take(&mut self.is_crash_announced) {
             return;
         }
 
-        let PowerLosses { count, without_journal, .. } = &mut self.run.power_losses;
+        let PowerLosses { count, without_journal, in_last_check, .. } = &mut self.run.power_losses;
         *count += 1;
         *without_journal += u64::from(!self.journaled.contains(&node));
+        *in_last_check |= self.is_healing;
         self.add(kind);
     }
 
@@ -223,7 +227,7 @@ impl ServerObserver {
         self.killed = None;
         // At time zero, faults set the cluster up. And `join` gives its node a new machine.
         let is_setup = at == VirtualTime::ZERO && self.mark.is_none();
-        let is_replacement = self.mark == Some(MarkKind::Action);
+        let is_replacement = !self.is_healing && self.mark == Some(MarkKind::Action);
 
         match fault {
             Fault::SetCrashMode { process, mode } if mode.journal.is_none() => {

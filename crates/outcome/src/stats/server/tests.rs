@@ -6,7 +6,7 @@ use seaworthy_checker::record::{
 };
 use seaworthy_scenario::Scenario;
 use sim_core::disk::tree::Survival;
-use sim_core::record::MarkKind;
+use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{Fault, InFlight, ProcessId};
 
 const NODE: ProcessId = ProcessId(0);
@@ -53,6 +53,21 @@ fn a_kill_a_loss_of_power_and_an_exit_are_told_apart() {
     assert!(faults(&[kill()]).is_empty(), "the node was down");
     assert!(faults(&[mark(MarkKind::Action), crash()]).is_empty(), "`join` replaces a machine");
     assert!(faults(&[mark(MarkKind::Liveness), kill(), crashed(None)]).is_empty());
+}
+
+#[test]
+fn a_loss_of_power_in_the_last_check_counts_only_after_a_disk_error() {
+    let crash = || injected(Fault::Crash { process: NODE });
+    let announcement = MarkKind::Fault(FaultKind::Crash);
+    let one = PowerLosses { count: 1, without_journal: 1, in_last_check: true, ..PowerLosses::default() };
+
+    for last_step in [MarkKind::Action, announcement] {
+        let mut records = vec![mark(last_step), mark(MarkKind::Liveness), crash()];
+        assert_eq!(observed(records.clone()).power_losses, PowerLosses::default());
+
+        records.extend([mark(announcement), crash(), crash()]);
+        assert_eq!(observed(records).power_losses, one);
+    }
 }
 
 #[test]
