@@ -60,6 +60,8 @@ pub struct StoppedProgram {
     pub file: Option<PathBuf>,
     /// The real folders that may have its libraries, besides those of the system.
     pub folders: Vec<PathBuf>,
+    /// The real folder of the image that its machine has in place of the real system, if any.
+    pub image: Option<PathBuf>,
     /// The addresses at which it can have breakpoints.
     pub code: Vec<Range<u64>>,
     /// Its auxiliary vector.

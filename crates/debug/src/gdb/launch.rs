@@ -23,7 +23,7 @@ use tempfile::TempDir;
 const SOCKET: &str = "socket";
 const OUTPUT: &str = "output";
 
-/// A program has a folder with this ending if its machine has an image in place of the real system.
+/// The folder of an image that holds separate debug information.
 const DEBUG_FILES: &str = "usr/lib/debug";
 
 /// What gdb must know before it connects. The last three give clearer errors than our refusals.
@@ -99,11 +99,11 @@ impl GdbCommand {
             command.args(["-iex", setting]);
         }
 
-        if let Some(debug_files) = stopped.folders.iter().find(|it| it.ends_with(DEBUG_FILES)) {
+        if let Some(image) = &stopped.image {
             // Below the image itself, gdb would follow absolute links to the real system. Our folder has no
             // libraries, so gdb takes them all from the search path.
             command.arg("-iex").arg(joined("set sysroot", folder.as_os_str()));
-            command.arg("-iex").arg(joined("set debug-file-directory", debug_files.as_os_str()));
+            command.arg("-iex").arg(joined("set debug-file-directory", image.join(DEBUG_FILES).as_os_str()));
         }
 
         let folders = Vec::from_iter(stopped.folders.iter().map(|folder| folder.as_os_str()));
@@ -162,5 +162,31 @@ impl Drop for Gdb {
         let _ = self.child.kill();
         let _ = self.child.wait();
         self.notice_end();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{GdbCommand, OUTPUT, StoppedProgram};
+
+    #[test]
+    fn only_an_image_replaces_the_debug_files_of_the_system() {
+        let arguments = |image: Option<&str>| {
+            let stopped = StoppedProgram {
+                file: None,
+                folders: vec!["/mounted/usr/lib/debug".into()],
+                image: image.map(Into::into),
+                code: Vec::new(),
+                auxiliary: Vec::new(),
+                threads: Vec::new(),
+                memory: Box::new(|_, _| 0),
+            };
+            let folder = tempfile::tempdir().unwrap();
+            let echo = GdbCommand { program: "echo".into(), options: Vec::new() };
+            echo.spawn(&stopped, folder.path(), false).unwrap().wait().unwrap();
+            std::fs::read_to_string(folder.path().join(OUTPUT)).unwrap()
+        };
+        assert!(arguments(Some("/image")).contains("set debug-file-directory /image/usr/lib/debug"));
+        assert!(!arguments(None).contains("debug-file-directory"));
     }
 }

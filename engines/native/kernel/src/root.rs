@@ -74,12 +74,10 @@ impl Root {
         Self { real, directories: [others, empty].concat() }
     }
 
-    /// Returns the real folders in which gdb finds its libraries, and then that of their debug information.
-    /// By that one, `gdb/launch.rs` of `seaworthy-debug` knows that the real system has the wrong files.
+    /// Returns the real folders in which gdb finds its libraries.
     pub(crate) fn folders_for_gdb(&self) -> Vec<PathBuf> {
         let existing = LIBRARIES.iter().filter_map(|path| self.real.join(path).canonicalize().ok());
-        let own = existing.filter(|folder| folder.starts_with(&self.real));
-        own.chain([self.real.join("usr/lib/debug")]).collect()
+        existing.filter(|folder| folder.starts_with(&self.real)).collect()
     }
 }
 

@@ -151,13 +151,14 @@ impl Traceable for Kernel {
         }
         folders.extend(self.setup.root.iter().flat_map(|root| root.folders_for_gdb()));
         folders.dedup();
+        let image = self.setup.root.as_ref().map(|root| root.real.clone());
 
         let threads = self.threads_in(task).map(|(id, thread)| stopped_thread(*id, thread)).collect();
         let code = space.regions.iter().filter(|it| it.is_fixed_code()).map(|it| it.range.clone()).collect();
         let auxiliary = process.auxiliary.clone();
         let replaced = self.breakpoints.replaced_bytes(process.space);
         space.lend_memory(replaced, |memory| {
-            look(StoppedProgram { file, folders, code, auxiliary, threads, memory })
+            look(StoppedProgram { file, folders, image, code, auxiliary, threads, memory })
         });
     }
 }
