@@ -126,6 +126,19 @@ impl Moments {
         self.all.entry(name).or_insert_with(|| Moment { kind, ..Moment::default() })
     }
 
+    /// Returns the names of the moments of these kinds.
+    pub(super) fn names_of(&self, kinds: &[Kind]) -> Vec<String> {
+        let chosen = self.all.iter().filter(|(_, moment)| kinds.contains(&moment.kind));
+        chosen.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Renames a moment. If the new name exists, the two moments are merged.
+    pub(super) fn rename(&mut self, old: &str, new: String) {
+        if let Some(moment) = self.all.remove(old) {
+            self.entry(new, moment.kind).merge(&moment);
+        }
+    }
+
     /// Returns the number of moments of each kind.
     pub(super) fn counts(&self) -> BTreeMap<Kind, usize> {
         let mut counts = BTreeMap::new();
@@ -165,7 +178,7 @@ impl Moment {
         self.tries.values().copied().fold(0, u64::saturating_add)
     }
 
-    pub(super) fn merge(&mut self, later: &Self) {
+    fn merge(&mut self, later: &Self) {
         add(&mut self.visits, later.visits);
         self.has_crash |= later.has_crash;
         self.has_error |= later.has_error;

@@ -141,3 +141,19 @@ fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
     assert_eq!(aiming.learned().all.len(), 4);
     assert_eq!(aiming.learned().all[&wide].visits, 2);
 }
+
+#[test]
+fn a_sync_loses_a_random_name_together_with_its_site() {
+    let sync = |path: &str| format!("sync 1 of a catch-up, on {path}");
+    for kind in [moments::Kind::Promise, moments::Kind::Stage] {
+        let mut run = Moments::default();
+        for (path, at) in [("/data/*", "s.c:4"), ("/data/Mscuyt", "s.c:4"), ("/data/snapshot", "s.c:9")] {
+            run.entry(site(path, at).to_string(), moments::Kind::Site).visits = 1;
+            run.entry(sync(path), kind).visits = 1;
+        }
+
+        survey::join_random_names(&mut run, &Moments::default());
+        assert_eq!(run.names_of(&[kind]), [sync("/data/*"), sync("/data/snapshot")]);
+        assert_eq!(run.all[&sync("/data/*")].visits, 2);
+    }
+}

@@ -18,6 +18,9 @@ use std::collections::BTreeMap;
 /// The cost of starting or copying a process.
 pub(super) const PROCESS_COST: u64 = 500;
 
+/// The text before the path in the name of a stage that is a sync.
+const BEFORE_PATH: &str = ", on ";
+
 /// A run that was made, with all that shows its moments.
 #[derive(Clone, Copy)]
 pub struct ObservedRun<'a> {
@@ -76,17 +79,27 @@ pub(super) fn survey(
 
 /// Joins each site with one that has a `*` in place of one of its words, here or among the `known` moments.
 /// Some random names look like words, and would otherwise be new and rare sites for ever.
+///
+/// The syncs of a stage follow the sites of their path. They have no source line, so their names alone cannot
+/// tell a random name from another file.
 pub(super) fn join_random_names(moments: &mut Moments, known: &Moments) {
-    let sites = moments.all.iter().filter(|(_, moment)| moment.kind == Kind::Site);
-    for name in Vec::from_iter(sites.map(|(name, _)| name.clone())) {
+    let mut joined_paths = BTreeMap::new();
+    for name in moments.names_of(&[Kind::Site]) {
         let Some((action, rest)) = name.split_once(" of ") else { continue };
         let (path, at) = rest.split_at(rest.rfind(" at ").unwrap_or(rest.len()));
-        let mut wider = shapes::wider_shapes(path).map(|path| format!("{action} of {path}{at}"));
+        let site = |path: &str| format!("{action} of {path}{at}");
+        let exists = |name: String| moments.all.contains_key(&name) || known.all.contains_key(&name);
 
-        if let Some(wider) = wider.find(|it| moments.all.contains_key(it) || known.all.contains_key(it))
-            && let Some(moment) = moments.all.remove(&name)
+        let Some(wider) = shapes::wider_shapes(path).find(|it| exists(site(it))) else { continue };
+        moments.rename(&name, site(&wider));
+        joined_paths.insert(path.to_string(), wider);
+    }
+
+    for name in moments.names_of(&[Kind::Promise, Kind::Stage]) {
+        if let Some((sync, path)) = name.split_once(BEFORE_PATH)
+            && let Some(wider) = joined_paths.get(path)
         {
-            moments.entry(wider, Kind::Site).merge(&moment);
+            moments.rename(&name, format!("{sync}{BEFORE_PATH}{wider}"));
         }
     }
 }

@@ -5,7 +5,7 @@
 //! the log and one from a snapshot.
 
 use super::shapes::masked;
-use super::{Survey, Visit, note_of};
+use super::{BEFORE_PATH, Survey, Visit, note_of};
 use crate::trials::moments::Kind;
 use crate::trials::tours::Phase;
 use core::ops::Range;
@@ -83,7 +83,7 @@ impl Survey<'_> {
         let count = if phase.node.is_some() { SYNCS_OF_ONE } else { SYNCS_OF_EACH };
         for (number, (index, path)) in (1..=count).zip(syncs) {
             self.add(
-                format!("sync {number} of {work}, on {path}"),
+                format!("sync {number} of {work}{BEFORE_PATH}{path}"),
                 kind,
                 Visit { index: *index, node: *node, is_at_file: true },
             );
