@@ -56,6 +56,17 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
 }
 
 #[test]
+fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
+    let project = with_lock_file("unfired");
+    // The second kill waits for a write of the restart that follows the first.
+    let replay = |path: &str| format!("replay 0x1 --trial restart+kill,0,1,0,0+kill,0,2,0,0,1,write,{path},");
+    assert!(!project.ends(&replay("/data/scratch"), 0, &[]).contains("never fired"));
+
+    project.ends(&replay("/data/other"), 0, &["missed its moment: `kill_at` never fired (steps[2])"]);
+    assert_eq!(project.json(&replay("/data/other"))["unfired_faults"][0]["step"], "steps[2]");
+}
+
+#[test]
 fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
     let project = Project::new("wrong-trial", "");
     project.ends("replay 0x1 --trial restart+crash,0", 2, &["this is not a trial"]);

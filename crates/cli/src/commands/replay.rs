@@ -20,7 +20,8 @@ use seaworthy_failure::report;
 use seaworthy_failure::search::failed_run;
 use seaworthy_failure::words::shown;
 use seaworthy_runner::build::abilities;
-use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_runner::{IdleReason, IdleStep, Outcome};
+use seaworthy_scenario::{Expect, Origin, Scenario, Seed};
 use seaworthy_text::{escaped, time};
 use serde_json::json;
 use std::path::Path;
@@ -152,6 +153,8 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     };
 
     let mut notes = Vec::from_iter(note);
+    let unfired = unfired_faults(&subject, outcome)?;
+    notes.extend(unfired.iter().map(|idle| format!("the trial missed its moment: {idle} ({})", idle.step)));
     if may_hide_failure && is_same != Some(true) {
         notes.push(NO_FIX.to_string());
     }
@@ -171,6 +174,9 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     if args.format == Format::Json {
         let run = report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome));
         let mut extra = json!({ "digest_matches": is_same });
+        if !unfired.is_empty() {
+            extra["unfired_faults"] = json!(unfired);
+        }
         if let Some(further) = &further {
             extra["further_seeds"] = further.json();
         }
@@ -184,6 +190,22 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     }
     compared?;
     Ok(Exit::of(outcome.verdict))
+}
+
+/// Returns the faults of a passed trial that never fired. This takes another run, because only a written
+/// scenario tracks its steps.
+fn unfired_faults(subject: &Subject, outcome: &Outcome) -> Result<Vec<IdleStep>, Failure> {
+    let Some(trial) = &subject.replay.trial else { return Ok(Vec::new()) };
+    let paths = Vec::from_iter(trial.arming_steps().iter().map(|index| format!("steps[{index}]")));
+    if paths.is_empty() || !outcome.verdict.as_expected() {
+        return Ok(Vec::new());
+    }
+
+    let scenario = Scenario { origin: Origin::Written.into(), ..subject.scenario.clone() };
+    let written = Subject { scenario, replay: subject.replay.clone(), capsule: None, ..*subject };
+    let mut idle = written.run()?.idle_steps;
+    idle.retain(|it| it.reason == IdleReason::NeverFired && paths.contains(&it.step));
+    Ok(idle)
 }
 
 /// What has become of the failure in a capsule.

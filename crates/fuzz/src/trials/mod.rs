@@ -75,6 +75,13 @@ struct Place {
     visit: Option<(FileSite, u64)>,
 }
 
+impl Place {
+    /// Returns the index of the first step of a fault here.
+    fn fault_step(&self) -> usize {
+        self.step + usize::from(self.offset > Span::ZERO)
+    }
+}
+
 /// Why a trial has no scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TrialError {
@@ -123,7 +130,13 @@ impl Trial {
     /// Returns the number of its steps before its last fault. Its parent has made the same run until then.
     #[must_use]
     pub fn shared_steps(&self) -> usize {
-        self.aims.last().map_or(0, |aim| aim.place.step + usize::from(aim.place.offset > Span::ZERO))
+        self.aims.last().map_or(0, |aim| aim.place.fault_step())
+    }
+
+    /// Returns the indexes of the steps that arm its faults at file operations. Its other faults act at once.
+    #[must_use]
+    pub fn arming_steps(&self) -> Vec<usize> {
+        self.aims.iter().filter(|aim| aim.place.visit.is_some()).map(|aim| aim.place.fault_step()).collect()
     }
 
     /// Returns the phases of its scenario, if it is a tour without a fault.
