@@ -102,7 +102,7 @@ fn an_assertion_is_a_moment() {
 }
 
 #[test]
-fn only_a_search_without_a_time_ends_at_five_kinds_of_failure() {
+fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
     let word = "$(od -An -N4 -tx4 /dev/urandom | tr 0-9 g-p)";
     let script = format!("[ $1 = True ] && say always true true false \"kind{word}\"");
     let project = asserting("kinds", &script, "");
@@ -111,6 +111,5 @@ fn only_a_search_without_a_time_ends_at_five_kinds_of_failure() {
     let with_five = results(&project, "results").runs();
     assert!((5..50).contains(&with_five));
 
-    project.ends(&format!("{search} --time 3s"), 1, &["until the time is up"]);
-    assert!(results(&project, "results").runs() > with_five);
+    project.ends(&format!("{search} --time 1ms"), 1, &["until the time is up"]);
 }

@@ -81,9 +81,14 @@ fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
 fn neither_jobs_nor_resuming_change_the_trials() {
     let project = with_lock_file("same-trials");
     let search = "fuzz --seed 2 --max-fail 999 --no-capsule --results";
-    project.ends(&format!("{search} one --runs 24 --jobs 1"), 1, &[]);
+    let output = project.ends(&format!("{search} one --runs 24 --jobs 1"), 1, &[]);
     let whole = results(&project, "one");
     assert!(whole.chunks().all(|chunk| chunk.trial_count() > 0));
+
+    let runs = whole.failed_without_trials().count();
+    let trials = whole.failed().count() - runs;
+    let share = format!("\n{runs} of 24 runs and {trials} of {} trials failed", whole.trials());
+    assert!(trials > 0 && output.contains(&share), "{share}\n{output}");
 
     // The first command ends within the runs of a chunk, and the second within its trials.
     project.ends(&format!("{search} many --runs 2"), 0, &[]);

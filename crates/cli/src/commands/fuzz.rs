@@ -99,11 +99,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         shard,
         bound,
         time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
-        failures_max: args.max_fail.unwrap_or(match args.time {
-            _ if !counts_kinds => 1,
-            Some(_) => u64::MAX,
-            None => SERVER_KINDS_DEFAULT,
-        }),
+        failures_max: args.max_fail.unwrap_or_else(|| default_failures_max(counts_kinds, args.time)),
         counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
@@ -225,6 +221,15 @@ fn warn_of_overlong(
 fn goes_on(args: &Fuzz, campaign: &Campaign) -> bool {
     let seeks_any_bug = campaign.scenario.is_none() && campaign.mutation.is_none();
     args.max_fail.is_none() && campaign.is_of_opaque_node() && seeks_any_bug
+}
+
+/// Returns how many failures, or kinds of failure, end a campaign without `--max-fail`.
+const fn default_failures_max(counts_kinds: bool, time: Option<Span>) -> u64 {
+    match time {
+        _ if !counts_kinds => 1,
+        Some(_) => u64::MAX,
+        None => SERVER_KINDS_DEFAULT,
+    }
 }
 
 fn write_profile(path: &Path, profile: &Profile<'_>, output: &mut Output) {
@@ -403,4 +408,16 @@ fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
         ),
     };
     Extent::Nothing(reason)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Span, default_failures_max};
+
+    #[test]
+    fn a_time_lifts_the_limit_of_failures_only_for_a_search_that_counts_kinds() {
+        let times = [None, Some(Span::from_secs(3))];
+        assert_eq!(times.map(|time| default_failures_max(true, time)), [5, u64::MAX]);
+        assert_eq!(times.map(|time| default_failures_max(false, time)), [1, 1]);
+    }
 }

@@ -246,3 +246,22 @@ fn clients_in_words(Workload { clients, server: work, .. }: &Workload) -> String
     }
     text
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{PowerLosses, ServerRun, disk};
+
+    #[test]
+    fn the_sentence_about_the_disk_names_the_last_check_only_if_it_has_cut_the_power() {
+        let mut run = ServerRun { disk_faults: vec!["full disk"], ..ServerRun::default() };
+        assert_eq!(disk(&run), "disk: full disk; no node loses power");
+
+        let harsh = "power is lost without an ordered journal: harsher than ext4 and XFS";
+        run.power_losses = PowerLosses { count: 1, without_journal: 1, ..PowerLosses::default() };
+        assert_eq!(disk(&run), format!("disk: full disk; {harsh}"));
+
+        run.power_losses.in_last_check = true;
+        let cause = "the last check cuts the power after a disk error";
+        assert_eq!(disk(&run), format!("disk: full disk; {cause}; {harsh}"));
+    }
+}

@@ -3,8 +3,10 @@
 use super::*;
 use crate::servers::tests::offering_everything;
 use crate::{FaultKind, Scope, Strategy, draw_for, replace_workload};
-use seaworthy_scenario::{Call, Operation, SiteAction, Step};
-use sim_core::RandomStream;
+use seaworthy_checker::record::{Assertion, AssertionKind, ProgramNote, Record};
+use seaworthy_runner::Run;
+use seaworthy_scenario::{Call, Operation, SiteAction, Sleep, Step};
+use sim_core::{ProcessId, RandomStream, Stamp, VirtualTime};
 
 fn site(path: &str, at: &str) -> FileSite {
     FileSite { action: Some(SiteAction::Write), path: Some(path.into()), at: Some(at.into()) }
@@ -120,6 +122,44 @@ fn a_trial_outside_the_scope_is_skipped() {
     assert_eq!(first_tour(&Scope::default()), Some(Tour::Election));
     assert_eq!(first_tour(&only_crashes), Some(Tour::Restart));
     assert_eq!(first_tour(&Scope { duration_max: Some(Span::from_millis(1)), ..Scope::default() }), None);
+}
+
+#[test]
+fn a_trial_aims_at_the_node_and_the_instant_of_an_assertion() {
+    let node = &offering_everything();
+    let drawn = (0..).map(|seed| draw_for(Strategy::Portfolio, seed, node)).find(|it| it.nodes == 3).unwrap();
+    let mut scenario = within_model(drawn);
+    scenario.program.while_forming = false;
+    scenario.steps = vec![Step::Sleep(Sleep::For(Span::from_nanos(900)))];
+
+    let assertion = ProgramNote::Assertion(Assertion {
+        kind: AssertionKind::Sometimes,
+        message: "a late step".into(),
+        holds: true,
+        location: Box::default(),
+        details: Box::default(),
+        is_excused: false,
+    });
+    let stamp = |number, nanos| Stamp { number, at: VirtualTime::from_nanos(nanos) };
+    let mut aiming = Aiming::default();
+    aiming.add_random_run(&Aiming::moments_of(ObservedRun {
+        scenario: &scenario,
+        outcome: &Run::new(&Scenario::new("passes", 3)).run().unwrap(),
+        records: &[(stamp(1, 600), Record::Noted { process: ProcessId(1), note: assertion.into() })],
+        step_starts: &[stamp(0, 100), stamp(1, 1_000)],
+    }));
+
+    // With this cost, no tour is due.
+    let known = &Moments { tour_cost: 1, ..Moments::default() };
+    let draw = &|_| scenario.clone();
+    let scope = &Scope::default();
+    let whole = Share { index: 0, count: 1 };
+    let field = Field { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
+    let next = aiming.next(&field).unwrap();
+
+    let offset = Span::from_nanos(500);
+    assert_eq!(next.trial.aims[0].place, Place { step: 0, offset, node: 1, visit: None });
+    assert_eq!(next.scenario.steps[0], Step::Sleep(Sleep::For(offset)));
 }
 
 #[test]
