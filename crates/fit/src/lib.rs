@@ -22,17 +22,19 @@ mod labs;
 mod options;
 mod own;
 mod reason;
+mod roles;
 mod runner;
 mod servers;
 mod steps;
 mod unused;
 
 pub use own::{lacking_setting, misdeclared, with_known_settings, wrong_restart};
+pub use roles::{assign_roles, wrong_roles};
 pub use runner::Runner;
 pub use steps::{can_do, deep_refusal, reads_lines, refusal};
 pub use unused::unused;
 
-use seaworthy_node::{Declaration, Feature};
+use seaworthy_node::{Declaration, Feature, NodeRole};
 use seaworthy_scenario::{End, Scenario};
 
 /// Returns a written scenario as it runs on a node.
@@ -75,6 +77,7 @@ pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
 fn remove_lacking(scenario: &mut Scenario, node: &Declaration) {
     let node = &*node.with_settings(&scenario.program.settings);
     scenario.implementation = node.label_in_files();
+    assign_roles(scenario, node, &NodeRole::usual_count);
     for feature in lacking_features(node) {
         options::remove(scenario, feature, node);
     }

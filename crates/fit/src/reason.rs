@@ -1,12 +1,12 @@
 //! Why a written scenario cannot hold for a node, or would show nothing about it.
 //!
-//! The first reason counts, in this order: what the scenario declares (`builtin_only`, its injected bug,
-//! `not_for`, `needs`), a step, an option, and a difference of the node. Only the last two need trials.
+//! The first reason counts, in this order: what the scenario declares (`roles`, `builtin_only`, its injected
+//! bug, `not_for`, `needs`), a step, an option, and a difference of the node. Only the last two need trials.
 
 use crate::options::Weight;
 use crate::runner::{Runner, changed, on_builtin};
 use crate::steps::{self, Lack};
-use crate::{abilities, is_for, labs, lacking_features, options};
+use crate::{abilities, is_for, labs, lacking_features, options, roles};
 use seaworthy_node::{BUILTIN, Convention, Declaration, Difference};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::escaped;
@@ -14,6 +14,9 @@ use seaworthy_text::escaped;
 /// Returns the reason to skip a scenario, if there is one.
 pub(crate) fn to_skip(scenario: &Scenario, node: &Declaration, runner: &Runner) -> Option<String> {
     let node = &*node.with_settings(&scenario.program.settings);
+    if let Some(reason) = roles::reason_to_skip(scenario, node) {
+        return Some(reason);
+    }
     if node.name() == BUILTIN {
         return steps::first_lacking(&scenario.steps, node).map(|lack| lack.in_words(node));
     }

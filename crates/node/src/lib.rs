@@ -85,6 +85,7 @@ mod node;
 #[doc(hidden)]
 pub mod operations;
 mod registry;
+mod roles;
 mod server;
 mod tampering;
 #[doc(hidden)]
@@ -99,6 +100,7 @@ pub use node::Node;
 pub use operations::ClientOperation;
 pub use registry::{find, register, registered};
 #[doc(hidden)]
+pub use roles::NodeRole;
 pub use server::{IdleChoice, ServerOffer};
 pub use tampering::Tampering;
 

@@ -1,13 +1,16 @@
 //! What a whole server declares, which only its clients see.
 
 use crate::operations::{ClientOperation, Group};
+use crate::roles::NodeRole;
 use core::fmt;
 
 /// The clusters that a server forms, and what its client can do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerOffer {
-    /// The numbers of nodes that the search uses. The first is the default.
+    /// The numbers of voters that the search uses. The first is the default.
     pub sizes: Vec<u16>,
+    /// The roles of its nodes, in the order of its table. Without any, all nodes are equal.
+    pub roles: Vec<NodeRole>,
     /// The operations of its client.
     pub operations: Vec<ClientOperation>,
     /// The names that the step `administer` takes, in order.
@@ -71,6 +74,20 @@ impl ServerOffer {
     #[must_use]
     pub fn offers(&self, operation: ClientOperation) -> bool {
         self.operations.contains(&operation)
+    }
+
+    /// Returns the role with this name.
+    #[must_use]
+    pub fn role(&self, name: &str) -> Option<&NodeRole> {
+        self.roles.iter().find(|role| role.name == name)
+    }
+
+    /// Returns whether each voter counts as a replica of all that clients write. Voters that serve no clients
+    /// may hold only metadata, and those of a second role may be witnesses.
+    #[must_use]
+    pub fn voters_hold_all_data(&self) -> bool {
+        let mut voting = self.roles.iter().filter(|role| role.votes);
+        voting.next().is_none_or(|role| role.serves_clients) && voting.next().is_none()
     }
 
     /// Returns whether the client has an administrative operation.

@@ -106,7 +106,7 @@ pub use {
     observers::requests::RequestTracker,
     observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
-    seaworthy_fit::misdeclared,
+    seaworthy_fit::{assign_roles, misdeclared},
     seaworthy_outcome::{CallDifference, CallLog, ExampleRun, LoadedFile, LoadedFiles, SystemCall},
     watcher::{Position, Watcher, Watching},
 };

@@ -8,10 +8,11 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 31] = [
+pub(super) const ORDER: [&str; 32] = [
     "name",
     "shows",
     "nodes",
+    "roles",
     "seed",
     "implementation",
     "test_code",

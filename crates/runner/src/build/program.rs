@@ -12,7 +12,7 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
 use seaworthy_node::{Declaration, Implementation, Storage, TimeoutRange};
-use seaworthy_scenario::{File, Scenario, UnusedKeys};
+use seaworthy_scenario::{File, Name, Scenario, UnusedKeys};
 use sim_core::{FileId, Span};
 use std::sync::Arc;
 
@@ -45,6 +45,8 @@ pub struct Choices {
     pub declaration: Declaration,
     /// The number of nodes, members or not.
     pub nodes: u16,
+    /// The role of each node, if they have roles.
+    pub roles: Vec<Name>,
     /// The value of each setting, in the order of the declaration.
     pub settings: Vec<String>,
     /// The injected bug.
@@ -113,6 +115,7 @@ pub(super) fn program_kind(
     let choices = Arc::new(Choices {
         declaration: node.with_settings(chosen).into_owned(),
         nodes: scenario.nodes,
+        roles: scenario.roles.clone(),
         settings: settings.collect(),
         bug: scenario.mutation.clone(),
         call_timeout: scenario.program.call_timeout,
@@ -126,7 +129,9 @@ fn refusal(node: &Declaration, program: &dyn ForeignProgram, scenario: &Scenario
     if !scenario.initial.is_empty() || scenario.past.is_some() {
         return Some("has its own format on disk, so a scenario cannot set `initial` or `past`".into());
     }
-    program.refusal(scenario).or_else(|| seaworthy_fit::lacking_setting(scenario, node))
+    seaworthy_fit::wrong_roles(scenario, node)
+        .or_else(|| program.refusal(scenario))
+        .or_else(|| seaworthy_fit::lacking_setting(scenario, node))
 }
 
 impl NodeKind for ProgramKind {

@@ -3,6 +3,7 @@
 mod check;
 mod origin;
 mod past;
+mod roles;
 
 pub(crate) use check::check;
 pub use check::{InvalidScenario, Validator};
@@ -50,6 +51,11 @@ pub struct Scenario {
     #[schemars(range(min = 1, max = 255))]
     #[serde(deserialize_with = "node_count")]
     pub nodes: u16,
+    /// The role of each node, for a server whose table has roles. Default: `nodes` counts only the voters of
+    /// such a server, and the nodes of its other roles follow them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("examples" = [["master", "master", "master", "volume", "filer"]]))]
+    pub roles: Vec<Name>,
     /// The seed of all random draws. Default 0.
     #[serde(default)]
     pub seed: Seed,
@@ -196,6 +202,7 @@ impl Scenario {
             name: name.into(),
             shows: String::new(),
             nodes,
+            roles: Vec::new(),
             members: None,
             down: Vec::new(),
             initial: BTreeMap::new(),

@@ -75,6 +75,15 @@ pub enum Target {
     Clients,
     /// `client 0` or `client alice`: one client. Only links, pauses and counts accept clients.
     Client(#[schemars(with = "String")] Client),
+    /// `role proxy` or `role proxy 0`: every node with this role in the table of a server; in the second form
+    /// only the k-th of them, by number from 0.
+    Role {
+        /// The name of the role.
+        #[schemars(with = "String")]
+        name: Name,
+        /// The number of one node within the role.
+        ordinal: Option<u16>,
+    },
     /// `old`: the nodes bound to this name.
     Named(Name),
 }
@@ -101,8 +110,8 @@ impl Target {
     /// The forms of a target.
     pub const GRAMMAR: &str = "a node number, a list of targets, or one of: leader, leader of term 2, \
         follower 0, followers, candidates, all, up, crashed, connected, isolated, voters, learners, members, \
-        halted, minority [with leader], majority [with leader], all but …, random, a bound name; where links \
-        are meant also clients, client 0, client alice";
+        halted, minority [with leader], majority [with leader], all but …, random, role proxy [0], a bound \
+        name; where links are meant also clients, client 0, client alice";
     /// What an error names instead of all forms.
     const USUAL: &str = "a target, such as 0, [0, 1], \"leader\" or \"all but leader\"";
     /// How deep targets may be nested in one text.
@@ -150,6 +159,7 @@ impl Target {
             | Self::Halted
             | Self::Clients
             | Self::Client(_)
+            | Self::Role { .. }
             | Self::Named(_) => false,
         }
     }
@@ -183,6 +193,7 @@ impl Target {
             | Self::Random
             | Self::Clients
             | Self::Client(_)
+            | Self::Role { .. }
             | Self::Named(_) => None,
         }
     }
@@ -235,6 +246,8 @@ impl fmt::Display for Target {
             Self::Halted => f.write_str("halted"),
             Self::Clients => f.write_str("clients"),
             Self::Client(client) => client.fmt(f),
+            Self::Role { name, ordinal: None } => write!(f, "role {name}"),
+            Self::Role { name, ordinal: Some(ordinal) } => write!(f, "role {name} {ordinal}"),
             Self::Named(name) => name.fmt(f),
         }
     }
@@ -265,6 +278,7 @@ impl Serialize for Target {
             | Self::Random
             | Self::Clients
             | Self::Client(_)
+            | Self::Role { .. }
             | Self::Named(_) => serializer.collect_str(self),
         }
     }
@@ -281,9 +295,8 @@ read_forms!(
 /// Returns the regular expression of a target as text. It cannot count brackets.
 pub(crate) fn pattern() -> String {
     let word = r"[0-9]+|[a-z]([a-z0-9_]|\{round\})*";
-    let one = format!(
-        r"(leader\s+of\s+term|follower)\s+[0-9]+|m(in|aj)ority\s+with\s+leader|(client\s+)?({word})|\[\s*\]"
-    );
+    let numbered = r"(leader\s+of\s+term|follower)\s+[0-9]+|role\s+[a-z][a-z0-9_]*(\s+[0-9]+)?";
+    let one = format!(r"{numbered}|m(in|aj)ority\s+with\s+leader|(client\s+)?({word})|\[\s*\]");
     let item = format!(r"\s*(all\s+but\s+|(all\s+but)?\[\s*)*({one})[\s\]]*");
     format!("{item}(,{item})*")
 }

@@ -103,6 +103,8 @@ fn parse(rest: &mut &[&str], depth: u32) -> Result<Target, String> {
         "minority" => Target::Minority { with_leader: take(rest, &["with", "leader"]) },
         "majority" => Target::Majority { with_leader: take(rest, &["with", "leader"]) },
         "random" => Target::Random,
+        // On its own, this word is a name that a scenario may have bound.
+        "role" if rest.first().is_some_and(|next| !["]", ","].contains(next)) => role(rest)?,
         "[" => list(rest, depth + 1)?,
         digits if digits.bytes().all(|b| b.is_ascii_digit()) => Target::Node(node_number(digits)?),
         "others" => return Err("`others` is ambiguous: expected `all but` and a target".to_owned()),
@@ -137,6 +139,15 @@ fn number<T: FromStr>(rest: &mut &[&str], what: &str) -> Result<T, String> {
     let number = if first.bytes().all(|b| b.is_ascii_digit()) { first.parse().ok() } else { None };
     *rest = after;
     number.ok_or_else(|| format!("`{first}` is no valid number: expected {what}"))
+}
+
+fn role(rest: &mut &[&str]) -> Result<Target, String> {
+    let name = rest[0].parse()?;
+    *rest = &rest[1..];
+
+    let has_ordinal = rest.first().is_some_and(|next| next.starts_with(|c: char| c.is_ascii_digit()));
+    let ordinal = has_ordinal.then(|| number(rest, "the number of a node within its role")).transpose()?;
+    Ok(Target::Role { name, ordinal })
 }
 
 fn client(rest: &mut &[&str]) -> Result<Client, String> {

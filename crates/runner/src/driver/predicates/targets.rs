@@ -92,6 +92,12 @@ impl Evaluator<'_> {
                 all().filter(|node| !but.contains(node)).collect()
             }
             Target::Random => vec![*draws.ok_or_else(not_allowed)?.pick(&all().collect::<Vec<_>>())],
+            Target::Role { name, ordinal } => {
+                let nodes = self.kinds.cluster.nodes_of_role(self.sim, name.as_str());
+                let found = nodes.get(usize::from(ordinal.unwrap_or(0))).copied();
+                let node = found.ok_or_else(|| PredicateError::NoRole(target.clone()))?;
+                if ordinal.is_some() { vec![node] } else { nodes }
+            }
             Target::Named(name) => {
                 let bound =
                     self.memory.names.get(name).ok_or_else(|| PredicateError::UnboundName(name.clone()))?;

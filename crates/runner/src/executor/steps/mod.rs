@@ -95,7 +95,8 @@ impl<'s> Executor<'s> {
         let list = self.listed(&nodes);
         match target {
             Target::Node(_) | Target::List(_) | Target::Client(Client::Number(_)) => {
-                self.driver.annotate(kind, format_args!("{verb} {list}{rest}"))
+                let roles = self.driver.scenario.role_note(&nodes);
+                self.driver.annotate(kind, format_args!("{verb} {list}{roles}{rest}"))
             }
             target => self.driver.annotate(kind, format_args!("{verb} {list} ({target}){rest}")),
         }

@@ -22,6 +22,7 @@ impl Checker {
     fn after(scenario: &Scenario) -> Self {
         let mut checker = Self {
             nodes: scenario.nodes,
+            roles: scenario.roles.clone(),
             clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
             has_workload: scenario.workload.is_some(),
             has_machine: scenario.test_code.machine || scenario.test_code.model,
@@ -42,6 +43,12 @@ impl Checker {
         self.under("nodes", |c| {
             let nodes = scenario.nodes;
             c.wrong_if(nodes == 0 || nodes > NODES_MAX, || nodes_message(u64::from(nodes)));
+        });
+        self.under("roles", |c| {
+            let (count, nodes) = (scenario.roles.len(), scenario.nodes);
+            c.wrong_if(count > 0 && count != usize::from(nodes), || {
+                format!("a list of length {count}: expected one role for each node, and `nodes` is {nodes}")
+            });
         });
 
         self.beginning(scenario);

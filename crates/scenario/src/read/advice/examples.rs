@@ -151,6 +151,7 @@ const FIELDS: &[(&str, &str)] = &[
     ("nodes", "5"),
     ("seed", "42"),
     ("members", "{ \"voters\": [0, 1, 2], \"learners\": [3] }"),
+    ("roles", r#"["master", "master", "master", "volume", "filer"]"#),
     ("down", "[4]"),
     ("initial", "{ \"2\": { \"log\": [1, 1] } }"),
     ("raft", "{ \"heartbeat\": \"50ms\", \"pre_vote\": true }"),

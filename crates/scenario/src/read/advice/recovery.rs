@@ -20,7 +20,8 @@ const HELPED_MAX: usize = 10;
 const REREAD_MAX: usize = 1 << 20;
 
 /// The fields of a scenario whose checks read other fields, or other parts of themselves.
-const COMPARED_WITH: [(&str, &[&str]); 7] = [
+const COMPARED_WITH: [(&str, &[&str]); 8] = [
+    ("roles", &["nodes", "roles"]),
     ("node_options", &["raft", "node_options"]),
     ("initial", &["initial", "members", "past"]),
     ("past", &["initial", "members"]),

@@ -77,6 +77,8 @@ impl Binding {
 #[derive(Default)]
 pub(crate) struct Checker {
     pub(crate) nodes: u16,
+    /// The role of each node, if the scenario names them.
+    pub(crate) roles: Vec<Name>,
     /// The number of clients of the workload.
     pub(crate) clients: u16,
     /// Whether there is a workload.

@@ -80,6 +80,7 @@ impl Checker {
             }
             Target::AllBut(other) => self.target(other),
             Target::Named(name) => self.bound(name),
+            Target::Role { name, ordinal } => self.role(name, *ordinal),
 
             Target::Leader
             | Target::Followers
@@ -118,6 +119,23 @@ impl Checker {
         if let Some(target) = target {
             self.link_target_at(key, target);
         }
+    }
+
+    /// Checks a role. Without `roles`, only the table of a server can tell.
+    fn role(&mut self, name: &Name, ordinal: Option<u16>) {
+        let count = self.roles.iter().filter(|role| *role == name).count();
+        if self.roles.is_empty() || usize::from(ordinal.unwrap_or(0)) < count {
+            return;
+        }
+
+        let message = match count.checked_sub(1) {
+            Some(last) => format!("this role has no such node: expected at most `role {name} {last}`"),
+            None => {
+                let all = Vec::from_iter(BTreeSet::from_iter(self.roles.iter().map(Name::as_str)));
+                format!("no node has the role `{name}`: expected one of {}", all.join(", "))
+            }
+        };
+        self.wrong(message);
     }
 
     fn bound(&mut self, name: &Name) {

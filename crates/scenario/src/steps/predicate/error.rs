@@ -18,6 +18,8 @@ pub enum PredicateError {
     UnsetMark(Name),
     /// The scenario does not have this client.
     NoClient(Client),
+    /// No node matches this target, which names a role.
+    NoRole(Target),
     /// The nodes do not show what it asks about, for this reason.
     NotShown(String),
     /// It asks for a compacted entry that is no longer known.
@@ -45,6 +47,9 @@ impl fmt::Display for PredicateError {
             Self::UnboundName(name) => write!(f, "no node is named `{name}` yet: `bind` it first"),
             Self::UnsetMark(name) => write!(f, "no mark `{name}` is set yet: `mark` it first"),
             Self::NoClient(client) => write!(f, "there is no {client}: add a `workload` or a `call`"),
+            Self::NoRole(target) => {
+                write!(f, "there is no `{target}`: see the `roles` of the server's table")
+            }
             Self::NotShown(why) => write!(f, "{why}: put the predicate under `builtin_only`"),
             Self::NoLines => f.write_str("only the lines of Go programs and whole servers are recorded"),
             Self::ForgottenLines => f.write_str(

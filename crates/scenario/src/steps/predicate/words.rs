@@ -257,6 +257,8 @@ impl PredicateWords<'_> {
             Target::Crashed | Target::Connected | Target::Isolated | Target::Halted => {
                 format!("all {target} nodes")
             }
+            Target::Role { name, ordinal: None } => format!("all nodes with the role {name}"),
+            Target::Role { name, ordinal: Some(ordinal) } => format!("{name} {ordinal}"),
             Target::Follower(_) | Target::Client(_) | Target::Named(_) => target.to_string(),
             target => format!("the {target}"),
         }
@@ -272,7 +274,11 @@ impl PredicateWords<'_> {
             || {
                 matches!(
                     target,
-                    Target::Leader | Target::LeaderOfTerm(_) | Target::Follower(_) | Target::Client(_)
+                    Target::Leader
+                        | Target::LeaderOfTerm(_)
+                        | Target::Follower(_)
+                        | Target::Client(_)
+                        | Target::Role { ordinal: Some(_), .. }
                 )
             },
             |nodes| nodes.len() <= 1,

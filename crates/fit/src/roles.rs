@@ -1,0 +1,66 @@
+//! Gives the nodes of a scenario the roles of a server, and finds roles that the server does not have.
+
+use seaworthy_node::{Declaration, NodeRole};
+use seaworthy_scenario::{Scenario, Step, Target};
+
+fn roles_of(node: &Declaration) -> &[NodeRole] {
+    node.server().map_or(&[], |offer| &offer.roles)
+}
+
+/// Makes the nodes of a scenario without `roles` the voters of a server that has roles, and adds the nodes of
+/// its other roles. `count_of` gives their numbers.
+pub fn assign_roles(scenario: &mut Scenario, node: &Declaration, count_of: &dyn Fn(&NodeRole) -> u16) {
+    if roles_of(node).is_empty() || !scenario.roles.is_empty() {
+        return;
+    }
+
+    let names = NodeRole::assign(roles_of(node), scenario.nodes, count_of);
+    scenario.nodes = names.len().try_into().unwrap_or(u16::MAX);
+    scenario.roles = names.iter().map(|name| name.parse().expect("a table has only valid names")).collect();
+}
+
+/// Returns why the `roles` of a scenario do not suit a node, as words that follow its name.
+#[must_use]
+pub fn wrong_roles(scenario: &Scenario, node: &Declaration) -> Option<String> {
+    let roles = roles_of(node);
+    if roles.is_empty() {
+        return (!scenario.roles.is_empty()).then(|| "has no roles".into());
+    }
+    if scenario.roles.len() != usize::from(scenario.nodes) {
+        return Some("has roles, so the scenario must give each node one in `roles`".into());
+    }
+
+    let names = Vec::from_iter(roles.iter().map(|role| role.name.as_str()));
+    if let Some(unknown) = scenario.roles.iter().find(|role| !names.contains(&role.as_str())) {
+        return Some(format!("has no role `{unknown}`: its roles are {}", names.join(", ")));
+    }
+
+    let is_listed = |number| scenario.members.as_ref().is_none_or(|it| it.voters.contains(&number));
+    let has_founder = |role: &NodeRole| {
+        let mut own = (0..).zip(&scenario.roles).filter(|(_, name)| name.as_str() == role.name);
+        own.any(|(number, _)| !role.votes || is_listed(number))
+    };
+    let missing = roles.iter().find(|role| !has_founder(role))?;
+    Some(format!("needs a founder with the role `{}`", missing.name))
+}
+
+/// Returns why a written scenario does not suit the roles of a node.
+pub(crate) fn reason_to_skip(scenario: &Scenario, node: &Declaration) -> Option<String> {
+    if roles_of(node).is_empty() && scenario.roles.is_empty() {
+        return scenario.has_step(&names_role).then(|| format!("{} has no roles", node.name()));
+    }
+
+    let mut whole = scenario.clone();
+    assign_roles(&mut whole, node, &NodeRole::usual_count);
+    if let Some(why) = wrong_roles(&whole, node) {
+        return Some(format!("{} {why}", node.name()));
+    }
+
+    // Only now can the roles in its targets be checked.
+    let problems = whole.with_valid_labels().check().err()?;
+    Some(format!("with the roles of {}, {}", node.name(), problems.first()?.replace('\n', "; ")))
+}
+
+fn names_role(step: &Step) -> bool {
+    step.named_targets().iter().any(|target| matches!(target, Target::Role { .. }))
+}
