@@ -180,7 +180,7 @@ impl Current<'_> {
 
     /// Returns the name of the machine.
     pub(crate) fn host_name(&self) -> String {
-        format!("node{}", self.kernel.setup.machine)
+        self.kernel.setup.names_of(self.kernel.setup.machine).swap_remove(0)
     }
 
     fn write_user(&mut self, addresses: [u64; 3]) -> Result {

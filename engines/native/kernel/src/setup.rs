@@ -35,6 +35,8 @@ pub struct Setup {
     pub machine: u16,
     /// The number of machines whose names it knows.
     pub nodes: u16,
+    /// The host names of the first machines. Each still answers to its name with a number too.
+    pub host_names: Vec<String>,
     /// Whether the first program reads [`Kernel::add_input`](crate::Kernel::add_input), and not `/dev/null`.
     /// Its standard output then has its answers, and a write to that takes time like any other call.
     pub has_input: bool,
@@ -78,6 +80,7 @@ impl Setup {
             mounts: Vec::new(),
             machine: 0,
             nodes: 1,
+            host_names: Vec::new(),
             has_input: false,
             memory_max: Self::MEMORY_MAX,
             computation_max: Self::COMPUTATION_MAX,
@@ -87,6 +90,14 @@ impl Setup {
             library,
             coverage: None,
         }
+    }
+
+    /// Returns the names of a machine, with its host name first.
+    pub(crate) fn names_of(&self, machine: u16) -> Vec<String> {
+        let mut names = Vec::from_iter(self.host_names.get(usize::from(machine)).cloned());
+        names.push(format!("node{machine}"));
+        names.dedup();
+        names
     }
 
     /// Returns the permissions of one of the [files](Self::files).

@@ -64,7 +64,7 @@ fn line(value: impl core::fmt::Display) -> Source {
 fn settings(setup: &Setup, host: &str) -> Sources {
     // A client has a number above those of the nodes.
     let last = setup.nodes.saturating_sub(1).max(setup.machine);
-    let host_line = |node| format!("{} node{node}\n", address_of(ProcessId(node)));
+    let host_line = |node| format!("{} {}\n", address_of(ProcessId(node)), setup.names_of(node).join(" "));
     let nodes: String = (0..=last).map(host_line).collect();
     let mut id = RandomStream::new(0, "machine", setup.machine.into());
 
