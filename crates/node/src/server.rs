@@ -70,6 +70,9 @@ impl ServerOffer {
     /// The administrative operation that removes a node from the cluster.
     pub const REMOVE: &str = "remove";
 
+    /// The operations that change the members, in the order in which they replace a node.
+    pub const MEMBERSHIP: [&str; 2] = [Self::REMOVE, Self::JOIN];
+
     /// Returns whether the client has an operation.
     #[must_use]
     pub fn offers(&self, operation: ClientOperation) -> bool {

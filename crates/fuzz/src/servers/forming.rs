@@ -46,7 +46,7 @@ impl Drawing<'_> {
 
         let mut at = Span::ZERO;
         for _ in 0..self.stream.between(1, 3) {
-            let kind = Fault::draw(&mut self.stream, WEIGHTS, self.scenario.nodes);
+            let kind = self.draw_kind(WEIGHTS);
             self.add_fault(at, kind);
             at = self.stream.span(at, end);
         }

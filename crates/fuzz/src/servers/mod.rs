@@ -17,18 +17,20 @@ pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
 mod thrift;
+pub(crate) mod victims;
 mod workload;
 
 pub use callers::replace_workload;
 
 use crate::shares::Percent;
+use crate::stream_for;
 use crate::timeline::Timeline;
-use crate::{random_node, stream_for};
 use core::ops::RangeInclusive;
 use faults::Fault;
 use seaworthy_node::{Declaration, ServerOffer, Setting};
 use seaworthy_scenario::{Keep, Nodes, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
+use victims::{Victims, one_of};
 
 /// One of this many runs ends with a kill of all nodes, so that the last reads show what their files hold.
 /// The other runs skip it, because a restart would hide a stuck node.
@@ -36,6 +38,7 @@ const FINAL_KILL_ONE_IN: u64 = 5;
 
 struct Drawing<'a> {
     server: &'a ServerOffer,
+    victims: Victims,
     stream: RandomStream,
     scenario: Scenario,
     timeline: Timeline,
@@ -53,16 +56,19 @@ struct Drawing<'a> {
     damaged: Vec<u16>,
 }
 
-/// Draws the scenario of a seed.
+/// Draws the scenario of a seed. `nodes` counts only the voters.
 pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &ServerOffer) -> Scenario {
     let mut stream = stream_for(seed, "server");
     let start_seed = node.abilities().start_seed(seed);
     let mut of_start = node.abilities().shares_starts.then(|| stream_for(start_seed, "start"));
 
-    let nodes = nodes.unwrap_or_else(|| size::nodes(of_start.as_mut().unwrap_or(&mut stream), server));
+    let nodes = nodes.unwrap_or_else(|| size::nodes(of_start.as_mut().unwrap_or(&mut stream), &server.sizes));
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     scenario.origin = crate::Strategy::Portfolio.origin().into();
+    seaworthy_runner::assign_roles(&mut scenario, node, &|role| {
+        size::nodes(&mut stream_for(start_seed, &format!("role {}", role.name)), &role.counts)
+    });
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 
@@ -78,7 +84,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
         && let Some(current) = seaworthy_node::find(&node.label())
         && let Some(previous) = current.previous()
     {
-        drawing.upgrade(previous.declaration());
+        drawing.upgrade(previous.declaration(), nodes);
     }
 
     if node.abilities().shares_starts {
@@ -106,10 +112,11 @@ pub(crate) fn value_of(setting: &Setting, start_seed: u64) -> &String {
 
 impl<'a> Drawing<'a> {
     /// Begins a run, and draws its kinds of fault.
-    fn new(server: &'a ServerOffer, mut stream: RandomStream, scenario: Scenario) -> Self {
-        Self {
+    fn new(server: &'a ServerOffer, stream: RandomStream, scenario: Scenario) -> Self {
+        let mut drawing = Self {
             server,
-            faults: Fault::draw_kinds(&mut stream, scenario.nodes),
+            victims: Victims::of(&scenario, server),
+            faults: Vec::new(),
             stream,
             scenario,
             timeline: Timeline::default(),
@@ -118,7 +125,9 @@ impl<'a> Drawing<'a> {
             only: None,
             sequence_end: Span::ZERO,
             damaged: Vec::new(),
-        }
+        };
+        drawing.faults = drawing.draw_kinds();
+        drawing
     }
 
     /// Draws the length and the remaining steps of the run, and returns all steps. Its faults begin after
@@ -147,7 +156,7 @@ impl<'a> Drawing<'a> {
         steps.splice(index..index, forming);
 
         if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
-            steps.push(Step::Kill(Nodes { nodes: Target::All }));
+            steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
         }
         steps
     }
@@ -170,7 +179,11 @@ impl<'a> Drawing<'a> {
     }
 
     fn any_node(&mut self) -> Target {
-        self.only.clone().unwrap_or_else(|| Target::node(random_node(&mut self.stream, self.scenario.nodes)))
+        self.only.clone().unwrap_or_else(|| Target::node(one_of(&self.victims.all, &mut self.stream)))
+    }
+
+    fn any_voter(&mut self) -> Target {
+        self.only.clone().unwrap_or_else(|| Target::node(one_of(&self.victims.voters, &mut self.stream)))
     }
 
     /// Returns at least one time from `first` on, and more up to the horizon. In a usual run, they are at

@@ -1,7 +1,8 @@
 //! What an operator does to a server during the faults.
 
 use super::Drawing;
-use super::steps::{MEMBERSHIP, administer, plain_operations};
+use super::steps::{administer, plain_operations};
+use super::victims::one_of;
 use crate::shares::Percent;
 use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{RestartWith, Step, Target, Version};
@@ -10,8 +11,12 @@ use sim_core::Span;
 impl Drawing<'_> {
     /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
     /// back, because few servers promise to read the files of a later version.
-    pub(super) fn upgrade(&mut self, previous: &Declaration) {
-        if previous.server().is_none_or(|server| !server.sizes.contains(&self.scenario.nodes)) {
+    pub(super) fn upgrade(&mut self, previous: &Declaration, voters: u16) {
+        let names = |server: &ServerOffer| Vec::from_iter(server.roles.iter().map(|role| role.name.clone()));
+        if previous
+            .server()
+            .is_none_or(|old| !old.sizes.contains(&voters) || names(old) != names(self.server))
+        {
             return;
         }
         // If the previous version lacks a value, each version has its own default.
@@ -24,7 +29,7 @@ impl Drawing<'_> {
         };
         self.timeline.at(Span::ZERO, restart(Target::All, Version::Previous));
 
-        let mut order: Vec<u16> = (0..self.scenario.nodes).collect();
+        let mut order = self.victims.all.clone();
         self.stream.shuffle(&mut order);
         if self.stream.one_in(3) {
             order.truncate(1 + self.stream.index(order.len()));
@@ -49,29 +54,35 @@ impl Drawing<'_> {
 
         let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
         for at in self.moments(first, Percent(150)) {
-            let node = self.any_node();
+            let mut node = one_of(&self.victims.all, &mut self.stream);
             let name = *self.stream.pick(&names);
-            self.administer(at, name, node.clone());
+            let able = self.victims.of_operation(name);
+            if !able.contains(&node) {
+                node = one_of(&able, &mut self.stream);
+            }
+
+            self.administer(at, name, Target::node(node));
             if let Some(kind) = crash
+                && self.victims.all.contains(&node)
                 && self.stream.one_in(3)
             {
-                self.crash_in_write(at, kind, node);
+                self.crash_in_write(at, kind, Target::node(node));
             }
         }
     }
 
-    /// Removes a node and lets it join again, in some runs. In half of those, one fault begins just before
+    /// Removes a voter and lets it join again, in some runs. In half of those, one fault begins just before
     /// each change, and one hits that node just after it.
     pub(super) fn replacement(&mut self, first: Span) {
-        let can_remove = self.scenario.nodes >= 3 && self.server.administers(ServerOffer::REMOVE);
+        let can_remove = self.victims.has_minority() && self.server.administers(ServerOffer::REMOVE);
         if !can_remove || self.has_damage() || !self.stream.one_in(6) {
             return;
         }
 
-        let node = self.any_node();
+        let node = self.any_voter();
         let has_faults = self.stream.coin();
         let mut at = first;
-        for name in MEMBERSHIP.into_iter().filter(|name| self.server.administers(name)) {
+        for name in ServerOffer::MEMBERSHIP.into_iter().filter(|name| self.server.administers(name)) {
             at = at.plus(self.share_of_timeout(Percent(10)..=Percent(550)));
             if has_faults {
                 self.add_any_fault(at);

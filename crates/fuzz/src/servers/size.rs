@@ -5,7 +5,6 @@
 
 use super::Drawing;
 use crate::shares::{Percent, weighted};
-use seaworthy_node::ServerOffer;
 use sim_core::{RandomStream, Span};
 
 /// The weights of the first cluster size that a server lists, of each smaller one and of each larger one.
@@ -44,12 +43,12 @@ impl Length {
         [(Self::Short, 26), (Self::Usual, 65), (Self::Busy, 4), (Self::Long, 5)];
 }
 
-/// Draws a number of nodes.
-pub(super) fn nodes(stream: &mut RandomStream, server: &ServerOffer) -> u16 {
-    let Some((first, others)) = server.sizes.split_first() else { return 3 };
+/// Draws one of these numbers of nodes.
+pub(super) fn nodes(stream: &mut RandomStream, sizes: &[u16]) -> u16 {
+    let Some((first, others)) = sizes.split_first() else { return 3 };
     let mut weights = vec![FIRST_WEIGHT];
     weights.extend(others.iter().map(|size| if size < first { SMALLER_WEIGHT } else { LARGER_WEIGHT }));
-    server.sizes[stream.weighted(&weights)]
+    sizes[stream.weighted(&weights)]
 }
 
 impl Drawing<'_> {

@@ -5,22 +5,30 @@ use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{Administer, Ends, Partition, Scenario, Step, Target};
 use sim_core::InFlight;
 
-/// The operations that change the members, in the order in which they replace a node.
-pub(crate) const MEMBERSHIP: [&str; 2] = [ServerOffer::REMOVE, ServerOffer::JOIN];
-
 /// How long an administrative operation may take.
 const OPERATION_MAX: Percent = Percent(300);
 
 /// Returns the administrative operations that leave the members as they are.
 pub(crate) fn plain_operations(server: &ServerOffer) -> Vec<&str> {
-    server.administration.iter().map(String::as_str).filter(|name| !MEMBERSHIP.contains(name)).collect()
+    server
+        .administration
+        .iter()
+        .map(String::as_str)
+        .filter(|name| !ServerOffer::MEMBERSHIP.contains(name))
+        .collect()
 }
 
 /// Returns the step that begins an operation. It waits for the end only if the operation changes the members.
 pub(crate) fn administer(name: &str, node: Target, scenario: &Scenario) -> Step {
     let operation = name.parse().expect("the names of operations are checked when a client connects");
     let within = OPERATION_MAX.of_timeout(scenario);
-    Step::Administer(Administer { operation, node, within, wait: MEMBERSHIP.contains(&name), may_fail: true })
+    Step::Administer(Administer {
+        operation,
+        node,
+        within,
+        wait: ServerOffer::MEMBERSHIP.contains(&name),
+        may_fail: true,
+    })
 }
 
 /// Returns the step that lets messages pass only within each group, and among the other nodes.

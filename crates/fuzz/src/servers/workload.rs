@@ -20,7 +20,7 @@ impl Drawing<'_> {
 
         let server = self.server_work();
         self.scenario.workload = Some(Workload {
-            clients: self.scenario.nodes.clamp(3, 5),
+            clients: u16::try_from(self.victims.voters.len().clamp(3, 5)).expect("that is a small number"),
             // The clients work until the steps end.
             operations: 10_000,
             keys,

@@ -11,7 +11,7 @@ use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
     Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
-    Nodes, OperationRef, Scenario, SiteAction, Sleep, StallThread, Step, Target,
+    Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
 };
 use sim_core::Span;
 
@@ -59,13 +59,21 @@ impl Aim {
     pub(super) fn write(&self, script: &mut Script<'_>) -> Result<(), TrialError> {
         let place = &self.place;
         let is_offered = Action::all(place.visit.is_some(), script.server).contains(&self.action);
-        if !is_offered || place.step > script.scenario.steps.len() {
+        let suits_node = match &self.action {
+            Action::Administer(name) => script.victims.of_operation(name).contains(&place.node),
+            _ => true,
+        };
+        if !is_offered
+            || !suits_node
+            || !script.victims.all.contains(&place.node)
+            || place.step > script.scenario.steps.len()
+        {
             return Err(TrialError::DoesNotFit);
         }
 
         let next = script.scenario.steps.drain(place.step..).next();
         let removes = matches!(&self.action, Action::Administer(name) if name == ServerOffer::REMOVE);
-        if removes && !can_lose_member(&script.scenario, next.as_ref()) {
+        if removes && !can_lose_member(script, next.as_ref()) {
             return Err(TrialError::DoesNotFit);
         }
         if place.offset > Span::ZERO {
@@ -147,7 +155,7 @@ impl Aim {
             Action::Crash | Action::Kill if self.place.visit.is_some() => {}
             Action::Crash => script.add(crash.clone()),
             Action::Kill => script.kill(node),
-            Action::CrashAll => script.add(Step::Crash(Crash::of(Target::All))),
+            Action::CrashAll => script.add(Step::Crash(Crash::of(script.victims.target()))),
             Action::Shutdown => script.add(Step::Shutdown(one(node))),
             Action::Error => work_if_formed(script, Percent(20)),
             Action::FullDisk => {
@@ -194,7 +202,10 @@ impl Aim {
         script.wait(Percent(5));
         script.stop_clients();
 
-        if has_died && has_isolated_node(&script.scenario.steps) {
+        if has_died
+            && script.victims.voters.contains(&self.place.node)
+            && has_isolated_node(&script.scenario.steps)
+        {
             return change_sides(script, self.place.node);
         }
 
@@ -214,11 +225,11 @@ fn is_forming(script: &Script<'_>) -> bool {
     script.scenario.program.while_forming && !has_waited
 }
 
-/// Returns whether two members would remain, also after the `next` step. Few servers go on with less.
-fn can_lose_member(scenario: &Scenario, next: Option<&Step>) -> bool {
+/// Returns whether two voters would remain, also after the `next` step. Few servers go on with less.
+fn can_lose_member(script: &Script<'_>, next: Option<&Step>) -> bool {
     let removes =
         |step: &&Step| matches!(step, Step::Administer(it) if it.operation.as_str() == ServerOffer::REMOVE);
-    usize::from(scenario.nodes) >= 3 + scenario.steps.iter().chain(next).filter(removes).count()
+    script.victims.voters.len() >= 3 + script.scenario.steps.iter().chain(next).filter(removes).count()
 }
 
 fn work_if_formed(script: &mut Script<'_>, share: Percent) {
@@ -248,7 +259,7 @@ fn change_sides(script: &mut Script<'_>, node: u16) {
     let join = |side| partition_into(vec![Target::List(vec![side, Target::node(node)])]);
 
     script.add(Step::Bind(Bind { name: name.clone(), to: Target::Isolated }));
-    script.add(join(Target::Isolated));
+    script.add(join(script.victims.with_other_roles(Target::Isolated)));
     script.add(Step::Reconnect(Nodes { nodes: Target::Isolated }));
     script.restart_crashed();
     // A leader without a quorum may have backed off.

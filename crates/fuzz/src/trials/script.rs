@@ -1,6 +1,7 @@
 //! Appends steps to a scenario. Its times are shares of the shortest election timeout.
 
 use crate::servers::steps::{administer, with_peers};
+use crate::servers::victims::Victims;
 use crate::shares::Percent;
 use crate::{one, stream_for};
 use seaworthy_node::ServerOffer;
@@ -15,6 +16,7 @@ const CALLS_IN_A_ROW_MAX: u64 = 4;
 pub(super) struct Script<'a> {
     pub(super) scenario: Scenario,
     pub(super) server: &'a ServerOffer,
+    pub(super) victims: Victims,
     pub(super) stream: RandomStream,
     /// The calls that a test has drawn in place of a workload, by client, in the order of their processes.
     /// They have no keys. None is made twice, because a command may hold an identifier.
@@ -28,7 +30,8 @@ impl<'a> Script<'a> {
             (name, calls)
         };
         let calls = scenario.callers().into_iter().map(with_calls).collect();
-        Self { stream: stream_for(scenario.seed.0, "tour"), scenario, server, calls }
+        let victims = Victims::of(&scenario, server);
+        Self { stream: stream_for(scenario.seed.0, "tour"), scenario, server, victims, calls }
     }
 
     pub(super) const fn span(&self, share: Percent) -> Span {

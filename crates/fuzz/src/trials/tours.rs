@@ -5,9 +5,10 @@
 
 use super::TrialError;
 use super::script::Script;
-use crate::servers::steps::{MEMBERSHIP, plain_operations};
+use crate::one;
+use crate::servers::steps::plain_operations;
+use crate::servers::victims::one_of;
 use crate::shares::Percent;
-use crate::{one, random_node};
 use core::ops::Range;
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Crash, If, Isolate, Nodes, Predicate, Step, Target};
@@ -51,13 +52,13 @@ impl Tour {
     }
 
     fn suits(self, script: &Script<'_>) -> bool {
-        let nodes = script.scenario.nodes;
+        let victims = &script.victims;
         match self {
-            Self::Election | Self::CatchUp => nodes >= 3,
+            Self::Election | Self::CatchUp => victims.has_minority(),
             Self::Operations => !plain_operations(script.server).is_empty(),
             Self::Restart => true,
-            Self::Replacement => nodes >= 3 && script.server.administers(ServerOffer::REMOVE),
-            Self::Forming => nodes > 1 && !script.server.restarts_differently,
+            Self::Replacement => victims.has_minority() && script.server.administers(ServerOffer::REMOVE),
+            Self::Forming => victims.voters.len() > 1 && !script.server.restarts_differently,
         }
     }
 
@@ -76,7 +77,9 @@ impl Tour {
         script.work(Percent(30));
         script.wait(Percent(60));
 
-        let node = random_node(&mut script.stream, script.scenario.nodes);
+        let needs_voter = matches!(self, Self::Election | Self::CatchUp | Self::Replacement);
+        let nodes = if needs_voter { &script.victims.voters } else { &script.victims.all };
+        let node = one_of(nodes, &mut script.stream);
         Ok(match self {
             Self::Election => vec![election(script, node)],
             Self::CatchUp => vec![catch_up(script, node)],
@@ -153,7 +156,7 @@ fn operations(script: &mut Script<'_>) -> Vec<Phase> {
 
     let mut phases = Vec::new();
     for name in names {
-        let node = random_node(&mut script.stream, script.scenario.nodes);
+        let node = one_of(&script.victims.of_operation(name), &mut script.stream);
         phases.push(operation(script, name, node, Percent(100)));
         script.work(Percent(10));
         script.wait(Percent(20));
@@ -178,7 +181,7 @@ fn restart(script: &mut Script<'_>, node: u16) -> Phase {
 
 fn replacement(script: &mut Script<'_>, node: u16) -> Vec<Phase> {
     let mut phases = Vec::new();
-    for name in MEMBERSHIP {
+    for name in ServerOffer::MEMBERSHIP {
         if script.server.administers(name) {
             // A server may refuse the change until its cluster has been stable for a while.
             script.await_election();

@@ -7,16 +7,18 @@
 //! milder disk, before and after all that.
 
 mod disks;
+mod roles;
 mod stalls;
 mod windows;
 
 use super::budget::EVENTS_MAX;
 use super::plan::{Plan, TimedStep};
 use super::reducer::Reducer;
-use super::simplify::{header, nodes};
+use super::simplify::header;
 use crate::cost::OPAQUE_RUN;
 use core::cmp::Reverse;
 use seaworthy_kv::ServerWork;
+use seaworthy_node::NodeRole;
 use seaworthy_runner::Outcome;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{Journal, Sleep, Step};
@@ -68,6 +70,7 @@ pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, original: &Outcome)
     if is_harsh {
         search.choose_disk(own_journal);
     }
+    search.attempt(roles::name_nodes);
 }
 
 struct Search<'a> {
@@ -228,14 +231,14 @@ impl Search<'_> {
     /// Tries the smaller clusters that the server forms. Another size might fail for its configuration.
     fn remove_nodes(&mut self) {
         let node = node_of(&self.plan.header);
-        let server = node.as_ref().and_then(|node| node.declaration().server());
-        for size in server.iter().flat_map(|server| &server.sizes) {
-            for gone in [*size, 0] {
-                self.attempt(|plan| {
-                    while plan.header.nodes > *size {
-                        *plan = nodes::without(plan, gone);
-                    }
-                });
+        let Some(server) = node.as_ref().and_then(|node| node.declaration().server()) else { return };
+        let plain = [NodeRole { counts: server.sizes.clone(), ..NodeRole::default() }];
+
+        for role in if server.roles.is_empty() { &plain[..] } else { &server.roles } {
+            for count in role.counts.iter().copied().map(usize::from) {
+                for gone in [count, 0] {
+                    self.attempt(|plan| roles::reduce(plan, &role.name, count, gone));
+                }
             }
         }
     }

@@ -82,7 +82,7 @@ impl Suspects {
 fn with_one_stall(scenario: &Scenario, drag: &RecordedStall, variant: u16) -> Scenario {
     let timeout = scenario.raft.election_timeout.0;
     let percent = |share: u64| Span::from_nanos(timeout.nanos().div_ceil(100) * share);
-    let nodes = Target::Node((drag.node + variant / 2) % scenario.nodes);
+    let nodes = Target::Node(super::roles::peer(drag.node, variant / 2, scenario));
     let stall = StallThread { nodes, nth: 1, span: percent(50), kill: true, ..drag.step() };
     let before = percent(5 + u64::from(variant));
     let steps =

@@ -86,6 +86,9 @@ const fn moved(node: u16, gone: u16) -> Option<u16> {
 fn header_without(header: &Scenario, gone: u16) -> Scenario {
     let mut header = header.clone();
     header.nodes -= 1;
+    if !header.roles.is_empty() {
+        header.roles.remove(gone.into());
+    }
 
     let list = |nodes: &mut Vec<u16>| *nodes = nodes.iter().filter_map(|node| moved(*node, gone)).collect();
     list(&mut header.down);

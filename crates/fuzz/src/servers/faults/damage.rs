@@ -35,7 +35,7 @@ impl Drawing<'_> {
     pub(super) fn damage(&mut self, at: Span) -> Span {
         if self.damaged.is_empty() {
             // The first node may create a new cluster if it finds no files.
-            self.damaged = self.shuffled_nodes();
+            self.damaged = self.shuffled_voters();
             self.damaged.retain(|node| *node != 0);
             let minority = self.damaged.len() / 2;
             self.damaged.truncate(if self.stream.one_in(3) { minority } else { 1 });

@@ -24,10 +24,10 @@ use crate::shares::{Percent, weighted};
 use core::ops::RangeInclusive;
 use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{If, Predicate, SingleLeader, Step, Target};
+use sim_core::Span;
 use sim_core::order::sort;
-use sim_core::{RandomStream, Span};
 
-/// One of this many runs with three or more nodes has only [`Fault::Damage`].
+/// One of this many runs with three or more voters has only [`Fault::Damage`].
 const DAMAGE_ONE_IN: u64 = 8;
 
 /// One of this many faults lasts `LONG_FACTOR` times longer, while others come and go.
@@ -77,43 +77,38 @@ impl Fault {
         (Self::Clock, 2),
     ];
 
-    /// Draws the kinds of one run.
-    pub(super) fn draw_kinds(stream: &mut RandomStream, nodes: u16) -> Vec<Self> {
-        // Other faults would keep the cluster from confining the damage, which waives most checks.
-        if nodes >= Self::Damage.nodes_min() && stream.one_in(DAMAGE_ONE_IN) {
-            return vec![Self::Damage];
-        }
-
-        let count = *stream.pick(&[1, 1, 2, 2, 3]);
-        (0..count).map(|_| Self::draw(stream, Self::WEIGHTS, nodes)).collect()
-    }
-
-    /// Draws one of these kinds that a cluster of this size can have.
-    pub(super) fn draw<const N: usize>(
-        stream: &mut RandomStream,
-        kinds: [(Self, u32); N],
-        nodes: u16,
-    ) -> Self {
-        weighted(
-            stream,
-            kinds.map(|(kind, weight)| (kind, if nodes < kind.nodes_min() { 0 } else { weight })),
-        )
-    }
-
-    const fn nodes_min(self) -> u16 {
-        match self {
-            Self::Quorums | Self::InterruptedElection | Self::Damage => 3,
-            Self::Pause | Self::Partition => 2,
-            _ => 1,
-        }
-    }
-
     pub(super) const fn is_crash(self) -> bool {
         matches!(self, Self::Kill | Self::PowerLoss)
     }
 }
 
 impl Drawing<'_> {
+    /// Draws the kinds of fault of the run.
+    pub(super) fn draw_kinds(&mut self) -> Vec<Fault> {
+        // Other faults would keep the cluster from confining the damage, which waives most checks.
+        if self.can_have(Fault::Damage) && self.stream.one_in(DAMAGE_ONE_IN) {
+            return vec![Fault::Damage];
+        }
+
+        let count = *self.stream.pick(&[1, 1, 2, 2, 3]);
+        (0..count).map(|_| self.draw_kind(Fault::WEIGHTS)).collect()
+    }
+
+    /// Draws one of these kinds that the cluster can have.
+    pub(super) fn draw_kind<const N: usize>(&mut self, kinds: [(Fault, u32); N]) -> Fault {
+        let weights = kinds.map(|(kind, weight)| (kind, if self.can_have(kind) { weight } else { 0 }));
+        weighted(&mut self.stream, weights)
+    }
+
+    fn can_have(&self, kind: Fault) -> bool {
+        match kind {
+            Fault::Damage => self.victims.has_minority() && self.server.voters_hold_all_data(),
+            Fault::Quorums | Fault::InterruptedElection => self.victims.has_minority(),
+            Fault::Pause | Fault::Partition => self.scenario.nodes > 1,
+            _ => true,
+        }
+    }
+
     /// Adds the faults of the run, but none before `first`.
     pub(super) fn add_faults(&mut self, first: Span) {
         let gap_max = *self.stream.pick(&[150, 300, 400].map(Percent));
@@ -166,7 +161,7 @@ impl Drawing<'_> {
     }
 
     fn knows_leader(&self) -> bool {
-        self.scenario.nodes > 1 && self.server.offers(ClientOperation::Leader)
+        self.victims.voters.len() > 1 && self.server.offers(ClientOperation::Leader)
     }
 
     /// Draws one node, or the leader if the client can name it.
@@ -180,12 +175,12 @@ impl Drawing<'_> {
 
     /// Draws one node, or all in one of `count` cases.
     fn one_or_all(&mut self, count: u64) -> Target {
-        if self.only.is_none() && self.stream.one_in(count) { Target::All } else { self.any_node() }
+        if self.only.is_none() && self.stream.one_in(count) { self.victims.target() } else { self.any_node() }
     }
 
-    /// Returns the numbers of all nodes in a random order.
-    fn shuffled_nodes(&mut self) -> Vec<u16> {
-        let mut nodes = Vec::from_iter(0..self.scenario.nodes);
+    /// Returns the numbers of the voters in a random order.
+    fn shuffled_voters(&mut self) -> Vec<u16> {
+        let mut nodes = self.victims.voters.clone();
         self.stream.shuffle(&mut nodes);
         nodes
     }

@@ -1,9 +1,9 @@
 //! Partitions of every shape, bad links and reset connections.
 
 use super::group;
-use crate::random_node;
 use crate::servers::Drawing;
 use crate::servers::steps::{partition_into, with_peers};
+use crate::servers::victims::one_of;
 use crate::shares::{Percent, weighted};
 use seaworthy_scenario::{Cut, Ends, Held, HeldLinks, Hold, Isolate, LinkRule, Links, Nodes, Step, Target};
 use sim_core::{Bandwidth, InFlight, Latency, RandomStream, Ratio, Span};
@@ -38,7 +38,7 @@ enum Shape {
 
 impl Shape {
     /// Each shape with its weight, and the fewest nodes with which it differs from the others.
-    const WEIGHTS: [(Self, u32, u16); 10] = [
+    const WEIGHTS: [(Self, u32, usize); 10] = [
         (Self::OneNode, 8, 2),
         (Self::Isolated, 2, 2),
         (Self::OneWay, 3, 2),
@@ -58,14 +58,14 @@ pub(super) fn end_of_partition() -> Step {
 }
 
 impl Drawing<'_> {
-    /// Cuts one node off while the others take many writes, in a fifth of the runs with peers. The node then
+    /// Cuts one voter off while the others take many writes, in a fifth of the runs with peers. The node then
     /// has to catch up, perhaps from a snapshot. Returns when that absence ends.
     pub(in crate::servers) fn absence(&mut self, stream: &mut RandomStream) -> Span {
-        if self.scenario.nodes < 3 || !stream.one_in(5) {
+        if !self.victims.has_minority() || !stream.one_in(5) {
             return Span::ZERO;
         }
 
-        let node = Target::node(random_node(stream, self.scenario.nodes));
+        let node = Target::node(one_of(&self.victims.voters, stream));
         let begin = self.of_timeout(Percent::draw(stream, Percent(10)..=Percent(50)));
         let end = begin.plus(self.of_timeout(Percent::draw(stream, Percent(400)..=Percent(550))));
         self.timeline.at(begin, partition_into(vec![node.clone(), Target::all_but(node)]));
@@ -83,11 +83,19 @@ impl Drawing<'_> {
     }
 
     pub(super) fn partition(&mut self, at: Span) {
-        let count = self.scenario.nodes;
-        let shapes = Shape::WEIGHTS.map(|(shape, weight, min)| (shape, if count < min { 0 } else { weight }));
+        let count = |shape| match shape {
+            Shape::Halves | Shape::Bridge | Shape::Ring => self.victims.voters.len(),
+            Shape::Link => self.victims.all.len(),
+            _ => self.scenario.nodes.into(),
+        };
+        let shapes =
+            Shape::WEIGHTS.map(|(shape, weight, min)| (shape, if count(shape) < min { 0 } else { weight }));
         let end = self.end_of(at, Percent(100)..=Percent(500));
-        let nodes = self.shuffled_nodes();
-        let (half, rest) = nodes.split_at(nodes.len() / 2);
+
+        let mut nodes = self.victims.all.clone();
+        self.stream.shuffle(&mut nodes);
+        let voters = Vec::from_iter(nodes.iter().copied().filter(|node| self.victims.voters.contains(node)));
+        let (half, rest) = voters.split_at(voters.len() / 2);
 
         match weighted(&mut self.stream, shapes) {
             Shape::OneNode => self.separate(at, end),
@@ -95,14 +103,14 @@ impl Drawing<'_> {
             Shape::OneWay => self.cut_one_way(at, end),
             Shape::Halves => self.cut(at, end, Ends::Between(group(half), group(rest))),
             Shape::Bridge => self.cut(at, end, Ends::Between(group(half), group(&rest[1..]))),
-            Shape::Ring => self.ring(at, end, &nodes),
+            Shape::Ring => self.ring(at, end, &voters),
             Shape::Link => {
                 let [from, to] = [nodes[0], nodes[1]].map(Target::node);
                 let ends =
                     if self.stream.coin() { Ends::Between(from, to) } else { Ends::OneWay { from, to } };
                 self.cut(at, end, ends);
             }
-            Shape::All => self.cut(at, end, Ends::Between(Target::All, Target::All)),
+            Shape::All => self.cut(at, end, Ends::Between(self.victims.target(), Target::All)),
             Shape::Flapping => self.flap(at, end),
             Shape::Held => self.hold(at, end),
         }

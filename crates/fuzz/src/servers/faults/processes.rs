@@ -50,8 +50,11 @@ impl Drawing<'_> {
     /// Adds drags, long stalls or neither. Both slow a server, and so hide the bugs that need many writes.
     pub(in crate::servers) fn stalls(&mut self, first: Span) {
         let sites = Ratio::from_percent(*self.stream.pick(&[3, 6, 12]));
-        let long =
-            StallRandomly::of(Target::All, sites, self.one_share_of_timeout(&[30, 100, 200].map(Percent)));
+        let long = StallRandomly::of(
+            self.victims.target(),
+            sites,
+            self.one_share_of_timeout(&[30, 100, 200].map(Percent)),
+        );
         let step = match weighted(&mut self.stream, Stalls::WEIGHTS) {
             Stalls::None => return,
             Stalls::Drags => StallRandomly {
@@ -97,7 +100,7 @@ impl Drawing<'_> {
                 return self.crash_in_write(at, kind, node);
             }
             CrashSite::OneNode => self.victim(),
-            CrashSite::AllNodes => self.only.clone().unwrap_or(Target::All),
+            CrashSite::AllNodes => self.only.clone().unwrap_or_else(|| self.victims.target()),
         };
 
         // A slow disk has more to lose.

@@ -15,7 +15,7 @@ use sim_core::order::sort_by_key;
 impl Drawing<'_> {
     /// Forces two to four quorums. A pivot may be slow, or restart between its two. Returns the end.
     pub(super) fn force_quorums(&mut self, mut at: Span) -> Span {
-        let mut quorum = self.shuffled_nodes();
+        let mut quorum = self.shuffled_voters();
         quorum.truncate(quorum.len() / 2 + 1);
 
         for _ in 0..self.stream.between(1, 3) {
@@ -57,7 +57,7 @@ impl Drawing<'_> {
 
     /// Draws a smallest quorum with the pivot, and with as few other nodes of `old` as possible.
     fn next_quorum(&mut self, old: &[u16], pivot: u16) -> Vec<u16> {
-        let mut nodes = self.shuffled_nodes();
+        let mut nodes = self.shuffled_voters();
         sort_by_key(&mut nodes, |node| (*node != pivot, old.contains(node)));
         nodes.truncate(nodes.len() / 2 + 1);
         nodes
@@ -65,7 +65,7 @@ impl Drawing<'_> {
 
     /// Separates a quorum from the rest. Returns a time by which it has usually elected a leader and served.
     fn force_quorum(&mut self, at: Span, quorum: &[u16]) -> Span {
-        let nodes = group(quorum);
+        let nodes = self.victims.with_other_roles(group(quorum));
         self.timeline.at(at, partition_into(vec![nodes.clone(), Target::all_but(nodes)]));
 
         // A short one ends while its pivot is still catching up.

@@ -55,10 +55,10 @@ impl Drawing<'_> {
     ///
     /// The voters are drawn by number. If the leader is among them, it only stays in a minority.
     pub(super) fn interrupt_election(&mut self, at: Span) -> Span {
-        let old = if self.knows_leader() { Target::Leader } else { self.any_node() };
+        let old = if self.knows_leader() { Target::Leader } else { self.any_voter() };
         self.add(at, &old, Step::Isolate(Isolate { nodes: old.clone(), in_flight: InFlight::Drop }));
 
-        let mut voters = self.shuffled_nodes();
+        let mut voters = self.shuffled_voters();
         voters.truncate(voters.len() / 2);
         // By then, they have stored the last entries of the old leader.
         let quiet = at.plus(self.of_timeout(Percent(30)));
@@ -69,7 +69,8 @@ impl Drawing<'_> {
         let election = self.scenario.raft.election_timeout.1;
         let back = at.plus(election).plus(self.share_of_timeout(Percent(20)..=Percent(300)));
         let voters = group(&voters);
-        self.timeline.at(back, partition_into(vec![Target::List(vec![Target::Isolated, voters.clone()])]));
+        let side = self.victims.with_other_roles(Target::List(vec![Target::Isolated, voters.clone()]));
+        self.timeline.at(back, partition_into(vec![side]));
         self.timeline.at(back, Step::Reconnect(Nodes { nodes: Target::Isolated }));
         self.timeline.at(back, Step::Disarm(Nodes { nodes: voters.clone() }));
         self.timeline.at(back, Step::Restart(Nodes { nodes: voters }));

@@ -2,15 +2,13 @@
 
 use super::Field;
 use crate::servers::value_of;
+use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_scenario::{Scenario, Seed};
 
 /// The number of seeds to choose from, and how many of those with the best settings get their scenario drawn.
 const SEEDS: usize = 4_096;
 const CANDIDATES: usize = 200;
-
-/// The size of the smallest cluster that survives the loss of a node.
-const NODES: u16 = 3;
 
 /// With fewer keys, later writes hide a lost one. More keys take long to read back.
 const KEYS: u64 = 20;
@@ -35,7 +33,8 @@ pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
     let flaws = |(others, seed): &&(usize, u64)| {
         let scenario = (field.draw)(*seed);
         let keys = scenario.workload.as_ref().map_or(KEYS, |workload| workload.keys.into());
-        (scenario.nodes < NODES, scenario.nodes, *others, keys != KEYS, costly_parts(&scenario))
+        let has_minority = field.node.server().is_some_and(|it| Victims::of(&scenario, it).has_minority());
+        (!has_minority, scenario.nodes, *others, keys != KEYS, costly_parts(&scenario))
     };
     Seed(candidates[..CANDIDATES].iter().min_by_key(flaws).expect("there are candidates").1)
 }

@@ -8,9 +8,11 @@ mod stages;
 use super::moments::{Kind, Moment, Moments, Sighting};
 use super::tours::{Phase, Tour};
 use super::{AIMS_MAX, Place, Trial};
+use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_checker::record::{FileOperation, Note, ProgramNote, Record};
 use seaworthy_runner::Outcome;
+use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{FileSite, Scenario, Seed, SiteAction, Sleep, Step};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeMap;
@@ -47,6 +49,7 @@ struct Visit {
 struct Survey<'a> {
     run: ObservedRun<'a>,
     trial: &'a Trial,
+    victims: Victims,
     /// The cost from the first step up to each record.
     costs: Vec<u64>,
     found: BTreeMap<String, (Moment, Vec<Visit>)>,
@@ -59,7 +62,9 @@ pub(super) fn survey(
     phases: &[Phase],
     may_be_parent: bool,
 ) -> (Moments, u64) {
-    let mut survey = Survey { run, trial, costs: costs(run), found: BTreeMap::new() };
+    let server = node_of(run.scenario).and_then(|node| node.declaration().server().cloned());
+    let victims = Victims::of(run.scenario, &server.unwrap_or_default());
+    let mut survey = Survey { run, trial, victims, costs: costs(run), found: BTreeMap::new() };
     survey.find_sites_and_assertions();
     survey.find_lines();
     survey.find_stages(phases);
@@ -147,16 +152,22 @@ impl<'a> Survey<'a> {
         self.run.records.partition_point(|(stamp, _)| stamp.number <= start)
     }
 
-    fn entry(&mut self, name: String, kind: Kind) -> &mut (Moment, Vec<Visit>) {
+    /// Returns a moment of a node. Each role has its own, even if two roles run the same code.
+    fn entry(&mut self, mut name: String, kind: Kind, node: u16) -> &mut (Moment, Vec<Visit>) {
+        if let Some(role) = self.run.scenario.role_of(node) {
+            name = format!("{role}: {name}");
+        }
         self.found.entry(name).or_insert_with(|| (Moment { kind, ..Moment::default() }, Vec::new()))
     }
 
     fn add(&mut self, name: String, kind: Kind, visit: Visit) {
-        self.entry(name, kind).1.push(visit);
+        if self.victims.all.contains(&visit.node) {
+            self.entry(name, kind, visit.node).1.push(visit);
+        }
     }
 
-    fn site(&mut self, operation: &FileOperation) -> &mut Moment {
-        &mut self.entry(site_of(operation).to_string(), Kind::Site).0
+    fn site(&mut self, operation: &FileOperation, node: u16) -> &mut Moment {
+        &mut self.entry(site_of(operation).to_string(), Kind::Site, node).0
     }
 
     fn find_sites_and_assertions(&mut self) {
@@ -165,12 +176,12 @@ impl<'a> Survey<'a> {
             if let Record::Crashed { process, operation: Some(number), .. } = record
                 && let Some(last) = last_operations.get(&process.0).filter(|last| last.number == *number)
             {
-                self.site(last).has_crash = true;
+                self.site(last, process.0).has_crash = true;
             }
 
             let Some((node, note)) = note_of(record) else { continue };
             match note {
-                _ if node >= self.run.scenario.nodes => {}
+                _ if !self.victims.all.contains(&node) => {}
                 ProgramNote::File(operation) => {
                     last_operations.insert(node, operation);
                     self.add(
@@ -179,7 +190,7 @@ impl<'a> Survey<'a> {
                         Visit { index, node, is_at_file: true },
                     );
                 }
-                ProgramNote::FileFailed(operation) => self.site(operation).has_error = true,
+                ProgramNote::FileFailed(operation) => self.site(operation, node).has_error = true,
                 ProgramNote::Assertion(assertion) => {
                     let name = format!("the assertion `{}`", assertion.message);
                     self.add(name, Kind::Assertion, Visit { index, node, is_at_file: false });

@@ -37,7 +37,7 @@ impl Survey<'_> {
                 continue;
             }
 
-            let connected = (0..self.run.scenario.nodes).filter(|node| !self.is_isolated(*node));
+            let connected = self.victims.voters.iter().copied().filter(|node| !self.is_isolated(*node));
             let mut parts = Vec::from_iter(connected.map(|node| self.part(node, records.clone())));
             sort_by_key(&mut parts, |part| part.syncs.first().map_or(usize::MAX, |(index, _)| *index));
             for (part, order) in parts.iter().zip(["first", "second", "third"]) {
