@@ -7,7 +7,9 @@ pub use crate::scenario::{RaftOptions, Scenario};
 pub use crate::strategy::{FaultKind, Search, cases, check, search, seeds};
 pub use crate::testing::{Builder, CallError, Cluster, Machine, Model, View, millis, secs};
 #[cfg(feature = "servers")]
-pub use crate::testing::{Server, ServerCommand, ServerFile, ServerOperator, Service, ServiceModel};
+pub use crate::testing::{
+    Server, ServerCommand, ServerFile, ServerOperator, ServerRole, Service, ServiceModel,
+};
 #[cfg(feature = "strategy")]
 #[doc(no_inline)]
 pub use proptest::prelude::*;

@@ -107,6 +107,8 @@ type Node struct {
 	Index, ID int
 	// Host is its name, such as "node0", and IP its address.
 	Host, IP string
+	// Role is empty if the table has no roles.
+	Role string
 }
 
 // Event is a change that a watch sees.

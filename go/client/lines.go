@@ -107,6 +107,7 @@ func serve[C any](c Client[C]) {
 			outputs = r.Outputs
 			outputsLock.Unlock()
 		}
+		noteNodes(r.Node, r.Member)
 		if r.Operation == "hello" {
 			founders = r.Founders
 			users = r.Users

@@ -103,6 +103,9 @@ func namesOfSet(fields map[string]bool) []string {
 }
 
 func nodeAt(index int) Node {
+	if node, ok := describedNode(index); ok {
+		return node
+	}
 	id := index + 1
 	return Node{Index: index, ID: id, Host: "node" + strconv.Itoa(index), IP: fmt.Sprintf("10.0.%d.%d", id>>8, id&0xff)}
 }

@@ -28,3 +28,26 @@ func Output(name string) (string, error) {
 	}
 	return text, nil
 }
+
+// described has the nodes that tasks have named, with the host names and the roles from the table.
+var (
+	described     = map[int]Node{}
+	describedLock lock
+)
+
+func noteNodes(nodes ...Node) {
+	describedLock.Lock()
+	defer describedLock.Unlock()
+	for _, node := range nodes {
+		if node.Host != "" {
+			described[node.Index] = node
+		}
+	}
+}
+
+func describedNode(index int) (Node, bool) {
+	describedLock.Lock()
+	defer describedLock.Unlock()
+	node, ok := described[index]
+	return node, ok
+}

@@ -7,7 +7,7 @@ use super::machine::{Machine, Model, Store};
 use super::replicas::ReplicasOf;
 use super::view::View;
 use super::{environment, folder, inspection, replay, used_seeds};
-use crate::execute::{Invariant, Recorder, UserCode, fit};
+use crate::execute::{Invariant, Recorder, UserCode, assign_roles, fit};
 use crate::fuzz::OptionsChange;
 use crate::node::{Implementation, ServerOffer};
 use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
@@ -115,7 +115,7 @@ impl<M: Machine> Builder<M> {
 
 impl<M> Builder<M> {
     /// Sets the number of nodes, 1 to 255. By default a cluster has three, or the first size of its server,
-    /// and a search draws the number.
+    /// and a search draws the number. If the server has roles, this counts only the voters.
     pub const fn nodes(mut self, count: u16) -> Self {
         self.settings.nodes = Some(count);
         self
@@ -279,6 +279,9 @@ impl<M> Builder<M> {
             change(&mut scenario.raft);
         }
         self.settings.complete(&mut scenario);
+        if let Some(node) = &self.settings.code.node {
+            assign_roles(&mut scenario, node.declaration(), &crate::node::NodeRole::usual_count);
+        }
         scenario.seed = Seed(seed);
         inspection::open_file(&scenario);
 

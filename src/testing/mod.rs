@@ -45,6 +45,8 @@ mod server;
 #[cfg(feature = "servers")]
 mod server_operator;
 #[cfg(feature = "servers")]
+mod server_role;
+#[cfg(feature = "servers")]
 mod service;
 pub(crate) mod used_seeds;
 mod view;
@@ -59,6 +61,8 @@ pub use machine::{Machine, Model, Store};
 pub use server::{Server, ServerFile};
 #[cfg(feature = "servers")]
 pub use server_operator::{ServerCommand, ServerOperator};
+#[cfg(feature = "servers")]
+pub use server_role::ServerRole;
 #[cfg(feature = "servers")]
 pub use service::{Service, ServiceModel};
 pub use sim_core::Span;

@@ -48,7 +48,9 @@ pub struct Server {
     name: String,
     project: Option<PathBuf>,
     /// The keys that the test has set, each with its value in TOML.
-    keys: BTreeMap<String, String>,
+    pub(super) keys: BTreeMap<String, String>,
+    /// The roles in the key `roles`, each with its keys.
+    pub(super) roles: Vec<(String, BTreeMap<String, String>)>,
     /// The files in the key `files`.
     files: Vec<ServerFile>,
     /// The name of the test that is its client.
@@ -96,15 +98,20 @@ impl Server {
     /// Reports call it by the name of that file, with `_` for each character that a node's name cannot have.
     pub fn new(program: impl AsRef<Path>) -> Self {
         let name = node_name(&program.as_ref().file_name().unwrap_or_default().to_string_lossy());
-        Self { name, project: None, keys: BTreeMap::new(), files: Vec::new(), client: None }.program(program)
+        Self::named(&name).program(program)
     }
 
     /// Describes a server by the table `[node.NAME]` of a project file. Each further method replaces a key of
     /// that table. The file's `[[accept]]` entries do not hold for tests.
     pub fn from_project(file: impl AsRef<Path>, name: &str) -> Self {
+        Self { project: Some(file.as_ref().into()), ..Self::named(name) }
+    }
+
+    pub(super) fn named(name: &str) -> Self {
         Self {
             name: name.into(),
-            project: Some(file.as_ref().into()),
+            project: None,
+            roles: Vec::new(),
             keys: BTreeMap::new(),
             files: Vec::new(),
             client: None,
@@ -185,6 +192,11 @@ impl Server {
     /// Sets the directory of the machine in which the server starts. The default is `/`.
     pub fn working_directory(self, path: &str) -> Self {
         self.with("working_directory", toml_string(path))
+    }
+
+    /// Sets the host name of each node, such as `store-{{ index }}.example`.
+    pub fn host(self, template: &str) -> Self {
+        self.with("host", toml_string(template))
     }
 
     /// Sets the commands that prepare a new disk, each with its arguments.

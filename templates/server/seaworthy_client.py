@@ -88,6 +88,7 @@ class Node:
         self.id: int = fields["id"]  # From 1.
         self.host: str = fields["host"]
         self.ip: str = fields["ip"]
+        self.role: str = fields.get("role", "")  # Empty if the table has no roles.
 
 
 _founders: list[Node] = []

@@ -28,6 +28,9 @@ pub struct Node {
     pub host: String,
     /// Its address.
     pub ip: Ipv4Addr,
+    /// Its role. It is empty if the table has no roles.
+    #[serde(default)]
+    pub role: String,
 }
 
 /// Reads keys, and then writes keys if all its conditions hold. All that happens at one instant.

@@ -17,7 +17,7 @@ pub type NamedTexts = BTreeMap<String, String>;
 /// When a command runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Occasion {
-    /// Once for a new cluster, on its first founder.
+    /// Once for a new cluster, on the first founder of the role.
     Setup,
     /// After each start of each node.
     AfterStart,
@@ -71,6 +71,14 @@ pub(crate) struct Obstacle {
     pub(crate) is_doubtful: bool,
 }
 
+/// The `setup` of one role, until its last command has succeeded.
+#[derive(Clone, Debug)]
+pub(crate) struct OpenSetup {
+    /// The number of its commands that have succeeded.
+    pub(crate) count: usize,
+    pub(crate) obstacle: Obstacle,
+}
+
 /// The page of the run's notebook for commands.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandLog {
@@ -78,10 +86,8 @@ pub(crate) struct CommandLog {
     /// The occasions for which the cluster's table has commands.
     pub(crate) offered: Vec<Occasion>,
 
-    /// The number of commands of `setup` that have succeeded.
-    pub(crate) setup_count: usize,
-    /// The node that must run the others, and why it has not. `None` once there are no others.
-    pub(crate) open_setup: Option<(ProcessId, Obstacle)>,
+    /// The nodes that have not finished the `setup` of their roles.
+    pub(crate) open_setups: SmallMap<ProcessId, OpenSetup>,
     /// What holds up the latest start of each node, or its `after_start`.
     pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
     /// The nodes on which all commands of `after_start` have succeeded once.

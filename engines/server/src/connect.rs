@@ -128,7 +128,7 @@ impl fmt::Display for OfferError {
 /// # Errors
 ///
 /// If the client dies or offers too little, or the server's declaration is invalid.
-pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Implementation, ConnectError> {
+pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Implementation, ConnectError> {
     if server.name == BUILTIN {
         return Err(ConnectError::ReservedName);
     }
@@ -137,7 +137,8 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
     }
 
     let client = engine.describe_client()?;
-    let offer = offer(&server, &client).map_err(|error| ConnectError::InvalidClient(error.to_string()))?;
+    let offer =
+        offer(&mut server, &client).map_err(|error| ConnectError::InvalidClient(error.to_string()))?;
 
     let (heartbeat_ns, election) = server.timing;
     let mut program = Program::default();
@@ -171,7 +172,7 @@ pub fn implementation(server: Server, engine: Arc<dyn Engine>) -> Result<Impleme
     Ok(implementation_of(declaration, Arc::new(ServerProgram { server, engine })))
 }
 
-fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, OfferError> {
+fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer, OfferError> {
     check_operations(client)?;
 
     let mut administration = SmallSet::from_iter(client.administration.clone());
@@ -189,11 +190,15 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Off
         }
     }
 
+    let of_client = administration.clone();
     let mut offered = client.operations.clone();
     for rule in server.rules() {
         let is_new = match &rule.occasion {
             Occasion::Setup | Occasion::AfterStart => true,
-            Occasion::Administer(name) => administration.insert(name.clone()),
+            Occasion::Administer(name) => {
+                administration.insert(name.clone());
+                !of_client.contains(name)
+            }
             Occasion::Leader => {
                 offered.push(ClientOperation::Leader);
                 !client.operations.contains(&ClientOperation::Leader)
@@ -204,9 +209,12 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Off
         }
     }
 
+    assign_administration(server, &of_client);
+
     let operations = ClientOperation::ALL.into_iter().filter(|operation| offered.contains(operation));
     Ok(ServerOffer {
         sizes: server.sizes.clone(),
+        roles: server.roster.named().to_vec(),
         operations: operations.collect(),
         administration: administration.into_iter().collect(),
         restarts_differently: restarts_differently(server),
@@ -214,6 +222,19 @@ fn offer(server: &Server, client: &ClientDescription) -> Result<ServerOffer, Off
         value_max: client.value_max.try_into().unwrap_or(u32::MAX),
         idle_choices: idle_choices(server, client)?,
     })
+}
+
+/// Gives each role the operations of its own commands, and the voters also those of the client.
+fn assign_administration(server: &mut Server, of_client: &SmallSet<String>) {
+    for table in 0..server.roster.roles.len() {
+        let mut names = if server.roster.roles[table].votes { of_client.clone() } else { SmallSet::new() };
+        for rule in server.rules_of(table) {
+            if let Occasion::Administer(name) = &rule.occasion {
+                names.insert(name.clone());
+            }
+        }
+        server.roster.roles[table].administration = names.into_iter().collect();
+    }
 }
 
 /// Returns the choices that change nothing, neither through templates nor through the client.
@@ -234,15 +255,15 @@ fn idle_choices(server: &Server, client: &ClientDescription) -> Result<Vec<IdleC
     Ok(idle)
 }
 
-/// Returns whether the first or the last founder of the usual cluster starts in another way the second time.
+/// Returns whether a founder of the usual cluster starts in another way the second time.
 fn restarts_differently(server: &Server) -> bool {
-    let count = server.sizes.first().copied().unwrap_or(1);
+    let voters = server.sizes.first().copied().unwrap_or(1);
+    let layout = server.roster.with_voters(voters).expect("the table was tried with this size");
     let defaults = server.settings.iter().map(|setting| (setting.name.clone(), setting.values[0].clone()));
-    let first =
-        Placement { count, members: (0..count).collect(), settings: tree(defaults), ..Placement::default() };
+    let usual = Placement { layout, settings: tree(defaults), ..Placement::default() };
 
-    let launch = |node, is_restart| (server.launch)(&Placement { node, is_restart, ..first.clone() });
-    [0, count.saturating_sub(1)].into_iter().any(|node| launch(node, false) != launch(node, true))
+    let launch = |node, is_restart| (server.launch)(&Placement { is_restart, ..usual.founder(node) });
+    (0..usual.layout.count()).any(|node| launch(node, false) != launch(node, true))
 }
 
 /// Checks that the operations of a client fit together.
@@ -329,6 +350,10 @@ impl ForeignProgram for ServerProgram {
             return Some(format!("needs the key `{key}` for `workload.server`, so no step may use it"));
         }
 
+        if let Err(error) = self.server.server.roster.of_scenario(scenario.nodes, &scenario.roles) {
+            return Some(format!("cannot name these nodes: {}", escaped(&error.message.replace('\n', "; "))));
+        }
+
         let has_too_many = Clients::of(scenario).count() > CLIENTS_MAX;
         has_too_many.then(|| format!("runs each client as a program, and takes at most {CLIENTS_MAX}"))
     }
@@ -339,7 +364,8 @@ impl ForeignProgram for ServerProgram {
 
     fn node(self: Arc<Self>, choices: Arc<Choices>, node: NodeConfig) -> Arc<dyn ForeignConfig> {
         let founders = adapter::members(&node.raft.membership).voters;
-        let process = ServerNode::new(self.server.clone(), choices, founders);
+        let process =
+            ServerNode::new(self.server.clone(), choices, sim_core::ProcessId(node.raft.id.0), &founders);
         Arc::new(OnEngine { engine: self.engine.clone(), process })
     }
 }

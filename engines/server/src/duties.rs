@@ -6,7 +6,7 @@
 //!
 //! Times are nanoseconds on the clock of the node.
 
-use crate::commands::{CommandRule, Obstacle, Occasion, Order, command_log, first_and_last};
+use crate::commands::{CommandRule, Obstacle, Occasion, OpenSetup, Order, command_log, first_and_last};
 use crate::knowledge::knowledge;
 use crate::node::ServerNode;
 use crate::task::{Reply, Served, bytes, line};
@@ -112,7 +112,7 @@ impl Duties {
         self.is_open = true;
         let due = now.saturating_add(PAUSE_MIN);
         let id = fx.id();
-        if command_log(fx).open_setup.as_ref().is_some_and(|(founder, _)| *founder == id) {
+        if command_log(fx).open_setups.contains_key(&id) {
             self.continue_setup(node, due, fx);
         }
         self.plan(&Occasion::AfterStart, 0, node, due);
@@ -145,7 +145,7 @@ impl Duties {
             _ if order.deadline <= fx.now() => "the command could not start in time",
             _ if !self.is_open => "the server has not started, or is shutting down",
             _ if self.all.len() >= DUTIES_MAX => "too many commands run on the node",
-            None => "the table of the node's version has no such command",
+            None => "the table of the node's role or version has no such command",
             Some(index) => return self.all.push(Duty::new(index, Some(order), 0)),
         };
         self.reply(&order, Reply::NoEffect(why.into()), fx);
@@ -273,7 +273,7 @@ impl Duties {
         if rule.occasion == Occasion::Setup {
             let text = "`setup` has not ended".to_string();
             *obstacle_of(rule, fx) = Obstacle { text, ..Obstacle::default() };
-            command_log(fx).setup_count += 1;
+            open_setup(fx).count += 1;
             self.continue_setup(node, now, fx);
         } else {
             let id = fx.id();
@@ -285,9 +285,9 @@ impl Duties {
     }
 
     fn continue_setup(&mut self, node: &ServerNode, due: u64, fx: Fx<'_, '_>) {
-        let log = command_log(fx);
-        if !self.plan(&Occasion::Setup, log.setup_count, node, due) {
-            log.open_setup = None;
+        let id = fx.id();
+        if !self.plan(&Occasion::Setup, open_setup(fx).count, node, due) {
+            command_log(fx).open_setups.remove(&id);
         }
     }
 
@@ -318,12 +318,16 @@ impl Duties {
 
 fn obstacle_of<'a>(rule: &CommandRule, fx: Fx<'a, '_>) -> &'a mut Obstacle {
     let id = fx.id();
-    let log = command_log(fx);
     if rule.occasion == Occasion::Setup {
-        &mut log.open_setup.as_mut().expect("only an open setup runs").1
+        &mut open_setup(fx).obstacle
     } else {
-        log.obstacles.get_or_default(id)
+        command_log(fx).obstacles.get_or_default(id)
     }
+}
+
+fn open_setup<'a>(fx: Fx<'a, '_>) -> &'a mut OpenSetup {
+    let id = fx.id();
+    command_log(fx).open_setups.get_mut(&id).expect("only an open setup runs")
 }
 
 /// Returns the number of a command within its series, from 1.
@@ -333,7 +337,11 @@ fn ordinal(index: usize, node: &ServerNode) -> usize {
 }
 
 fn name_of(index: usize, node: &ServerNode) -> String {
-    format!("command {} of `{}`", ordinal(index, node), node.rules()[index].occasion)
+    let name = format!("command {} of `{}`", ordinal(index, node), node.rules()[index].occasion);
+    match node.identity().role.name.as_str() {
+        "" => name,
+        role => format!("{name} of the role {role}"),
+    }
 }
 
 fn keep_output(name: &str, output: &[u8], fx: Fx<'_, '_>) {

@@ -2,7 +2,7 @@
 //!
 //! The native engine runs it. These types are here so that they also exist on systems without that engine.
 
-use crate::table::{Folder, NativeTable, ServerTable};
+use crate::table::{Folder, ServerTable};
 use core::ops::ControlFlow;
 use seaworthy_program::{Death, Thread};
 use sim_core::Span;
@@ -15,7 +15,7 @@ pub struct Invocation<'a> {
     pub program: &'a str,
     /// The words after that.
     pub arguments: &'a [String],
-    /// The server whose first node is the machine, if any.
+    /// The server of which a node is the machine, if any.
     pub node: Option<NodeTable<'a>>,
     /// Further real files and folders that it may read.
     pub folders: &'a [Folder],
@@ -36,8 +36,8 @@ pub struct NodeTable<'a> {
     pub directory: PathBuf,
     /// All of the table.
     pub table: &'a ServerTable,
-    /// Its keys for a program.
-    pub native: &'a NativeTable,
+    /// The position of the node's role among the [tables of nodes](ServerTable::node_tables).
+    pub role: usize,
 }
 
 /// The bytes of one write of a command.

@@ -4,6 +4,7 @@
 //! timed out is neither a member nor removed: its [`Standing`] is `Uncertain`.
 
 use crate::commands::NamedTexts;
+use crate::layout::Layout;
 use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error};
 use crate::task::{LEASE_PREFIX, Reply, bytes};
@@ -65,6 +66,7 @@ impl Watcher {
 /// The page of the run's notebook for servers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Knowledge {
+    pub(crate) layout: Layout,
     pub(crate) standings: Vec<Standing>,
     /// The nodes whose disks began with a `join`.
     pub(crate) joined: SmallSet<ProcessId>,
@@ -92,6 +94,8 @@ pub(crate) struct Knowledge {
     early_refusals: SmallSet<String>,
     /// The nodes that have started again on their disks.
     pub(crate) restarted: SmallSet<ProcessId>,
+    /// The nodes that are down after an exit that their role allows, each with its reason.
+    pub(crate) supervised_exits: SmallMap<ProcessId, String>,
     /// The first founder that has ended at its first start while the cluster formed, and how.
     pub(crate) false_start: Option<(ProcessId, String)>,
     /// The different crashes before the cluster had served. They fail the run if the cluster serves later.
@@ -147,7 +151,12 @@ impl Knowledge {
         all.filter(|(_, standing)| is_meant(**standing)).map(|(node, _)| node).collect()
     }
 
-    /// Returns the nodes that must serve. One that joins need not if it cannot be told who the members are.
+    /// Returns the nodes that may be members, and that vote.
+    pub(crate) fn voters(&self) -> Vec<ProcessId> {
+        self.layout.voters(&self.nodes(Standing::may_be_member))
+    }
+
+    /// Returns the nodes that must work. One that joins need not if it cannot be told who the members are.
     pub(crate) fn serving(&self) -> Vec<ProcessId> {
         let is_certain = !self.standings.contains(&Standing::Uncertain);
         self.nodes(|standing| standing == Standing::Member || (is_certain && standing == Standing::Joining))

@@ -29,6 +29,7 @@
 //! |---|---|
 //! | `table/` | the table of the project file, and its templates |
 //! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
+//! | `layout.rs` | the role and the host name of each node |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `node.rs` | how a node starts and ends |
@@ -77,6 +78,7 @@ mod duties;
 mod engine;
 pub mod exec;
 mod knowledge;
+mod layout;
 mod machine;
 mod node;
 mod process;
@@ -92,6 +94,7 @@ pub use commands::{CommandRule, NamedTexts, Occasion};
 pub use connect::{ConnectError, implementation};
 pub use duties::{CommandEnd, CommandStart, Duties};
 pub use engine::{ClientDescription, Engine, NoDescription};
+pub use layout::{Identity, Layout, Roster};
 pub use machine::{Machine, MachineHost, stalls};
 pub use node::ServerNode;
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};

@@ -2,13 +2,14 @@
 //!
 //! A member may exit only after SIGTERM. A node that joins, or that may be no member, can exit at any time,
 //! for example because it reaches no member. If faults hit a cluster while it [forms](Forming), its founders
-//! count as nodes that join.
+//! count as nodes that join. A role with `may_exit` may always exit.
 //!
 //! No node may crash. But until the first write, nothing shows that the simulator can run the server. So the
 //! run goes on after such an early crash, and fails only if the cluster serves later.
 
 use crate::commands::{CommandRule, Obstacle, command_log};
 use crate::knowledge::{Standing, knowledge};
+use crate::layout::{Identity, Layout};
 use crate::machine::MachineHost;
 use crate::server::{ConnectedServer, Launch, Placement, tree};
 use core::fmt;
@@ -48,6 +49,8 @@ struct NewDisks(SmallMap<ProcessId, bool>);
 pub struct ServerNode {
     server: Arc<ConnectedServer>,
     choices: Arc<Choices>,
+    layout: Layout,
+    id: ProcessId,
     founders: Vec<ProcessId>,
     /// Whether it has got SIGTERM.
     is_terminating: bool,
@@ -67,12 +70,27 @@ impl ServerNode {
     /// How often a node or a command looks for an output that it waits for.
     pub const OUTPUT_POLL: Span = Span::from_millis(100);
 
-    pub(crate) const fn new(
+    /// Returns the process of a node. `listed` has the founders according to the scenario.
+    pub(crate) fn new(
         server: Arc<ConnectedServer>,
         choices: Arc<Choices>,
-        founders: Vec<ProcessId>,
+        id: ProcessId,
+        listed: &[ProcessId],
     ) -> Self {
-        Self { server, choices, founders, is_terminating: false }
+        let layout = server.layout(choices.nodes, &choices.roles);
+        Self { server, choices, founders: layout.founders(listed), layout, id, is_terminating: false }
+    }
+
+    /// Returns all nodes, as the table of this node's version describes them.
+    #[must_use]
+    pub const fn layout(&self) -> &Layout {
+        &self.layout
+    }
+
+    /// Returns what this node is.
+    #[must_use]
+    pub fn identity(&self) -> &Identity {
+        &self.layout[self.id]
     }
 
     /// Returns the name of the server.
@@ -96,15 +114,16 @@ impl ServerNode {
     /// Prepares the disk of a machine that has started, and returns what the program starts with. If the
     /// launcher fails, the run ends without a verdict.
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
-        fx.set_tree_limit(self.server.server.disk.unwrap_or(Tree::DEFAULT_LIMIT));
+        let launch = self.fill_launch(is_new_disk, fx);
+
+        fx.set_tree_limit(launch.disk.unwrap_or(Tree::DEFAULT_LIMIT));
         fx.write_back_after(Self::WRITE_BACK);
         Files::<MachineHost>::report_crash(fx);
         if !is_new_disk {
             let node = fx.id();
             knowledge(fx).restarted.insert(node);
         }
-
-        self.fill_launch(is_new_disk, fx)
+        launch
     }
 
     /// Returns what the program starts with. Call it again while an output is [awaited](Launch::awaited).
@@ -125,7 +144,7 @@ impl ServerNode {
     }
 
     pub(crate) fn rules(&self) -> &[CommandRule] {
-        self.server.server.rules()
+        self.server.server.rules_of(self.identity().table)
     }
 
     /// Returns the arguments of the command with an index.
@@ -150,8 +169,8 @@ impl ServerNode {
         let names = self.choices.declaration.settings().iter().map(|setting| setting.name.clone());
         Placement {
             node: node.0,
-            count: self.choices.nodes,
-            members: members.iter().map(|member| member.0).collect(),
+            layout: self.layout.clone(),
+            members: self.layout.voters(&members).iter().map(|member| member.0).collect(),
             settings: tree(names.zip(self.choices.settings.iter().cloned())),
             bug: self.choices.bug.clone().filter(|bug| !bug.is_empty()),
             is_joining,
@@ -208,7 +227,9 @@ impl ServerNode {
         }
 
         let is_asked = self.is_terminating && death.kind == DeathKind::Exit;
-        if Self::is_forming(fx) && !is_asked {
+        if self.identity().role.may_exit && death.kind == DeathKind::Exit && !is_asked {
+            Self::note_supervised_exit(death, fx);
+        } else if Self::is_forming(fx) && !is_asked {
             Self::warn_of_early_end(death, fx);
         }
         Self::stop(death, fx);
@@ -249,11 +270,25 @@ impl ServerNode {
         fx.note(ProgramNote::Stack(death.stack.clone()).into());
     }
 
-    fn warn_of_early_end(death: &Death, fx: Fx<'_, '_>) {
+    /// Notes an exit after which a supervisor would start the program again.
+    fn note_supervised_exit(death: &Death, fx: Fx<'_, '_>) {
+        let node = fx.id();
+        knowledge(fx).supervised_exits.insert(node, death.message.clone());
+        if !Self::has_cluster_served(fx) {
+            Self::note_false_start(death, fx);
+        }
+    }
+
+    fn note_false_start(death: &Death, fx: Fx<'_, '_>) {
         let node = fx.id();
         if !knowledge(fx).restarted.contains(&node) {
             knowledge(fx).false_start.get_or_insert_with(|| (node, death.message.clone()));
         }
+    }
+
+    fn warn_of_early_end(death: &Death, fx: Fx<'_, '_>) {
+        let node = fx.id();
+        Self::note_false_start(death, fx);
 
         let warning = format!("node {node} ended while the cluster formed: {}", escaped(&death.message));
         fx.notebook::<Notebook>().warnings.insert(warning);
@@ -274,7 +309,9 @@ impl ServerNode {
         let node = fx.id().index();
         let standing = knowledge(fx).standings[node];
         match standing {
-            Standing::Member => self.is_terminating && kind == DeathKind::Exit,
+            Standing::Member => {
+                (self.is_terminating || self.identity().role.may_exit) && kind == DeathKind::Exit
+            }
             Standing::Joining if Self::is_forming(fx) => kind != DeathKind::Unsupported,
             Standing::Joining | Standing::Uncertain | Standing::Removed | Standing::Spare => {
                 kind == DeathKind::Exit

@@ -1,11 +1,13 @@
 //! A whole server, which only its clients see: what it is, and how a node of it starts.
 
 use crate::commands::{CommandRule, NamedTexts, Occasion};
+use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, IdleChoice, ServerOffer, Setting, TimeoutRange};
+use seaworthy_scenario::Name;
 use seaworthy_text::short;
-use sim_core::Span;
+use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -22,14 +24,14 @@ pub struct Server {
     pub bugs: Vec<(String, String)>,
     /// The settings and bugs that change nothing.
     pub idle_choices: Vec<IdleChoice>,
-    /// The numbers of nodes that the search uses. The first is the default.
+    /// The numbers of voters that the search uses. The first is the default.
     pub sizes: Vec<u16>,
     /// Its heartbeat interval in nanoseconds, and its election timeouts.
     pub timing: (u64, TimeoutRange),
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
-    /// The most bytes on the disk of a node, in place of the default.
-    pub disk: Option<u64>,
+    /// The roles of its nodes.
+    pub roster: Roster,
     /// Returns what a node starts with. An error ends the run without a verdict.
     pub launch: Arc<Launcher>,
     /// The commands that run on its nodes, if it has any.
@@ -37,17 +39,27 @@ pub struct Server {
 }
 
 impl Server {
-    pub(crate) fn rules(&self) -> &[CommandRule] {
-        self.operator.as_ref().map(|operator| operator.rules.as_slice()).unwrap_or_default()
+    /// Returns the rules of the commands of all roles.
+    pub(crate) fn rules(&self) -> impl Iterator<Item = &CommandRule> {
+        self.operator.iter().flat_map(|operator| &operator.rules).flatten()
+    }
+
+    /// Returns those of the role at one position in the table.
+    pub(crate) fn rules_of(&self, table: usize) -> &[CommandRule] {
+        self.operator.as_ref().map(|operator| operator.rules[table].as_slice()).unwrap_or_default()
     }
 
     pub(crate) fn has_command(&self, occasion: &Occasion) -> bool {
-        self.rules().iter().any(|rule| rule.occasion == *occasion)
+        self.rules().any(|rule| rule.occasion == *occasion)
+    }
+
+    pub(crate) fn has_command_on(&self, node: &Identity, occasion: &Occasion) -> bool {
+        self.rules_of(node.table).iter().any(|rule| rule.occasion == *occasion)
     }
 
     /// Returns the time in which each command of a series can reach its limit once, and then succeed.
     pub(crate) fn time_for(&self, occasion: &Occasion) -> Span {
-        let series = self.rules().iter().filter(|rule| rule.occasion == *occasion);
+        let series = self.rules().filter(|rule| rule.occasion == *occasion);
         series.fold(Span::ZERO, |sum, rule| sum.plus(rule.timeout.times(2)))
     }
 }
@@ -55,9 +67,9 @@ impl Server {
 /// The commands that run on the nodes of a server.
 #[derive(Clone)]
 pub struct Operator {
-    /// The rule of each command.
-    pub rules: Vec<CommandRule>,
-    /// Returns the arguments of the command with an index.
+    /// The rule of each command of each role.
+    pub rules: Vec<Vec<CommandRule>>,
+    /// Returns the arguments of the command with an index among those of a node's role.
     pub launch: Arc<CommandLauncher>,
     /// The settings whose effect only a run shows: a command reads them, or a template with an output.
     pub settings: Vec<String>,
@@ -93,9 +105,9 @@ impl core::error::Error for LaunchError {}
 pub struct Placement {
     /// Its number, from 0.
     pub node: u16,
-    /// The number of nodes, members or not.
-    pub count: u16,
-    /// The founders of the cluster. For a node that has joined: the current members, including itself.
+    /// All nodes, members or not.
+    pub layout: Layout,
+    /// The founders that vote. For a voter that has joined: the current voters, including itself.
     pub members: Vec<u16>,
     /// The value of every setting.
     pub settings: BTreeMap<String, String>,
@@ -112,11 +124,23 @@ pub struct Placement {
 }
 
 impl Placement {
-    /// Returns each kind of start of each node, in a cluster with this size, these settings and this bug.
+    /// Returns the first start of a node in a cluster whose nodes are all founders.
+    pub(crate) fn founder(&self, node: u16) -> Self {
+        let members = self.layout.nodes(|node| node.role.votes).iter().map(|voter| voter.0).collect();
+        Self { node, members, ..self.clone() }
+    }
+
+    /// Returns what the node is.
+    #[must_use]
+    pub fn identity(&self) -> &Identity {
+        &self.layout[ProcessId(self.node)]
+    }
+
+    /// Returns each kind of start of each node, in a cluster with this layout, these settings and this bug.
     pub(crate) fn all_starts(self) -> impl Iterator<Item = Self> {
         let kinds = [(false, false), (false, true), (true, false), (true, true)];
-        (0..self.count).flat_map(move |node| {
-            let founder = Self { node, members: (0..self.count).collect(), ..self.clone() };
+        (0..self.layout.count()).flat_map(move |node| {
+            let founder = self.founder(node);
             kinds.map(|(is_joining, is_restart)| Self { is_joining, is_restart, ..founder.clone() })
         })
     }
@@ -140,6 +164,8 @@ pub struct Launch {
     pub files: Vec<(String, String)>,
     /// The arguments of each command that prepares a new disk.
     pub before: Vec<Vec<String>>,
+    /// The most bytes on the disk, in place of the default.
+    pub disk: Option<u64>,
     /// An output that a template reads, and that does not exist yet. The other fields lack that template.
     pub awaited: Option<String>,
 }
@@ -163,6 +189,11 @@ pub(crate) struct ConnectedServer {
 }
 
 impl ConnectedServer {
+    /// Returns the cluster of a scenario that the server has not refused.
+    pub(crate) fn layout(&self, count: u16, roles: &[Name]) -> Layout {
+        self.server.roster.of_scenario(count, roles).expect("a run with invalid host names is refused")
+    }
+
     /// Returns the lifetime of each lease, in whole seconds. It outlasts an election.
     pub(crate) fn lease_lifetime(&self) -> Span {
         Span::from_secs(self.election_timeout_max().times(2).nanos().div_ceil(1_000_000_000).max(3))

@@ -27,7 +27,7 @@ fn choices(connected: &ConnectedServer, scenario: &Scenario, unused: &mut Unused
     let server = &connected.server;
     let defaults = server.settings.iter().map(|setting| (setting.name.clone(), setting.values[0].clone()));
     let chosen = Placement {
-        count: scenario.nodes,
+        layout: connected.layout(scenario.nodes, &scenario.roles),
         settings: tree(defaults.clone().chain(scenario.program.settings.clone())),
         bug: scenario.mutation.clone(),
         ..Placement::default()

@@ -10,6 +10,7 @@
 //!
 //! To add a key, read it in `read/`, store it in [`ServerTable`](seaworthy_server::ServerTable), give it a
 //! method in `src/testing/server.rs` of the root package, and describe it in `docs/server-reference.md`.
+//! If each role can have its own value, list it in `read/roles.rs`.
 
 mod load;
 mod named;

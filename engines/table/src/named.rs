@@ -13,7 +13,8 @@ use seaworthy_server::{BuiltClient, ServerError, ServerTable};
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::{escaped, short};
 use std::path::Path;
-use toml::de::DeTable;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
 /// The width of an error in columns.
 const WIDTH: usize = 100;
@@ -107,10 +108,11 @@ fn table_of(
         None if file.is_some() => return Err(no_such_node(name, nodes)),
         None => (1..1, DeTable::new()),
     };
-    let keys = parse(keys)?;
+    let mut keys = parse(keys)?;
     // In the file, these keys are for the client of the table, or of the one that it is `like`.
     let [keeps_folders, keeps_root, keeps_venv] =
         ["client_folders", "client_root", "client_venv"].map(|key| !has_client || keys.contains_key(key));
+    merge_roles(&mut own, &mut keys);
     own.extend(keys);
     if !is_server(&own) {
         return Err((span, "this node is no whole server: expected a `program`".to_string()));
@@ -132,6 +134,20 @@ fn table_of(
         }
     }
     Ok(read.server)
+}
+
+/// Moves the roles of a test into those of a table, if both have some. Each key of a role replaces only that
+/// key, so that a test can name just the program.
+fn merge_roles<'a>(own: &mut DeTable<'a>, keys: &mut DeTable<'a>) {
+    let Some(DeValue::Table(roles)) = own.get_mut("roles").map(Spanned::get_mut) else { return };
+    let Some(DeValue::Table(of_test)) = keys.remove("roles").map(Spanned::into_inner) else { return };
+
+    for (name, role) in of_test {
+        match (roles.get_mut(&name).map(Spanned::get_mut), role.get_ref()) {
+            (Some(DeValue::Table(known)), DeValue::Table(changes)) => known.extend(changes.clone()),
+            _ => drop(roles.insert(name, role)),
+        }
+    }
 }
 
 fn no_such_node(name: &str, nodes: &DeTable<'_>) -> SpannedError {

@@ -62,6 +62,11 @@ pub fn string<'a>(value: &'a Value<'a>) -> Result<Text<'a>, SpannedError> {
     Ok(Text { span: value.span(), text })
 }
 
+/// Reads `true` or `false`.
+pub fn boolean(value: &Value<'_>) -> Result<bool, SpannedError> {
+    value.get_ref().as_bool().ok_or_else(|| expected(value, "`true` or `false`"))
+}
+
 /// Reads a string or a list of them. An empty list is an error: it would only look like a restriction.
 pub fn strings<'a>(value: Option<&'a Value<'a>>) -> Result<Vec<Text<'a>>, SpannedError> {
     let Some(value) = value else { return Ok(Vec::new()) };

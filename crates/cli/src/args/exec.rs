@@ -17,6 +17,9 @@ pub(crate) struct Exec {
     /// Use the files and variables of this server's first node
     #[arg(long, value_name = "NAME")]
     pub(crate) node: Option<String>,
+    /// Use the first node of this role instead
+    #[arg(long, value_name = "NAME", requires = "node")]
+    pub(crate) role: Option<String>,
     /// Let it read a real folder or file, at PATH or else at /opt/NAME; can be repeated
     #[arg(long, value_name = "[PATH=]REAL", value_parser = folder)]
     pub(crate) folder: Vec<Folder>,

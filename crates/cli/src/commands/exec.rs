@@ -28,7 +28,11 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
     let invocation = Invocation {
         program: &args.command[0],
         arguments: &args.command[1..],
-        node: args.node.as_deref().map(|name| server::native_table(&project, name)).transpose()?,
+        node: args
+            .node
+            .as_deref()
+            .map(|name| server::native_table(&project, name, args.role.as_deref()))
+            .transpose()?,
         folders: &args.folder,
         environment: &args.env,
         directory: args.directory.as_deref(),

@@ -8,7 +8,7 @@ use crate::nodes::project::{NamedNode, Source};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::quoted;
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::{Declaration, Difference, Feature, NodeRole};
 use seaworthy_text::{escaped, wrap};
 
 /// Returns what `nodes` says about a node besides its features, each text with its label.
@@ -16,6 +16,7 @@ fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     let mut rows = Vec::new();
     if let Some(offer) = node.server() {
         rows.push(("sizes", offer.sizes.iter().map(u16::to_string).collect::<Vec<_>>().join(", ")));
+        rows.extend(offer.roles.iter().map(|role| ("role", role_in_words(role))));
     }
 
     for setting in node.settings() {
@@ -38,6 +39,22 @@ fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {
     }
 
     rows.into_iter().map(|(label, text)| (label, escaped(&text))).collect()
+}
+
+fn role_in_words(role: &NodeRole) -> String {
+    let counts = Vec::from_iter(role.counts.iter().map(u16::to_string)).join(" or ");
+    let mut text = format!("{}: {counts} {}", role.name, if counts == "1" { "node" } else { "nodes" });
+    for (is_so, words) in [
+        (role.votes, ", votes"),
+        (role.serves_clients, ", serves clients"),
+        (!role.suffers_faults, ", suffers no faults"),
+        (role.may_exit, ", may exit"),
+    ] {
+        if is_so {
+            text += words;
+        }
+    }
+    text
 }
 
 /// Returns the rows with the features that a node has and lacks, and with its differences.
@@ -68,6 +85,9 @@ fn source_rows(source: &Source) -> Vec<(&'static str, String)> {
         return rows;
     };
     rows.insert(0, ("program", native.program.text.clone()));
+    if !table.roles.is_empty() {
+        rows.push(("roles", table.role_names().join(", ")));
+    }
     if let Some(client) = &native.client {
         let words = [&client.program].into_iter().chain(&client.arguments).map(|word| quoted(&word.text));
         rows.push(("client", words.collect::<Vec<_>>().join(" ")));

@@ -49,7 +49,11 @@ pub(crate) fn failure(what: &str, project: &Project, error: ServerError, output:
 }
 
 /// Returns the table that `--node` names, which must be that of a Linux program.
-pub(crate) fn native_table<'a>(project: &'a Project, label: &str) -> Result<NodeTable<'a>, Failure> {
+pub(crate) fn native_table<'a>(
+    project: &'a Project,
+    label: &str,
+    role: Option<&str>,
+) -> Result<NodeTable<'a>, Failure> {
     let refuse = |why: &str| Failure::new(Exit::Usage, format!("--node {}: {why}", escaped(label)));
     let Some(node) = project.node(label) else {
         return Err(refuse(&match &project.unread {
@@ -59,12 +63,17 @@ pub(crate) fn native_table<'a>(project: &'a Project, label: &str) -> Result<Node
         }));
     };
 
-    match node.server() {
-        Some(table @ ServerTable { native: Some(native), .. }) => {
-            Ok(NodeTable { directory: project.resolve("."), table, native })
-        }
-        _ => Err(refuse("expected a server whose table has a `program`")),
-    }
+    let table = node.server().filter(|table| table.native.is_some());
+    let table = table.ok_or_else(|| refuse("expected a server whose table has a `program`"))?;
+    let names = table.role_names();
+    let role = match role {
+        None => table.main_role(),
+        Some(_) if names.is_empty() => return Err(refuse("this table has no `roles`, so leave out --role")),
+        Some(role) => names.iter().position(|name| *name == role).ok_or_else(|| {
+            refuse(&format!("there is no role `{}`: expected one of {}", escaped(role), names.join(", ")))
+        })?,
+    };
+    Ok(NodeTable { directory: project.resolve("."), table, role })
 }
 
 /// Loads a server that is a Linux program. `directory` is that of the project file.

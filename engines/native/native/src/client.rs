@@ -13,7 +13,7 @@ use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::LoadedFiles;
 use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_server::{
-    Caller, ClientDescription, ClientProgram, Launch, Machine, NamedTexts, NoDescription, ServerNode,
+    Caller, ClientDescription, ClientProgram, Launch, Layout, Machine, NamedTexts, NoDescription, ServerNode,
 };
 use seaworthy_text::escaped;
 
@@ -33,7 +33,7 @@ pub(crate) struct NativeClient {
 }
 
 impl NativeClient {
-    fn setup(&self, at: Position) -> Setup {
+    fn setup(&self, at: Position<'_>) -> Setup {
         let launch = Launch { environment: vec![(MARK.into(), "1".into())], ..Launch::default() };
         let setup = self.installation.setup(&self.program, &self.arguments, &launch, at);
         Setup { has_input: true, data_files: self.modules.files.clone(), ..setup }
@@ -41,7 +41,7 @@ impl NativeClient {
 
     /// Runs the client until it has answered the greeting. Also returns the real files that it has used.
     pub(crate) fn describe(&self) -> Result<(ClientDescription, LoadedFiles), NoDescription> {
-        let mut conversation = Conversation::begin(&[], &[], &NamedTexts::new());
+        let mut conversation = Conversation::begin(Layout::default(), &[], &[], &NamedTexts::new());
         let mut trial = Trial::start(self.setup(Position::ALONE), conversation.take_input());
         let mut log = Vec::new();
         while let Some(output) = trial.next_output() {
@@ -78,9 +78,13 @@ impl NativeClient {
         let (machine, _) = Machine::start(false, life, fx);
         Caller::set_loading(true, fx);
         fx.notebook::<Notebook>().files.extend(self.modules.sources.iter().cloned());
-        let conversation = Conversation::begin(caller.founders(), caller.users(), Caller::settings(fx));
+
+        let layout = Caller::layout(fx);
+        let founders = caller.founders(fx);
+        let conversation =
+            Conversation::begin(layout.clone(), &founders, caller.users(), Caller::settings(fx));
         let mut program = RunningKernel::new(machine, conversation);
-        program.begin(self.setup(Position { machine: fx.id().0, nodes: caller.node_count() }).into());
+        program.begin(self.setup(Position { machine: fx.id().0, cluster: Some(&layout) }).into());
         program
     }
 }

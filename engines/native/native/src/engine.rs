@@ -15,7 +15,8 @@ const SETUP_LIMIT: Span = Span::from_secs(20);
 
 /// A server and its client.
 pub(crate) struct NativeEngine {
-    pub(crate) server: Arc<NativeServer>,
+    /// What the nodes of each role run.
+    pub(crate) servers: Vec<Arc<NativeServer>>,
     pub(crate) client: NativeClient,
     pub(crate) description: Result<ClientDescription, NoDescription>,
 }
@@ -26,7 +27,7 @@ impl Engine for NativeEngine {
     }
 
     fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
-        let program = self.server.start(&node, life, fx);
+        let program = self.servers[node.identity().table].start(&node, life, fx);
         node_process(program, node, fx)
     }
 

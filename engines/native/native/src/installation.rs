@@ -1,7 +1,7 @@
 //! What every machine of one kind has: its programs, its real files, its environment and its limits.
 
 use seaworthy_kernel::{Library, Mount, Root, Setup};
-use seaworthy_server::Launch;
+use seaworthy_server::{Launch, Layout};
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
@@ -32,21 +32,27 @@ pub(crate) struct Installation {
     pub(crate) library: Arc<Library>,
 }
 
-/// The number of a machine, and the number of nodes whose names it knows.
+/// The number of a machine, and the nodes whose names it knows.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Position {
+pub(crate) struct Position<'a> {
     pub(crate) machine: u16,
-    pub(crate) nodes: u16,
+    pub(crate) cluster: Option<&'a Layout>,
 }
 
-impl Position {
+impl Position<'_> {
     /// That of the only machine of a trial.
-    pub(crate) const ALONE: Self = Self { machine: 0, nodes: 1 };
+    pub(crate) const ALONE: Self = Self { machine: 0, cluster: None };
 }
 
 impl Installation {
     /// Returns a machine that runs a program with the environment and the files of `launch`.
-    pub(crate) fn setup(&self, program: &str, arguments: &[String], launch: &Launch, at: Position) -> Setup {
+    pub(crate) fn setup(
+        &self,
+        program: &str,
+        arguments: &[String],
+        launch: &Launch,
+        at: Position<'_>,
+    ) -> Setup {
         let mut environment = SmallMap::from(ENVIRONMENT.map(|(name, value)| (name.into(), value.into())));
         environment.insert("PATH".to_string(), format!("{NAMED}:{}", SYSTEM_PATH.join(":")));
         environment.insert("LD_LIBRARY_PATH".to_string(), format!("{NAMED}:{NAMED}/lib"));
@@ -64,7 +70,8 @@ impl Installation {
             directory: self.working_directory.clone(),
             provided_directory: self.working_directory.clone(),
             machine: at.machine,
-            nodes: at.nodes,
+            nodes: at.cluster.map_or(1, Layout::count),
+            host_names: at.cluster.map(Layout::hosts).unwrap_or_default(),
             memory_max: self.memory_max,
             traps_cpuid: self.traps_cpuid,
             ..Setup::new(command, self.library.clone())

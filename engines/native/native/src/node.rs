@@ -51,7 +51,7 @@ use std::sync::Arc;
 /// The waiter of the sync after a command. No kernel gets its result.
 const NO_THREAD: u64 = 0;
 
-/// What the nodes of a server run. The paths are those on their machines.
+/// What the nodes of one role run. The paths are those on their machines.
 #[derive(Debug)]
 pub(crate) struct NativeServer {
     pub(crate) installation: Installation,
@@ -132,7 +132,7 @@ impl Node {
         }
 
         let native = &self.server;
-        let at = Position { machine: fx.id().0, nodes: node.node_count() };
+        let at = Position { machine: fx.id().0, cluster: Some(node.layout()) };
         let setup = |program: &str, arguments: &[String]| Setup {
             poll_interval: node.choices().poll_interval.unwrap_or_default(),
             has_one_core: node.choices().one_core,

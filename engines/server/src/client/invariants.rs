@@ -1,10 +1,10 @@
 //! Lets the operator check the client's invariants, once in each election timeout.
 //!
-//! The client asks the members, and reports a failed assertion if their answers break the invariant. The
+//! The client asks the voters, and reports a failed assertion if their answers break the invariant. The
 //! checks run next to the operator's open task, and have no records of their own.
 
 use super::Caller;
-use crate::knowledge::{Standing, knowledge};
+use crate::knowledge::knowledge;
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::small_map::SmallMap;
@@ -38,7 +38,7 @@ impl Caller {
         let limit = self.server.election_timeout_min();
         self.invariants.due = Some(now.saturating_add(limit.nanos()));
 
-        let nodes = knowledge(fx).nodes(Standing::may_be_member);
+        let nodes = knowledge(fx).voters();
         let Some(&node) = nodes.first() else { return };
         for name in self.server.invariants.clone() {
             let job = Job::Invariant { name: name.clone(), nodes: nodes.clone() };

@@ -19,6 +19,7 @@ pub(crate) use worker::append;
 
 use crate::commands::command_log;
 use crate::knowledge::{Standing, knowledge};
+use crate::layout::Layout;
 use crate::served::Success;
 use crate::server::ConnectedServer;
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
@@ -155,10 +156,14 @@ impl Caller {
         self.surroundings.nodes
     }
 
+    /// Returns all nodes, members or not.
+    pub fn layout(fx: Fx<'_, '_>) -> Layout {
+        knowledge(fx).layout.clone()
+    }
+
     /// Returns the nodes with which the cluster begins.
-    #[must_use]
-    pub fn founders(&self) -> &[ProcessId] {
-        &self.surroundings.founders
+    pub fn founders(&self, fx: Fx<'_, '_>) -> Vec<ProcessId> {
+        knowledge(fx).layout.founders(&self.surroundings.founders)
     }
 
     /// Returns the users that the setup of the cluster must create. Only a run with permissions has some.

@@ -190,9 +190,10 @@ fn offered(mut workload: Workload, server: &ConnectedServer) -> Workload {
     workload
 }
 
-/// Returns the member whose turn it is.
+/// Returns the member whose turn it is, among those that serve clients.
 pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
-    let members = knowledge(fx).nodes(Standing::may_be_member);
+    let known = knowledge(fx);
+    let members = known.layout.endpoints(&known.nodes(Standing::may_be_member));
     members[turn % members.len()]
 }
 

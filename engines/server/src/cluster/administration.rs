@@ -68,8 +68,12 @@ fn remove_server(driver: &mut Driver<'_>, node: ProcessId, within: Span) -> Resu
     if !before.may_be_member() {
         return Ok(Answered::unasked(format!("node {node} is no member")));
     }
-    if known.nodes(|standing| standing == Standing::Member) == [node] {
-        return Ok(Answered::unasked(format!("node {node} may be the last member")));
+    let has_its_role = |other: &ProcessId| known.layout[*other].table == known.layout[node].table;
+    let is_last =
+        |is_meant: fn(Standing) -> bool| known.nodes(is_meant).into_iter().filter(has_its_role).eq([node]);
+    if is_last(|standing| standing == Standing::Member) || is_last(Standing::may_be_member) {
+        let role = driver.scenario.role_of(node.0).map_or("", |_| " with its role");
+        return Ok(Answered::unasked(format!("node {node} may be the last member{role}")));
     }
 
     // It may exit before the answer comes.
@@ -121,6 +125,7 @@ fn change_members(
 ) -> Result<Answered, Halt> {
     let deadline = driver.sim.now().after(within);
     let mut nodes = reachable(driver);
+    nodes.retain(|node| knowledge(driver).layout[*node].role.administers(name));
     ask_last(&mut nodes, &|node| node == subject);
 
     let mut answered = Answered::unasked("no member can be reached".into());

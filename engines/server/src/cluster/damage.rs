@@ -10,10 +10,11 @@
 //!   holds all earlier writes, and refuses its votes to a node that lacks them. Without such a write, the
 //!   node stays down.
 //! - It is not the first founder with a wiped disk, which in many servers creates a new cluster.
+//! - With roles, it is a voter, and the voters hold all data.
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
 
-use super::operator::{knowledge, page};
+use super::operator::{knowledge, layout, page};
 use super::service::{Outage, Service};
 use crate::knowledge::Standing;
 use crate::machine::DamagedNodes;
@@ -38,12 +39,13 @@ pub(super) fn confine(
 
     let mut others = knowledge(driver).serving();
     let is_wiped = driver.damages.losses.get(&node) == Some(&Cause::WipedDisk);
-    let may_found = is_wiped && others.first() == Some(&node);
+    let may_found = is_wiped && layout(driver).voters(&others).first() == Some(&node);
     // With `check_anyway`, a scenario asks for the harm of a start at this very moment.
     let is_checked_anyway = [Property::Linearizability, Property::Convergence]
         .iter()
         .any(|property| driver.scenario.check_anyway.contains(property));
-    if may_found || is_checked_anyway || !server.offer.stores_values() || minority(driver).is_empty() {
+    if may_found || is_checked_anyway || !server.offer.stores_values() || minority(driver, server).is_empty()
+    {
         return Ok(Confinement::Impossible);
     }
 
@@ -67,19 +69,20 @@ pub(super) fn confine(
 }
 
 /// Kills the damaged nodes for the liveness check, if the others must serve without them. Returns them.
-pub(super) fn leave_down(driver: &mut Driver<'_>) -> Result<Vec<ProcessId>, Halt> {
+pub(super) fn leave_down(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<Vec<ProcessId>, Halt> {
     // With `check_anyway`, they must serve too.
     if driver.scenario.check_anyway.contains(&Property::Convergence) {
         return Ok(Vec::new());
     }
 
-    let nodes = minority(driver);
+    let nodes = minority(driver, server);
     if !nodes.is_empty() {
         let what = format!("end: the cluster must serve without the damaged {}", node_list(&nodes));
         driver.annotate(MarkKind::Liveness, what);
         driver.warn(format!("the liveness check has left out the damaged {}", node_list(&nodes)));
     }
     for process in nodes.iter().copied() {
+        knowledge(driver).supervised_exits.remove(&process);
         driver.inject(&Fault::Kill { process })?;
     }
     Ok(nodes)
@@ -96,10 +99,11 @@ pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
     }
 }
 
-/// Returns all nodes that were damaged so far. Returns none unless they are a minority of the founders, the
+/// Returns all nodes that were damaged so far. Returns none unless they are a minority of the voters, the
 /// members have not changed, and earlier damage was confined.
-fn minority(driver: &mut Driver<'_>) -> Vec<ProcessId> {
-    let founders = adapter::members(&driver.founders()).voters;
+fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
+    let layout = layout(driver);
+    let founders = layout.founders(&adapter::members(&driver.founders()).voters);
     let known = knowledge(driver);
     let has_founders = known.joined.is_empty() && known.nodes(|it| it == Standing::Member) == founders;
 
@@ -107,6 +111,7 @@ fn minority(driver: &mut Driver<'_>) -> Vec<ProcessId> {
     let is_damaged = |node: &ProcessId| started.contains(node) || driver.damages.affects(*node);
     let damaged: Vec<ProcessId> = all_nodes(&driver.sim).filter(is_damaged).collect();
 
-    let is_minority = has_founders && damaged.len() * 2 < founders.len();
+    let have_replicas = server.offer.voters_hold_all_data() && layout.voters(&damaged) == damaged;
+    let is_minority = has_founders && have_replicas && damaged.len() * 2 < layout.voters(&founders).len();
     if is_minority && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
 }

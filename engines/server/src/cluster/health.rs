@@ -1,6 +1,6 @@
 //! Decides whether the machines and links of a cluster are so healthy that its servers have no excuse.
 
-use super::operator::{knowledge, page};
+use super::operator::{knowledge, layout, page};
 use crate::knowledge::Standing;
 use crate::machine::DamagedNodes;
 use crate::server::ConnectedServer;
@@ -49,7 +49,7 @@ pub(super) fn begins_healthy(scenario: &Scenario, server: &ConnectedServer) -> b
         && (0..scenario.nodes).all(has_good_disk)
 }
 
-/// Returns whether no fault is active now. The nodes in `stopping` may be down, if a majority still runs.
+/// Returns whether no fault is active now. The voters in `stopping` may be down, if a majority still runs.
 pub(super) fn is_without_faults(
     driver: &mut Driver<'_>,
     server: &ConnectedServer,
@@ -57,7 +57,10 @@ pub(super) fn is_without_faults(
 ) -> bool {
     let members = knowledge(driver).nodes(Standing::may_be_member);
     let (mut up, down): (Vec<_>, Vec<_>) = members.into_iter().partition(|node| driver.sim.is_up(*node));
-    let has_members = down.len() < up.len() && down.iter().all(|node| stopping.contains(node));
+    let layout = layout(driver);
+    let may_be_down = layout.voters(stopping);
+    let has_members =
+        down.len() < layout.voters(&up).len() && down.iter().all(|node| may_be_down.contains(node));
     if !has_members || driver.is_waived(Property::Convergence) {
         return false;
     }

@@ -3,20 +3,20 @@
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::operator::{knowledge, poll, reachable};
+use super::operator::{knowledge, layout, poll, reachable};
 use crate::server::ConnectedServer;
 use crate::task::Reply;
 use seaworthy_runner::Evaluator;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::{Span, VirtualTime};
 
-/// Finds the leaders among the reachable nodes. All steps of one instant share an answer.
+/// Finds the leaders among the reachable voters. All steps of one instant share an answer.
 pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     if Some(driver.sim.now()) == knowledge(driver).polled_at {
         return Ok(());
     }
 
-    let mut nodes = reachable(driver);
+    let mut nodes = layout(driver).voters(&reachable(driver));
     let replies = poll(driver, &nodes, server.election_timeout_min())?;
     nodes.retain(|node| match replies.get(node) {
         Some(Reply::Served(served)) => served.is_true(),

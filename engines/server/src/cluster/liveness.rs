@@ -6,7 +6,7 @@
 
 use super::damage;
 use super::health::may_have_faults;
-use super::operator::{knowledge, page, with_obstacle};
+use super::operator::{knowledge, layout, page, with_obstacle};
 use super::service::{Breach, Outage, Service, doubt_outage, patience};
 use crate::commands::CommandLog;
 use crate::knowledge::Standing;
@@ -36,7 +36,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
 
     let members = knowledge(liveness.driver).nodes(Standing::may_be_member);
     kill_damaged(liveness.driver, &members)?;
-    let excused = damage::leave_down(liveness.driver)?;
+    let excused = damage::leave_down(liveness.driver, server)?;
     let healed: Vec<ProcessId> = members.iter().copied().filter(|node| !excused.contains(node)).collect();
     let failed = liveness.nodes_with_failed_disks();
     let mut down = healed.clone();
@@ -55,7 +55,8 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
 
     let mut serving = knowledge(driver).serving();
     serving.retain(|node| !excused.contains(node));
-    let has_quorum = serving.len() * 2 > members.len();
+    let layout = layout(driver);
+    let has_quorum = layout.voters(&serving).len() * 2 > layout.voters(&members).len();
     let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
@@ -67,7 +68,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let found = read.and_then(|()| service.find_breach());
     let operation = service.last_operation;
 
-    let has_lost_setup = page::<CommandLog>(driver).open_setup.is_some()
+    let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()
         && knowledge(driver).false_start.is_none()
         && may_have_faults(&driver.scenario, server);
 

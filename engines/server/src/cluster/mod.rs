@@ -19,7 +19,7 @@ use crate::commands::CommandLog;
 use crate::engine::{Engine, OnEngine};
 use crate::knowledge::{Knowledge, Standing};
 use crate::server::ConnectedServer;
-use operator::{knowledge, known, reachable};
+use operator::{knowledge, known, layout, reachable, supervise};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
@@ -114,15 +114,22 @@ impl ClusterKind for ThroughClients {
         None
     }
 
-    /// A member follows unless it says that it leads.
+    /// A voter follows unless it says that it leads.
     fn has_role(&self, sim: &Cluster<'_>, node: ProcessId, role: Role) -> bool {
         let own = if self.leads(sim, node) { Role::Leader } else { Role::Follower };
-        sim.is_up(node) && self.in_force(sim).contains(node) && own == role
+        sim.is_up(node) && self.in_force(sim).is_voter(node) && own == role
     }
 
+    fn nodes_of_role(&self, sim: &Cluster<'_>, name: &str) -> Vec<ProcessId> {
+        known(sim).map(|known| known.layout.nodes(|node| node.role.name == name)).unwrap_or_default()
+    }
+
+    /// The members of a role that does not vote count as learners.
     fn in_force<'a>(&self, sim: &'a Cluster<'_>) -> Cow<'a, Members> {
-        let voters = known(sim).map(|known| known.nodes(Standing::may_be_member)).unwrap_or_default();
-        Cow::Owned(Members { voters, ..Members::default() })
+        let Some(known) = known(sim) else { return Cow::default() };
+        let members = known.nodes(Standing::may_be_member).into_iter();
+        let (voters, learners) = members.partition(|node| known.layout[*node].role.votes);
+        Cow::Owned(Members { voters, learners, ..Members::default() })
     }
 
     /// A client keeps trying after a refusal, because that may also mean that the node is starting.
@@ -134,6 +141,7 @@ impl ClusterKind for ThroughClients {
         if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
             return Err(driver.impossible(why));
         }
+        supervise(driver)?;
         if let Step::StartClients(_) | Step::Call(_) = step {
             start::finish_forming(driver, &self.server)?;
         }
@@ -141,7 +149,7 @@ impl ClusterKind for ThroughClients {
             leaders::find_leaders(driver, &self.server)?;
         }
         if let Step::Call(_) = step {
-            knowledge(driver).reachable = reachable(driver);
+            knowledge(driver).reachable = layout(driver).endpoints(&reachable(driver));
         }
         Ok(())
     }
@@ -164,6 +172,7 @@ impl ClusterKind for ThroughClients {
     fn prepare_start(&self, driver: &mut Driver<'_>, node: ProcessId) -> bool {
         let known = knowledge(driver);
         known.leaders.retain(|leader| *leader != node);
+        known.supervised_exits.remove(&node);
         known.standings[node.index()] != Standing::Spare
     }
 

@@ -2,6 +2,7 @@
 
 use crate::commands::{CommandLog, Obstacle, Occasion, Order};
 use crate::knowledge::{Knowledge, Standing};
+use crate::layout::Layout;
 use crate::task::{Job, Reply, Task};
 use core::any::Any;
 use seaworthy_runner::Cluster;
@@ -9,7 +10,7 @@ use seaworthy_runner::adapter::Request;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::small_map::SmallMap;
-use sim_core::{ProcessId, Span};
+use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
 /// Returns what is known about the servers, once the cluster has started.
@@ -20,6 +21,21 @@ pub(super) fn known<'a>(sim: &'a Cluster<'_>) -> Option<&'a Knowledge> {
 /// Returns what is known about the servers, to change it.
 pub(super) fn knowledge<'a>(driver: &'a mut Driver<'_>) -> &'a mut Knowledge {
     page(driver)
+}
+
+/// Returns the role and the host name of each node.
+pub(super) fn layout(driver: &mut Driver<'_>) -> Layout {
+    knowledge(driver).layout.clone()
+}
+
+/// Starts the members again that have exited as their roles allow, as a supervisor would.
+pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    for process in core::mem::take(&mut knowledge(driver).supervised_exits).into_keys() {
+        if knowledge(driver).standings[process.index()].may_be_member() {
+            driver.inject(&Fault::Restart { process })?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns a page of the run's notebook, to change it.
@@ -72,8 +88,11 @@ pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
     nodes.into_iter().filter_map(|node| Some((node, log.obstacles.get(&node)?.clone()))).collect()
 }
 
-/// Adds the first of those obstacles to the error of an outage.
-pub(super) fn with_obstacle(driver: &mut Driver<'_>, error: String) -> String {
+/// Adds the first of those obstacles to the error of an outage, and a node that has exited by itself.
+pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> String {
+    if let Some((node, why)) = knowledge(driver).supervised_exits.iter().next() {
+        error += &format!("; node {node} has ended: {why}");
+    }
     match obstacles(driver).first() {
         Some((node, obstacle)) => format!("{error}; on node {node}, {}", obstacle.text),
         None => error,

@@ -6,9 +6,9 @@
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
 use super::health::begins_healthy;
-use super::operator::{doubt, knowledge, known, page, start_invariants, with_obstacle};
+use super::operator::{doubt, knowledge, known, layout, page, start_invariants, supervise, with_obstacle};
 use super::service::{Outage, Service, doubt_outage, patience};
-use crate::commands::{CommandLog, Obstacle, Occasion};
+use crate::commands::{CommandLog, Obstacle, Occasion, OpenSetup};
 use crate::knowledge::Standing;
 use crate::node::Forming;
 use crate::server::ConnectedServer;
@@ -18,16 +18,19 @@ use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
 use seaworthy_text::escaped;
+use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
 
-/// Starts the clients and the founders, and waits for a first write.
+/// Starts the clients and the founders, role by role, and waits for a first write.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    let founders = adapter::members(&driver.founders());
+    let layout = server.layout(driver.scenario.nodes, &driver.scenario.roles);
+    let founders = layout.founders(&adapter::members(&driver.founders()).voters);
     let is_forming = driver.scenario.program.while_forming;
     let of_founder = if is_forming { Standing::Joining } else { Standing::Member };
-    let standing = |node| if founders.contains(node) { of_founder } else { Standing::Spare };
+    let standing = |node| if founders.contains(&node) { of_founder } else { Standing::Spare };
     knowledge(driver).standings = all_nodes(&driver.sim).map(standing).collect();
+    knowledge(driver).layout = layout.clone();
     note_table(driver, server);
 
     if is_forming {
@@ -46,6 +49,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     let mut starting = knowledge(driver).serving();
     starting.retain(|node| !driver.scenario.down.contains(&node.0));
     let interval = server.server.start_interval;
+    sort_by_key(&mut starting, |node| (layout[*node].table, *node));
     for process in starting.iter().copied() {
         driver.inject(&Fault::Restart { process })?;
         if interval > Span::ZERO {
@@ -57,10 +61,12 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         return Ok(());
     }
 
-    if starting.len() * 2 > founders.voters.len() {
-        let must_serve = starting.len() == founders.voters.len() && begins_healthy(&driver.scenario, server);
+    if layout.voters(&starting).len() * 2 > layout.voters(&founders).len() {
+        let must_serve = starting.len() == founders.len() && begins_healthy(&driver.scenario, server);
         await_first_write(driver, server, starting.clone(), must_serve)?;
-        if must_serve && server.server.has_command(&Occasion::AfterStart) {
+
+        starting.retain(|node| server.server.has_command_on(&layout[*node], &Occasion::AfterStart));
+        if must_serve && !starting.is_empty() {
             await_commands(driver, server, &starting)?;
         }
     }
@@ -78,12 +84,17 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
         knowledge(driver).client_settings.insert(setting.name.clone(), value);
     }
 
-    let founder = knowledge(driver).serving().first().copied();
+    let layout = layout(driver);
+    let founders = knowledge(driver).serving();
     let log = page::<CommandLog>(driver);
-    log.offered = server.server.rules().iter().map(|rule| rule.occasion.clone()).collect();
-    if server.server.has_command(&Occasion::Setup) {
-        let text = "no command of `setup` has ended".to_string();
-        log.open_setup = founder.map(|node| (node, Obstacle { text, ..Obstacle::default() }));
+    log.offered = server.server.rules().map(|rule| rule.occasion.clone()).collect();
+
+    for node in founders {
+        let is_first = log.open_setups.keys().all(|other| layout[*other].table != layout[node].table);
+        if is_first && server.server.has_command_on(&layout[node], &Occasion::Setup) {
+            let obstacle = Obstacle { text: "no command of `setup` has ended".into(), ..Obstacle::default() };
+            log.open_setups.insert(node, OpenSetup { count: 0, obstacle });
+        }
     }
 }
 
@@ -98,7 +109,17 @@ fn await_commands(
         nodes.iter().copied().find(|node| !log.ready.contains(node))
     };
     let within = patience(driver, server);
-    driver.await_state(within, &|sim| late_node(sim).is_none())?;
+    let deadline = driver.sim.now().after(within);
+    let has_exit = |sim: &Cluster<'_>| known(sim).is_some_and(|known| !known.supervised_exits.is_empty());
+    while late_node(&driver.sim).is_some() && driver.sim.now() < deadline {
+        supervise(driver)?;
+        driver.await_state(deadline.since(driver.sim.now()), &|sim| {
+            late_node(sim).is_none() || has_exit(sim)
+        })?;
+        if has_exit(&driver.sim) {
+            driver.advance(server.election_timeout_min())?;
+        }
+    }
 
     let Some(node) = late_node(&driver.sim) else { return Ok(()) };
     let why = with_obstacle(driver, "the table's `after_start` has not succeeded".into());

@@ -81,7 +81,7 @@ fn equal_alternatives(choice: Choice<'_>, table: &ServerTable, templates: &Templ
     let mut renderings = 0;
 
     for template in table.templates().filter(|template| choice.may_affect(template)) {
-        for mut placement in situations(choice, template, table) {
+        for mut placement in situations(choice, template, table, templates) {
             renderings += count;
             if pairs.is_empty() || renderings > RENDERINGS_MAX {
                 return None;
@@ -103,6 +103,7 @@ fn situations<'a>(
     choice: Choice<'a>,
     template: &Template,
     table: &'a ServerTable,
+    templates: &'a Templates,
 ) -> impl Iterator<Item = Placement> {
     let mut others = Vec::from_iter(table.settings.iter().map(Choice::Setting));
     // A run has at most one bug.
@@ -118,6 +119,7 @@ fn situations<'a>(
             other.apply(combination % other.alternatives(), &mut chosen);
             combination /= other.alternatives();
         }
-        table.sizes.iter().flat_map(move |count| Placement { count: *count, ..chosen.clone() }.all_starts())
+        let layouts = templates.layouts.iter().cloned();
+        layouts.flat_map(move |layout| Placement { layout, ..chosen.clone() }.all_starts())
     })
 }

@@ -7,15 +7,17 @@ mod templates;
 #[cfg(test)]
 mod tests;
 mod value;
+mod variables;
 
 pub use native::{BuiltClient, Command, Folder, NativeTable, OperatorCommand};
 pub use templates::Templates;
 pub use value::SettingValue;
 
+use crate::layout::Roster;
 use crate::server::{Operator, Server};
 use core::fmt;
 use core::ops::Range;
-use seaworthy_node::{Setting, TimeoutRange};
+use seaworthy_node::{NodeRole, Setting, TimeoutRange};
 use serde_json::json;
 use sim_core::Span;
 use sim_core::small_map::SmallMap;
@@ -45,7 +47,7 @@ pub struct ServerTable {
     pub environment: Vec<(String, Template)>,
     /// The path and the contents of each configuration file.
     pub files: Vec<(String, Template)>,
-    /// The numbers of nodes that a search tries. The first is the usual one.
+    /// The numbers of voters that a search tries. The first is the usual one.
     pub sizes: Vec<u16>,
     /// What a search varies.
     pub settings: Vec<Setting>,
@@ -61,9 +63,40 @@ pub struct ServerTable {
     pub start_interval: Span,
     /// The most bytes on the disk of a node, in place of the default.
     pub disk: Option<u64>,
+    /// The host name of each node, in place of the default.
+    pub host: Option<Template>,
+    /// What its nodes are for.
+    pub role: NodeRole,
+    /// The table of each role, with all keys that it inherits. If there are any, the other fields are those
+    /// of the first role that votes.
+    pub roles: Vec<Self>,
 }
 
 impl ServerTable {
+    /// Returns the table of each kind of node: those of the roles, or else this one.
+    #[must_use]
+    pub fn node_tables(&self) -> &[Self] {
+        if self.roles.is_empty() { core::slice::from_ref(self) } else { &self.roles }
+    }
+
+    /// Returns the position among those of the first role that votes.
+    #[must_use]
+    pub fn main_role(&self) -> usize {
+        self.roles.iter().position(|table| table.role.votes).unwrap_or(0)
+    }
+
+    /// Returns the names of its roles.
+    #[must_use]
+    pub fn role_names(&self) -> Vec<&str> {
+        self.roles.iter().map(|table| table.role.name.as_str()).collect()
+    }
+
+    fn roster(&self) -> Roster {
+        let host = |table: &Self| table.host.as_ref().map(|host| host.text.clone());
+        let (roles, hosts) = self.node_tables().iter().map(|table| (table.role.clone(), host(table))).unzip();
+        Roster { roles, hosts }
+    }
+
     /// Adds a setting with its values, the default first. Their texts must differ.
     pub fn add_setting(&mut self, name: &str, values: Vec<SettingValue>) {
         self.settings
@@ -113,21 +146,20 @@ impl ServerTable {
             sizes: self.sizes.clone(),
             timing: self.timing(),
             start_interval: self.start_interval,
-            disk: self.disk,
+            roster: self.roster(),
             operator: self.operator(templates.clone()),
             launch: Arc::new(move |placement| templates.launch(placement)),
         }
     }
 
     fn operator(&self, templates: Arc<Templates>) -> Option<Operator> {
-        if self.commands().is_empty() {
-            return None;
-        }
+        self.all_commands().next()?;
 
+        let rules = |table: &Self| table.commands().iter().map(|command| command.rule.clone()).collect();
         let settings = self.settings.iter().map(|setting| &setting.name);
         let bugs = self.bugs.iter().map(|(name, _)| name);
         Some(Operator {
-            rules: self.commands().iter().map(|command| command.rule.clone()).collect(),
+            rules: self.node_tables().iter().map(rules).collect(),
             launch: Arc::new(move |index, placement| templates.launch_command(index, placement)),
             settings: settings.filter(|name| self.is_read_in_run("settings", name)).cloned().collect(),
             bugs: bugs.filter(|name| self.is_read_in_run("bugs", name)).cloned().collect(),
@@ -145,19 +177,28 @@ impl ServerTable {
         self.native.as_ref().map(|native| native.operator.as_slice()).unwrap_or_default()
     }
 
+    /// Returns the commands of all roles.
+    fn all_commands(&self) -> impl Iterator<Item = &OperatorCommand> {
+        self.node_tables().iter().flat_map(Self::commands)
+    }
+
     fn output_names(&self) -> Vec<&str> {
-        self.commands().iter().filter_map(|command| command.rule.output.as_deref()).collect()
+        self.all_commands().filter_map(|command| command.rule.output.as_deref()).collect()
     }
 
     fn command_templates(&self) -> impl Iterator<Item = &Template> {
-        self.commands().iter().flat_map(|command| &command.run.arguments)
+        self.all_commands().flat_map(|command| &command.run.arguments)
     }
 
-    /// Returns all templates.
+    /// Returns all templates of all roles, except their host names.
     fn templates(&self) -> impl Iterator<Item = &Template> {
+        self.node_tables().iter().flat_map(Self::start_templates).chain(self.command_templates())
+    }
+
+    fn start_templates(&self) -> impl Iterator<Item = &Template> {
         let named = self.environment.iter().chain(&self.files).map(|(_, template)| template);
         let before = self.before().iter().flat_map(|command| &command.arguments);
-        self.arguments.iter().chain(named).chain(before).chain(self.command_templates())
+        self.arguments.iter().chain(named).chain(before)
     }
 
     /// Returns the value of a setting that has this text.

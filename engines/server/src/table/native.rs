@@ -69,7 +69,7 @@ impl OperatorCommand {
     /// Returns whether it adds or removes a node.
     pub(super) fn has_subject(&self) -> bool {
         let Occasion::Administer(name) = &self.rule.occasion else { return false };
-        [ServerOffer::JOIN, ServerOffer::REMOVE].contains(&name.as_str())
+        ServerOffer::MEMBERSHIP.contains(&name.as_str())
     }
 }
 

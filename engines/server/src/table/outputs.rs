@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 /// The variable `outputs`, for one evaluation of one template.
 #[derive(Debug)]
 pub(super) struct Outputs {
-    pub(super) texts: NamedTexts,
+    pub(super) texts: Arc<NamedTexts>,
     /// The first name that the template has asked for in vain. A branch that it skips asks for none.
     pub(super) missing: Arc<OnceLock<String>>,
 }

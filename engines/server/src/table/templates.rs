@@ -1,16 +1,18 @@
 //! Fills in the arguments, the environment and the configuration files of a node.
 
 use super::outputs::Outputs;
+use super::variables::{Variables, object, of_group, variables};
 use super::{ServerError, ServerTable, SettingValue, Template};
+use crate::commands::NamedTexts;
+use crate::layout::{HostError, Layout};
 use crate::server::{Launch, LaunchError, Placement, tree};
-use core::net::Ipv4Addr;
 use core::ops::Range;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::ValueKind;
 use minijinja::{AutoEscape, Environment, ErrorKind, UndefinedBehavior, Value, escape_formatter};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
-use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::small_map::SmallSet;
 use std::io;
 use std::sync::{Arc, OnceLock};
 
@@ -24,6 +26,8 @@ const SIZE_MAX: usize = 1 << 20;
 pub struct Templates {
     table: ServerTable,
     compiled: Environment<'static>,
+    /// The clusters for which they were tried. The first is the usual one.
+    pub(super) layouts: Vec<Layout>,
 }
 
 /// What is wrong in a template, and at which of its bytes.
@@ -67,6 +71,8 @@ impl Templates {
     ///
     /// If one of them fails.
     pub fn checked(table: &ServerTable) -> Result<Self, ServerError> {
+        let layouts = table.roster().samples(&table.sizes).map_err(|error| host_error(error, table))?;
+
         let mut compiled = Environment::new();
         let syntax = SyntaxConfig::builder().keep_trailing_newline(true).build();
         compiled.set_syntax(syntax.expect("the delimiters are the usual ones"));
@@ -83,13 +89,13 @@ impl Templates {
             let is_global =
                 |name: &str| name == "loop" || compiled.globals().any(|(global, _)| global == name);
             let used = used.into_iter().filter(|path| !path.split('.').next().is_some_and(is_global));
-            check_names(template, &used.collect(), table)?;
+            check_names(template, &used.collect(), table, &layouts[0])?;
         }
 
-        let templates = Self { table: table.clone(), compiled };
-        for placement in samples(table) {
+        let templates = Self { table: table.clone(), compiled, layouts };
+        for placement in samples(table, &templates.layouts) {
             templates.fill(&placement)?;
-            for (index, command) in table.commands().iter().enumerate() {
+            for (index, command) in templates.table_of(&placement).commands().iter().enumerate() {
                 let subject = command.has_subject().then_some(0);
                 templates.fill_command(index, &Placement { subject, ..placement.clone() })?;
             }
@@ -97,11 +103,18 @@ impl Templates {
         Ok(templates)
     }
 
-    /// Returns what the first node of the usual cluster starts with.
+    /// Returns the first node of a role in the usual cluster, and what it starts with. `role` is a position
+    /// among the [tables of nodes](ServerTable::node_tables).
     #[must_use]
-    pub fn first_launch(&self) -> Launch {
-        let first = samples(&self.table).next().expect("a table has a size");
-        self.launch(&first).expect("the templates were tried for that node")
+    pub fn first_launch(&self, role: usize) -> (Placement, Launch) {
+        let first = samples(&self.table, &self.layouts).find(|placement| placement.identity().table == role);
+        let first = first.expect("each role has a node");
+        let launch = self.launch(&first).expect("the templates were tried for that node");
+        (first, launch)
+    }
+
+    fn table_of(&self, placement: &Placement) -> &ServerTable {
+        &self.table.node_tables()[placement.identity().table]
     }
 
     /// Returns what a node starts with.
@@ -124,16 +137,18 @@ impl Templates {
 
     fn fill(&self, placement: &Placement) -> Result<Launch, Mistake<'_>> {
         let mut filler = Filler::new(self, placement);
-        let mut launch = Launch { arguments: filler.words(&self.table.arguments)?, ..Launch::default() };
-        for (name, template) in &self.table.environment {
+        let table = self.table_of(placement);
+        let mut launch =
+            Launch { arguments: filler.words(&table.arguments)?, disk: table.disk, ..Launch::default() };
+        for (name, template) in &table.environment {
             launch
                 .environment
                 .extend(word(template, filler.render(template)?)?.map(|text| (name.clone(), text)));
         }
-        for (path, template) in &self.table.files {
+        for (path, template) in &table.files {
             launch.files.extend(kept(template, filler.render(template)?).map(|text| (path.clone(), text)));
         }
-        for command in self.table.before() {
+        for command in table.before() {
             launch.before.push(filler.words(&command.arguments)?);
         }
         Ok(Launch { awaited: filler.awaited, ..launch })
@@ -141,7 +156,7 @@ impl Templates {
 
     fn fill_command(&self, index: usize, placement: &Placement) -> Result<Launch, Mistake<'_>> {
         let mut filler = Filler::new(self, placement);
-        let arguments = filler.words(&self.table.commands()[index].run.arguments)?;
+        let arguments = filler.words(&self.table_of(placement).commands()[index].run.arguments)?;
         Ok(Launch { arguments, awaited: filler.awaited, ..Launch::default() })
     }
 }
@@ -150,7 +165,8 @@ impl Templates {
 struct Filler<'a> {
     templates: &'a Templates,
     placement: &'a Placement,
-    variables: SmallMap<&'static str, Value>,
+    variables: Variables,
+    outputs: Arc<NamedTexts>,
     text: BoundedText,
     /// The first output that a template has missed.
     awaited: Option<String>,
@@ -159,13 +175,21 @@ struct Filler<'a> {
 impl<'a> Filler<'a> {
     fn new(templates: &'a Templates, placement: &'a Placement) -> Self {
         let text = BoundedText { bytes: Vec::new(), remaining: SIZE_MAX };
-        Self { templates, placement, variables: variables(&templates.table, placement), text, awaited: None }
+        let variables = variables(&templates.table, placement);
+        Self {
+            templates,
+            placement,
+            variables,
+            outputs: placement.outputs.clone().into(),
+            text,
+            awaited: None,
+        }
     }
 
     /// Returns what a template gives. That is nothing if it misses an output.
     fn render<'t>(&mut self, template: &'t Template) -> Result<String, Mistake<'t>> {
         let missing = Arc::new(OnceLock::<String>::new());
-        let outputs = Outputs { texts: self.placement.outputs.clone(), missing: missing.clone() };
+        let outputs = Outputs { texts: self.outputs.clone(), missing: missing.clone() };
         if let Some(variable) = self.variables.get_mut("outputs") {
             *variable = Value::from_object(outputs);
         }
@@ -182,9 +206,9 @@ impl<'a> Filler<'a> {
             return Ok(String::new());
         }
         if let Err(error) = result {
-            let Placement { node, count, .. } = self.placement;
+            let Placement { node, layout, .. } = self.placement;
             let mut mistake = Mistake::new(template, &error);
-            mistake.message += &format!("\nthis is for node {node} of {count}");
+            mistake.message += &format!("\nthis is for node {node} of {}", layout.count());
             return Err(mistake);
         }
         Ok(text)
@@ -240,10 +264,13 @@ fn check_names<'a>(
     template: &'a Template,
     used: &SmallSet<String>,
     table: &ServerTable,
+    layout: &Layout,
 ) -> Result<(), Mistake<'a>> {
-    let changes = table.commands().iter().filter(|command| command.has_subject());
+    let changes = table.all_commands().filter(|command| command.has_subject());
     let has_subject = changes.flat_map(|it| &it.run.arguments).any(|other| core::ptr::eq(other, template));
-    let placement = Placement { subject: has_subject.then_some(0), ..Placement::default() };
+    let placement =
+        Placement { subject: has_subject.then_some(0), layout: layout.clone(), ..Placement::default() };
+    let roles = table.role_names();
 
     for path in used {
         let names: Vec<&str> = path.split('.').collect();
@@ -254,6 +281,10 @@ fn check_names<'a>(
             ["bugs", name, ..] => ("bug", name, table.bugs.iter().map(|(name, _)| &**name).collect()),
             // The library also lists a variable that the template sets within a branch.
             _ if find_word(&template.text, "set").is_some() => continue,
+            ["roles", role, name, ..] if roles.contains(&role) => {
+                ("field", name, of_group(&[], &placement).into_keys().collect())
+            }
+            ["roles", name, ..] => ("role", name, roles.clone()),
             ["outputs", name, ..] => ("output", name, table.output_names()),
             _ => ("variable", names[0], variables(table, &placement).into_keys().collect()),
         };
@@ -279,82 +310,44 @@ fn find_word(text: &str, word: &str) -> Option<Range<usize>> {
     })
 }
 
-/// Returns every node of every size, at each kind of start, and a node with each other value and each bug.
-fn samples(table: &ServerTable) -> impl Iterator<Item = Placement> {
-    let defaults = || tree(table.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())));
-    let founder = move |node, count| Placement {
-        node,
-        count,
-        members: (0..count).collect(),
-        settings: defaults(),
-        ..Placement::default()
+/// Puts the error about a host name at its template, if the role has one.
+fn host_error(HostError { table: role, message }: HostError, table: &ServerTable) -> ServerError {
+    match &table.node_tables()[role].host {
+        Some(template) => template.error(message),
+        None => ServerError::Build(message),
+    }
+}
+
+/// Returns every node of these clusters at each kind of start, and then the first node of each role with each
+/// other value and each bug.
+fn samples(table: &ServerTable, layouts: &[Layout]) -> impl Iterator<Item = Placement> {
+    let founders = |layout: &Layout| {
+        let settings = tree(table.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())));
+        let cluster = Placement { layout: layout.clone(), settings, ..Placement::default() };
+        (0..layout.count()).map(move |node| cluster.founder(node))
     };
 
-    let nodes = table.sizes.iter().flat_map(move |&count| (0..count).map(move |node| founder(node, count)));
+    let nodes = layouts.iter().flat_map(founders);
     let starts = nodes.flat_map(|node| {
         let restarted = Placement { is_restart: true, ..node.clone() };
-        let joining = Placement { is_joining: node.count > 1, ..node.clone() };
+        let joining = Placement { is_joining: node.members.len() > 1, ..node.clone() };
         [node, restarted, joining]
     });
 
-    let first = move || founder(0, table.sizes[0]);
+    let firsts = founders(&layouts[0]).filter(|node| node.identity().ordinal == 0);
+    starts.chain(firsts.flat_map(|first| variations(&first, table)))
+}
+
+fn variations(first: &Placement, table: &ServerTable) -> Vec<Placement> {
     let values = table.settings.iter().flat_map(|one| one.values[1..].iter().map(|value| (&one.name, value)));
     let varied = values.map(move |(name, value)| {
-        let mut node = first();
+        let mut node = first.clone();
         node.settings.insert(name.clone(), value.clone());
         node
     });
-    let with_bug = table.bugs.iter().map(move |(name, _)| Placement { bug: Some(name.clone()), ..first() });
-    starts.chain(varied).chain(with_bug)
-}
-
-/// Returns what a template sees. Each engine gives its machines these names and addresses.
-fn variables(table: &ServerTable, placement: &Placement) -> SmallMap<&'static str, Value> {
-    const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
-    const NANOS_PER_MILLI: u64 = 1_000_000;
-
-    let host = |node: u16| format!("node{node}");
-    let ip = |node: u16| Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + u32::from(node)).to_string();
-    let bugs =
-        table.bugs.iter().map(|(name, _)| (name.clone(), (placement.bug.as_ref() == Some(name)).into()));
-    let settings =
-        placement.settings.iter().map(|(name, text)| (name.clone(), table.value(name, text).in_template()));
-
-    let mut variables: SmallMap<&'static str, Value> = SmallMap::from([
-        ("index", placement.node.into()),
-        ("id", (placement.node + 1).into()),
-        ("host", host(placement.node).into()),
-        ("ip", ip(placement.node).into()),
-        ("count", placement.count.into()),
-        ("hosts", (0..placement.count).map(host).collect()),
-        ("ips", (0..placement.count).map(ip).collect()),
-        ("members", placement.members.iter().copied().map(host).collect()),
-        ("joining", placement.is_joining.into()),
-        ("restart", placement.is_restart.into()),
-        ("settings", object(settings)),
-        ("bugs", object(bugs)),
-        ("heartbeat_ms", (table.heartbeat_ns / NANOS_PER_MILLI).into()),
-        ("election_timeout_ms", (table.election_timeout_ns[0] / NANOS_PER_MILLI).into()),
-    ]);
-    if !table.output_names().is_empty() {
-        // A `Filler` sets its value for each template.
-        variables.insert("outputs", Value::UNDEFINED);
-    }
-    if let Some(node) = placement.subject {
-        let fields: [(&str, Value); 4] = [
-            ("index", node.into()),
-            ("id", (node + 1).into()),
-            ("host", host(node).into()),
-            ("ip", ip(node).into()),
-        ];
-        variables.insert("subject", object(fields));
-    }
-    variables
-}
-
-/// Returns a map for a template.
-fn object(entries: impl IntoIterator<Item = (impl Into<String>, Value)>) -> Value {
-    tree(entries.into_iter().map(|(name, value)| (name.into(), value))).into()
+    let with_bug =
+        table.bugs.iter().map(move |(name, _)| Placement { bug: Some(name.clone()), ..first.clone() });
+    varied.chain(with_bug).collect()
 }
 
 /// A writer that fails beyond a number of bytes.

@@ -23,7 +23,7 @@ fn table(arguments: &[&str]) -> ServerTable {
 fn launch(table: &ServerTable, count: u16) -> Result<Launch, LaunchError> {
     Templates::checked(table).expect("the templates are right").launch(&Placement {
         node: count - 1,
-        count,
+        layout: crate::Layout::plain(count),
         members: vec![0, count - 1],
         settings: [("mode".into(), "<b>".into())].into(),
         bug: Some("on".into()),

@@ -1,7 +1,7 @@
 //! Reads the key `files`: the path of each configuration file, with its text or a table.
 
 use super::{entries, template};
-use crate::values::{SpannedError, Text, Value, expected, fields, string};
+use crate::values::{SpannedError, Text, Value, boolean, expected, fields, string};
 use seaworthy_server::{ServerTable, Template};
 
 const KEYS: [&str; 3] = ["text", "mode", "writable"];
@@ -78,8 +78,4 @@ fn permissions(value: &Value<'_>) -> Result<u16, SpannedError> {
     // The only user owns the file, and must be able to read it.
     let mode = u16::from_str_radix(text, 8).ok().filter(|mode| (0o400..=0o777).contains(mode));
     mode.ok_or_else(|| (span, r#"expected an octal mode from "400" to "777""#.to_string()))
-}
-
-fn boolean(value: &Value<'_>) -> Result<bool, SpannedError> {
-    value.get_ref().as_bool().ok_or_else(|| expected(value, "`true` or `false`"))
 }

@@ -2,6 +2,7 @@
 
 mod files;
 mod native;
+mod roles;
 
 use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use core::ops::RangeInclusive;
@@ -14,7 +15,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 26] = [
+const KEYS: [&str; 28] = [
     "go",
     "server",
     "program",
@@ -41,6 +42,8 @@ const KEYS: [&str; 26] = [
     "client_root",
     "client_venv",
     "operator",
+    "host",
+    "roles",
 ];
 
 /// The keys of which a table has only one. If it has one, it takes neither from the table that it is `like`.
@@ -83,7 +86,7 @@ pub(crate) fn read_keys<'a>(
 ) -> Result<Table, SpannedError> {
     fields(own, KEYS)?;
     let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
-    let keys = Keys { own, base: base.map(|(_, table)| table) };
+    let keys = Keys { own, base: base.map(|(_, table)| table), role: [None; 2] };
     let get = |key: &str| keys.get(key);
     Declaration::try_new(name, "0").map_err(|why| (span.clone(), why))?;
 
@@ -92,16 +95,15 @@ pub(crate) fn read_keys<'a>(
             return Err((value.span(), format!("a node has a `{one}` or a `{other}`, not both")));
         }
     }
-    if get("server").or_else(|| get("program")).is_none() {
+    if get("server").or_else(|| get("program")).or_else(|| get("roles")).is_none() {
         return Err((
             span,
             "this node has no `server` and no `program`: name what its nodes run".to_string(),
         ));
     }
 
-    let mut server = ServerTable::default();
-    server.package = get("server").map(package).transpose()?.unwrap_or_default();
-    server.native = native::read(keys)?;
+    let mut server =
+        if get("roles").is_some() && get("server").is_none() { roles::read(keys)? } else { read_node(keys)? };
     let directory = get("go").map(directory).transpose()?;
     if needs_client && directory.is_none() && get("client").is_none() {
         let what = match server.native {
@@ -114,8 +116,17 @@ pub(crate) fn read_keys<'a>(
     server.name = base.map_or(name, |(name, _)| name).to_string();
     server.variant = base.is_some().then(|| name.to_string());
     server.version = own.get("version").map(version).transpose()?;
-    read_shared_keys(keys, &mut server)?;
     Ok(Table { directory, server })
+}
+
+/// Reads the keys for one kind of node.
+fn read_node(keys: Keys<'_>) -> Result<ServerTable, SpannedError> {
+    let mut server = ServerTable::default();
+    server.package = keys.get("server").map(package).transpose()?.unwrap_or_default();
+    server.native = native::read(keys)?;
+    server.host = keys.get("host").map(template).transpose()?;
+    read_shared_keys(keys, &mut server)?;
+    Ok(server)
 }
 
 /// A table, and the one that it is `like`.
@@ -123,6 +134,8 @@ pub(crate) fn read_keys<'a>(
 struct Keys<'a> {
     own: &'a DeTable<'a>,
     base: Option<&'a DeTable<'a>>,
+    /// The tables of one role in those two, whose keys come first.
+    role: [Option<&'a DeTable<'a>>; 2],
 }
 
 impl<'a> Keys<'a> {
@@ -130,7 +143,11 @@ impl<'a> Keys<'a> {
         let alternatives = ALTERNATIVES.iter().find(|pair| pair.contains(&key));
         let has_alternative = alternatives.into_iter().flatten().any(|other| self.own.contains_key(*other));
         let inherited = if has_alternative { None } else { self.base };
-        self.own.get(key).or_else(|| inherited?.get(key))
+        self.of_role(key).or_else(|| self.own.get(key)).or_else(|| inherited?.get(key))
+    }
+
+    fn of_role(self, key: &str) -> Option<&'a Value<'a>> {
+        self.role.into_iter().flatten().find_map(|role| role.get(key))
     }
 }
 

@@ -193,12 +193,12 @@ impl Attempt<'_> {
         adapt_written(&mut scenario, node);
         let mut records: Vec<(Stamp, Record)> = Vec::new();
         let result = Run::unchecked(&scenario).observer(&mut records).run();
-        let transcript = Transcript::new(records.iter().map(|(_, record)| record), self.nodes);
+        let transcript = Transcript::new(records.iter().map(|(_, record)| record), scenario.nodes);
 
         let outcome = match (result, transcript.first_death()) {
             (Ok(outcome), _) => outcome,
             // Such a death has no verdict in a search, because its cause may be in the table.
-            (Err(error), Some(FirstDeath { process, is_limit: false })) if process.0 < self.nodes => {
+            (Err(error), Some(FirstDeath { process, is_limit: false })) if process.0 < scenario.nodes => {
                 let what = error.message.lines().next().unwrap_or_default().to_string();
                 return Ok(self.failed(Mistake::ServerEnds, what, transcript.log(Some(process)), replay));
             }
@@ -237,7 +237,7 @@ impl Attempt<'_> {
             (None, _) => return Ok(Verdict::without_mistake(outcome)),
         };
 
-        let suspect = violation.and_then(|violation| violation.node).filter(|node| node.0 < self.nodes);
+        let suspect = violation.and_then(|violation| violation.node).filter(|node| node.0 < scenario.nodes);
         Ok(self.failed(mistake, what, transcript.log(suspect), replay))
     }
 

@@ -24,7 +24,7 @@ use error::LineError;
 use fields::Fields;
 use messages::Expected;
 use seaworthy_node::operations::Returns;
-use seaworthy_server::{ClientDescription, ClientOutput, Job, NamedTexts, Task};
+use seaworthy_server::{ClientDescription, ClientOutput, Job, Layout, NamedTexts, Task};
 use seaworthy_text::{escaped, short};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
@@ -91,6 +91,7 @@ impl fmt::Display for Silence {
 /// The simulator's side of the protocol, for one process of a client.
 #[derive(Clone, Debug)]
 pub(crate) struct Conversation {
+    layout: Layout,
     /// The lines that the client has not got yet.
     input: Vec<u8>,
     /// What it has printed since its last line break.
@@ -107,10 +108,16 @@ pub(crate) struct Conversation {
 
 impl Conversation {
     /// Greets a client, and tells it the nodes with which the cluster begins, its users and its settings.
-    pub(crate) fn begin(founders: &[ProcessId], users: &[&str], settings: &NamedTexts) -> Self {
+    pub(crate) fn begin(
+        layout: Layout,
+        founders: &[ProcessId],
+        users: &[&str],
+        settings: &NamedTexts,
+    ) -> Self {
         let mut input = Vec::new();
-        requests::write_greeting(founders, users, settings, &mut input);
+        requests::write_greeting(&layout, founders, users, settings, &mut input);
         Self {
+            layout,
             input,
             unfinished: Vec::new(),
             is_described: false,
@@ -132,7 +139,7 @@ impl Conversation {
     /// Adds a task to the client's input.
     pub(crate) fn send(&mut self, number: u64, task: &Task) {
         let outputs = core::mem::take(&mut self.has_new_outputs).then_some(&self.outputs);
-        requests::write_task(number, task, outputs, &mut self.input);
+        requests::write_task(&self.layout, number, task, outputs, &mut self.input);
         self.open.insert(number, Expected::of(&task.job));
 
         // The other tasks follow each other.

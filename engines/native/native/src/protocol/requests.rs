@@ -6,7 +6,7 @@
 use super::VERSION;
 use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
-use seaworthy_server::{Argument, Job, NamedTexts, Task};
+use seaworthy_server::{Argument, Identity, Job, Layout, NamedTexts, Task};
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -16,18 +16,24 @@ use sim_core::tcp::address_of;
 const NANOS_PER_MILLI: u64 = 1_000_000;
 
 #[derive(Serialize)]
-struct Node {
+struct Node<'a> {
     index: u16,
     id: u32,
-    host: String,
+    host: &'a str,
     ip: String,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    role: &'a str,
 }
 
-impl Node {
-    fn new(process: ProcessId) -> Self {
+impl<'a> Node<'a> {
+    fn new(process: ProcessId, layout: &'a Layout) -> Self {
         let ProcessId(index) = process;
-        let ip = address_of(process).to_string();
-        Self { index, id: u32::from(index) + 1, host: format!("node{index}"), ip }
+        let Identity { host, role, .. } = &layout[process];
+        Self { index, id: u32::from(index) + 1, host, ip: address_of(process).to_string(), role: &role.name }
+    }
+
+    fn all(processes: &[ProcessId], layout: &'a Layout) -> Vec<Self> {
+        processes.iter().map(|process| Self::new(*process, layout)).collect()
     }
 }
 
@@ -35,7 +41,7 @@ impl Node {
 struct Greeting<'a> {
     operation: &'static str,
     protocol: u64,
-    founders: Vec<Node>,
+    founders: Vec<Node<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     users: &'a [&'a str],
     #[serde(skip_serializing_if = "NamedTexts::is_empty")]
@@ -43,6 +49,7 @@ struct Greeting<'a> {
 }
 
 struct TaskLine<'a> {
+    layout: &'a Layout,
     number: u64,
     task: &'a Task,
     outputs: Option<&'a NamedTexts>,
@@ -63,7 +70,7 @@ impl Serialize for TaskLine<'_> {
         let mut line = serializer.serialize_map(None)?;
         line.serialize_entry("task", &self.number)?;
         line.serialize_entry("operation", operation)?;
-        line.serialize_entry("node", &Node::new(*node))?;
+        line.serialize_entry("node", &Node::new(*node, self.layout))?;
         // For many libraries, a timeout of zero means none.
         line.serialize_entry("timeout_ms", &(self.task.client_limit().nanos() / NANOS_PER_MILLI).max(1))?;
         if let Some(id) = id {
@@ -76,12 +83,12 @@ impl Serialize for TaskLine<'_> {
         }
         match job {
             Job::Administer { subject: Some(member), .. } => {
-                line.serialize_entry("member", &Node::new(*member))?
+                line.serialize_entry("member", &Node::new(*member, self.layout))?
             }
             Job::Administer { name, .. } => line.serialize_entry("name", name.as_str())?,
             Job::Invariant { name, nodes } => {
                 line.serialize_entry("name", name.as_str())?;
-                line.serialize_entry("nodes", &Vec::from_iter(nodes.iter().copied().map(Node::new)))?;
+                line.serialize_entry("nodes", &Node::all(nodes, self.layout))?;
             }
             _ => {}
         }
@@ -93,17 +100,24 @@ impl Serialize for TaskLine<'_> {
 }
 
 pub(super) fn write_greeting(
+    layout: &Layout,
     founders: &[ProcessId],
     users: &[&str],
     settings: &NamedTexts,
     out: &mut Vec<u8>,
 ) {
-    let founders = founders.iter().copied().map(Node::new).collect();
+    let founders = Node::all(founders, layout);
     write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users, settings }, out);
 }
 
-pub(super) fn write_task(number: u64, task: &Task, outputs: Option<&NamedTexts>, out: &mut Vec<u8>) {
-    write_line(&TaskLine { number, task, outputs }, out);
+pub(super) fn write_task(
+    layout: &Layout,
+    number: u64,
+    task: &Task,
+    outputs: Option<&NamedTexts>,
+    out: &mut Vec<u8>,
+) {
+    write_line(&TaskLine { layout, number, task, outputs }, out);
 }
 
 fn json_of(argument: Argument<'_>) -> Value {

@@ -1,7 +1,7 @@
-//! Prepares the machine of a single command: an empty one, or the first node of a table.
+//! Prepares the machine of a single command: an empty one, or the first node of a role.
 
 use super::mounts::{FOLDER_OPTION, Located, Mounts};
-use super::{FOLDERS, bare_installation, libraries, mount_node, node_installation, programs};
+use super::{FOLDERS, bare_installation, libraries, mount_node, native_of, node_installation, programs};
 use crate::installation::Position;
 use crate::trial::{Conditions, Trial};
 use seaworthy_kernel::{Library, Setup};
@@ -20,19 +20,23 @@ pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<Pr
     let mut mounts = Mounts::new(Path::new("."), FOLDERS, &[]);
     let mut launch = Launch::default();
     let mut position = Position::ALONE;
+    let mut native = None;
 
+    let placement;
     if let Some(node) = &command.node {
-        launch = Templates::checked(node.table)?.first_launch();
-        mounts = Mounts::new(&node.directory, FOLDERS, &node.table.files);
-        mount_node(node.native, &mut mounts, &bare.library)?;
-        conditions.disk = node.table.disk;
-        position.nodes = node.table.sizes[0];
+        let own = &node.table.node_tables()[node.role];
+        (placement, launch) = Templates::checked(node.table)?.first_launch(node.role);
+        mounts = Mounts::new(&node.directory, FOLDERS, &own.files);
+        mount_node(native_of(own), &mut mounts, &bare.library)?;
+        native = own.native.as_ref();
+        conditions.disk = own.disk;
+        position = Position { machine: placement.node, cluster: Some(&placement.layout) };
     }
 
     let mut mounts = mounts.for_command_line();
     let program = mount_command(command, &mut mounts, &bare.library).map_err(without_position)?;
-    let installation = match &command.node {
-        Some(node) => node_installation(node.native, mounts, &bare),
+    let installation = match native {
+        Some(native) => node_installation(native, mounts, &bare),
         None => mounts.install(&bare),
     };
     launch.environment.extend_from_slice(command.environment);

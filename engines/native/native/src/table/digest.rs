@@ -3,6 +3,7 @@
 use super::mounts::{Located, shown};
 use crate::installation::Installation;
 use seaworthy_kernel::{Library, Mount};
+use seaworthy_node::NodeRole;
 use seaworthy_server::{NativeTable, OperatorCommand, ServerError, ServerTable};
 use serde_json::json;
 use sim_core::Digest;
@@ -17,15 +18,15 @@ const ENTRIES_MAX: usize = 10_000;
 /// The most bytes that are read of a mounted folder. Of its further files, only the size counts.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// Returns the hash of a table, its programs, and the files and folders of its machines.
-pub(super) fn of(
+/// Hashes the table of one role, its programs, and the files and folders of its machines.
+pub(super) fn add(
+    digest: &mut Digest,
     table: &ServerTable,
     native: &NativeTable,
     programs: &[&Located],
     machines: [&Installation; 2],
     library: &Library,
-) -> Result<String, ServerError> {
-    let mut digest = Digest::new();
+) -> Result<(), ServerError> {
     digest.text(&table.essence());
     digest.pair(native.memory.unwrap_or(0), table.disk.unwrap_or(0));
     digest.word(native.fails_on_panic.into());
@@ -37,6 +38,16 @@ pub(super) fn of(
     }
 
     // Only the keys that a table has enter its hash, which stored results contain.
+    let NodeRole { name, counts, votes, serves_clients, suffers_faults, may_exit, .. } = &table.role;
+    if !name.is_empty() {
+        digest.text(&format!(
+            "role {}",
+            json!([name, counts, votes, serves_clients, suffers_faults, may_exit])
+        ));
+    }
+    if let Some(host) = &table.host {
+        digest.text(&format!("host {}", host.text));
+    }
     if let Some(directory) = &native.working_directory {
         digest.text(&format!("working_directory {directory}"));
     }
@@ -72,7 +83,7 @@ pub(super) fn of(
             None => {}
         }
     }
-    Ok(format!("{:016x}", digest.value()))
+    Ok(())
 }
 
 /// Returns the hash of what a folder has, level by level. What cannot be read is left out: a run that needs

@@ -23,6 +23,7 @@ use seaworthy_server::{
     BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Template, Templates,
     implementation,
 };
+use sim_core::Digest;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -56,35 +57,43 @@ pub fn load(
     let templates = Templates::checked(table)?;
     let bare = bare_installation(surroundings.traps_cpuid)?;
 
-    let mounts = Mounts::new(surroundings.directory, FOLDERS, &table.files);
-    let (mut server, programs) = server(native, mounts, &bare, &templates.first_launch())?;
-    if surroundings.counts_functions {
-        let found = coverage::of(&programs[0], &bare.library);
-        server.coverage = Some(found.map_err(|why| native.program.error(why))?);
+    let mut roles = Vec::new();
+    for (role, own) in table.node_tables().iter().enumerate() {
+        let mounts = Mounts::new(surroundings.directory, FOLDERS, &own.files);
+        let (_, launch) = templates.first_launch(role);
+        roles.push(server(native_of(own), mounts, &bare, &launch)?);
     }
-    let coverage = server.coverage.clone();
+
+    let (_, main_programs) = &roles[table.main_role()];
+    let coverage = surroundings.counts_functions.then(|| coverage::of(&main_programs[0], &bare.library));
+    let coverage = coverage.transpose().map_err(|why| native.program.error(why))?;
     let (mut client, client_program) = client(native, &mut surroundings, &bare)?;
 
-    let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
-    let digest =
-        digest::of(table, native, &programs, [&server.installation, &client.installation], &bare.library)?;
+    let mut digest = Digest::new();
+    let mut servers = Vec::new();
+    for (own, (server, programs)) in table.node_tables().iter().zip(roles) {
+        let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
+        let machines = [&server.installation, &client.installation];
+        digest::add(&mut digest, own, native_of(own), &programs, machines, &bare.library)?;
+        servers.push(Arc::new(NativeServer { coverage: coverage.clone(), ..server }));
+    }
 
     let described = client.describe();
     if let Ok((_, used)) = &described {
         client.modules = CompiledModules::of(&client.installation, &client.arguments, used)?;
     }
 
-    let engine = NativeEngine {
-        server: Arc::new(server),
-        client,
-        description: described.map(|(description, _)| description),
-    };
+    let engine = NativeEngine { servers, client, description: described.map(|(description, _)| description) };
     let node = implementation(table.server(templates, None), Arc::new(engine));
     let node = node.map_err(|error| match (&error, &native.client) {
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
         _ => ServerError::Build(error.to_string()),
     })?;
-    Ok((node, digest, coverage))
+    Ok((node, format!("{:016x}", digest.value()), coverage))
+}
+
+const fn native_of(table: &ServerTable) -> &NativeTable {
+    table.native.as_ref().expect("each role of a native server has a program")
 }
 
 /// Returns a machine without any files of the user, unless the real machine cannot run one.

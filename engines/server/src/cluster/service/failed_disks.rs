@@ -26,7 +26,7 @@ impl Service<'_, '_> {
     ) -> Result<(), Halt> {
         for node in failed.iter().copied() {
             for ask in [Self::read_from_failed, Self::write_through_failed] {
-                if self.driver.sim.is_up(node) {
+                if self.driver.sim.is_up(node) && self.nodes.contains(&node) {
                     ignore_outage(ask(self, node))?;
                 }
             }
@@ -76,14 +76,14 @@ impl Service<'_, '_> {
 
         self.keep_active_nodes(&before)?;
         self.patience = within;
-        if self.nodes.len() < 2 || self.await_agreement()? {
+        if self.replicas.len() < 2 || self.await_agreement()? {
             return Ok(());
         }
 
         // A node may have applied its last entry just then. By now, it has had the time for all of them.
         let before = self.states()?;
         self.keep_active_nodes(&before)?;
-        if self.nodes.len() < 2 { Ok(()) } else { self.compare_replicas() }
+        if self.replicas.len() < 2 { Ok(()) } else { self.compare_replicas() }
     }
 
     /// Makes a write, and goes on with the nodes whose states then differ from those `before`.
@@ -93,14 +93,14 @@ impl Service<'_, '_> {
 
         let mut active = self.states()?;
         active.retain(|(node, state)| before.iter().any(|(other, old)| other == node && old != state));
-        self.nodes = active.into_iter().map(|(node, _)| node).collect();
+        self.replicas = active.into_iter().map(|(node, _)| node).collect();
         Ok(())
     }
 
     /// Returns the state of each node that shows one.
     fn states(&mut self) -> Result<Vec<(ProcessId, Option<Bytes>)>, Outage> {
         let mut states = Vec::new();
-        for node in self.nodes.clone() {
+        for node in self.replicas.clone() {
             if let Attempt::Served(served) = self.attempt(Job::State, node)? {
                 states.push((node, served.value()));
             }

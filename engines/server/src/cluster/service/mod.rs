@@ -19,7 +19,9 @@ mod setup;
 
 pub(super) use promises::Breach;
 
-use super::operator::{ask_last, doubt, knowledge, obstacles, operate, page, poll, reachable};
+use super::operator::{
+    ask_last, doubt, knowledge, layout, obstacles, operate, page, poll, reachable, supervise,
+};
 use crate::client::append;
 use crate::commands::{CommandLog, Occasion};
 use crate::knowledge::{Knowledge, Standing};
@@ -94,8 +96,12 @@ pub(super) struct Probe {
 pub(super) struct Service<'r, 's> {
     pub(super) driver: &'r mut Driver<'s>,
     server: &'r ConnectedServer,
-    /// The nodes that must serve.
+    /// The nodes that must serve clients.
     nodes: Vec<ProcessId>,
+    /// The nodes that must work, but take no calls of clients.
+    inner_nodes: Vec<ProcessId>,
+    /// The nodes of both kinds whose states must agree.
+    replicas: Vec<ProcessId>,
     /// The nodes to ask for a write. The one that has served last comes first.
     candidates: Vec<ProcessId>,
     /// How long each single thing may take.
@@ -119,12 +125,18 @@ impl<'r, 's> Service<'r, 's> {
     ) -> Self {
         // A node that need not serve may still be the leader, and the only one that takes writes.
         let others = reachable(driver).into_iter().filter(|node| !nodes.contains(node));
-        let candidates = nodes.iter().copied().chain(others).collect();
+        let layout = layout(driver);
+        let candidates = layout.endpoints(&Vec::from_iter(nodes.iter().copied().chain(others)));
+        let replicas = layout.replicas(&nodes);
+        let (nodes, inner_nodes) = nodes.into_iter().partition(|node| layout[*node].role.serves_clients);
+
         let limit = server.election_timeout_max().max(FIRST_LIMIT_MIN);
         Self {
             driver,
             server,
             nodes,
+            inner_nodes,
+            replicas,
             candidates,
             patience,
             limit,
@@ -165,6 +177,9 @@ impl<'r, 's> Service<'r, 's> {
         for node in self.nodes.clone() {
             self.retry(Some(node), |service| service.ping(node, probe))?;
         }
+        for node in self.inner_nodes.clone() {
+            self.retry(Some(node), |service| service.ping_inner_node(node))?;
+        }
         Ok(())
     }
 
@@ -191,7 +206,8 @@ impl<'r, 's> Service<'r, 's> {
             }
             pause = longer(pause);
 
-            // A supervisor starts a new member again if it has come too early.
+            supervise(self.driver)?;
+            // A supervisor also starts a new member again if it has come too early.
             for process in knowledge(self.driver).nodes(|standing| standing == Standing::Joining) {
                 if !self.driver.sim.is_up(process) {
                     self.driver.inject(&Fault::Restart { process })?;
@@ -311,28 +327,43 @@ impl<'r, 's> Service<'r, 's> {
 
     /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
     fn ping(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
-        // The status of a command does not say whether the server has answered.
-        let can_poll = self.server.offer.offers(ClientOperation::Leader)
-            && !self.server.server.has_command(&Occasion::Leader);
         Ok(match self.ask(probe.read.clone(), node)? {
             // A node may answer such a read before it has joined the cluster.
             Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {
                 Attempt::Failed(BEHIND.into())
             }
             Reply::Served(_) => Attempt::Served(()),
-            Reply::NoEffect(_) if self.server.offer.offers(ClientOperation::State) => {
-                self.attempt(Job::State, node)?.map(drop)
-            }
-            Reply::NoEffect(_) if can_poll => {
-                let reply =
-                    poll(self.driver, &[node], self.limit)?.remove(&node).unwrap_or_else(Reply::timeout);
-                Attempt::from(reply).map(drop)
-            }
-            Reply::NoEffect(_) if self.driver.sim.is_up(node) => Attempt::Served(()),
-            Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) => {
-                Attempt::Failed(error)
-            }
+            Reply::NoEffect(error) => self.ping_without_read(node, error)?,
+            Reply::Unconnected(error) | Reply::Unknown(error) => Attempt::Failed(error),
         })
+    }
+
+    /// Asks a node for its state, or whether it leads. If the client can do neither, the node only has to run,
+    /// and the attempt otherwise fails with `error`.
+    fn ping_without_read(&mut self, node: ProcessId, error: String) -> Result<Attempt<()>, Outage> {
+        if self.server.offer.offers(ClientOperation::State) && self.replicas.contains(&node) {
+            return Ok(self.attempt(Job::State, node)?.map(drop));
+        }
+
+        // The status of a command does not say whether the server has answered.
+        let can_poll = self.server.offer.offers(ClientOperation::Leader)
+            && !self.server.server.has_command(&Occasion::Leader);
+        if can_poll && layout(self.driver)[node].role.votes {
+            let reply = poll(self.driver, &[node], self.limit)?.remove(&node).unwrap_or_else(Reply::timeout);
+            return Ok(Attempt::from(reply).map(drop));
+        }
+        Ok(if self.driver.sim.is_up(node) { Attempt::Served(()) } else { Attempt::Failed(error) })
+    }
+
+    /// Sees whether a node works that serves no clients.
+    fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
+        self.last_operation = None;
+        // A supervisor may have started it just now, and it may end after every start.
+        let known = knowledge(self.driver);
+        if known.layout[node].role.may_exit || known.standings[node.index()] == Standing::Joining {
+            self.driver.advance(self.server.election_timeout_max())?;
+        }
+        self.ping_without_read(node, "it does not keep running".into())
     }
 
     /// Reads until the node answers. The attempt fails if it refuses, or fails and need not serve.
@@ -403,7 +434,7 @@ pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
 
 /// Returns a node on which the table's `operator` may be the cause of an outage, and why.
 fn doubt_table(driver: &mut Driver<'_>) -> Option<(ProcessId, String)> {
-    if let Some((node, _)) = &page::<CommandLog>(driver).open_setup {
+    if let Some(node) = page::<CommandLog>(driver).open_setups.keys().next() {
         return Some((*node, "the table's `setup` has not succeeded".into()));
     }
     let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_doubtful)?;

@@ -16,18 +16,24 @@ const READS_PER_PROBE: u32 = 8;
 const QUERIES_MAX: usize = 32;
 
 impl Service<'_, '_> {
-    /// Reads everything from one node, waits for the others, and compares the replicas. If the client cannot,
-    /// it reads everything from each other node that serves reads.
+    /// Reads everything from one node, waits for the others, and compares the replicas. It also reads
+    /// everything from each other node that serves reads, unless the state of that node was compared.
     pub(in crate::cluster) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
         self.await_nodes(probe)?;
         self.read_permissions()?;
-        if self.server.offer.offers(ClientOperation::State) {
-            return self.compare_replicas();
+
+        let has_states = self.server.offer.offers(ClientOperation::State);
+        let mut others = self.nodes.clone();
+        if has_states {
+            self.compare_replicas()?;
+            others.retain(|node| !self.replicas.contains(node));
         }
 
-        for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
-            if let Attempt::Failed(_) = self.read_all(node)? {
+        for node in others.into_iter().filter(|node| *node != first) {
+            if let Attempt::Failed(_) = self.read_all(node)?
+                && !has_states
+            {
                 self.driver.warn(Caveat::NO_STATE.into());
             }
         }
@@ -50,13 +56,13 @@ impl Service<'_, '_> {
 
     pub(super) fn compare_replicas(&mut self) -> Result<(), Outage> {
         self.hurry(Self::await_agreement)?;
-        self.driver.direct(Directive::CompareReplicas(self.nodes.clone()));
+        self.driver.direct(Directive::CompareReplicas(self.replicas.clone()));
         Ok(self.driver.check()?)
     }
 
     /// Asks the nodes for their states until these are equal. Returns whether that happens in time.
     pub(super) fn await_agreement(&mut self) -> Result<bool, Outage> {
-        let nodes = self.nodes.clone();
+        let nodes = self.replicas.clone();
         let agreed = self.retry(None, |service| {
             for node in nodes.iter().copied() {
                 service.retry(Some(node), |service| service.attempt(Job::State, node))?;

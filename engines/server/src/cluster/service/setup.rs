@@ -35,10 +35,13 @@ impl Service<'_, '_> {
     fn await_commands(&mut self) -> Result<(), Outage> {
         self.retry(None, |service| {
             let log = page::<CommandLog>(service.driver);
-            let Some((node, setup)) = &log.open_setup else { return Ok(Attempt::Served(())) };
-            // The setup may depend on the start of its node, or on its `after_start`.
-            let other = log.obstacles.get(node).map(|it| format!("; {}", it.text)).unwrap_or_default();
-            Ok(Attempt::Failed(format!("{}{other}", setup.text)))
+            let mut reasons = Vec::new();
+            for (node, setup) in &log.open_setups {
+                reasons.push(setup.obstacle.text.as_str());
+                // The setup may depend on the start of its node, or on its `after_start`.
+                reasons.extend(log.obstacles.get(node).map(|other| other.text.as_str()));
+            }
+            Ok(if reasons.is_empty() { Attempt::Served(()) } else { Attempt::Failed(reasons.join("; ")) })
         })
     }
 

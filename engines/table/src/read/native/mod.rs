@@ -8,7 +8,7 @@ use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 11] = [
+const KEYS: [&str; 13] = [
     "client",
     "before",
     "folders",
@@ -20,6 +20,8 @@ const KEYS: [&str; 11] = [
     "client_root",
     "client_venv",
     "operator",
+    "host",
+    "roles",
 ];
 
 /// The most commands of `before`, and the most folders in a list.

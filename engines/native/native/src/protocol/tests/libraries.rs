@@ -37,7 +37,7 @@ impl Client {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let output = BufReader::new(process.stdout.take().unwrap());
         let settings = NamedTexts::from([("mode".into(), "fast".into())]);
-        let conversation = Conversation::begin(&[ProcessId(4)], &["ann"], &settings);
+        let conversation = Conversation::begin(Layout::plain(8), &[ProcessId(4)], &["ann"], &settings);
         Self { process, output, conversation, last_number: 0 }
     }
 

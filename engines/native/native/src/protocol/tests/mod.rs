@@ -41,7 +41,7 @@ fn served(values: &[&str], position: Option<u64>) -> Reply {
 
 /// Returns a conversation whose client has described itself, and has these tasks from number 1 on.
 fn with_tasks(jobs: impl IntoIterator<Item = Job>) -> Conversation {
-    let mut conversation = Conversation::begin(&[], &[], &NamedTexts::new());
+    let mut conversation = Conversation::begin(Layout::plain(8), &[], &[], &NamedTexts::new());
     conversation.receive(format!("{DESCRIPTION}\n").as_bytes()).unwrap();
     conversation.take_input();
     for (number, job) in (1..).zip(jobs) {
@@ -58,7 +58,7 @@ fn answer(job: Job, fields: &str) -> Result<Vec<Line>, Mistake> {
 fn the_greeting_has_the_version_and_the_founders() {
     let expected = r#"{"operation":"hello","protocol":1,"founders":[{"index":0,"id":1,"host":"node0","ip":"10.0.0.1"}]}"#;
     assert_eq!(
-        Conversation::begin(&[ProcessId(0)], &[], &NamedTexts::new()).take_input(),
+        Conversation::begin(Layout::plain(8), &[ProcessId(0)], &[], &NamedTexts::new()).take_input(),
         format!("{expected}\n").as_bytes()
     );
 }
@@ -164,7 +164,8 @@ fn a_description_has_all_that_a_client_offers() {
         deduplicates: true,
         value_max: 100,
     };
-    let lines = Conversation::begin(&[], &[], &NamedTexts::new()).receive(format!("{line}\n").as_bytes());
+    let lines = Conversation::begin(Layout::plain(8), &[], &[], &NamedTexts::new())
+        .receive(format!("{line}\n").as_bytes());
     assert_eq!(lines, Ok(vec![Line::Description(expected)]));
 }
 
@@ -236,7 +237,7 @@ fn a_mistake_in_a_description_is_named() {
         (r#"{"protocol":1,"operations":[],"stale":true}"#, "cannot have the field `stale`"),
     ];
     for (line, expected) in cases {
-        let text = Conversation::begin(&[], &[], &NamedTexts::new())
+        let text = Conversation::begin(Layout::plain(8), &[], &[], &NamedTexts::new())
             .receive(format!("{line}\n").as_bytes())
             .unwrap_err()
             .to_string();
