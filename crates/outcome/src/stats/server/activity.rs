@@ -21,6 +21,9 @@ pub struct Activity {
     pub runs: u64,
     /// The number of runs with each kind of fault that has occurred.
     pub faults: BTreeMap<String, u64>,
+    /// For each role, the number of runs in which each kind of fault has hit one of its nodes.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub faults_by_role: BTreeMap<String, BTreeMap<String, u64>>,
     /// The calls of the scenario's clients that have ended, by operation.
     pub calls: BTreeMap<String, CallCounts>,
     /// The same for watches, administrative operations and reads of a replica's state.
@@ -75,6 +78,13 @@ fn answered(operations: &BTreeMap<String, CallCounts>) -> String {
     Vec::from_iter(parts).join(", ")
 }
 
+/// Returns the line about the faults of a role. It also names those that no run had.
+fn role_line(role: &str, faults: &BTreeMap<String, u64>) -> String {
+    let names = Kind::OF_ROLES.map(Kind::name_for_role);
+    let counts = names.map(|name| format!("{name} {}", faults.get(name).copied().unwrap_or(0)));
+    escaped(&format!("runs with faults of the role {role}: {}", counts.join(", ")))
+}
+
 impl Activity {
     /// Returns whether it has no run. That holds for all but whole servers, and for older results.
     #[must_use]
@@ -84,12 +94,25 @@ impl Activity {
 
     /// Adds other runs.
     pub fn merge(&mut self, next: &Self) {
-        let Self { runs, faults, calls, administration, not_offered, sizes, settings, assertions } = next;
+        let Self {
+            runs,
+            faults,
+            faults_by_role,
+            calls,
+            administration,
+            not_offered,
+            sizes,
+            settings,
+            assertions,
+        } = next;
 
         self.runs = self.runs.saturating_add(*runs);
         add_counts(&mut self.faults, faults);
         add_counts(&mut self.sizes, sizes);
         add_counts(&mut self.settings, settings);
+        for (role, faults) in faults_by_role {
+            add_counts(self.faults_by_role.entry(role.clone()).or_default(), faults);
+        }
         self.assertions.merge(assertions);
         for (sums, next) in [(&mut self.calls, calls), (&mut self.administration, administration)] {
             for (name, counts) in next {
@@ -108,6 +131,7 @@ impl Activity {
         let mut counts = self.faults.values().chain(self.sizes.values()).chain(self.settings.values());
         self.runs <= runs
             && self.assertions.is_plausible(self.runs)
+            && self.faults_by_role.values().flat_map(BTreeMap::values).all(|count| *count <= self.runs)
             && counts.all(|count| *count <= self.runs)
             && self
                 .operations()
@@ -203,6 +227,7 @@ impl Activity {
         let lists = lists.into_iter().filter(|(_, list)| !list.is_empty());
         lists
             .map(|(label, list)| escaped(&format!("{label}: {list}")))
+            .chain(self.faults_by_role.iter().map(|(role, faults)| role_line(role, faults)))
             .chain(self.assertions.lines())
             .collect()
     }

@@ -61,6 +61,10 @@ kinds! {
 }
 
 impl Kind {
+    /// One kind for each [name](Self::name_for_role) that a report lists for a role.
+    pub(super) const OF_ROLES: [Self; 6] =
+        [Self::Kill, Self::PowerLoss, Self::Shutdown, Self::Pause, Self::Isolation, Self::SlowDisk];
+
     /// Returns the kind of one of [`DISK_FAULTS`](crate::DISK_FAULTS), unless the records show it better.
     pub(super) fn of_disk_fault(name: &str) -> Option<Self> {
         Some(match name {
@@ -73,6 +77,17 @@ impl Kind {
             "lie_about_fsync" => Self::LyingSync,
             _ => return None,
         })
+    }
+
+    /// Returns the name under which it counts for the role of the node that it has hit.
+    pub(super) fn name_for_role(self) -> &'static str {
+        match self {
+            Self::KillInWrite => Self::Kill.name(),
+            Self::PowerLossInWrite => Self::PowerLoss.name(),
+            Self::PartitionOfOne | Self::OtherPartition => Self::Isolation.name(),
+            _ if self.is_of_disk() => "disk fault",
+            _ => self.name(),
+        }
     }
 
     /// Returns whether it is a fault of a disk that has power.

@@ -16,6 +16,7 @@ pub use assertions::AssertionCounts;
 pub use log::LogExcerpt;
 pub use observer::ServerObserver;
 
+use seaworthy_scenario::Name;
 use serde::Serialize;
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
@@ -33,6 +34,8 @@ pub struct ServerRun {
     pub step_count: u64,
     /// What each node and client has printed since its last start.
     pub logs: BTreeMap<ProcessId, LogExcerpt>,
+    /// The role of each node, if its scenario has roles.
+    pub roles: Vec<Name>,
     /// How its disks lost power.
     pub power_losses: PowerLosses,
     /// The faults of its disks, other than a loss of power.

@@ -13,9 +13,10 @@ use seaworthy_text::escaped;
 use sim_core::disk::tree::Survival;
 use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{
-    ClockChange, Fault, Interest, LinkQuality, PanicReport, ProcessId, Ratio, RecordKind, VirtualTime,
+    ClockChange, DiskError, Fault, FsyncMode, Interest, LinkQuality, PanicReport, ProcessId, Ratio,
+    RecordKind, VirtualTime,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The bytes that a disk writes at once.
 const SECTOR: u64 = 512;
@@ -27,6 +28,8 @@ pub struct ServerObserver {
     /// The quality of the links at the start, with which a step ends a fault.
     usual_link: Option<LinkQuality>,
     kinds: BTreeSet<Kind>,
+    /// The faults that were aimed at each node. One counts for its role if its kind has taken effect.
+    targets: BTreeSet<(ProcessId, Kind)>,
     run: ServerRun,
     assertions: AssertionCounts,
     /// The nodes whose disks have an ordered journal now.
@@ -54,6 +57,8 @@ impl ServerObserver {
         RecordKind::Booted,
         RecordKind::Panicked,
         RecordKind::Paused,
+        RecordKind::WriteFailed,
+        RecordKind::OperationFailed,
         RecordKind::Noted,
         RecordKind::Marked,
         RecordKind::Declared,
@@ -77,8 +82,8 @@ impl ServerObserver {
     }
 
     /// Notes that a node was asked to stop, which no record shows.
-    pub fn note_shutdown(&mut self) {
-        self.add(Kind::Shutdown);
+    pub fn note_shutdown(&mut self, node: ProcessId) {
+        self.hit(node, Kind::Shutdown);
     }
 
     /// Notes that the time of day has jumped on a node, which no record shows either.
@@ -91,8 +96,15 @@ impl ServerObserver {
         match record {
             Record::Injected { fault } => self.inject(at, fault),
             Record::Crashed { process, operation, .. } => self.crash(*process, operation.is_some()),
-            Record::Paused { process } if process.0 < self.nodes => self.add(Kind::Pause),
+            Record::Paused { process } if process.0 < self.nodes => self.hit(*process, Kind::Pause),
             Record::Paused { .. } => self.add(Kind::PausedClient),
+            Record::WriteFailed { process, .. } => self.aim(*process, Kind::FailedSync),
+            Record::OperationFailed { process, error: DiskError::Device, .. } => {
+                self.aim(*process, Kind::FailedWrite);
+            }
+            Record::OperationFailed { process, error: DiskError::NoSpace, .. } => {
+                self.aim(*process, Kind::FullDisk);
+            }
             Record::Captioned { kind, text } => self.caption(at, *kind, text),
             Record::Booted { process, .. } => drop(self.run.logs.remove(process)),
             Record::Panicked { process, report, .. } => self.deaths.push((*process, (**report).clone())),
@@ -122,6 +134,7 @@ impl ServerObserver {
         let activity = Activity {
             runs: 1,
             faults: self.kinds.iter().map(|kind| (kind.name().to_string(), 1)).collect(),
+            faults_by_role: self.faults_by_role(scenario),
             sizes: [(self.nodes, 1)].into(),
             settings: settings.map(|setting| (setting, 1)).collect(),
             assertions: self.assertions,
@@ -129,7 +142,33 @@ impl ServerObserver {
         };
         let disk_faults =
             self.kinds.iter().filter(|kind| kind.is_of_disk()).map(|kind| kind.name()).collect();
-        ServerRun { activity, disk_faults, ..self.run }
+        ServerRun { activity, disk_faults, roles: scenario.roles.clone(), ..self.run }
+    }
+
+    fn faults_by_role(&self, scenario: &Scenario) -> BTreeMap<String, BTreeMap<String, u64>> {
+        let mut all = BTreeMap::new();
+        for (role, nodes) in scenario.nodes_by_role() {
+            let own =
+                self.targets.iter().filter(|(node, kind)| nodes.contains(node) && self.kinds.contains(kind));
+            all.insert(
+                role.to_string(),
+                own.map(|(_, kind)| (kind.name_for_role().to_string(), 1)).collect(),
+            );
+        }
+        all
+    }
+
+    /// Notes a fault of a node that may have no effect.
+    fn aim(&mut self, node: ProcessId, kind: Kind) {
+        if !self.is_healing {
+            self.targets.insert((node, kind));
+        }
+    }
+
+    /// Notes a fault of a node that has taken effect.
+    fn hit(&mut self, node: ProcessId, kind: Kind) {
+        self.aim(node, kind);
+        self.add(kind);
     }
 
     fn add(&mut self, kind: Kind) {
@@ -203,7 +242,7 @@ impl ServerObserver {
 
     fn crash(&mut self, node: ProcessId, is_in_write: bool) {
         if self.killed.take() == Some(node) {
-            self.add(if is_in_write { Kind::KillInWrite } else { Kind::Kill });
+            self.hit(node, if is_in_write { Kind::KillInWrite } else { Kind::Kill });
         } else if is_in_write {
             self.lose_power(node, Kind::PowerLossInWrite);
         }
@@ -219,7 +258,7 @@ impl ServerObserver {
         *count += 1;
         *without_journal += u64::from(!self.journaled.contains(&node));
         *in_last_check |= self.is_healing;
-        self.add(kind);
+        self.hit(node, kind);
     }
 
     fn inject(&mut self, at: VirtualTime, fault: &Fault) {
@@ -246,7 +285,7 @@ impl ServerObserver {
 
             Fault::Crash { process } => self.lose_power(*process, Kind::PowerLoss),
             Fault::Kill { process } => self.killed = Some(*process),
-            Fault::Isolate { .. } => self.add(Kind::Isolation),
+            Fault::Isolate { process, .. } => self.hit(*process, Kind::Isolation),
             Fault::Partition { groups, .. } => self.partition(groups),
             Fault::ResetConnections { .. } => self.add(Kind::Reset),
             Fault::Cut { .. } => self.add(Kind::Cut),
@@ -261,25 +300,31 @@ impl ServerObserver {
                 self.add(Kind::ClockJump);
             }
             Fault::SetClock { .. } => self.add(Kind::ClockDrift),
-            Fault::FailRead { nth: 1.., .. } => self.add(Kind::ReadError),
-            Fault::LoseFile { .. } => self.add(Kind::LostFile),
-            Fault::WipeDisk { .. } => self.add(Kind::WipedDisk),
+            Fault::FailRead { process, nth: 1.. } => self.hit(*process, Kind::ReadError),
+            Fault::LoseFile { process, .. } => self.hit(*process, Kind::LostFile),
+            Fault::WipeDisk { process } => self.hit(*process, Kind::WipedDisk),
 
-            // Other records, or the counts of the disks, show whether these take effect.
+            // The counts of the disks show whether these take effect.
+            Fault::SetDisk { process, .. } => self.aim(*process, Kind::SlowDisk),
+            Fault::StallDisk { process } => self.aim(*process, Kind::StalledDisk),
+            Fault::FlipBits { process, .. } | Fault::Misdirect { process, .. } => {
+                self.aim(*process, Kind::DamagedFile);
+            }
+            Fault::SetHonesty { process, honesty } if *honesty != FsyncMode::Honest => {
+                self.aim(*process, Kind::LyingSync);
+            }
+
+            // Other records show whether these take effect.
             Fault::Pause { .. }
             | Fault::CrashAt { .. }
             | Fault::CrashAtComing { .. }
             | Fault::KeepAtCrash { .. }
             | Fault::KillInstead { .. }
-            | Fault::SetDisk { .. }
-            | Fault::StallDisk { .. }
             | Fault::FailOperation { .. }
             | Fault::FailSync { .. }
             | Fault::LimitDisk { .. }
-            | Fault::FlipBits { .. }
-            | Fault::Misdirect { .. }
-            | Fault::SetHonesty { .. }
             // These end a fault.
+            | Fault::SetHonesty { .. }
             | Fault::Restore { .. }
             | Fault::Reconnect { .. }
             | Fault::Heal
@@ -307,11 +352,21 @@ impl ServerObserver {
         sizes.push(usize::from(self.nodes).saturating_sub(sizes.iter().sum()));
         sizes.retain(|size| *size > 0);
 
-        match sizes[..] {
+        let kind = match sizes[..] {
             // This ends a partition.
-            [] | [_] => {}
-            [1, _] | [_, 1] => self.add(Kind::PartitionOfOne),
-            _ => self.add(Kind::OtherPartition),
+            [] | [_] => return,
+            [1, _] | [_, 1] => Kind::PartitionOfOne,
+            _ => Kind::OtherPartition,
+        };
+        self.add(kind);
+
+        // A node that is alone on its side is isolated.
+        let side_of = |node: ProcessId| groups.iter().position(|group| group.contains(&node));
+        let sides = Vec::from_iter(ProcessId::all(self.nodes).map(side_of));
+        for (node, own) in ProcessId::all(self.nodes).zip(&sides) {
+            if sides.iter().filter(|side| *side == own).count() == 1 {
+                self.aim(node, kind);
+            }
         }
     }
 

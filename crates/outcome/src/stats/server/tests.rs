@@ -128,3 +128,36 @@ fn a_sum_warns_when_fewer_than_half_of_its_calls_were_answered() {
 
     assert!(sum.is_plausible(2) && !sum.is_plausible(1) && !run(1, 2).is_plausible(1));
 }
+
+#[test]
+fn a_sum_counts_the_faults_of_each_role_and_shows_a_role_without_any() {
+    let roles = ["master", "volume", "filer"].iter().map(|role| role.parse().unwrap()).collect();
+    let scenario = Scenario { roles, ..Scenario::new("three", 3) };
+    let run = |held_writes: u64| {
+        let mut observer = ServerObserver::new(&scenario);
+        observer.note_shutdown(ProcessId(1));
+        for record in [
+            injected(Fault::Kill { process: NODE }),
+            crashed(Some(3)),
+            injected(Fault::Partition { groups: vec![vec![NODE, ProcessId(2)]], in_flight: InFlight::Drop }),
+            injected(Fault::StallDisk { process: ProcessId(1) }),
+            mark(MarkKind::Liveness),
+            injected(Fault::StallDisk { process: ProcessId(2) }),
+        ] {
+            observer.observe(VirtualTime::from_nanos(1), &record);
+        }
+        observer.conclude(&scenario, Activity::default(), &[0, held_writes]).activity
+    };
+    let mut sum = run(0);
+    sum.merge(&run(1));
+
+    let lines = sum.lines();
+    let of_roles = lines.iter().filter_map(|line| line.strip_prefix("runs with faults of the role "));
+    let expected = [
+        "filer: kill 0, power loss 0, shutdown 0, paused node 0, isolated node 0, disk fault 0",
+        "master: kill 2, power loss 0, shutdown 0, paused node 0, isolated node 0, disk fault 0",
+        "volume: kill 0, power loss 0, shutdown 2, paused node 0, isolated node 2, disk fault 1",
+    ];
+    assert_eq!(Vec::from_iter(of_roles), expected);
+    assert!(observed([crashed(Some(3))]).activity.faults_by_role.is_empty());
+}
