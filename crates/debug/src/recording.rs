@@ -51,7 +51,8 @@ pub(super) enum Part {
 impl Part {
     /// Returns the keeper for a scenario.
     fn keeper(self, scenario: &Scenario, most: usize) -> Keeper {
-        let keeper = Keeper::new(scenario.nodes, &beginnings(scenario).collect::<Vec<_>>(), most);
+        let keeper = Keeper::new(scenario.nodes, &beginnings(scenario).collect::<Vec<_>>(), most)
+            .with_roles(&scenario.roles);
         match self {
             Self::Last => keeper,
             Self::Around(record) => keeper.since(record.saturating_sub(most as u64 / 2).max(1)),

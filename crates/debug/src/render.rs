@@ -136,7 +136,9 @@ fn row(picture: &NodeStates, node: ProcessId) -> Vec<Cell> {
         Reach::Isolated => "cut off".to_string(),
     };
 
-    let mut cells = vec![(PLAIN, node.to_string()), (plain(mark), mark.standing.name().to_string())];
+    let name =
+        picture.cluster.role_of(node).map_or_else(|| node.to_string(), |role| format!("{node} ({role})"));
+    let mut cells = vec![(PLAIN, name), (plain(mark), mark.standing.name().to_string())];
     let columns = perspective::of(picture).columns(picture, node);
     cells.extend(columns.into_iter().map(|text| (PLAIN, text)));
     cells.push((PLAIN, reach));

@@ -6,6 +6,7 @@
 //! An opaque node leads from the moment at which a client says so. Clients ask only when a step needs the
 //! leader, so such a claim also ends when the node restarts, resumes, or reaches a majority again.
 
+use crate::node_roles::NodeRoles;
 use crate::program::{note_in, observed_in, recognition_in};
 use crate::reader::{self, Reader};
 use seaworthy_checker::record::{Answer, ClientNote, Note, Observation, ProgramNote, Record, Request, Role};
@@ -167,6 +168,7 @@ pub struct Cluster {
     nodes: Vec<Node>,
     cuts: BTreeSet<(ProcessId, ProcessId)>,
     voters: Voters,
+    pub(crate) roles: NodeRoles,
     reader: &'static dyn Reader,
 }
 
@@ -177,8 +179,14 @@ impl Cluster {
             nodes: vec![Node::default(); usize::from(nodes)],
             cuts: BTreeSet::new(),
             voters: Voters::default(),
+            roles: NodeRoles::default(),
             reader: reader::of(None),
         }
+    }
+
+    /// Returns the role that the scenario gives to a node, such as `volume`.
+    pub fn role_of(&self, node: ProcessId) -> Option<&str> {
+        self.roles.of(node)
     }
 
     /// Returns the mark of a process.
@@ -209,16 +217,42 @@ impl Cluster {
     /// Returns the nodes with which a node cannot exchange messages, if the rest is certainly no majority of
     /// the voters.
     pub(crate) fn cut_off_from(&self, process: ProcessId) -> Option<Vec<ProcessId>> {
+        let (apart, rest) = self.split_by(process)?;
+        let lacks_majority = if self.roles.all().is_empty() {
+            2 * rest.len() <= self.voters.at_least()
+        } else {
+            // Any of the roles may vote, and a change of the members may be about any of them.
+            let has_changed = self.voters.has_seen_join || self.voters.removed > 0;
+            !has_changed && self.roles.groups().iter().all(|(role, _)| self.misses_half(process, role))
+        };
+        (!apart.is_empty() && lacks_majority).then_some(apart)
+    }
+
+    /// Splits the nodes that have started into those with which a node cannot exchange messages, and the
+    /// rest.
+    fn split_by(&self, process: ProcessId) -> Option<(Vec<ProcessId>, Vec<ProcessId>)> {
         let own = self.nodes.get(process.index())?;
         let started = (0..=u16::MAX).map(ProcessId).zip(&self.nodes).filter(|(_, node)| node.started);
-        let is_apart = |(id, other): &(ProcessId, &Node)| {
+        let is_apart = |id: &ProcessId| {
+            let other = &self.nodes[id.index()];
             let is_cut = self.cuts.contains(&(process, *id)) || self.cuts.contains(&(*id, process));
             *id != process && (is_cut || own.isolated || other.isolated || own.side != other.side)
         };
+        Some(started.map(|(id, _)| id).partition(is_apart))
+    }
 
-        let apart = Vec::from_iter(started.clone().filter(is_apart).map(|(id, _)| id));
-        let rest = started.count() - apart.len();
-        (!apart.is_empty() && 2 * rest <= self.voters.at_least()).then_some(apart)
+    /// Returns whether a node is cut off from at least half of the nodes of a role.
+    fn misses_half(&self, process: ProcessId, role: &str) -> bool {
+        let count = |nodes: &[ProcessId]| nodes.iter().filter(|it| self.role_of(**it) == Some(role)).count();
+        self.split_by(process).is_some_and(|(apart, rest)| count(&rest) <= count(&apart))
+    }
+
+    /// Returns whether a leader is so cut off that another may replace it. Only its role is known to vote.
+    fn may_be_replaced(&self, leader: ProcessId) -> bool {
+        match self.role_of(leader) {
+            Some(role) => self.misses_half(leader, role),
+            None => self.cut_off_from(leader).is_some(),
+        }
     }
 
     /// Returns the opaque nodes that have said that they lead.
@@ -296,11 +330,11 @@ impl Cluster {
 
     fn inject(&mut self, fault: &Fault) {
         let mut cut_off = self.claimants();
-        cut_off.retain(|node| self.cut_off_from(*node).is_some());
+        cut_off.retain(|node| self.may_be_replaced(*node));
         self.change_links(fault);
 
         for node in cut_off {
-            self.set_claim(node, self.cut_off_from(node).is_some());
+            self.set_claim(node, self.may_be_replaced(node));
         }
     }
 

@@ -1,6 +1,7 @@
 //! Keeps the records of a run for views: all of them, or of a long run the last ones and the state before
 //! them.
 
+use crate::node_roles::NodeRoles;
 use crate::past::Past;
 use crate::payloads::Payloads;
 use crate::records::Records;
@@ -42,6 +43,14 @@ impl Keeper {
             past,
             last: 0,
         }
+    }
+
+    /// Sets the role of each node, as a scenario lists them. Views then name the roles.
+    #[must_use]
+    pub fn with_roles(mut self, roles: &[impl ToString]) -> Self {
+        let roles = roles.iter().take(self.past.state.nodes.len());
+        self.past.cluster.roles = NodeRoles::new(roles.map(ToString::to_string));
+        self
     }
 
     /// Keeps records from this one on, and not the last ones.

@@ -78,6 +78,9 @@ impl Layout {
         // Only times of years and very large terms need more than the narrowest table.
         let width = width.max(time + 3 + name + mark + 1 + TEXT_MIN);
         let room = width - time - 2 - count - strip;
+        // A shared lane names the roles if it has room for them.
+        let role = run.node_roles().all().iter().map(|role| role.len() + " ()".len()).max().unwrap_or(0);
+        let name = if !own_lanes && room > name + role + mark + TEXT_EASY { name + role } else { name };
         let lanes = (0..count).map(|lane| room / count + usize::from(lane < room % count)).collect();
         Self { width, time, pointer, number, lanes, own_lanes, strip, name, mark, reach }
     }

@@ -49,6 +49,7 @@ mod logs;
 mod marks;
 mod mermaid;
 mod narration;
+mod node_roles;
 mod overview;
 mod page;
 mod past;
@@ -160,7 +161,7 @@ impl Records<'_> {
         let options =
             &TableOptions { violation: options.violation.map(|at| self.showing(at)), ..options.clone() };
         let layout = layout::Layout::new(self, options);
-        let mut pen = table_writer::Pen::new(layout, options, self.nodes);
+        let mut pen = table_writer::Pen::new(layout, options, self);
         pen.heading(heading, self);
         if options.detail == Detail::Essentials {
             return pen.finish() + &self.overview(options, ESSENTIAL_LINES);

@@ -2,6 +2,7 @@
 
 use crate::cluster::{Mark, Reach, Standing};
 use crate::layout::{Layout, wrap};
+use crate::node_roles::NodeRoles;
 use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
@@ -66,6 +67,7 @@ pub(super) struct Pen {
     ascii: bool,
     color: bool,
     nodes: u16,
+    roles: NodeRoles,
     out: String,
     /// The time of the previous row, which is not repeated.
     above: Option<VirtualTime>,
@@ -75,13 +77,14 @@ pub(super) struct Pen {
 }
 
 impl Pen {
-    pub(super) fn new(layout: Layout, options: &TableOptions, nodes: u16) -> Self {
+    pub(super) fn new(layout: Layout, options: &TableOptions, run: Records<'_>) -> Self {
         Self {
             layout,
             borders: if options.ascii { ASCII } else { BOX },
             ascii: options.ascii,
             color: options.color,
-            nodes,
+            nodes: run.nodes,
+            roles: run.node_roles(),
             out: String::new(),
             above: None,
             seen: BTreeSet::new(),
@@ -143,9 +146,9 @@ impl Pen {
             self.border();
             self.ink(BOLD, &names.join(" "));
         }
-        for lane in 0..self.layout.lanes.len() {
+        for (node, lane) in (0..=u16::MAX).map(ProcessId).zip(0..self.layout.lanes.len()) {
             self.border();
-            let name = if self.layout.own_lanes { format!("node {lane}") } else { "event".to_string() };
+            let name = if self.layout.own_lanes { self.roles.name(node) } else { "event".to_string() };
             self.ink(BOLD, &name);
             pad(&mut self.out, name.len(), self.layout.lanes[lane]);
         }
@@ -181,6 +184,7 @@ impl Pen {
         if !sides.is_empty() {
             legend.push(format!("{} sides of a partition", sides.join(" ")));
         }
+        legend.extend(self.roles.legend());
 
         for line in wrap(&legend, self.layout.width) {
             self.ink(DIM, &line);
@@ -256,7 +260,8 @@ impl Pen {
     }
 
     fn shared_row(&mut self, row: &Row, node: ProcessId, cell: &Cell) {
-        let name = format!("node {node} ");
+        let with_role = format!("{} ", self.roles.name(node));
+        let name = if with_role.len() <= self.layout.name { with_role } else { format!("node {node} ") };
         for (index, text) in wrap(&cell.phrases, self.layout.text(0)).iter().enumerate() {
             self.begin(row.place, index == 0);
             let name = if index == 0 { name.as_str() } else { "" };

@@ -6,7 +6,7 @@ use seaworthy_checker::violation::Violation;
 use seaworthy_failure::report;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_runner::build::disks::beginnings;
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Name, Scenario};
 use seaworthy_view::{About, Records};
 use serde_json::Value;
 use sim_core::ProcessId;
@@ -60,6 +60,11 @@ fn violation(value: &Value) -> Option<Violation> {
 /// Returns the initial disks of a traced run, if the trace holds its scenario.
 pub(crate) fn disks(header: &Header) -> Vec<(ProcessId, DiskState)> {
     scenario(header).map(|scenario| disks_of(&scenario, header)).unwrap_or_default()
+}
+
+/// Returns the role of each node of a traced run, if the trace holds a scenario with roles.
+pub(crate) fn roles(header: &Header) -> Vec<Name> {
+    serde_json::from_value(header.about["scenario"]["roles"].clone()).unwrap_or_default()
 }
 
 fn disks_of(scenario: &Scenario, header: &Header) -> Vec<(ProcessId, DiskState)> {

@@ -2,6 +2,7 @@
 
 use crate::shrink::DiskTrial;
 use crate::words::counted;
+use seaworthy_checker::violation::node_list;
 use seaworthy_kv::Workload;
 use seaworthy_node::{Implementation, Program};
 use seaworthy_runner::build::node_of;
@@ -9,8 +10,8 @@ use seaworthy_runner::{Outcome, PowerLosses, ServerRun};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::{escaped, time};
 use serde_json::{Value, json};
-use sim_core::VirtualTime;
 use sim_core::order::map_of;
+use sim_core::{ProcessId, VirtualTime};
 
 /// The version of a server whose table has none.
 const NO_VERSION: &str = "local";
@@ -20,6 +21,8 @@ pub struct Conditions<'a> {
     node: Implementation,
     scenario: &'a Scenario,
     run: &'a ServerRun,
+    /// The node that its violation is about.
+    blamed: Option<ProcessId>,
     /// Whether the run came to its liveness check.
     was_healed: bool,
     /// Whether it has no verdict. No minimal reproduction shows its steps then.
@@ -35,6 +38,7 @@ impl<'a> Conditions<'a> {
             node: node_of(scenario)?,
             scenario,
             run,
+            blamed: outcome.violation().and_then(|violation| violation.node),
             was_healed: outcome.ending.is_some(),
             lacks_verdict: outcome.lacks_verdict(),
         })
@@ -43,13 +47,13 @@ impl<'a> Conditions<'a> {
     /// Returns the server, the steps and the disk as printable lines.
     #[must_use]
     pub fn lines(&self) -> Vec<String> {
-        [self.server(), self.steps(), vec![disk(self.run)]].concat()
+        [self.server(self.blamed), self.steps(), vec![disk(self.run)]].concat()
     }
 
-    /// Returns the lines without the steps, for a report that lists its events.
+    /// Returns the lines without the steps and the blamed node, for a report whose explanation has them.
     #[must_use]
     pub fn lines_without_steps(&self) -> Vec<String> {
-        [self.server(), vec![disk(self.run)]].concat()
+        [self.server(None), vec![disk(self.run)]].concat()
     }
 
     /// Returns the conditions as JSON.
@@ -58,7 +62,7 @@ impl<'a> Conditions<'a> {
         let declaration = self.node.declaration();
         let settings = map_of(self.settings().into_iter().map(|it| (it.name, it.value)));
         let step = |(at, text): &(VirtualTime, String)| json!({ "at_ns": at, "text": text });
-        json!({
+        let mut conditions = json!({
             "name": declaration.name(),
             "version": self.version(),
             "nodes": self.scenario.nodes,
@@ -70,7 +74,11 @@ impl<'a> Conditions<'a> {
             "last_steps": self.run.last_steps.iter().map(step).collect::<Vec<_>>(),
             "power_losses": self.run.power_losses,
             "activity": self.run.activity,
-        })
+        });
+        if !self.scenario.roles.is_empty() {
+            conditions["roles"] = json!(self.scenario.roles);
+        }
+        conditions
     }
 
     fn version(&self) -> Option<&str> {
@@ -81,12 +89,13 @@ impl<'a> Conditions<'a> {
         settings(&self.node, self.scenario)
     }
 
-    fn server(&self) -> Vec<String> {
+    fn server(&self, blamed: Option<ProcessId>) -> Vec<String> {
         let name = self.node.declaration().name();
         let version = self.version().unwrap_or("(its table has no `version`)");
         let nodes = counted(self.scenario.nodes, "node");
         let bug = self.scenario.mutation.as_ref().map(|bug| format!(", with the injected bug {bug}"));
         let mut lines = vec![format!("server: {name} {version} on {nodes}{}", bug.unwrap_or_default())];
+        lines.extend(roles(self.scenario, blamed));
 
         let settings = Vec::from_iter(self.settings().iter().map(ChosenSetting::in_words));
         if !settings.is_empty() {
@@ -146,6 +155,19 @@ impl<'a> Conditions<'a> {
         }
         lines
     }
+}
+
+/// Lists the roles with their nodes, if there are any, and names the role of the `blamed` node.
+fn roles(scenario: &Scenario, blamed: Option<ProcessId>) -> Option<String> {
+    let roles = scenario.nodes_by_role();
+    let mut parts =
+        Vec::from_iter(roles.iter().map(|(role, nodes)| format!("{role} on {}", node_list(nodes))));
+    if let Some(node) = blamed
+        && let Some(role) = scenario.role_of(node.0)
+    {
+        parts.push(format!("the finding is about node {node} ({role})"));
+    }
+    (!parts.is_empty()).then(|| format!("roles: {}", parts.join("; ")))
 }
 
 /// Describes the disks of a run. Only [`milder_disk`] says what other disks have shown.
@@ -249,7 +271,8 @@ fn clients_in_words(Workload { clients, server: work, .. }: &Workload) -> String
 
 #[cfg(test)]
 mod tests {
-    use super::{PowerLosses, ServerRun, disk};
+    use super::{PowerLosses, ProcessId, Scenario, ServerRun, disk, roles};
+    use crate::report::role_counts;
 
     #[test]
     fn the_sentence_about_the_disk_names_the_last_check_only_if_it_has_cut_the_power() {
@@ -263,5 +286,19 @@ mod tests {
         run.power_losses.in_last_check = true;
         let cause = "the last check cuts the power after a disk error";
         assert_eq!(disk(&run), format!("disk: full disk; {cause}; {harsh}"));
+    }
+
+    #[test]
+    fn a_report_lists_roles_only_if_the_scenario_has_them() {
+        let mut scenario = Scenario::new("three", 3);
+        assert_eq!(roles(&scenario, Some(ProcessId(2))), None);
+        assert_eq!(role_counts(&scenario), "");
+
+        scenario.roles = ["master", "volume", "volume"].iter().map(|role| role.parse().unwrap()).collect();
+        let all = "roles: master on node 0; volume on nodes 1 and 2";
+        let line = |blamed| roles(&scenario, Some(ProcessId(blamed))).unwrap();
+        assert_eq!(line(2), format!("{all}; the finding is about node 2 (volume)"));
+        assert_eq!(line(3), all, "a client has no role");
+        assert_eq!(role_counts(&scenario), "  nodes: 1 master, 2 volume");
     }
 }

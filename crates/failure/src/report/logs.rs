@@ -25,11 +25,15 @@ pub fn log_lines(outcome: &Outcome, nodes: u16) -> Vec<String> {
         Some(Hindrance::Client(client)) => Some(client),
         Some(_) => finding.node,
     };
+    let named = |node: ProcessId| match run.roles.get(node.index()) {
+        Some(role) => format!("node {node} ({role})"),
+        None => format!("node {node}"),
+    };
     let quoted = |line: &String| format!("| {}", escaped(&line.replace('\t', "  ")));
 
     let mut lines = Vec::new();
     if let Some(process) = suspect {
-        let name = if process.0 < nodes { format!("node {process}") } else { "the client".into() };
+        let name = if process.0 < nodes { named(process) } else { "the client".into() };
         let LogExcerpt { first, omitted, last } = run.logs.get(&process).cloned().unwrap_or_default();
         let rest = if first.is_empty() { " nothing" } else { ":" };
         lines.push(format!("since its last start, {name} has printed{rest}"));
@@ -43,7 +47,7 @@ pub fn log_lines(outcome: &Outcome, nodes: u16) -> Vec<String> {
     for (node, log) in run.logs.iter().filter(|(process, _)| process.0 < nodes && Some(**process) != suspect)
     {
         let earlier = (log.first.len() + log.last.len()).saturating_sub(OTHER_LINES);
-        lines.push(format!("the last lines of node {node}:"));
+        lines.push(format!("the last lines of {}:", named(*node)));
         lines.extend(log.first.iter().chain(&log.last).skip(earlier).map(quoted));
     }
     lines

@@ -46,6 +46,15 @@ pub fn search_title(scenario: &Scenario) -> String {
     on_node(&scenario.name, Some(node(scenario)))
 }
 
+/// Returns the end of a result line, such as `  nodes: 3 master, 2 volume`. It is empty without roles.
+#[doc(hidden)]
+#[must_use]
+pub fn role_counts(scenario: &Scenario) -> String {
+    let roles = scenario.nodes_by_role();
+    let counts = Vec::from_iter(roles.iter().map(|(role, nodes)| format!("{} {role}", nodes.len())));
+    if counts.is_empty() { String::new() } else { format!("  nodes: {}", counts.join(", ")) }
+}
+
 /// Returns "`what` on `node`", or only `what` for the built-in node.
 pub fn on_node(what: &str, node: Option<&str>) -> String {
     node.map_or_else(|| what.to_string(), |node| format!("{what} on {node}"))

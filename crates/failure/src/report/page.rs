@@ -21,6 +21,7 @@ const EVENTS_MAX: u64 = 100_000;
 /// Returns an observer that keeps the records of a scenario.
 pub fn keeper(scenario: &Scenario) -> Keeper {
     Keeper::new(scenario.nodes, &beginnings(scenario).collect::<Vec<_>>(), KEPT_MAX)
+        .with_roles(&scenario.roles)
 }
 
 /// Runs a scenario and keeps its records. The run may have no verdict.

@@ -4,7 +4,7 @@ use super::about::verdict;
 use super::caveats::below_verdict;
 use super::conditions::{Conditions, changed_settings};
 use super::logs::log_lines;
-use super::{on_node, title};
+use super::{on_node, role_counts, title};
 use seaworthy_checker::record::DeathKind;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::{Hindrance, Violation};
@@ -65,6 +65,7 @@ pub fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
         (Verdict::Failed | Verdict::Withheld, Some(violation)) => failure(scenario, outcome, violation),
     };
 
+    lines[0] += &role_counts(scenario);
     lines.extend(
         below_verdict(scenario, outcome).iter().map(|line| format!("  {}", clipped(&line.to_string()))),
     );

@@ -165,6 +165,10 @@ impl Finding {
             _ => details.insert(0, format!("{event} at {at}:")),
         }
 
+        let roles = run.node_roles();
+        let role =
+            violation.node.and_then(|node| Some(format!("Node {node} has the role {}.", roles.of(node)?)));
+
         Self {
             headline: format!("{}.", escaped(&violation.headline())),
             details,
@@ -172,6 +176,7 @@ impl Finding {
                 .cause
                 .iter()
                 .map(|cause| format!("Cause: {}.", escaped(cause)))
+                .chain(role)
                 .chain(counted)
                 .chain(states::lines(run, violation))
                 .collect(),

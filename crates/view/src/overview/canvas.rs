@@ -204,6 +204,7 @@ impl<'a> Canvas<'a> {
         if (1..self.run.nodes.into()).contains(&self.nodes.len()) {
             legend.push(format!("lanes for {} of {} nodes", self.nodes.len(), self.run.nodes));
         }
+        legend.extend(self.run.node_roles().legend());
 
         // A pass says so below its verdict.
         if self.options.violation.is_some() {

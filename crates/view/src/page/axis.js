@@ -1,6 +1,6 @@
 // The horizontal axis: virtual time or the order of events, and its visible part.
 // The diagram, the overview and the slider all use it.
-const LEFT = 68,
+const LEFT = data.roles ? 100 : 68,
   RIGHT = 12;
 
 const axis = {

@@ -105,7 +105,8 @@ function buildRing() {
     titled(body, "");
     const circle = { class: "timer", cx: x, cy: y, r: radius + 3.5, pathLength: 1, transform: `rotate(-90 ${x} ${y})` };
     const [timer, role] = [make("circle", circle, bodies), make("text", { x, y: y + 4 }, bodies)];
-    if (data.nodes <= LINKED_MAX) write(processName(id), x, y + (y < centre.y + 1 ? -1 : 1) * (radius + 14), "halo", bodies);
+    const caption = shortRole(id) ? `${id} ${shortRole(id)}` : processName(id);
+    if (data.nodes <= LINKED_MAX) write(caption, x, y + (y < centre.y + 1 ? -1 : 1) * (radius + 14), "halo", bodies);
     if (isInPlayground)
       offer(body, () => ({ [isDown(nodes[id]) ? "restart" : standingOf(nodes[id]) === "paused" ? "resume" : "crash"]: id }));
     else body.addEventListener("click", () => step(-1, (/** @type {number} */ record) => actor[record] === id && stops(record)));
@@ -152,7 +153,7 @@ function drawCluster() {
     const state = { standing: field(nodes[id], "standing"), role: field(nodes[id], "role"), term: field(nodes[id], "term") };
     const [words, name] = [roleLabels(state), standing(state)];
     body.setAttribute("class", `role ${name}`);
-    say(body.firstElementChild, `${processName(id)}: ${words[0]}`);
+    say(body.firstElementChild, `${nameWithRole(id)}: ${words[0]}`);
     role.setAttribute("class", `on-role ${name}`);
     say(role, words.slice(-2).find((/** @type {string} */ text) => widthOf(text, true) < 2 * ringShapes.radius - 4) ?? "");
     timer.setAttribute("stroke-dasharray", `${timerShare(id).toFixed(4)} 1`);

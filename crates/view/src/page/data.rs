@@ -58,6 +58,9 @@ pub(super) struct Data<'a> {
     options: &'a [String],
     scenario: &'a str,
     nodes: u16,
+    /// The role of each node, in a cluster of servers that has roles.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    roles: Vec<String>,
     /// The active processes beyond the nodes.
     clients: Vec<u16>,
     violations: Vec<ViolationData<'a>>,
@@ -162,6 +165,7 @@ impl<'a> Data<'a> {
             options: &about.options,
             scenario: &about.scenario,
             nodes,
+            roles: run.node_roles().all().to_vec(),
             clients: clients.into_iter().collect(),
             violations: broken.collect(),
             explanation: about

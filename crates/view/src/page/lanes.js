@@ -1,7 +1,9 @@
 // The lanes of the diagram: names, roles and crashes.
 function drawLanes(first, last) {
   for (const [process, y] of laneY) {
-    write(processName(process), 8, y, "lane-name");
+    const role = shortRole(process);
+    write(processName(process), 8, role ? y - 7 : y, "lane-name");
+    if (role) write(role, 8, y + 7, "soft");
     if (isNode(process)) drawRoles(process, y, first, last);
     else make("line", { class: "grid", x1: LEFT, x2: axis.width - RIGHT, y1: y, y2: y });
   }
@@ -38,7 +40,7 @@ function drawRoles(node, y, first, last) {
   forPeriods(node, first, last, roleAndTerm, (state, x, width) => {
     const name = standing(state);
     const bar = make("rect", { class: `role ${name}`, x, y: y - BAR / 2, width: Math.max(width - 1, 1), height: BAR, rx: 3 });
-    titled(bar, `node ${node}: ${roleLabels(state)[0]}`);
+    titled(bar, `${nameWithRole(node)}: ${roleLabels(state)[0]}`);
     labelInside(roleLabels(state), x, width - 1, y, classes("on-role", name, ["down", "paused"].includes(name) && "halo"));
   });
   forPeriods(node, first, last, (state) => state.reach, ({ reach }, x, width) => {

@@ -169,7 +169,7 @@ function addControls() {
   if (data.bands.length > 0) explain("stroke apart", "links cut");
   explainMarks();
   for (const process of [...nodes.keys(), ...data.clients]) {
-    tick("lanes", processName(process), (isOn) => put(filter.hidden, process, !isOn));
+    tick("lanes", nameWithRole(process), (isOn) => put(filter.hidden, process, !isOn));
   }
   byId("term").addEventListener("input", (event) => {
     const text = event.target.value.trim();

@@ -81,7 +81,7 @@ function drawOutput(lanes) {
     return element("td", {}, ...lines);
   });
 
-  const names = shown.map(({ id }) => processName(id));
+  const names = shown.map(({ id }) => nameWithRole(id));
   byId("state-title").textContent = `What the nodes have printed until ${time(when[chosen.record])}`;
   byId("logs").classList.add("output");
   fillTable(byId("logs"), names, [element("tr", {}, ...cells)]);

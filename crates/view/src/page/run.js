@@ -152,6 +152,10 @@ const isKept = (number) => number >= data.first && number < data.first + count;
 
 const isNode = (process) => process >= 0 && process < data.nodes;
 const processName = (process) => (process < 0 ? "" : isNode(process) ? `node ${process}` : `client ${process - data.nodes}`);
+/** Returns the name of a process with the role that the scenario gives it, such as "node 3 (volume)". */
+const nameWithRole = (process) => processName(process) + (data.roles?.[process] ? ` (${data.roles[process]})` : "");
+/** Returns only that role, cut to the room of a label. */
+const shortRole = (process) => data.roles?.[process]?.replace(/^(.{11}).{2,}/, "$1…");
 
 /** The first records of the calls that are not linearizable. */
 const conflicting = new Set();

@@ -9,6 +9,7 @@ mod program;
 pub(crate) mod states;
 
 use crate::cluster::Cluster;
+use crate::node_roles::NodeRoles;
 use crate::past::Past;
 use crate::payloads::Payloads;
 use crate::program::{note_in, past_leaders};
@@ -67,6 +68,11 @@ impl<'a> Records<'a> {
     /// Returns the roles of the nodes before the first record.
     pub(crate) fn cluster(&self) -> Cluster {
         self.past.map_or_else(|| Cluster::new(self.nodes), |past| past.cluster.clone())
+    }
+
+    /// Returns the roles that the scenario gives to the nodes.
+    pub(crate) fn node_roles(&self) -> NodeRoles {
+        self.past.map(|past| past.cluster.roles.clone()).unwrap_or_default()
     }
 
     /// Returns the state of the nodes before the first record. `disks` is the initial content of disks.

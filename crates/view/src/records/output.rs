@@ -48,6 +48,7 @@ pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String
         .iter()
         .zip(times)
         .map(|((_, line), at)| format!("  {at}  {}", escaped(&clipped(&line.text()))));
-    let heading = (!chosen.is_empty()).then(|| format!("Recent log lines of node {node}:"));
+    let heading =
+        (!chosen.is_empty()).then(|| format!("Recent log lines of {}:", run.node_roles().name(node)));
     heading.into_iter().chain(lines).collect()
 }

@@ -1,9 +1,9 @@
 //! The runs of opaque servers.
 
 use super::trace::{Trace, p};
-use super::{draw, options};
+use super::{draw, heading, options};
 use crate::cluster::Standing;
-use crate::{About, ExplainOptions, Records, TableOptions};
+use crate::{About, ExplainOptions, Keeper, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
     Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, Hash64, NodeRules, Observation,
@@ -239,5 +239,42 @@ fn a_node_is_cut_off_only_if_it_certainly_reaches_no_majority_of_the_voters() {
             cluster.apply(record);
         }
         assert_eq!(cluster.cut_off_from(p(0)).is_some(), is_cut_off, "{founders} founders, {changes:?}");
+    }
+}
+
+#[test]
+fn views_name_the_roles_of_the_scenario() {
+    let (trace, mut violation) = lost_log();
+    violation.node = Some(p(2));
+    let mut keeper = Keeper::new(3, &[], usize::MAX).with_roles(&["master", "volume", "volume"]);
+    for (stamp, record) in trace.lines {
+        keeper.push(stamp, record);
+    }
+    let kept = keeper.finish();
+    let run = kept.records();
+
+    let text = run.narrative(Some(&violation));
+    assert!(text.contains("of node 1 (volume):") && text.contains("Node 2 has the role volume."), "{text}");
+    assert_eq!(text, run.narrative(Some(&violation)));
+    assert!(run.overview(&options(200), 30).contains("volume: nodes 1 and 2"));
+
+    for width in [40, 100, 240] {
+        let table = run.table(&heading(), &options(width));
+        assert_eq!(table.contains("node 1 (volume)"), width > 40, "{table}");
+        assert!(table.lines().all(|line| seaworthy_text::width(line) <= width), "{table}");
+    }
+}
+
+#[test]
+fn with_roles_a_node_is_cut_off_only_if_it_reaches_the_majority_of_no_role() {
+    let roles = ["master", "master", "master", "volume", "volume"];
+    for (side, is_cut_off) in [([0, 1], false), ([3, 4], false), ([0, 3], true)] {
+        let mut cluster = Keeper::new(5, &[], 1).with_roles(&roles).finish().past.cluster;
+        for node in 0..5 {
+            cluster.apply(&Record::Booted { process: p(node), life: 1 });
+        }
+        let fault = Fault::Partition { groups: vec![side.map(p).to_vec()], in_flight: InFlight::default() };
+        cluster.apply(&Record::Injected { fault });
+        assert_eq!(cluster.cut_off_from(p(side[0])).is_some(), is_cut_off, "{side:?}");
     }
 }

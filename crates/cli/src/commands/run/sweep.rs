@@ -81,7 +81,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
         counts.push(format!("a check gave up with {} of {runs} seeds", sweep.undecided));
     }
 
-    match (sweep.has_passed(), runs, scenario.expect) {
+    let verdict = match (sweep.has_passed(), runs, scenario.expect) {
         (true, 1, _) if sweep.known.runs > 0 => format!("KNOWN {name}  {}", sweep.known.reasons()),
         (true, ..) if sweep.known.runs > 0 => {
             format!("KNOWN {name}  {} of {runs} seeds fail: {}", sweep.known.runs, sweep.known.reasons())
@@ -94,7 +94,8 @@ fn summary(sweep: &Sweep<'_>) -> String {
         (false, 1, _) if sweep.failed() == 0 => format!("{word} {name}"),
         (false, 1, _) => format!("FAIL {name}  {failures}"),
         (false, ..) => format!("{word} {name}  {}", counts.join("; ")),
-    }
+    };
+    verdict + &report::role_counts(scenario)
 }
 
 /// Returns the result in one line.

@@ -139,7 +139,8 @@ fn draw(
     window: Option<Window>,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let mut keeper = Keeper::new(trace.header.processes, &pages::disks(&trace.header), KEPT_MAX);
+    let mut keeper = Keeper::new(trace.header.processes, &pages::disks(&trace.header), KEPT_MAX)
+        .with_roles(&pages::roles(&trace.header));
     let violation = || {
         let end = end_of(&trace.path)?;
         let record = end.about["violations"][0]["record"].as_u64()?;

@@ -193,7 +193,7 @@ impl Attempt<'_> {
         adapt_written(&mut scenario, node);
         let mut records: Vec<(Stamp, Record)> = Vec::new();
         let result = Run::unchecked(&scenario).observer(&mut records).run();
-        let transcript = Transcript::new(records.iter().map(|(_, record)| record), scenario.nodes);
+        let transcript = Transcript::new(records.iter().map(|(_, record)| record), &scenario);
 
         let outcome = match (result, transcript.first_death()) {
             (Ok(outcome), _) => outcome,

@@ -3,6 +3,7 @@
 use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, ProgramNote, Record};
 use seaworthy_failure::words::counted;
 use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_scenario::Scenario;
 use seaworthy_server::{operation_of_call, operation_of_request};
 use sim_core::{DeathKind, ProcessId};
 use std::collections::BTreeMap;
@@ -31,7 +32,7 @@ pub(super) struct FirstDeath {
 
 /// The records of a run, by node and by operation.
 pub(super) struct Transcript<'a> {
-    nodes: u16,
+    scenario: &'a Scenario,
     /// For each node and client, its lines since its last start.
     logs: BTreeMap<ProcessId, Vec<&'a str>>,
     first_death: Option<FirstDeath>,
@@ -45,9 +46,9 @@ pub(super) struct Transcript<'a> {
 }
 
 impl<'a> Transcript<'a> {
-    pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, nodes: u16) -> Self {
+    pub(super) fn new(records: impl IntoIterator<Item = &'a Record>, scenario: &'a Scenario) -> Self {
         let mut transcript = Self {
-            nodes,
+            scenario,
             logs: BTreeMap::new(),
             first_death: None,
             has_client_error: false,
@@ -149,10 +150,15 @@ impl<'a> Transcript<'a> {
     /// Returns both ends of the log of a node or a client, or else of every node.
     pub(super) fn log(&self, suspect: Option<ProcessId>) -> Vec<String> {
         let mut shown = Vec::new();
-        for process in suspect.map_or_else(|| ProcessId::all(self.nodes).collect(), |suspect| vec![suspect]) {
+        for process in
+            suspect.map_or_else(|| ProcessId::all(self.scenario.nodes).collect(), |suspect| vec![suspect])
+        {
             let log = self.logs.get(&process).map_or(&[][..], Vec::as_slice);
-            let who =
-                if process.0 < self.nodes { format!("node {}", process.0) } else { "the client".into() };
+            let who = if process.0 < self.scenario.nodes {
+                format!("node {process}{}", self.scenario.role_note(&[process]))
+            } else {
+                "the client".into()
+            };
             let what = if log.is_empty() { " nothing" } else { ":" };
             shown.push(format!("since its last start, {who} has printed{what}"));
 
@@ -186,9 +192,11 @@ mod tests {
             ClientNote::Answer(Answer::Entries(Vec::new())),
         ];
         let records = notes.map(|note| noted(1, note));
+        let scenario = Scenario::new("one", 1);
 
-        let failing =
-            |count: usize| Transcript::new(&records[..count], 1).failing_operation(&ServerOffer::default());
+        let failing = |count: usize| {
+            Transcript::new(&records[..count], &scenario).failing_operation(&ServerOffer::default())
+        };
         assert_eq!(failing(4).as_deref(), Some("`Read` gave no result in 2 attempts; its last error: 404"));
         assert_eq!(failing(5), None);
     }
@@ -199,7 +207,7 @@ mod tests {
         for (operation, name) in [(ClientOperation::Append, "Append"), (ClientOperation::Publish, "Publish")]
         {
             let offer = ServerOffer { operations: vec![operation], ..ServerOffer::default() };
-            let failing = Transcript::new(&records, 1).failing_operation(&offer);
+            let failing = Transcript::new(&records, &Scenario::new("one", 1)).failing_operation(&offer);
             assert_eq!(failing, Some(format!("`{name}` gave no result in 1 attempt")));
         }
     }
@@ -208,8 +216,15 @@ mod tests {
     fn a_long_log_shows_both_ends() {
         let line = |number: u32| noted(0, ProgramNote::Printed(number.to_string().into()));
         let records: Vec<Record> = (1..=30).map(line).collect();
-        let log = Transcript::new(&records, 2).log(None);
+        let log = Transcript::new(&records, &Scenario::new("two", 2)).log(None);
         assert_eq!(log[5..8], ["| 5", "(13 more lines)", "| 19"]);
         assert_eq!(log[18..], ["| 30", "since its last start, node 1 has printed nothing"]);
+    }
+
+    #[test]
+    fn a_log_names_the_role_of_its_node() {
+        let scenario = Scenario { roles: vec!["filer".parse().unwrap()], ..Scenario::new("one", 1) };
+        let log = Transcript::new([], &scenario).log(None);
+        assert_eq!(log, ["since its last start, node 0 (filer) has printed nothing"]);
     }
 }

@@ -53,7 +53,7 @@ impl Driver<'_> {
             let is_up = self.request(process, Request::Terminate);
             self.result.add_effect(is_up);
             if is_up && let Some(server) = &mut self.sim.observer_mut().stats.server {
-                server.note_shutdown();
+                server.note_shutdown(process);
             }
         }
         Ok(())
