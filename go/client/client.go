@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// Client has the operations of a server, on connections of the type C. It needs Connect, and either Put and Get for a key-value
-// store or Append and Read for a log.
+// Client has the operations of a server, on connections of the type C. It needs Connect, and also Put and Get for a key-value
+// store, Append and Read for a log, or Enqueue and Dequeue for a queue.
 //
 // Keys and values are texts in ASCII, and short unless ValueMax is set. No value is empty, so "" stands for none. The context of
 // an operation ends at its time limit. Several operations may use one connection at the same time.
@@ -66,13 +66,23 @@ type Client[C any] struct {
 	// Read returns the value at a position of the log, or "".
 	Read func(ctx context.Context, c C, position uint64) (string, error)
 
+	// Enqueue adds a message to the queue, and waits until the server confirms it.
+	Enqueue func(ctx context.Context, c C, value string) error
+	// Dequeue takes one message from the queue, or returns "" if none is ready. Without Acknowledge, it also removes the message.
+	Dequeue func(ctx context.Context, c C) (string, error)
+	// Acknowledge removes the message that the last Dequeue on this connection has returned.
+	Acknowledge func(ctx context.Context, c C, value string) error
+
 	// StaleReads says that Get or Read may return an old state, such as that of a follower. Only the reads at the end of a run
 	// must then show every acknowledged write.
 	StaleReads bool
 	// Consecutive says that positions or revisions rise by one, so that a watch must see every number.
 	Consecutive bool
 	// Redelivers says that a watch of the log may report an entry again, and out of order. In the end it must report each one.
+	// For a queue, it says that a removed message may come again.
 	Redelivers bool
+	// Ordered says that a queue first delivers its messages in the order of their enqueues.
+	Ordered bool
 	// Deduplicates says that the server executes a write only once, and repeats its answer, if it gets it again with the same
 	// [WriteID]. The simulator then repeats some writes whose outcome is unknown.
 	Deduplicates bool

@@ -66,6 +66,7 @@ func readPairs(r *wire.Reader) (pairs []Pair) {
 func (c *Client[C]) describe() {
 	promises := namesOfSet(map[string]bool{
 		"StaleReads": c.StaleReads, "Consecutive": c.Consecutive, "Redelivers": c.Redelivers, "Deduplicates": c.Deduplicates,
+		"Ordered": c.Ordered,
 	})
 	administration := slices.Sorted(maps.Keys(c.Administer))
 	set := append(c.operations(), promises...)

@@ -48,6 +48,7 @@ var fields = map[string]string{
 	"append": "Append", "read": "Read", "watch": "Watch", "state": "State", "leader": "Leader",
 	"range": "Range", "range_at": "RangeAt", "transact": "Transact", "lease": "Lease", "renew": "Renew", "revoke": "Revoke",
 	"permit": "Permit", "access": "Access", "publish": "Publish", "watch_from": "WatchFrom", "join": "Join", "remove": "Remove",
+	"enqueue": "Enqueue", "dequeue": "Dequeue", "acknowledge": "Acknowledge",
 }
 
 // flags has the field of the result for each operation that answers a question.
@@ -178,6 +179,9 @@ func (c *Client[C]) describe() {
 		"deduplicates": c.Deduplicates,
 		"value_max":    max(c.ValueMax, 0),
 	}
+	if c.Ordered {
+		description["ordered"] = true
+	}
 	if len(c.Settings) > 0 {
 		description["settings"] = c.Settings
 	}
@@ -201,7 +205,7 @@ func reportResult(t task, status int, r result) {
 	}
 
 	switch t.operation {
-	case "Get", "CompareAndSwap", "State":
+	case "Get", "CompareAndSwap", "State", "Dequeue":
 		m["value"] = r.values[0]
 	case "Append":
 		m["position"] = r.position

@@ -97,6 +97,25 @@ func TestALogIsWatchedWhileOtherTasksRun(t *testing.T) {
 	})
 }
 
+func TestOnlyTheConnectionOfADequeueAcknowledgesItsMessage(t *testing.T) {
+	c := Client[int]{
+		Connect:     connect,
+		Enqueue:     func(context.Context, int, string) error { return nil },
+		Dequeue:     func(context.Context, int) (string, error) { return "a", nil },
+		Acknowledge: func(context.Context, int, string) error { return nil },
+	}
+
+	converse(t, c, [][]string{
+		{`{"task":1,"operation":"enqueue","value":"a"}`, `{"result":"ok","task":1}`},
+		{`{"task":2,"operation":"dequeue"}`, `{"result":"ok","task":2,"value":"a"}`},
+		{
+			`{"task":3,"operation":"acknowledge","value":"a","node":{"index":1}}`,
+			`{"error":"no connection holds the message","result":"no_effect","task":3}`,
+		},
+		{`{"task":4,"operation":"acknowledge","value":"a"}`, `{"result":"ok","task":4}`},
+	})
+}
+
 func TestFurtherOperationsGetTheirArguments(t *testing.T) {
 	found := func(all ...any) (map[string]string, error) {
 		return map[string]string{"got": fmt.Sprintf("%v", []any(all))}, nil

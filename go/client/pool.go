@@ -12,11 +12,13 @@ type connection[C any] struct {
 	value C
 	// users is the number of operations in progress on it.
 	users int
+	// message is the result of its last Dequeue, unless that is acknowledged.
+	message string
 }
 
 // A pool has the connections that new operations use.
 type pool[C any] struct {
-	// lock guards open, and the users of each connection. No function of the client runs under it.
+	// lock guards open, and the users and the message of each connection. No function of the client runs under it.
 	lock   lock
 	client *Client[C]
 	open   map[route]*connection[C]
@@ -44,6 +46,15 @@ func (p *pool[C]) take(ctx context.Context, to route) (*connection[C], error) {
 	taken.users++
 	p.lock.Unlock()
 	return taken, nil
+}
+
+// swapMessage sets the message that a connection holds, and returns the one before.
+func (p *pool[C]) swapMessage(taken *connection[C], message string) string {
+	p.lock.Lock()
+	defer p.lock.Unlock()
+	before := taken.message
+	taken.message = message
+	return before
 }
 
 // release ends a use of a connection. The last user closes one that is replaced.

@@ -92,6 +92,7 @@ func (c *Client[C]) operations() []string {
 		"Lease": c.Lease != nil, "Renew": c.Renew != nil, "Revoke": c.Revoke != nil,
 		"Permit": c.Permit != nil, "Access": c.Access != nil,
 		"Append": c.Append != nil, "Publish": c.Publish != nil, "Read": c.Read != nil,
+		"Enqueue": c.Enqueue != nil, "Dequeue": c.Dequeue != nil, "Acknowledge": c.Acknowledge != nil,
 		"Watch": c.Watch != nil, "WatchFrom": c.WatchFrom != nil,
 		"State": c.State != nil, "Leader": c.Leader != nil, "Join": c.Join != nil, "Remove": c.Remove != nil,
 	})
@@ -124,11 +125,16 @@ func (c *Client[C]) run(t task, connections *pool[C]) {
 	}
 
 	status := succeeded
-	if err := c.execute(ctx, connection.value, t, &r); err != nil {
+	// On another connection than that of its Dequeue, the tag of a message could mean another message.
+	if t.operation == "Acknowledge" && connections.swapMessage(connection, "") != t.value {
+		status, r = hadNoEffect, result{values: []string{"no connection holds the message"}}
+	} else if err := c.execute(ctx, connection.value, t, &r); err != nil {
 		status, r = isUnknown, result{values: []string{err.Error()}}
 		if errors.Is(err, ErrNoEffect) {
 			status = hadNoEffect
 		}
+	} else if t.operation == "Dequeue" {
+		connections.swapMessage(connection, r.values[0])
 	}
 	reportResult(t, status, r)
 	connections.release(to, connection, status == isUnknown)
@@ -164,6 +170,13 @@ func (c *Client[C]) execute(ctx context.Context, to C, t task, r *result) error 
 		return c.Permit(ctx, to, t.key, t.numbers[0] == 1)
 	case "Access":
 		return r.addFlag(c.Access(ctx, to, t.key))
+
+	case "Enqueue":
+		return c.Enqueue(ctx, to, t.value)
+	case "Dequeue":
+		return r.add(c.Dequeue(ctx, to))
+	case "Acknowledge":
+		return c.Acknowledge(ctx, to, t.value)
 
 	case "Publish":
 		return c.Publish(ctx, to, t.value)

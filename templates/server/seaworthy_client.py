@@ -1,7 +1,7 @@
 """Speaks Seaworthy's client protocol, version 1. It needs no changes: write a class, and pass it to `serve`.
 
 An instance of the class is a connection to one node. Its constructor gets the `Node`. It serves one operation at a time, and is
-replaced after an unknown outcome. It needs either `put` and `get`, or `append` and `read`:
+replaced after an unknown outcome. It needs `put` and `get`, or `append` and `read`, or `enqueue` and `dequeue`:
 
     put(key, value)
     get(key) -> str | None
@@ -17,6 +17,9 @@ replaced after an unknown outcome. It needs either `put` and `get`, or `append` 
     append(value) -> int                                    returns the position in the log
     publish(value)                                          in place of `append`, if the server names no position
     read(position) -> str | None
+    enqueue(value)                                          returns when the server has confirmed the message
+    dequeue() -> str | None                                 takes one message; without `acknowledge`, it also removes it
+    acknowledge(value)                                      removes the message of this connection's last `dequeue`
     watch()                                                 yields (position, key, value) for each change; the key of a log is ""
     watch_from(position)                                    does the same from a position on, until its time is up
     setup()                                                 prepares a new cluster; repeated until it succeeds
@@ -55,6 +58,7 @@ PROTOCOL = 1
 OPERATIONS = (
     "setup", "put", "get", "compare_and_swap", "delete", "append", "read", "watch", "state", "leader", "join", "remove",
     "range", "range_at", "transact", "lease", "renew", "revoke", "permit", "access", "publish", "watch_from",
+    "enqueue", "dequeue", "acknowledge",
 )
 
 # The fields of a task that are arguments of its method, in order.
@@ -64,6 +68,7 @@ ARGUMENTS = ("key", "expected", "value", "prefix", "revision", "reads", "conditi
 RESULTS = {
     "get": "value", "compare_and_swap": "value", "state": "value", "append": "position", "leader": "leads",
     "range": "found", "range_at": "found", "transact": "found", "lease": "lease", "renew": "alive", "access": "allowed",
+    "dequeue": "value",
 }
 
 WITH_REVISION = ("put", "get", "compare_and_swap", "delete", "range", "transact")
@@ -168,6 +173,7 @@ def serve(
     stale_reads: bool = False,
     consecutive: bool = False,
     redelivers: bool = False,
+    ordered: bool = False,
     deduplicates: bool = False,
     value_max: int = 0,
     settings: list[str] | None = None,
@@ -177,6 +183,7 @@ def serve(
     `stale_reads` says that a read may return an old state, and `consecutive` that positions or revisions rise by one.
     `redelivers` says that a watch of the log may repeat entries, and `deduplicates` that the server executes a write only once
     for each `write_id()`. With `value_max`, some runs write values of up to that many bytes.
+    For a queue, `redelivers` says that a removed message may come again, and `ordered` that first deliveries are in order.
     `settings` names those that the client reads with `setting`.
     """
     # Whatever else the program prints goes to its log, and cannot get into a message.
@@ -198,6 +205,7 @@ def serve(
         "redelivers": redelivers,
         "deduplicates": deduplicates,
         "value_max": value_max,
+        **({"ordered": True} if ordered else {}),
         **({"settings": settings} if settings else {}),
     })
     _thread.start_new_thread(_watchdog.run, ())
@@ -287,6 +295,8 @@ class _Workers:
         self.lock = _thread.allocate_lock()
         self.idle = 1
         self.unused: dict[int, list[Any]] = {}
+        # The message of the last dequeue on each connection, by the `id` of the connection.
+        self.messages: dict[int, str | None] = {}
 
     def work(self) -> None:
         try:
@@ -315,7 +325,10 @@ class _Workers:
         node = Node(task["node"])
         _watchdog.begin(task)
         try:
-            connection = self.take(node, is_for_watch=task["operation"] in WATCHES)
+            if task["operation"] != "acknowledge":
+                connection = self.take(node, is_for_watch=task["operation"] in WATCHES)
+            elif (connection := self.take_holder(node, task["value"])) is None:
+                return {"result": "no_effect", "error": "no free connection holds the message"}, None
         except MISTAKES:
             raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
@@ -335,7 +348,10 @@ class _Workers:
         is_reusable = is_in_time and result["result"] in ("ok", "no_effect") and task["operation"] not in WATCHES
         if is_reusable:
             with self.lock:
-                self.unused.setdefault(task["node"]["index"], []).append(connection)
+                if task["operation"] == "dequeue":
+                    self.messages[id(connection)] = result.get("value")
+                if connection is not None:
+                    self.unused.setdefault(task["node"]["index"], []).append(connection)
                 self.idle += 1
         if is_in_time:
             _emit({"task": task["task"], **result})
@@ -345,6 +361,7 @@ class _Workers:
         if not is_reusable:
             _close(connection)
             with self.lock:
+                self.messages.pop(id(connection), None)
                 self.idle += 1
 
     def take(self, node: Node, is_for_watch: bool) -> Any:
@@ -352,6 +369,15 @@ class _Workers:
             if self.unused.get(node.index) and not is_for_watch:
                 return self.unused[node.index].pop()
         return self.connection(node)
+
+    def take_holder(self, node: Node, message: str) -> Any:
+        """Returns the connection that has got a message, if any. On another one, its tag could mean another message."""
+        with self.lock:
+            for index, connection in enumerate(self.unused.get(node.index, [])):
+                if self.messages.get(id(connection)) == message:
+                    del self.messages[id(connection)]
+                    return self.unused[node.index].pop(index)
+        return None
 
 
 def _deadline(task: Json) -> float:

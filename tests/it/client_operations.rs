@@ -11,10 +11,11 @@ Seaworthy tests a [whole server](servers.md) through a client that you write. Se
 and a node, and your client sends that request to the node. This page lists all operations. It is generated
 from [their table](../crates/node/src/operations/table.rs).
 
-A client needs at least one of these pairs, and cannot have operations for both keys and a log:
+A client needs at least one of these pairs, and can have only one of keys, a log and a queue:
 
 - `Put` and `Get`, for a store of keys.
 - `Append` and `Read`, or `Publish` and `Read`, for a log.
+- `Enqueue` and `Dequeue`, for a queue.
 - `Execute` and `Ping`, for a server with commands of its own.
 
 The other operations are optional. Each one that you add lets the search check more, or inject more faults.
@@ -35,12 +36,14 @@ as arguments in the same order, and makes the result from what your function ret
   search takes the positions for `RangeAt` and `WatchFrom` from these revisions and from the events of
   watches.
 - If the client declares `Deduplicates`, each write to keys or to a log also has an `id`, except `Lease`.
+  So does `Enqueue`.
 ";
 
 /// The heading of each group, and what all its operations share.
-const GROUPS: [(Group, &str, &str); 5] = [
+const GROUPS: [(Group, &str, &str); 6] = [
     (Group::Keys, "Keys", "A client with any of these operations needs `Put` and `Get`."),
     (Group::Log, "Logs", "The client of a log needs `Read`, and either `Append` or `Publish`."),
+    (Group::Queue, "Queues", "[Check a queue](queues.md) has an example, and says what is checked."),
     (
         Group::Watches,
         "Watches",
@@ -98,6 +101,7 @@ fn result_fields(returns: Returns) -> String {
         Returns::Nothing => "none".into(),
         Returns::Events => "none; the events come before the result".into(),
         Returns::Revision => REVISION.into(),
+        Returns::Value => "`value` (a string or `null`)".into(),
         Returns::ValueAndRevision => format!("`value` (a string or `null`), {REVISION}"),
         Returns::Position => "`position` (a number)".into(),
         Returns::Values => "`values` (a list with a string or `null` for each position)".into(),

@@ -20,8 +20,9 @@ pub type Found = BTreeMap<String, String>;
 
 /// The operations of a server, on connections of the type `C`.
 ///
-/// It needs `put` and `get`, or `append` and `read`, or `execute` and `ping`. A connection serves one
-/// operation at a time, and is dropped after an unknown outcome. An empty value counts as none.
+/// It needs `put` and `get`, or `append` and `read`, or `enqueue` and `dequeue`, or `execute` and `ping`.
+/// A connection serves one operation at a time, and is dropped after an unknown outcome.
+/// An empty value counts as none.
 #[must_use = "a client does nothing until `serve` is awaited"]
 pub struct Client<C> {
     offer: Offer<C>,
@@ -38,6 +39,7 @@ impl<C: 'static> Client<C> {
             has_stale_reads: false,
             is_consecutive: false,
             redelivers: false,
+            is_ordered: false,
             deduplicates: false,
             value_max: 0,
             settings: Vec::new(),
@@ -59,9 +61,15 @@ impl<C: 'static> Client<C> {
 
     /// Says whether a watch of the log may report an entry again, and out of order.
     ///
-    /// In the end it must report each one.
+    /// In the end it must report each one. For a queue, it says that a removed message may come again.
     pub fn redelivers(mut self, redelivers: bool) -> Self {
         self.offer.redelivers = redelivers;
+        self
+    }
+
+    /// Says whether a queue first delivers its messages in the order of their enqueues.
+    pub fn ordered(mut self, is_ordered: bool) -> Self {
+        self.offer.is_ordered = is_ordered;
         self
     }
 
@@ -192,6 +200,34 @@ impl<C: 'static> Client<C> {
             }
             Ok(Message::of("values", values))
         })
+    }
+
+    /// Adds a message to the queue, and waits until the server confirms it.
+    pub fn enqueue(self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
+        self.with("enqueue", async move |to, request| run(to, request.value()).await.map(no_fields))
+    }
+
+    /// Takes one message from the queue, if one is ready. Without `acknowledge`, this also removes it.
+    pub fn dequeue(mut self, run: impl AsyncFn(&mut C) -> Result<Option<String>> + 'static) -> Self {
+        let handler = boxed::<C>(async move |connections, request| {
+            let mut pooled = connections.take(&request.node).await?;
+            let result = attempt(run(&mut pooled.connection)).await;
+            pooled.message = result.as_ref().ok().cloned().flatten();
+            connections.give_back(&request.node, pooled, result).map(|value| Message::of("value", value))
+        });
+        self.offer.operations.insert("dequeue".into(), handler);
+        self
+    }
+
+    /// Removes the message that the last `dequeue` on this connection has returned.
+    pub fn acknowledge(mut self, run: impl AsyncFn(&mut C, &str) -> Result<()> + 'static) -> Self {
+        let handler = boxed::<C>(async move |connections, request| {
+            let mut pooled = connections.take_holder(&request.node, request.value())?;
+            let result = attempt(run(&mut pooled.connection, request.value())).await;
+            connections.give_back(&request.node, pooled, result).map(no_fields)
+        });
+        self.offer.operations.insert("acknowledge".into(), handler);
+        self
     }
 
     /// Runs a command of a test's model, and returns its answer.

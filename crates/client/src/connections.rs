@@ -65,10 +65,16 @@ impl<C: 'static, F: AsyncFn(&Node) -> Result<C>> Connect<C> for F {
     }
 }
 
+/// A connection, with the message of its last dequeue if that is not acknowledged.
+pub(crate) struct Pooled<C> {
+    pub(crate) connection: C,
+    pub(crate) message: Option<String>,
+}
+
 pub(crate) struct Connections<C> {
     connector: Box<dyn Connect<C>>,
     /// The connections that no operation uses, by the index of their node.
-    idle: RefCell<BTreeMap<u64, Vec<C>>>,
+    idle: RefCell<BTreeMap<u64, Vec<Pooled<C>>>>,
 }
 
 impl<C: 'static> Connections<C> {
@@ -82,15 +88,40 @@ impl<C: 'static> Connections<C> {
         node: &Node,
         run: impl AsyncFnOnce(&mut C) -> Result<T>,
     ) -> Result<T, Failure> {
-        let idle = self.idle.borrow_mut().entry(node.index).or_default().pop();
-        let mut connection = match idle {
-            Some(connection) => connection,
-            None => self.open(node).await?,
-        };
+        let mut pooled = self.take(node).await?;
+        let result = attempt(run(&mut pooled.connection)).await;
+        self.give_back(node, pooled, result)
+    }
 
-        let result = attempt(run(&mut connection)).await;
+    /// Returns an idle or new connection.
+    pub(crate) async fn take(&self, node: &Node) -> Result<Pooled<C>, Failure> {
+        let idle = self.idle.borrow_mut().entry(node.index).or_default().pop();
+        match idle {
+            Some(pooled) => Ok(pooled),
+            None => Ok(Pooled { connection: self.open(node).await?, message: None }),
+        }
+    }
+
+    /// Returns the connection that has got a message. On another one, its tag could mean another message.
+    pub(crate) fn take_holder(&self, node: &Node, message: &str) -> Result<Pooled<C>, Failure> {
+        let mut all = self.idle.borrow_mut();
+        let idle = all.entry(node.index).or_default();
+        let Some(index) = idle.iter().rposition(|pooled| pooled.message.as_deref() == Some(message)) else {
+            let error = "no free connection holds the message".to_string();
+            return Err(Failure { kind: FailureKind::NoEffect, error });
+        };
+        Ok(Pooled { connection: idle.remove(index).connection, message: None })
+    }
+
+    /// Keeps a connection unless the outcome of its operation is unknown, and returns that outcome.
+    pub(crate) fn give_back<T>(
+        &self,
+        node: &Node,
+        pooled: Pooled<C>,
+        result: Result<T, Failure>,
+    ) -> Result<T, Failure> {
         if !result.as_ref().is_err_and(|failure| failure.kind == FailureKind::Unknown) {
-            self.idle.borrow_mut().entry(node.index).or_default().push(connection);
+            self.idle.borrow_mut().entry(node.index).or_default().push(pooled);
         }
         result
     }

@@ -14,7 +14,8 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::task::{Context, Poll};
 
 /// A client needs both operations of one of these pairs.
-const PAIRS: [[&str; 2]; 4] = [["put", "get"], ["append", "read"], ["publish", "read"], ["execute", "ping"]];
+const PAIRS: [[&str; 2]; 5] =
+    [["put", "get"], ["append", "read"], ["publish", "read"], ["enqueue", "dequeue"], ["execute", "ping"]];
 
 static HELLO: OnceLock<Hello> = OnceLock::new();
 static OUTPUTS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
@@ -80,6 +81,7 @@ pub(crate) struct Offer<C> {
     pub(crate) has_stale_reads: bool,
     pub(crate) is_consecutive: bool,
     pub(crate) redelivers: bool,
+    pub(crate) is_ordered: bool,
     pub(crate) deduplicates: bool,
     pub(crate) value_max: usize,
     pub(crate) settings: Vec<String>,
@@ -97,7 +99,10 @@ impl<C> Offer<C> {
             assert!(!has(first), "the client has `{first}`, so it also needs `{second}`");
             assert!(!has(second), "the client has `{second}`, so it also needs `{first}`");
         }
-        panic!("a client needs `put` and `get`, or `append` and `read`, or `execute` and `ping`");
+        panic!(
+            "a client needs `put` and `get`, or `append` and `read`, or `enqueue` and `dequeue`, or \
+             `execute` and `ping`"
+        );
     }
 
     /// Runs tasks until the process ends.
@@ -150,6 +155,9 @@ impl<C> Offer<C> {
             .with("redelivers", self.redelivers)
             .with("deduplicates", self.deduplicates)
             .with("value_max", self.value_max);
+        if self.is_ordered {
+            message = message.with("ordered", true);
+        }
         if !self.settings.is_empty() {
             message = message.with("settings", &self.settings);
         }

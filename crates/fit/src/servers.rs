@@ -43,6 +43,10 @@ fn against_call(operation: &Operation, offer: &ServerOffer) -> Option<&'static s
         Operation::Get(read) if offer.is_log() && read.key.number().is_none() => {
             return Some("is a log: `get` takes a position, such as `k7`");
         }
+        // A scenario that was written for keys would expect a `get` to leave its value in place.
+        _ if offer.is_queue() && operation.key().is_some_and(|key| key.as_str() != ServerOffer::QUEUE) => {
+            return Some("is a queue: a `call` takes the key `queue`");
+        }
         Operation::Execute(json) | Operation::Query(json) if serde_json::from_str::<Value>(json).is_err() => {
             return Some("takes a command or a query only as valid JSON");
         }
@@ -50,6 +54,7 @@ fn against_call(operation: &Operation, offer: &ServerOffer) -> Option<&'static s
         Operation::Get(_) | Operation::Put(_) => offer.stores_values(),
         Operation::Append(_) => offer.is_log(),
         Operation::Cas(_) => offer.offers(ClientOperation::CompareAndSwap),
+        Operation::Delete(_) if offer.is_queue() => offer.offers(ClientOperation::Acknowledge),
         Operation::Delete(_) => offer.offers(ClientOperation::Delete),
         Operation::Execute(_) => offer.offers(ClientOperation::Execute),
         Operation::Query(_) => offer.offers(ClientOperation::Query),

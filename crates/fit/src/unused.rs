@@ -157,6 +157,9 @@ fn of_server_workload(scenario: &Scenario, node: &Declaration, offer: &ServerOff
     if given.contains_key("keys") && offer.is_log() {
         unused.add("workload.keys", &on(node, "is a log"));
     }
+    if given.contains_key("keys") && offer.is_queue() {
+        unused.add("workload.keys", &on(node, "is a queue"));
+    }
 
     let mix = workload.mix;
     let operations = [

@@ -73,6 +73,9 @@ impl ServerOffer {
     /// The operations that change the members, in the order in which they replace a node.
     pub const MEMBERSHIP: [&str; 2] = [Self::REMOVE, Self::JOIN];
 
+    /// The key by which a `call` step names a queue.
+    pub const QUEUE: &str = "queue";
+
     /// Returns whether the client has an operation.
     #[must_use]
     pub fn offers(&self, operation: ClientOperation) -> bool {
@@ -99,16 +102,22 @@ impl ServerOffer {
         self.administration.iter().any(|own| own == name)
     }
 
-    /// Returns whether the client has keys or a log. Otherwise it has only commands of its own.
+    /// Returns whether the client has keys, a log or a queue. Otherwise it has only commands of its own.
     #[must_use]
     pub fn stores_values(&self) -> bool {
-        self.is_log() || self.offers(ClientOperation::Put)
+        self.is_log() || self.is_queue() || self.offers(ClientOperation::Put)
     }
 
     /// Returns whether the server is a log.
     #[must_use]
     pub fn is_log(&self) -> bool {
         self.offers(ClientOperation::Append) || self.offers(ClientOperation::Publish)
+    }
+
+    /// Returns whether the server is a queue.
+    #[must_use]
+    pub fn is_queue(&self) -> bool {
+        self.offers(ClientOperation::Enqueue)
     }
 
     /// Returns the operations that the client lacks, and that would test more of such a server.
@@ -124,7 +133,8 @@ impl ServerOffer {
             (Some(needed), _) if needed.row().is_suggested => self.offers(needed),
             (_, Group::Keys) => self.offers(ClientOperation::Put),
             (_, Group::Log) => self.is_log(),
-            (_, Group::Watches) => self.stores_values(),
+            (_, Group::Queue) => self.is_queue(),
+            (_, Group::Watches) => self.stores_values() && !self.is_queue(),
             (_, Group::Model) => self.offers(ClientOperation::Execute),
             (_, Group::Cluster) => true,
         };

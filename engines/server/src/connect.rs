@@ -82,6 +82,8 @@ enum OfferError {
     AppendAndPublish,
     LeaseWithStaleReads,
     RedeliversWithoutLog,
+    QueueAndOthers,
+    OrderedWithoutQueue,
     AlsoInTable(String),
     UnknownSetting(String),
 }
@@ -97,9 +99,12 @@ impl fmt::Display for OfferError {
             Self::KeysAndLog => {
                 f.write_str("has operations for keys and for a log: write one client for each")
             }
-            Self::NoWriteOrRead => f.write_str("needs `Put` and `Get`, or `Append` and `Read`"),
+            Self::NoWriteOrRead => {
+                f.write_str("needs `Put` and `Get`, or `Append` and `Read`, or `Enqueue` and `Dequeue`")
+            }
             Self::NoPing => f.write_str(
-                "has neither keys nor a log, so it needs `Ping` to see whether the cluster serves",
+                "has neither keys nor a log nor a queue, so it needs `Ping` to see whether the cluster \
+                 serves",
             ),
 
             Self::Requires { operation, needed } => {
@@ -111,7 +116,13 @@ impl fmt::Display for OfferError {
             Self::LeaseWithStaleReads => {
                 f.write_str("has `Lease` and stale reads: only current reads show when a lease ends")
             }
-            Self::RedeliversWithoutLog => f.write_str("redelivers, which only the watch of a log may do"),
+            Self::RedeliversWithoutLog => {
+                f.write_str("redelivers, which only the watch of a log or a queue may do")
+            }
+            Self::QueueAndOthers => {
+                f.write_str("has a queue, so it cannot have keys, a log, watches or stale reads")
+            }
+            Self::OrderedWithoutQueue => f.write_str("declares `Ordered`, which only a queue may do"),
 
             Self::AlsoInTable(name) => {
                 write!(f, "has `{name}`, and so has the table's `operator`: remove one of them")
@@ -150,7 +161,7 @@ pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Imp
     program.has_sockets = true;
     program.may_diverge = engine.may_diverge();
     program.shares_starts = engine.shares_starts();
-    program.recognition = recognition(&server, &offer, client.has_stale_reads);
+    program.recognition = recognition(&server, &offer, &client);
     program.server = Some(offer.clone());
 
     let declaration = Declaration::try_new(&server.name, &server.version)
@@ -276,9 +287,14 @@ fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
         return Err(OfferError::KeysAndLog);
     }
 
-    let stores_values =
-        [[Put, Get], [Append, Read], [Publish, Read]].into_iter().any(|it| it.into_iter().all(has));
+    let stores_values = [[Put, Get], [Append, Read], [Publish, Read], [Enqueue, Dequeue]]
+        .into_iter()
+        .any(|it| it.into_iter().all(has));
     let needs_values = has_keys || has_log || has(Watch) || has(WatchFrom) || client.has_stale_reads;
+    let has_queue = has(Enqueue);
+    if has_queue && needs_values {
+        return Err(OfferError::QueueAndOthers);
+    }
     if !stores_values && (needs_values || !has(Execute)) {
         return Err(OfferError::NoWriteOrRead);
     }
@@ -300,20 +316,31 @@ fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
     if has(Lease) && client.has_stale_reads {
         return Err(OfferError::LeaseWithStaleReads);
     }
-    if client.redelivers && !has_log {
+    if client.is_ordered && !has_queue {
+        return Err(OfferError::OrderedWithoutQueue);
+    }
+    if client.redelivers && !has_log && !has_queue {
         return Err(OfferError::RedeliversWithoutLog);
     }
     Ok(())
 }
 
-fn recognition(server: &Server, offer: &ServerOffer, has_stale_reads: bool) -> Recognition {
+fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription) -> Recognition {
     let operations = offer.operations.iter().map(|operation| operation.name());
     let names: Vec<&str> = operations.chain(offer.administration.iter().map(String::as_str)).collect();
 
     let source = if server.operator.is_some() { "a client and an operator" } else { "a client" };
     let mut recognised = vec![format!("{source} with {}", names.join(", "))];
-    if has_stale_reads {
-        recognised.push(Recognition::STALE_READS.to_string());
+    let declarations = [
+        (client.has_stale_reads, Recognition::STALE_READS),
+        (offer.offers(ClientOperation::Acknowledge), Recognition::QUEUE_ACKNOWLEDGES),
+        (client.is_ordered, Recognition::QUEUE_ORDERED),
+        (client.redelivers && offer.is_queue(), Recognition::QUEUE_REDELIVERS),
+    ];
+    for (is_declared, phrase) in declarations {
+        if is_declared {
+            recognised.push(phrase.to_string());
+        }
     }
     Recognition::opaque(recognised)
 }
@@ -341,7 +368,8 @@ impl ForeignProgram for ServerProgram {
     fn refusal(&self, scenario: &Scenario) -> Option<String> {
         if scenario.workload.is_some() && !self.server.offer.stores_values() {
             return Some(
-                "has neither keys nor a log for a workload: a Rust test must draw its commands".into(),
+                "has neither keys nor a log nor a queue for a workload: a Rust test must draw its commands"
+                    .into(),
             );
         }
 

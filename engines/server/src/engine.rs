@@ -64,8 +64,10 @@ pub struct ClientDescription {
     pub has_stale_reads: bool,
     /// Whether every position or revision has an entry.
     pub is_consecutive: bool,
-    /// Whether a watch of the log may deliver an entry again, and out of order.
+    /// Whether a watch of the log may repeat and reorder entries, or a queue may repeat a removed message.
     pub redelivers: bool,
+    /// Whether a queue first delivers its messages in the order of their enqueues.
+    pub is_ordered: bool,
     /// Whether the server executes a write only once if it gets it again with the same identifier.
     pub deduplicates: bool,
     /// The most bytes in a value. 0 if it takes only short ones.

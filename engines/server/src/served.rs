@@ -12,9 +12,9 @@ use std::collections::BTreeSet;
 /// A kind of read or write. A kind comes after those that are needed to try it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum CallKind {
-    /// A put, or an append to a log.
+    /// A put, an append to a log, or an enqueue.
     Write,
-    /// A get, or a read of a log.
+    /// A get, a read of a log, or a dequeue.
     Read,
     CompareAndSwap,
     Delete,
@@ -37,8 +37,8 @@ impl CallKind {
     pub(crate) fn of(job: &Job) -> Option<Self> {
         use ClientOperation::*;
         Some(match job.operation()? {
-            Put | Append | Publish => Self::Write,
-            Get | Read => Self::Read,
+            Put | Append | Publish | Enqueue => Self::Write,
+            Get | Read | Dequeue => Self::Read,
             CompareAndSwap => Self::CompareAndSwap,
             Delete => Self::Delete,
             Range => Self::Range,
@@ -53,6 +53,8 @@ impl CallKind {
             Access => Self::Access,
             Execute => Self::Execute,
             Query => Self::Query,
+            // It needs a message, which no single dequeue is sure to get.
+            Acknowledge => return None,
             Setup | Watch | State | Leader | Ping => return None,
         })
     }

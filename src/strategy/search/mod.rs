@@ -142,7 +142,7 @@ impl<M: Machine> Search<M> {
 #[cfg(feature = "servers")]
 impl<S: ServiceModel> Search<Service<S>> {
     /// Draws the commands for your server. Three clients send them during the faults, in place of the usual
-    /// work on keys or a log. A command is sent again only if it has certainly had no effect.
+    /// work on keys, a log or a queue. A command is sent again only if it has certainly had no effect.
     pub fn commands(mut self, commands: impl Strategy<Value = S::Command> + 'static) -> Self {
         self.calls.commands = Some(commands.prop_map(|command| to_json(&command)).boxed());
         self

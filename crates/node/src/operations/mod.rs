@@ -47,7 +47,9 @@ pub enum Group {
     Keys,
     /// A log.
     Log,
-    /// The changes of either.
+    /// A queue.
+    Queue,
+    /// The changes of keys or of a log.
     Watches,
     /// The model of a Rust test. Only the library for Rust has these operations.
     Model,
@@ -150,6 +152,8 @@ pub enum Returns {
     Events,
     /// A revision, if the store has one.
     Revision,
+    /// A value or none.
+    Value,
     /// A value or none, and a revision if the store has one.
     ValueAndRevision,
     /// A position of the log.

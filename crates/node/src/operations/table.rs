@@ -192,4 +192,16 @@ operations! {
         requires: Some(ClientOperation::Permit),
         is_suggested: false,
     }
+
+    /// Adds a message to the queue. Succeed only when the server has confirmed that it will keep the message.
+    Enqueue = "enqueue"(Value) in Queue { requires: Some(ClientOperation::Dequeue) }
+
+    /// Takes one message from the queue, or returns no value if the server has none ready. Do not wait for a
+    /// message until the time limit. If the client has no `Acknowledge`, this also removes the message.
+    Dequeue = "dequeue"() in Queue { returns: Returns::Value, requires: Some(ClientOperation::Enqueue) }
+
+    /// Removes the message that the last `Dequeue` on this connection has returned. If that connection is
+    /// gone, the answer is `NoEffect`, which the libraries give for you. If the server does not confirm an
+    /// acknowledgement, declare `Redelivers`.
+    Acknowledge = "acknowledge"(Value) in Queue { requires: Some(ClientOperation::Dequeue) }
 }

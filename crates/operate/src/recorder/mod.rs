@@ -128,7 +128,8 @@ impl Recorder {
     #[must_use]
     pub fn declaration(name: &Name, server: Option<&ServerOffer>) -> Step {
         let has_keys = server.is_none_or(ServerOffer::stores_values);
-        let operation = if has_keys { json!({ "get": "k0" }) } else { json!({ "execute": "null" }) };
+        let key = if server.is_some_and(ServerOffer::is_queue) { ServerOffer::QUEUE } else { "k0" };
+        let operation = if has_keys { json!({ "get": key }) } else { json!({ "execute": "null" }) };
         let call = json!({ "call": { "client": name, "op": operation } });
         let call = Step::from_json(&call.to_string()).expect("a call may have any name as its client");
         never::step(all_down(), vec![call])

@@ -108,6 +108,8 @@ pub enum Directive {
     Checked(Property),
     /// The cluster is quiet, so the last states that clients have read from these nodes must be equal.
     CompareReplicas(Vec<ProcessId>),
+    /// The queue is drained and no consumer holds a message, so those that are missing are lost.
+    QueueDrained,
     /// The run is over. This is its last record.
     End {
         /// The violation that the runner has found itself: in a step, the liveness check or a drill.
@@ -338,6 +340,7 @@ impl Encode for Directive {
                     digest.word(node.0.into());
                 }
             }
+            Self::QueueDrained => digest.word(27),
             Self::End { failure: None } => digest.word(6),
             Self::End { failure: Some(violation) } => {
                 digest.pair(

@@ -85,6 +85,15 @@ pub enum Request {
         /// What it does.
         action: LeaseAction,
     },
+    /// Adds this message to the queue.
+    Enqueue(Bytes),
+    /// Takes at most one message from the queue.
+    Dequeue {
+        /// Whether it drains the queue at the end of the run. Its message then need not come again.
+        is_final: bool,
+    },
+    /// Acknowledges this message, which the last dequeue of the process has returned.
+    Acknowledge(Bytes),
 }
 
 /// A key with its value, or `None` if it is absent.
@@ -166,6 +175,8 @@ pub enum Answer {
     Found(Found),
     /// The lease has ended before this renewal.
     Expired,
+    /// The message that a dequeue has got, if any.
+    Message(Option<Bytes>),
 }
 
 impl Answer {
@@ -249,6 +260,16 @@ impl Encode for Request {
                 digest.bytes(&key.0);
                 action.encode(digest);
             }
+
+            Self::Enqueue(message) => {
+                digest.word(8);
+                digest.bytes(&message.0);
+            }
+            Self::Dequeue { is_final } => digest.pair(9, u64::from(*is_final)),
+            Self::Acknowledge(message) => {
+                digest.word(10);
+                digest.bytes(&message.0);
+            }
         }
     }
 }
@@ -313,6 +334,10 @@ impl Encode for Answer {
                 encode_pairs(pairs, digest);
             }
             Self::Expired => digest.word(7),
+            Self::Message(message) => {
+                digest.word(8);
+                super::client::value(message.as_ref(), digest);
+            }
         }
     }
 }

@@ -115,10 +115,25 @@ impl Recognition {
     /// The phrase for a client that declares stale reads. Traces store it, so it must not change.
     pub const STALE_READS: &str = "stale reads, so only those at the end are checked";
 
+    /// The phrase for a queue whose client has `Acknowledge`. Traces store it.
+    pub const QUEUE_ACKNOWLEDGES: &str = "a message stays in the queue until it is acknowledged";
+
+    /// The phrase for a queue whose client declares `Ordered`. Traces store it.
+    pub const QUEUE_ORDERED: &str = "the queue keeps its order";
+
+    /// The phrase for a queue whose client declares `Redelivers`. Traces store it.
+    pub const QUEUE_REDELIVERS: &str = "any message may come again, so duplicates are not checked";
+
+    /// Returns whether it has one of these phrases.
+    #[must_use]
+    pub fn has(&self, phrase: &str) -> bool {
+        self.recognised.iter().any(|own| own == phrase)
+    }
+
     /// Returns whether the reads of a server may show an old state.
     #[must_use]
     pub fn has_stale_reads(&self) -> bool {
-        self.recognised.iter().any(|phrase| phrase == Self::STALE_READS)
+        self.has(Self::STALE_READS)
     }
 
     /// Returns the sentence about one group of [`Self::unchecked`].

@@ -256,6 +256,10 @@ impl Request {
             Self::Administer(name) => format!("run {}", quoted(name, ascii)),
             Self::State => "read the replica".to_string(),
 
+            Self::Enqueue(message) => format!("enqueue {}", value(Some(message), ascii)),
+            Self::Dequeue { .. } => "dequeue".to_string(),
+            Self::Acknowledge(message) => format!("acknowledge {}", value(Some(message), ascii)),
+
             Self::Range { prefix, revision } => {
                 let at = revision.map(|revision| format!(" at revision {revision}")).unwrap_or_default();
                 format!("read the keys that begin with {}{at}", value(Some(prefix), ascii))
@@ -336,6 +340,10 @@ impl Answer {
             Self::State(state) => format!("returns a state of {} bytes", state.0.len()),
             Self::Found(found) => found.describe(),
             Self::Expired => "finds that the lease has ended".to_string(),
+            Self::Message(None) => "returns no message".to_string(),
+            Self::Message(Some(message)) => {
+                format!("returns {}", change(&Bytes::default(), Some(message), true))
+            }
         }
     }
 }

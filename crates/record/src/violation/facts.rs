@@ -434,6 +434,19 @@ rules! {
         AppendLost "append_lost" Safety { append: Sighting, read: Sighting }
         /// The append of `second` was acknowledged before that of `first` began, but follows it in the log.
         AppendsReordered "appends_reordered" Safety { first: Sighting, second: Sighting }
+        /// At the last `read`, `count` messages are missing, and unanswered dequeues explain `excused`.
+        /// One is that of `enqueue`, which may have had a `delivery` without an acknowledgement.
+        MessageLost "message_lost" Safety {
+            enqueue: Sighting, delivery: Option<Box<Sighting>>, read: Sighting, count: u64, excused: u64
+        }
+        /// A `delivery` has a message that no call has enqueued, or only one that was `refused`.
+        MessageInvented "message_invented" Safety { delivery: Sighting, refused: Option<RefusedWrite> }
+        /// A `delivery` has a message again after its `removal`: an acknowledgement, or else a dequeue.
+        MessageDuplicated "message_duplicated" Safety { removal: Sighting, delivery: Sighting }
+        /// The queue delivered `first` before `second`, although their `enqueues` had the other order.
+        MessagesReordered "messages_reordered" Safety {
+            enqueues: Vec<Sighting>, first: Sighting, second: Sighting
+        }
     }
     ReplicaConsistency {
         /// The `calls` found `state` on the node, where the node `other` has `other_state`.

@@ -102,6 +102,8 @@ fn words(facts: &Facts) -> Vec<String> {
         Facts::NeedlessHeartbeats { is_removed, .. } => Vec::from_iter(flag(*is_removed, "removed")),
         Facts::ResentWithoutReason { data, .. } => vec![word(data)],
         Facts::TooMuchInFlight { limit, .. } | Facts::MessageTooLarge { limit, .. } => vec![word(limit)],
+        Facts::MessageLost { delivery, .. } => Vec::from_iter(flag(delivery.is_some(), "unacknowledged")),
+        Facts::MessageInvented { refused, .. } => Vec::from_iter(flag(refused.is_some(), "refused")),
         // A stale read and a lost write both take a revision back.
         Facts::PositionWentBack { stream, second, .. } => {
             [word(stream)].into_iter().chain(flag(second.content.is_some(), "write")).collect()

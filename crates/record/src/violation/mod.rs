@@ -206,6 +206,7 @@ impl Violation {
             }
             Some(
                 Facts::EntryInvented { entry: read, refused: Some(write), .. }
+                | Facts::MessageInvented { delivery: read, refused: Some(write) }
                 | Facts::ValueInvented { read, refused: Some(write) },
             ) => vec![write.record, read.record],
             Some(facts) => facts.sightings().iter().map(|sighting| sighting.record).collect(),

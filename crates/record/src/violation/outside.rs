@@ -59,6 +59,7 @@ impl Facts {
             | Self::RevisionDiffers { entry: first, read: second }
             | Self::AppendLost { append: first, read: second }
             | Self::AppendsReordered { first, second }
+            | Self::MessageDuplicated { removal: first, delivery: second }
             | Self::LeaseEndedEarly { renewal: first, ended: second, .. }
             | Self::LeaseCameBack { ended: first, alive: second, .. }
             | Self::WatchWentBack { first, second, .. } => vec![first, second],
@@ -66,7 +67,13 @@ impl Facts {
                 skipped.as_deref().into_iter().chain([first, second]).collect()
             }
             Self::EntryInvented { entry, .. } | Self::ValueInvented { read: entry, .. } => vec![entry],
-            Self::KeyOutsideRange { read } => vec![read],
+            Self::KeyOutsideRange { read } | Self::MessageInvented { delivery: read, .. } => vec![read],
+            Self::MessageLost { enqueue, delivery, read, .. } => {
+                [enqueue].into_iter().chain(delivery.as_deref()).chain([read]).collect()
+            }
+            Self::MessagesReordered { enqueues, first, second } => {
+                enqueues.iter().chain([first, second]).collect()
+            }
             _ => Vec::new(),
         }
     }
@@ -110,6 +117,34 @@ impl Facts {
             Self::AppendsReordered { first, second } => format!(
                 "{} follows {} in the log, but was acknowledged before the append of that one began",
                 second.entry(Stream::Log), first.entry(Stream::Log)),
+
+            Self::MessageLost { enqueue, delivery, count, excused, .. } => {
+                let fate = match delivery {
+                    Some(last) => format!(
+                        "did not deliver it again after {}, although no client acknowledged it",
+                        time(last.at.nanos())),
+                    None => "never delivered it".to_string(),
+                };
+                let others = match (count, excused) {
+                    (1, _) => String::new(),
+                    (_, 0) => format!("; {count} messages are lost"),
+                    _ => format!(
+                        "; {count} messages are missing, and dequeues with an unknown outcome explain at \
+                         most {excused}"),
+                };
+                format!(
+                    "{} had confirmed {} at {}, but the queue {fate}{others}",
+                    named(enqueue.node), enqueue.text(), time(enqueue.at.nanos()))
+            }
+            Self::MessageInvented { delivery, refused } =>
+                format!("{node} delivered {}, {}", delivery.text(), origin(refused.as_ref())),
+            Self::MessageDuplicated { removal, delivery } => format!(
+                "{node} delivered {} again, although a client had removed it through {} at {}",
+                delivery.text(), named(removal.node), time(removal.at.nanos())),
+            Self::MessagesReordered { first, second, .. } => format!(
+                "{} delivered {newer} at {}, ahead of {}, which was confirmed before the enqueue of {newer} \
+                 began",
+                named(first.node), time(first.at.nanos()), second.text(), newer = first.text()),
 
             Self::LeaseEndedEarly { key, lifetime, renewal, ended } => format!(
                 "the lease of {key} must last {} from {}, but {} shows that it had ended",

@@ -111,7 +111,7 @@ properties! {
         "A leader keeps its limits for unacknowledged messages and bytes.";
     StreamConsistency, "stream_consistency",
         "The clients of a server see one sequence of revisions or log entries, without loss, gaps or steps \
-         back.";
+         back. A queue loses and invents no message.";
     ReplicaConsistency, "replica_consistency",
         "The replicas of a server are equal once the cluster is quiet.";
     LeaseConsistency, "lease_consistency",

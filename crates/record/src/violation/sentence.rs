@@ -447,6 +447,8 @@ impl Facts {
             | OperationFails { .. } | OperationHangs { .. } | SigtermIgnored { .. }
             | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
+            | MessageLost { .. } | MessageInvented { .. } | MessageDuplicated { .. }
+            | MessagesReordered { .. }
             | ClientAssertion { .. } | ServerAssertion { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }

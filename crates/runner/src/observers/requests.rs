@@ -326,7 +326,7 @@ impl RequestTracker {
         }
     }
 
-    /// Tracks the node that a server's client asks, and counts its requests to a log as calls.
+    /// Tracks the node that a server's client asks, and counts its requests to a log or a queue as calls.
     fn note_of_client(&mut self, stamp: Stamp, process: ProcessId, note: &ClientNote) {
         let number = self.log_calls.get_or_default(process);
         *number += u64::from(matches!(note, ClientNote::Request(_)));
@@ -336,16 +336,22 @@ impl RequestTracker {
             ClientNote::Asks(node) => {
                 self.servers.insert(process, *node);
             }
-            ClientNote::Request(Request::Append(_)) => {
-                self.begin_call(stamp, process, number, OperationKind::Append)
+            ClientNote::Request(request) => {
+                let kind = match request {
+                    Request::Append(_) => OperationKind::Append,
+                    Request::Enqueue(_) => OperationKind::Put,
+                    Request::Acknowledge(_) => OperationKind::Delete,
+                    _ => OperationKind::Get,
+                };
+                self.begin_call(stamp, process, number, kind);
             }
-            ClientNote::Request(_) => self.begin_call(stamp, process, number, OperationKind::Get),
             ClientNote::Answer(answer) => {
                 let outcome = match answer {
                     Answer::Entries(entries) => {
                         Outcome::Read(entries.first().and_then(|it| it.value.clone()))
                     }
                     Answer::Appended(_) | Answer::Done | Answer::Found(_) | Answer::Expired => Outcome::Done,
+                    Answer::Message(message) => Outcome::Read(message.clone()),
                     Answer::Refused => Outcome::Refused,
                     Answer::Unknown | Answer::State(_) => Outcome::Unknown,
                 };

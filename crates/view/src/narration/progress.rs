@@ -29,7 +29,9 @@ impl Progress {
             let Record::Noted { note, .. } = record else { continue };
             if let Some((
                 _,
-                ClientNote::Answer(Answer::Appended(_) | Answer::Entries(_) | Answer::Found(_)),
+                ClientNote::Answer(
+                    Answer::Appended(_) | Answer::Entries(_) | Answer::Found(_) | Answer::Message(_),
+                ),
             )) = ClientNote::of(record)
             {
                 progress.completed += 1;

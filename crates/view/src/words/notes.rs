@@ -231,6 +231,7 @@ fn describe(directive: &Directive) -> String {
         Directive::StepEnded { step, result } => format!("{step} {}", step_result(*result)),
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::CompareReplicas(_) => "the replicas are compared".to_string(),
+        Directive::QueueDrained => "the queue is drained".to_string(),
         Directive::Found(violation) => violation.first_line(),
         Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),

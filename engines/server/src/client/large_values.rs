@@ -67,7 +67,9 @@ pub(super) fn shorten(value: &mut Bytes) {
 /// Replaces the short forms in a job with their values.
 pub(super) fn expand_job(job: &mut Job) {
     match job {
-        Job::Append(value) | Job::Publish(value) => expand(value),
+        Job::Append(value) | Job::Publish(value) | Job::Enqueue(value) | Job::Acknowledge(value) => {
+            expand(value)
+        }
         Job::Key(call) => match &mut call.action {
             Action::Put(value) => expand(value),
             Action::Cas(expected, value) => expected.iter_mut().chain([value]).for_each(expand),

@@ -25,7 +25,7 @@ use crate::server::ConnectedServer;
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
-use seaworthy_checker::record::{ClientNote, Observation};
+use seaworthy_checker::record::{Bytes, ClientNote, Observation};
 use seaworthy_kv::Script;
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
@@ -106,6 +106,8 @@ pub struct Caller {
     calls: u64,
     last_number: u64,
     open: Option<OpenTask>,
+    /// The message of its last dequeue, with the node that has delivered it.
+    held: Option<(ProcessId, Bytes)>,
     watches: Watches,
     /// The task that asks each node whether it leads.
     polls: SmallMap<ProcessId, u64>,
@@ -143,6 +145,7 @@ impl Caller {
             calls: 0,
             last_number: 0,
             open: None,
+            held: None,
             watches: Watches::default(),
             polls: SmallMap::new(),
             invariants: Invariants::default(),
@@ -281,11 +284,15 @@ impl Caller {
 
         if self.open.is_none() && is_due(self.next_task_at()) {
             let task = match &mut self.source {
-                Source::Workload(worker) => worker.next(&self.server, fx),
+                Source::Workload(worker) => worker.next(&self.server, self.held.take(), fx),
                 Source::Scripts(scripts) => {
                     let job = job_of(scripted_call(&scripts[0]), &self.server);
                     let limit = scripts[0].within;
-                    Task::new(job, self.node_for_script(fx), limit)
+                    let held = if let Job::Acknowledge(_) = job { self.held.take() } else { None };
+                    match held {
+                        Some((node, message)) => Task::new(Job::Acknowledge(message), node, limit),
+                        None => Task::new(job, self.node_for_script(fx), limit),
+                    }
                 }
                 Source::Operator => return,
             };
@@ -338,7 +345,10 @@ impl Caller {
         fx.note(ClientNote::Asks(task.node).into());
         records::begin(&task.job, self.server.has_stale_reads, fx);
 
-        let attempt = if command_log(fx).occasion_of(&task.job).is_some() {
+        let lacks_message = matches!(&task.job, Job::Acknowledge(message) if message.0.is_empty());
+        let attempt = if lacks_message {
+            Attempt::None
+        } else if command_log(fx).occasion_of(&task.job).is_some() {
             command_log(fx).reply = None;
             Attempt::OnNode(now.saturating_add(commands::LOOK_MIN))
         } else {
@@ -347,6 +357,9 @@ impl Caller {
         let deadline = now.saturating_add(task.duration_max().nanos());
         let began = fx.now();
         self.open = Some(OpenTask { task, began, deadline, attempt, reply: Reply::timeout(), retries: 0 });
+        if lacks_message {
+            self.end(Reply::NoEffect("the client holds no message".into()), now, fx);
+        }
     }
 
     /// Ends the open task, unless it is a write that may have had an effect and that the workload repeats.
@@ -385,6 +398,10 @@ impl Caller {
             _ => {}
         }
         records::end(&job, &reply, fx);
+        if let Job::Dequeue { .. } = job {
+            self.held =
+                if let Reply::Served(served) = &reply { Some(node).zip(served.value()) } else { None };
+        }
         // The success of a command does not show that its server serves.
         let has_served = reply.error().is_none() && !matches!(attempt, Attempt::OnNode(_));
         if has_served {
@@ -464,7 +481,8 @@ impl Caller {
         let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
             return;
         };
-        if reply.error().is_none() || !matches!(self.source, Source::Scripts(_)) {
+        let needs_its_node = matches!(open.task.job, Job::Acknowledge(_));
+        if reply.error().is_none() || needs_its_node || !matches!(self.source, Source::Scripts(_)) {
             return self.end_or_retry(reply, now, fx);
         }
 

@@ -21,6 +21,10 @@ pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
         Job::Transact(transaction) => Request::Transaction(Box::new(transaction.clone())),
         Job::Lease { key, action, .. } => Request::Lease { key: key.clone(), action: action.clone() },
 
+        Job::Enqueue(message) => Request::Enqueue(message.clone()),
+        Job::Dequeue { is_final } => Request::Dequeue { is_final: *is_final },
+        Job::Acknowledge(message) => Request::Acknowledge(message.clone()),
+
         Job::State => Request::State,
         Job::Setup => Request::Administer("setup".into()),
         Job::Ping => Request::Administer("ping".into()),
@@ -103,6 +107,7 @@ fn answer(job: &Job, served: &Served, fx: Fx<'_, '_>) -> Answer {
         }
         Job::Lease { action: LeaseAction::Renew, .. } if !served.is_true() => Answer::Expired,
 
+        Job::Dequeue { .. } => Answer::Message(served.value()),
         Job::State => Answer::State(served.value().unwrap_or_default()),
         _ => Answer::Done,
     }

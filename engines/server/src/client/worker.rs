@@ -23,6 +23,10 @@ const DEPTH: u32 = 35;
 const IS_LARGE: u32 = 36;
 const SIZE: u32 = 37;
 const IS_AHEAD: u32 = 38;
+const IS_ABANDONED: u32 = 39;
+
+/// A client leaves one of this many messages unacknowledged.
+const ABANDON_ONE_IN: u64 = 8;
 
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
@@ -103,8 +107,21 @@ impl Worker {
         (min.nanos() + fx.draw(THINK, self.begun, max.nanos() - min.nanos() + 1)).max(1)
     }
 
-    pub(super) fn next(&mut self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Task {
+    /// Draws the next task. `held` is the message that the last one has dequeued, with its node.
+    pub(super) fn next(
+        &mut self,
+        server: &ConnectedServer,
+        held: Option<(ProcessId, Bytes)>,
+        fx: Fx<'_, '_>,
+    ) -> Task {
         self.begun += 1;
+        if let Some((node, message)) = held
+            && server.offer.offers(ClientOperation::Acknowledge)
+            && fx.draw(IS_ABANDONED, self.begun, ABANDON_ONE_IN) != 0
+        {
+            return Task::new(Job::Acknowledge(message), node, self.workload.give_up);
+        }
+
         let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
         let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
         Task::new(job, member(self.turn, fx), self.workload.give_up)
@@ -203,11 +220,15 @@ pub(crate) fn append(value: Bytes, server: &ConnectedServer) -> Job {
 }
 
 /// Returns what a call means for a server. In a log, the key of a read is its position.
+/// In a queue, a delete is an acknowledgement, which still lacks its message.
 pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
     match call.action {
         Action::Execute(_) | Action::Query(_) => Job::Key(Call { read: ReadKind::Log, ..call }),
         Action::Put(value) | Action::Append(value) if server.offer.is_log() => append(value, server),
         _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
+        Action::Put(message) if server.offer.is_queue() => Job::Enqueue(message),
+        Action::Delete if server.offer.is_queue() => Job::Acknowledge(Bytes::default()),
+        _ if server.offer.is_queue() => Job::Dequeue { is_final: false },
         Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),
         _ => Job::Key(Call { read: ReadKind::Log, ..call }),
     }

@@ -55,6 +55,15 @@ pub enum Job {
         /// Whether the node must show each known entry from the first on.
         is_complete: bool,
     },
+    /// Adds a message to the queue.
+    Enqueue(Bytes),
+    /// Takes at most one message from the queue.
+    Dequeue {
+        /// Whether it drains the queue at the end of the run.
+        is_final: bool,
+    },
+    /// Acknowledges the message that the client's last dequeue has returned.
+    Acknowledge(Bytes),
     /// Follows all changes, and reports each as an [event](ClientOutput::Event).
     Watch,
     /// Does the same from a position on, until the time limit.
@@ -150,7 +159,7 @@ impl Job {
     pub(crate) fn takes_id(&self) -> bool {
         match self {
             Self::Key(call) => matches!(call.action, Action::Put(_) | Action::Cas(..) | Action::Delete),
-            Self::Append(_) | Self::Publish(_) => true,
+            Self::Append(_) | Self::Publish(_) | Self::Enqueue(_) => true,
             Self::Transact(transaction) => !transaction.writes.is_empty(),
             _ => false,
         }

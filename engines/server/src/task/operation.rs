@@ -44,6 +44,9 @@ impl Job {
             Self::Append(_) => ClientOperation::Append,
             Self::Publish(_) => ClientOperation::Publish,
             Self::Read { .. } => ClientOperation::Read,
+            Self::Enqueue(_) => ClientOperation::Enqueue,
+            Self::Dequeue { .. } => ClientOperation::Dequeue,
+            Self::Acknowledge(_) => ClientOperation::Acknowledge,
             Self::Watch => ClientOperation::Watch,
             Self::WatchFrom { .. } => ClientOperation::WatchFrom,
             Self::Range { revision, .. } => on_range(*revision),
@@ -84,6 +87,8 @@ impl Job {
                 Self::Key(Call { action: Action::Put(value) | Action::Cas(_, value), .. })
                 | Self::Append(value)
                 | Self::Publish(value)
+                | Self::Enqueue(value)
+                | Self::Acknowledge(value)
                 | Self::Lease { action: LeaseAction::Grant { value, .. }, .. },
             ) => Argument::Value(value),
             (Command, Self::Key(Call { action: Action::Execute(json), .. })) => Argument::Json(json),
@@ -127,6 +132,9 @@ pub const fn operation_of_request(request: &Request) -> Option<ClientOperation> 
         Request::Range { revision, .. } => on_range(*revision),
         Request::Transaction(_) => ClientOperation::Transact,
         Request::Lease { action, .. } => on_lease(action),
+        Request::Enqueue(_) => ClientOperation::Enqueue,
+        Request::Dequeue { .. } => ClientOperation::Dequeue,
+        Request::Acknowledge(_) => ClientOperation::Acknowledge,
         Request::State => ClientOperation::State,
         Request::Administer(_) => return None,
     })

@@ -98,7 +98,7 @@ impl Judge {
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
-            Directive::StepEnded { .. } | Directive::CompareReplicas(_) => {}
+            Directive::StepEnded { .. } | Directive::CompareReplicas(_) | Directive::QueueDrained => {}
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
                 self.conclude(before);

@@ -50,6 +50,13 @@ impl Judge {
         self.outside.get().is_some_and(|outside| outside.replicas.agree(nodes))
     }
 
+    /// Returns the number of confirmed messages that a server's queue has yet to deliver, and how many
+    /// messages dequeues with an unknown outcome may have removed.
+    #[must_use]
+    pub fn missing_messages(&self) -> (u64, u64) {
+        self.outside.get().map_or((0, 0), |outside| outside.queue.missing())
+    }
+
     /// Returns whether the search for an order of the calls to a server's keys has given up.
     #[must_use]
     pub fn has_unchecked_transactions(&self) -> bool {
@@ -85,11 +92,16 @@ impl Judge {
             (Directive::Rules(nodes), None) if ClusterKind::of(directive) == ClusterKind::Outside => {
                 self.cluster.learn_rules(directive);
                 let mut programs = nodes.iter().filter_map(|rules| rules.program.as_ref());
-                self.outside.begin(Outside::new(programs.any(Recognition::has_stale_reads)));
+                let mut outside = Outside::new(programs.clone().any(Recognition::has_stale_reads));
+                if let Some(client) = programs.next() {
+                    outside.queue.declare(client);
+                }
+                self.outside.begin(outside);
             }
             (Directive::CompareReplicas(nodes), Some(outside)) => {
                 outside.compare_replicas(nodes, stamp, &mut self.violations);
             }
+            (Directive::QueueDrained, Some(outside)) => outside.check_drained(stamp, &mut self.violations),
             (Directive::Restored | Directive::NewHistory { .. }, Some(outside)) => outside.forget_positions(),
             _ => {}
         }

@@ -113,7 +113,14 @@ fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     let all = RuleId::ALL.iter().copied().filter(|rule| rule.property() == Property::StreamConsistency);
     let of_keys =
         [RuleId::ValueInvented, RuleId::WriteRepeated, RuleId::RevisionDiffers, RuleId::KeyOutsideRange];
-    let without_positions = [RuleId::AppendLost, RuleId::AppendsReordered];
+    let without_positions = [
+        RuleId::AppendLost,
+        RuleId::AppendsReordered,
+        RuleId::MessageLost,
+        RuleId::MessageInvented,
+        RuleId::MessageDuplicated,
+        RuleId::MessagesReordered,
+    ];
     assert_eq!(
         rules,
         all.filter(|rule| !of_keys.contains(rule) && !without_positions.contains(rule)).collect()

@@ -45,6 +45,12 @@ impl Outside {
         violations.add(Property::ReplicaConsistency, stamp, node, || facts);
     }
 
+    /// Reports the messages that a drained queue has lost.
+    pub(in crate::oracles) fn check_drained(&self, stamp: Stamp, violations: &mut Violations) {
+        let check = self.queue.loss().map(Box::new).map_or(Ok(()), Err);
+        report_as(Property::StreamConsistency, check, stamp, violations);
+    }
+
     /// Returns whether a violation of this property may still wait for [`Self::conclude`].
     pub(in crate::oracles) const fn may_hold_back(&self, property: Property) -> bool {
         match property {
@@ -72,6 +78,7 @@ impl Outside {
             }
             found.extend(lags.into_values());
         }
+        found.extend(self.queue.disorder().map(|facts| (stamp, facts)));
         // The rules without anomalies come first, and then the anomalies from the gravest on.
         sort_by_key(&mut found, |(stamp, facts)| (facts.anomaly(), *stamp));
 

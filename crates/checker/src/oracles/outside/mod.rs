@@ -8,6 +8,7 @@ mod appends;
 mod conclusion;
 mod exits;
 mod leases;
+mod queue;
 #[cfg(test)]
 mod reference;
 mod replicas;
@@ -27,6 +28,7 @@ use appends::Appends;
 use conclusion::report_as;
 use exits::LastLines;
 use leases::Leases;
+use queue::{Queue, QueueCall};
 use replicas::Replicas;
 use sim_core::small_map::SmallMap;
 use sim_core::{PanicReport, ProcessId, Stamp, VirtualTime};
@@ -41,6 +43,7 @@ pub(super) struct Outside {
     log: StreamState,
     appends: Appends,
     leases: Leases,
+    pub(super) queue: Queue,
     store: Store,
     has_stale_reads: bool,
     /// The records at which nodes have stopped.
@@ -87,6 +90,7 @@ enum Purpose {
     /// A transaction, and the write that stands for all of its writes.
     Transaction(Box<Transaction>, Option<Content>),
     Lease(Bytes, LeaseAction),
+    Queue(QueueCall),
     State,
     Unchecked,
 }
@@ -110,6 +114,7 @@ impl Outside {
             log: StreamState::new(Stream::Log),
             appends: Appends::default(),
             leases: Leases::default(),
+            queue: Queue::default(),
             store: Store::default(),
             has_stale_reads,
             crashes: BTreeSet::new(),
@@ -257,6 +262,11 @@ impl Outside {
                 (Stream::Keys, Purpose::Lease(key.clone(), action.clone()))
             }
 
+            Request::Enqueue(value) => (Stream::Log, Purpose::Queue(self.queue.enqueue(stamp, value))),
+            &Request::Dequeue { is_final } => {
+                (Stream::Log, Purpose::Queue(self.queue.dequeue(stamp, is_final)))
+            }
+            Request::Acknowledge(value) => (Stream::Log, Purpose::Queue(self.queue.acknowledge(value))),
             Request::State => (Stream::Log, Purpose::State),
             Request::Administer(_) => (Stream::Log, Purpose::Unchecked),
         };
@@ -383,6 +393,7 @@ impl Outside {
                 let check = self.leases.end(stamp, call.sighting(call.began, 0), key, action, answer);
                 return report_as(Property::LeaseConsistency, check, stamp, violations);
             }
+            (Purpose::Queue(kind), _) => self.queue.end(stamp, &call, *kind, answer),
             (Purpose::State, _) => return self.replicas.answered(call.node, call.record, answer),
             _ => return,
         };
@@ -481,6 +492,7 @@ impl Outside {
         self.log.forget_positions();
         self.appends = Appends::default();
         self.leases = Leases::default();
+        self.queue.forget();
         self.store.forget_answers();
         self.open.clear();
         self.watches.clear();

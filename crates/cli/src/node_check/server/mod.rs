@@ -147,7 +147,7 @@ pub(super) fn take(
         return Ok(Verdict::Skipped("the client has no `Leader`".into()));
     }
     if step.fields.contains("workload") && !offer.stores_values() {
-        return Ok(Verdict::Skipped("the client has neither keys nor a log".into()));
+        return Ok(Verdict::Skipped("the client has neither keys nor a log nor a queue".into()));
     }
 
     let nodes = *offer.sizes.first().expect("a server has a size");

@@ -113,6 +113,7 @@ pub(super) fn read_description(frame: &Value<'_>) -> Option<ClientDescription> {
         has_stale_reads: has("StaleReads"),
         is_consecutive: has("Consecutive"),
         redelivers: has("Redelivers"),
+        is_ordered: has("Ordered"),
         deduplicates: has("Deduplicates"),
         value_max: value_max.number(),
     })

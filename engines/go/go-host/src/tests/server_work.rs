@@ -102,6 +102,8 @@ fn operations_that_do_not_fit_together_are_refused() {
         ("Put Get Lease StaleReads", "has `Lease` and stale reads"),
         ("Put Get Watch Redelivers", "only the watch of a log"),
         ("Append Publish Read", "has `Append` and `Publish`"),
+        ("Put Get Enqueue Dequeue", "has a queue, so it cannot"),
+        ("Put Get Ordered", "only a queue"),
         ("Publish Read Range", "for keys and for a log"),
     ];
     for (fields, reason) in cases {

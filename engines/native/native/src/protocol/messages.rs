@@ -56,6 +56,7 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, LineE
         has_stale_reads: fields.optional("stale_reads")?.unwrap_or(false),
         is_consecutive: fields.optional("consecutive")?.unwrap_or(false),
         redelivers: fields.optional("redelivers")?.unwrap_or(false),
+        is_ordered: fields.optional("ordered")?.unwrap_or(false),
         deduplicates: fields.optional("deduplicates")?.unwrap_or(false),
         value_max: fields.optional("value_max")?.unwrap_or(0),
     };
@@ -108,7 +109,7 @@ fn served(fields: &mut Fields, expected: Expected) -> Result<Served, LineError> 
     let values = match expected.returns {
         Returns::Nothing | Returns::Events | Returns::Revision | Returns::Position => Vec::new(),
         Returns::PairsAndRevision => return pairs(fields),
-        Returns::ValueAndRevision => vec![fields.required("value")?],
+        Returns::Value | Returns::ValueAndRevision => vec![fields.required("value")?],
         Returns::Text(name) => vec![Some(fields.required(name)?)],
         Returns::Flag(name) => vec![Some(fields.required::<bool>(name)?.to_string())],
         Returns::Answer => {

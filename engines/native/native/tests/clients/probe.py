@@ -98,6 +98,15 @@ class Probe:
     def publish(self, value: str) -> None:
         pass
 
+    def enqueue(self, value: str) -> None:
+        pass
+
+    def dequeue(self) -> str:
+        return "job"
+
+    def acknowledge(self, value: str) -> None:
+        pass
+
     def state(self) -> str:
         return f"connection {self.number} of {founders()[0].host}"
 
@@ -115,4 +124,4 @@ class Probe:
         expect(False, "sorted", 21)
 
 
-serve(Probe, stale_reads=True, deduplicates=True, value_max=500, settings=["mode"])
+serve(Probe, stale_reads=True, ordered=True, deduplicates=True, value_max=500, settings=["mode"])

@@ -49,7 +49,7 @@ impl Service<'_, '_> {
 
     /// Writes a key that no other call writes. If the node acknowledges that, the final reads must find it.
     fn write_through_failed(&mut self, node: ProcessId) -> Result<(), Outage> {
-        if self.server.offer.stores_values() && !self.server.offer.is_log() {
+        if self.server.offer.offers(ClientOperation::Put) {
             knowledge(self.driver).keys.extend([key_of(node)]);
         }
         self.try_kinds(&[CallKind::Write], node)

@@ -7,6 +7,7 @@
 //! | `setup.rs` | for the setup of a new cluster |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
+//! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
 //! | `promises.rs` | whether watches report and leases expire |
 
@@ -14,6 +15,7 @@ mod attempt;
 mod failed_disks;
 mod operations;
 mod promises;
+mod queue;
 mod read_back;
 mod setup;
 
@@ -88,7 +90,7 @@ type Round<'a, S, T> = dyn FnMut(&mut S) -> Result<ControlFlow<T, String>, Outag
 /// A write of the operator that was acknowledged, or else its ping.
 pub(super) struct Probe {
     value: Bytes,
-    /// A read that finds the value, once a node has it.
+    /// A read that finds the value, once a node has it. A dequeue may find any other message.
     read: Job,
 }
 
@@ -114,6 +116,8 @@ pub(super) struct Service<'r, 's> {
     pub(super) last_operation: Option<String>,
     /// Whether the last task has ended with neither an answer nor a refusal, late in its time.
     has_hung: bool,
+    /// Whether a task may have left a message with its connection, since the last reset of connections.
+    may_hold_message: bool,
 }
 
 impl<'r, 's> Service<'r, 's> {
@@ -143,6 +147,7 @@ impl<'r, 's> Service<'r, 's> {
             hurries_until: VirtualTime::ZERO,
             last_operation: None,
             has_hung: false,
+            may_hold_message: false,
         }
     }
 
@@ -257,6 +262,7 @@ impl<'r, 's> Service<'r, 's> {
             self.limit = half_as_long_again(self.limit);
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
+        self.may_hold_message |= matches!(reply, Reply::Unknown(_));
         Ok(reply)
     }
 
@@ -290,6 +296,8 @@ impl<'r, 's> Service<'r, 's> {
             let value = service.new_value();
             let write = if is_log {
                 append(value.clone(), service.server)
+            } else if service.server.offer.is_queue() {
+                Job::Enqueue(value.clone())
             } else {
                 on_probe(Action::Put(value.clone()), ReadKind::Log)
             };
@@ -297,6 +305,7 @@ impl<'r, 's> Service<'r, 's> {
         })?;
 
         let read = match position {
+            _ if self.server.offer.is_queue() => Job::Dequeue { is_final: false },
             _ if !is_log => on_probe(Action::Get, self.read_kind()),
             Some(position) => Job::Read { positions: vec![position], is_complete: false },
             None => Job::Read { positions: vec![self.locate(&value, next)?], is_complete: false },
@@ -327,7 +336,10 @@ impl<'r, 's> Service<'r, 's> {
 
     /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
     fn ping(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
-        Ok(match self.ask(probe.read.clone(), node)? {
+        // A dequeue could take a message that a step expects.
+        let job =
+            if self.server.offer.is_queue() { Job::Enqueue(self.new_value()) } else { probe.read.clone() };
+        Ok(match self.ask(job, node)? {
             // A node may answer such a read before it has joined the cluster.
             Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {
                 Attempt::Failed(BEHIND.into())

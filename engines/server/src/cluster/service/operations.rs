@@ -46,9 +46,9 @@ impl Demand {
     }
 
     /// Returns the name of its key, if its calls use one.
-    fn key_name(&self, is_log: bool) -> Option<String> {
+    fn key_name(&self, has_keys: bool) -> Option<String> {
         use CallKind::{CompareAndSwap, Delete, Read, Write};
-        if is_log || !matches!(self.kind, Write | Read | CompareAndSwap | Delete) {
+        if !has_keys || !matches!(self.kind, Write | Read | CompareAndSwap | Delete) {
             return None;
         }
 
@@ -68,6 +68,10 @@ impl Service<'_, '_> {
     /// Tries the further operations of the workload before the faults. Otherwise one that an early fault
     /// breaks could not be told from one that the server lacks.
     pub(in crate::cluster) fn try_further_operations(&mut self) -> Result<(), Outage> {
+        if self.server.offer.is_queue() {
+            return self.remove_probes();
+        }
+
         let work = self.work();
         let on_leases = |operation| if self.server.offer.offers(operation) { work.lease } else { 0 };
         let weights = [
@@ -179,7 +183,7 @@ impl Service<'_, '_> {
 
         let facts = Facts::OperationFails {
             operation: self.last_operation.clone().unwrap_or_default(),
-            key: demand.key_name(self.server.offer.is_log()),
+            key: demand.key_name(self.server.offer.offers(ClientOperation::Put)),
             within: self.patience,
             error: error.clone(),
         };
@@ -262,6 +266,8 @@ impl Service<'_, '_> {
         let put = demand.on_key(Action::Put(value.clone()), ReadKind::Log);
 
         Ok(match demand.kind {
+            CallKind::Write if self.server.offer.is_queue() => vec![Job::Enqueue(value)],
+            CallKind::Read if self.server.offer.is_queue() => vec![Job::Dequeue { is_final: true }],
             CallKind::Write if is_log => vec![append(value, self.server)],
             CallKind::Write => vec![put],
             CallKind::Read if is_log => {

@@ -21,6 +21,9 @@ impl Service<'_, '_> {
     pub(in crate::cluster) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
         self.await_nodes(probe)?;
+        if self.server.offer.is_queue() {
+            self.drain(probe)?;
+        }
         self.read_permissions()?;
 
         let has_states = self.server.offer.offers(ClientOperation::State);

@@ -251,8 +251,16 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns whether a process has a connection whose other end is gone, without having learnt of that.
     #[must_use]
     pub fn has_half_open_connection(&self, process: ProcessId) -> bool {
+        ProcessId::all(self.count()).any(|peer| self.has_half_open_connection_to(process, peer))
+    }
+
+    /// Returns whether it has such a connection to this peer.
+    #[must_use]
+    pub fn has_half_open_connection_to(&self, process: ProcessId, peer: ProcessId) -> bool {
         let mut sockets = self.world.tcp.machines.get(process.index()).into_iter().flat_map(|it| &it.sockets);
-        sockets.any(|(id, socket)| socket.phase != Phase::Connecting && self.is_half_open(*id, socket))
+        sockets.any(|(id, socket)| {
+            id.peer == peer && socket.phase != Phase::Connecting && self.is_half_open(*id, socket)
+        })
     }
 
     fn is_half_open(&self, id: SocketId, socket: &Socket<P::Message>) -> bool {

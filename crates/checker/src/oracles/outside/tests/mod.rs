@@ -3,6 +3,7 @@
 mod anomalies;
 mod one_model;
 mod promises;
+mod queues;
 mod random_stores;
 mod several_keys;
 

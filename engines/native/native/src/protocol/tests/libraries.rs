@@ -88,6 +88,7 @@ fn check_probe(command: &mut Command) {
         has_stale_reads: true,
         is_consecutive: false,
         redelivers: false,
+        is_ordered: true,
         deduplicates: true,
         value_max: 500,
     };
@@ -98,6 +99,7 @@ fn check_probe(command: &mut Command) {
     check_watch(&mut client);
     check_further_operations(&mut client);
     check_watch_from(&mut client);
+    check_queue(&mut client);
     check_settings_and_outputs(&mut client);
 
     client.send(&task(administer("compact", None)));
@@ -215,6 +217,21 @@ fn check_further_operations(client: &mut Client) {
     {
         assert!(matches!(client.reply(&task(job)), Reply::NoEffect(why) if why.ends_with(expected)));
     }
+}
+
+/// Checks that only the connection that has got a message acknowledges it.
+fn check_queue(client: &mut Client) {
+    let dequeue = task(Job::Dequeue { is_final: false });
+    let acknowledge = task(Job::Acknowledge(bytes("job")));
+    assert_eq!(client.reply(&dequeue), served(&["job"], None));
+    assert_eq!(client.reply(&task(Job::Enqueue(bytes("next")))), served(&[], None));
+    assert_eq!(client.reply(&acknowledge), served(&[], None));
+    assert!(matches!(client.reply(&acknowledge), Reply::NoEffect(_)));
+
+    assert_eq!(client.reply(&dequeue), served(&["job"], None));
+    let slow = Task { limit: Span::from_millis(3), ..task(put("slow")) };
+    assert!(matches!(client.reply(&slow), Reply::Unknown(_)));
+    assert!(matches!(client.reply(&acknowledge), Reply::NoEffect(_)));
 }
 
 /// Checks that a slow watch from a position reports, and succeeds when its time is up.

@@ -84,6 +84,9 @@ fn further_tasks() -> Vec<(Job, &'static str, &'static str)> {
         (on_key("k", Action::Query("null".into())), "query", r#","query":null"#),
         (Job::Ping, "ping", ""),
         (Job::Publish(bytes("a")), "publish", r#","value":"a""#),
+        (Job::Enqueue(bytes("a")), "enqueue", r#","value":"a""#),
+        (Job::Dequeue { is_final: true }, "dequeue", ""),
+        (Job::Acknowledge(bytes("a")), "acknowledge", r#","value":"a""#),
         (watch, "watch_from", r#","position":5,"pause_ms":1"#),
         (range(None), "range", r#","prefix":"k""#),
         (range(Some(4)), "range_at", r#","prefix":"k","revision":4"#),
@@ -161,6 +164,7 @@ fn a_description_has_all_that_a_client_offers() {
         has_stale_reads: true,
         is_consecutive: true,
         redelivers: true,
+        is_ordered: false,
         deduplicates: true,
         value_max: 100,
     };

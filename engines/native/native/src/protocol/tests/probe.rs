@@ -76,6 +76,10 @@ fn with_further_operations(client: Client<u64>) -> Client<u64> {
         )
         .access(async |_, user| Ok(users() == [user]))
         .publish(async |_, _| Ok(()))
+        .enqueue(async |_, _| Ok(()))
+        .dequeue(async |_| Ok(Some("job".into())))
+        .acknowledge(async |_, _| Ok(()))
+        .ordered(true)
         .watch_from(async |_, position, watcher| {
             watcher.progress(position - 1);
             watcher.report(position, "k", None);
