@@ -18,6 +18,7 @@ mod libraries;
 mod moments;
 mod no_verdict;
 mod operator;
+mod queues;
 mod raft_store;
 mod refusals;
 mod repetitions;

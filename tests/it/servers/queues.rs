@@ -1,0 +1,78 @@
+//! A queue, through the client in its guide. `broker.py` is the server.
+
+use super::{Project, has_python};
+use crate::support::{root, skipped};
+
+/// Keeps two messages across a restart, and ends while a connection holds one of them.
+const STEPS: &str = r#""steps": [
+    { "call": { "put": { "key": "queue", "value": "a" } } },
+    { "call": { "get": "queue", "expect": { "value": "a" } } },
+    { "call": { "delete": "queue", "expect": "ok" } },
+    { "call": { "delete": "queue" } },
+    { "call": { "get": "queue", "expect": "not_found" } },
+    { "call": { "put": { "key": "queue", "value": "b" } } },
+    { "call": { "put": { "key": "queue", "value": "c" } } },
+    { "kill": 0 }, { "restart": 0 }, { "sleep": "2s" },
+    { "call": { "get": "queue", "client": "other" } }]"#;
+
+const WORKLOAD: &str = r#""workload": { "clients": 2, "operations": 40, "think": ["50ms", "150ms"] },
+    "steps": [{ "sleep": "1s" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "3s" }]"#;
+
+/// Returns a project whose broker gets this argument, and whose `story.json` has these fields.
+fn broker(name: &str, mode: &str, fields: &str) -> Project {
+    let read =
+        |path: &str| std::fs::read_to_string(root().join(path)).expect("the file is in the repository");
+    let table = format!(
+        "program = './broker.py'\narguments = ['{mode}']\nbefore = []\n\
+         client = ['python3', '-S', 'client.py']\nclient_folders = ['seaworthy_client.py']"
+    );
+    let project = Project::new(&format!("queue-{name}"), &table);
+    project.write_program("broker.py", &read("tests/it/servers/broker.py"));
+    project.write("seaworthy_client.py", &read("templates/server/seaworthy_client.py"));
+    project.write_scenario(fields);
+
+    let guide = read("docs/queues.md");
+    let client = guide.split("```").find_map(|block| block.strip_prefix("python\n"));
+    project.write("client.py", client.expect("the guide has a client"));
+    project
+}
+
+#[test]
+fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    for (name, mode, fields) in
+        [("steps", "correct", STEPS), ("timeout", "timeout", STEPS), ("work", "correct", WORKLOAD)]
+    {
+        let output = broker(name, mode, fields).ends("run story.json --seed 1", 0, &["PASS"]);
+        assert!(!output.contains("messages are missing"), "{output}");
+    }
+}
+
+#[test]
+fn each_bug_of_a_queue_has_its_own_violation() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let cases = [
+        ("forgets_put", "but the queue never delivered it; 2 messages are lost"),
+        ("never_returns", "although no client acknowledged it"),
+        ("garbles", "delivered a message that was not enqueued"),
+        ("forgets_ack", "delivered a message again after its removal"),
+        ("stack", "delivered two messages in the wrong order"),
+    ];
+    for (bug, text) in cases {
+        broker(bug, bug, STEPS).ends("run story.json --seed 1", 1, &[text]);
+    }
+}
+
+#[test]
+fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let project = broker("backlog", "forgets_put", WORKLOAD);
+    let run = || project.ends("run story.json --seed 1", 1, &["has lost a confirmed message", "--digest"]);
+    assert_eq!(run(), run());
+}
