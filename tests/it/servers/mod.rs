@@ -23,6 +23,7 @@ mod raft_store;
 mod refusals;
 mod repetitions;
 mod reports;
+mod roles;
 mod runs;
 mod service;
 mod settings;

@@ -10,6 +10,7 @@ mod program;
 mod queue;
 mod replaying;
 mod reports;
+mod roles;
 mod timed;
 mod undecided;
 

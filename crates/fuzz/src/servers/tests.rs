@@ -3,7 +3,7 @@
 use super::replace_workload;
 use crate::walk::for_each_step;
 use crate::{FaultKind, Scope, Strategy, draw_for, duration, within_model};
-use seaworthy_node::{ClientOperation, Declaration, Program, ServerOffer, Setting};
+use seaworthy_node::{ClientOperation, Declaration, NodeRole, Program, ServerOffer, Setting};
 use seaworthy_scenario::{Call, Cut, Ends, Nodes, Operation, Scenario, Sleep, Step, Target};
 use sim_core::Span;
 use std::collections::BTreeSet;
@@ -326,4 +326,51 @@ fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
     let percent_that_stop = |all: &[Scenario]| 100 * count(&texts(all), "stop_clients") / all.len();
     assert!(percent_that_stop(&thrifty) > percent_that_stop(&usual) + 10);
     assert!(with_everything().iter().all(|it| it.program.poll_interval.is_none()));
+}
+
+/// Returns a server with voters, proxies that can be drained, and a database that suffers no faults.
+pub(crate) fn with_roles() -> Declaration {
+    let operations = [ClientOperation::Put, ClientOperation::Get, ClientOperation::Leader];
+    let mut program = program(&operations, &["drain", "join", "remove"]);
+    let role = |name: &str| NodeRole { name: name.into(), votes: false, ..NodeRole::default() };
+    program.server.as_mut().unwrap().roles = vec![
+        NodeRole { suffers_faults: false, ..role("database") },
+        NodeRole { counts: vec![3, 1, 5], votes: true, ..role("replica") },
+        NodeRole { counts: vec![1, 2], administration: vec!["drain".into()], ..role("proxy") },
+    ];
+    Declaration::new("server", "1").with_program(program)
+}
+
+/// Returns the verb of each step about single nodes, with each role that it hits. Repairs are left out.
+pub(crate) fn hit_roles(scenario: &Scenario) -> BTreeSet<(String, String)> {
+    let others = "restart resume reconnect disarm release release_writes partition cut join hold set_link \
+                  reset_connections";
+    let mut hits = BTreeSet::new();
+    for_each_step(&mut scenario.steps.clone(), |step| {
+        let verb = if let Step::Administer(it) = &*step { it.operation.as_str() } else { step.verb() };
+        for target in step.named_targets().iter().filter(|_| others.split(' ').all(|it| it != step.verb())) {
+            let is_hit = |node: &u16| [Target::All, Target::Node(*node)].contains(target);
+            for node in (0..scenario.nodes).filter(is_hit) {
+                hits.insert((verb.to_string(), scenario.role_of(node).unwrap().to_string()));
+            }
+        }
+    });
+    hits
+}
+
+#[test]
+fn each_role_gets_its_counts_and_only_the_steps_that_suit_it() {
+    let scenarios = drawn(&with_roles());
+    assert_eq!(scenarios, drawn(&with_roles()));
+    assert_eq!(BTreeSet::from_iter(scenarios.iter().map(|it| &it.roles)).len(), 6);
+    scenarios.iter().for_each(assert_valid);
+
+    let hits = BTreeSet::from_iter(scenarios.iter().flat_map(hit_roles));
+    let roles_of = |verb: &str| Vec::from_iter(hits.iter().filter(|it| it.0 == verb).map(|it| it.1.as_str()));
+    assert!(hits.iter().all(|(_, role)| role != "database"), "{hits:?}");
+    assert_eq!(roles_of("kill"), ["proxy", "replica"]);
+    assert_eq!(roles_of("drain"), ["proxy"]);
+    for verb in ["remove", "join", "rot"] {
+        assert_eq!(roles_of(verb), ["replica"], "{verb}");
+    }
 }

@@ -1,7 +1,7 @@
 //! Tests of the names and the scenarios of trials. `tests/it/servers/trials.rs` runs them.
 
 use super::*;
-use crate::servers::tests::offering_everything;
+use crate::servers::tests::{hit_roles, offering_everything, with_roles};
 use crate::{FaultKind, Scope, Strategy, draw_for, replace_workload};
 use seaworthy_checker::record::{Assertion, AssertionKind, ProgramNote, Record};
 use seaworthy_runner::Run;
@@ -196,4 +196,24 @@ fn a_sync_loses_a_random_name_together_with_its_site() {
         assert_eq!(run.names_of(&[kind]), [sync("/data/*"), sync("/data/snapshot")]);
         assert_eq!(run.all[&sync("/data/*")].visits, 2);
     }
+}
+
+#[test]
+fn no_trial_hits_a_role_that_suffers_no_faults() {
+    let node = with_roles();
+    let mut hit = std::collections::BTreeSet::new();
+    for (seed, tour) in (0..60).zip(Tour::ALL.into_iter().cycle()) {
+        let drawn = draw_for(Strategy::Portfolio, seed, &node);
+        for action in Action::all(false, node.server().unwrap()) {
+            for number in 0..drawn.nodes {
+                let place = Place { step: 5, offset: Span::ZERO, node: number, visit: None };
+                let trial =
+                    Trial { tour: Some(tour), aims: vec![Aim { action: action.clone(), round: 0, place }] };
+                hit.extend(
+                    trial.scenario(drawn.clone(), &node).iter().flat_map(hit_roles).map(|(_, role)| role),
+                );
+            }
+        }
+    }
+    assert_eq!(Vec::from_iter(hit), ["proxy", "replica"]);
 }

@@ -109,11 +109,14 @@ impl Service<'_, '_> {
         Ok(true)
     }
 
-    /// Returns each pair of a client and a node. The operator is a client too.
-    fn client_links(&self) -> Vec<(ProcessId, ProcessId)> {
+    /// Returns each pair of a client and a node. The operator is a client too, and so is a node that does not
+    /// vote, because a proxy holds messages for its own clients.
+    fn client_links(&mut self) -> Vec<(ProcessId, ProcessId)> {
         let nodes = self.driver.scenario.nodes;
-        let clients = ProcessId::all(self.driver.sim.count()).skip(nodes.into());
-        clients.flat_map(|client| ProcessId::all(nodes).map(move |node| (client, node))).collect()
+        let proxies = knowledge(self.driver).layout.nodes(|node| !node.role.votes);
+        let clients = ProcessId::all(self.driver.sim.count()).skip(nodes.into()).chain(proxies);
+        let pairs = clients.flat_map(|client| ProcessId::all(nodes).map(move |node| (client, node)));
+        pairs.filter(|(client, node)| client != node).collect()
     }
 
     fn reset_clients(&mut self, probe: &Probe) -> Result<(), Outage> {

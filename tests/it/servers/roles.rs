@@ -1,0 +1,194 @@
+//! Clusters whose nodes have roles. Only the store does any work: the other roles are scripts.
+
+use super::Project;
+
+const RUN: &str = "run story.json --seed 1 --view full";
+
+/// A store that comes first in the table, and three voters.
+const ROLES: &str = r#"[node.store]
+program = 'sh'
+client = ['./store', 'client']
+election_timeout = ['100ms', '200ms']
+bugs = { no_sync = 'It never syncs.' }
+
+[node.store.roles.front]
+serves_clients = true
+program = './store'
+before = [['mkdir', '/data'], ['store', 'format', '/data']]
+arguments = ['serve', '/data', '{{ "off" if bugs.no_sync else "on" }}']
+
+[node.store.roles.master]
+count = [3, 1]
+votes = true
+arguments = ['-c', 'exec sleep 9999']
+"#;
+
+/// Returns a project with more keys for the masters, and perhaps more roles.
+fn project(name: &str, more: &str) -> Project {
+    let project = Project::new(&format!("roles-{name}"), "");
+    project.write("seaworthy.toml", &format!("{ROLES}{more}"));
+    project
+}
+
+fn worker(script: &str) -> String {
+    format!("[node.store.roles.worker]\narguments = ['-c', '{script}']\n")
+}
+
+fn write_steps(project: &Project, steps: &str) {
+    project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{steps}] }}"#));
+}
+
+#[test]
+fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
+    let script = "echo {{ role }} {{ ordinal }} {{ index }} $(uname -n) {{ members | join }} \
+                  {{ roles.front.ips[0] }}; grep {{ roles.worker.hosts[0] }} /etc/hosts; exec sleep 9999";
+    let project = project("names", &(worker(script) + "count = 2\nhost = 'w-{{ ordinal }}.zone'"));
+    write_steps(&project, r#"{ "sleep": "1s" }, { "kill": "role worker 1" }, { "kill": 3 }"#);
+
+    let texts = [
+        "worker 1 5 w-1.zone master0master1master2 10.0.0.4",
+        "10.0.0.5 w-0.zone node4",
+        "kill node 5 (role worker 1)",
+        "kill node 3 (front)",
+        "3 master, 1 front, 2 worker",
+    ];
+    assert_eq!(project.ends(RUN, 0, &texts), project.ends(RUN, 0, &[]));
+    project.ends("exec --node store --role worker uname -n", 0, &["w-0.zone"]);
+    project.ends("exec --node store --role work true", 2, &["expected one of front, master, worker"]);
+    project.ends("check-node", 0, &[]);
+}
+
+#[test]
+fn a_table_without_roles_can_name_its_hosts() {
+    let project = Project::new("roles-host", "host = 'store-{{ id }}'");
+    project.ends("exec --node store uname -n", 0, &["store-1"]);
+}
+
+#[test]
+fn a_minority_and_the_followers_are_voters() {
+    let leader = "operator.leader = ['test', '{{ ordinal }}', '=', '1']\n";
+    let project = project("minority", &format!("{leader}{}count = 3", worker("exec sleep 9999")));
+    write_steps(
+        &project,
+        r#"{ "assert": { "count": { "of": "followers", "equals": 2 } } },
+        { "assert": { "count": { "of": "members", "equals": 7 } } },
+        { "kill": "minority" },
+        { "assert": { "count": { "of": "crashed", "equals": 1 } } },
+        { "assert": { "count": { "of": ["crashed", "role master"], "equals": 3 } } }"#,
+    );
+    project.ends("run story.json --seeds 0..4", 0, &[]);
+}
+
+#[test]
+fn each_role_has_its_own_commands_and_all_share_the_outputs() {
+    let of_masters = "operator.setup = [{ run = ['echo', 'from {{ host }}'], output = 'token' }]\n";
+    let of_workers = "count = 2\noperator.setup = [['true']]\noperator.after_start = [['true']]\n\
+                      operator.administer.drain = ['true']";
+    let worker = worker("echo got {{ outputs.token }}; exec sleep 9999");
+    let project = project("commands", &format!("{of_masters}{worker}{of_workers}"));
+
+    write_steps(&project, r#"{ "administer": { "operation": "drain", "nodes": "role worker 1" } }"#);
+    let output = project.ends(RUN, 0, &["got from master0"]);
+    assert_eq!(output.matches("`setup` of the role").count(), 2, "{output}");
+    assert_eq!(output.matches("`after_start` of the role worker").count(), 2, "{output}");
+
+    write_steps(&project, r#"{ "administer": { "operation": "drain", "nodes": 0 } }"#);
+    project.ends("run story.json", 1, &["has no such command"]);
+}
+
+#[test]
+fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
+    let once = r#"{{ "exec sleep 9999" if restart else "sleep 3; exit 4" }}"#;
+    let always = r#"{{ "" if restart else "sleep 3;" }} exit 4"#;
+    let crash = "sleep 3; kill -SEGV $$";
+    for (index, (script, may_exit, code, text)) in [
+        (once, false, 1, "no_panic"),
+        (once, true, 0, "PASS"),
+        (always, true, 1, "does not keep running"),
+        (crash, true, 1, "SIGSEGV"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let project = project(&format!("exit{index}"), &format!("{}may_exit = {may_exit}", worker(script)));
+        write_steps(&project, r#"{ "sleep": "5s" }, { "assert": { "count": { "of": "up", "equals": 5 } } }"#);
+        project.ends("run story.json", code, &[text]);
+    }
+}
+
+#[test]
+fn damage_to_a_node_that_does_not_vote_waives_its_data() {
+    let project = project("damage", "");
+    write_steps(
+        &project,
+        r#"{ "call": { "put": { "key": "k0", "value": "a" } } },
+        { "crash": "role front" }, { "wipe": "role front" }, { "restart": "role front" }"#,
+    );
+    project.ends("run story.json", 0, &["waived"]);
+}
+
+#[test]
+fn the_search_spares_a_role_and_shrinking_names_the_others() {
+    let project = project("search", "suffers_faults = false");
+    project.ends(
+        "fuzz --seed 1 --runs 20 --max-fail 1 --mutation no_sync",
+        1,
+        &["role master: kill 0, power loss 0", "master on node 0; front on node 1", "(role front)"],
+    );
+}
+
+#[test]
+fn a_scenario_whose_roles_do_not_suit_the_table_says_why() {
+    let project = project("scenarios", "");
+    for (fields, text) in [
+        (r#""nodes": 1, "steps": [{ "kill": "role back" }]"#, "no node has the role `back`"),
+        (r#""nodes": 1, "steps": [{ "kill": "role master 1" }]"#, "at most `role master 0`"),
+        (r#""nodes": 2, "roles": ["master", "back"]"#, "its roles are front, master"),
+        (r#""nodes": 1, "roles": ["master"]"#, "needs a founder with the role `front`"),
+        (r#""nodes": 3, "roles": ["master", "front"]"#, "expected one role for each node"),
+    ] {
+        project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));
+        project.ends("run story.json", 2, &[text]);
+    }
+
+    project.write("story.json", r#"{ "name": "story", "nodes": 2, "roles": ["front", "master"] }"#);
+    project.ends("run story.json", 0, &["1 front, 1 master"]);
+    project.set("");
+    project.ends("run story.json", 2, &["store has no roles"]);
+}
+
+#[test]
+fn a_mistake_in_the_roles_is_named() {
+    let project = project("mistakes", "");
+    for (old, new, text) in [
+        ("votes = true", "", "no role votes"),
+        ("serves_clients = true", "", "no role serves clients"),
+        ("program = 'sh'", "", "this role has no `program`"),
+        ("program = 'sh'", "program = 'sh'\narguments = []", "each role has its own `arguments`"),
+        ("program = 'sh'", "program = 'sh'\nsizes = [3]", "give each role a `count`"),
+        ("count = [3, 1]", "count = 255", "256 nodes together"),
+        ("count = [3, 1]", "settings = {}", "holds for the whole cluster"),
+        ("count = [3, 1]", "count = [1, 2]\nhost = 'db'", "both get the host name `db`"),
+        ("count = [3, 1]", "host = 'node1'", "means another address"),
+        ("count = [3, 1]", "host = 'a b'", "is no host name"),
+        ("count = [3, 1]", "host = '{{ ip }}'", "`host` sees only"),
+        ("roles.master", "roles.leader", "reserved word"),
+        ("9999", "{{ roles.fron.hosts }}", "did you mean `front`"),
+        ("9999", "{{ roles.front.host }}", "did you mean `hosts`"),
+    ] {
+        project.write("seaworthy.toml", &ROLES.replace(old, new));
+        project.ends("check-node", 2, &[text, "seaworthy.toml:"]);
+    }
+}
+
+#[test]
+fn a_table_that_is_like_another_replaces_single_keys_of_its_roles() {
+    let old = "[node.old]\nlike = 'store'\nroles.master.arguments = ['-c', 'echo older; exec sleep 9999']";
+    let project = project("like", old);
+    write_steps(
+        &project,
+        r#"{ "sleep": "1s" }, { "restart_with": { "nodes": "role master 2", "version": "previous" } },
+        { "sleep": "1s" }, { "assert": { "printed": { "text": "older", "nodes": 2 } } }"#,
+    );
+    project.ends("run story.json --node store --previous old", 0, &[]);
+}
