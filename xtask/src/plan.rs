@@ -70,7 +70,7 @@ static TASKS: &[Task] = &[
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
-    task("native", When::Night, native::servers, "ten unchanged servers give equal digests anywhere"),
+    task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere"),
     task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs"),
     task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust"),
     task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit"),

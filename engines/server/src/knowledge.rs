@@ -92,8 +92,8 @@ pub(crate) struct Knowledge {
     pub(crate) missed_calls: Vec<(ProcessId, String)>,
     /// The calls that were refused before the cluster had served.
     early_refusals: SmallSet<String>,
-    /// The nodes that have started again on their disks.
-    pub(crate) restarted: SmallSet<ProcessId>,
+    /// The nodes that have started again on their disks, each with the time of its latest start.
+    pub(crate) restarted: SmallMap<ProcessId, VirtualTime>,
     /// The nodes that are down after an exit that their role allows, each with its reason.
     pub(crate) supervised_exits: SmallMap<ProcessId, String>,
     /// The first founder that has ended at its first start while the cluster formed, and how.
@@ -189,6 +189,7 @@ impl Knowledge {
     pub(crate) fn note_service(&mut self) {
         if !core::mem::replace(&mut self.has_served, true) {
             self.missed_calls.clear();
+            self.false_start = None;
         }
     }
 

@@ -121,7 +121,8 @@ impl ServerNode {
         Files::<MachineHost>::report_crash(fx);
         if !is_new_disk {
             let node = fx.id();
-            knowledge(fx).restarted.insert(node);
+            let now = fx.now();
+            knowledge(fx).restarted.insert(node, now);
         }
         launch
     }
@@ -248,7 +249,8 @@ impl ServerNode {
             known.crashed_founders.insert(node);
 
             let has_taken_write = !known.served.kinds().is_empty();
-            if !has_taken_write && known.crashed_founders.len() * 2 >= self.founders.len() {
+            let crashed = known.crashed_founders.iter().filter(|node| self.layout[**node].role.votes);
+            if !has_taken_write && crashed.count() * 2 >= self.layout.voters(&self.founders).len() {
                 return false;
             }
         }
@@ -281,7 +283,7 @@ impl ServerNode {
 
     fn note_false_start(death: &Death, fx: Fx<'_, '_>) {
         let node = fx.id();
-        if !knowledge(fx).restarted.contains(&node) {
+        if !knowledge(fx).restarted.contains_key(&node) {
             knowledge(fx).false_start.get_or_insert_with(|| (node, death.message.clone()));
         }
     }

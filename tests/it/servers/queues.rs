@@ -8,7 +8,6 @@ const STEPS: &str = r#""steps": [
     { "call": { "put": { "key": "queue", "value": "a" } } },
     { "call": { "get": "queue", "expect": { "value": "a" } } },
     { "call": { "delete": "queue", "expect": "ok" } },
-    { "call": { "delete": "queue" } },
     { "call": { "get": "queue", "expect": "not_found" } },
     { "call": { "put": { "key": "queue", "value": "b" } } },
     { "call": { "put": { "key": "queue", "value": "c" } } },

@@ -98,9 +98,9 @@ fn each_role_has_its_own_commands_and_all_share_the_outputs() {
 
 #[test]
 fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
-    let once = r#"{{ "exec sleep 9999" if restart else "sleep 3; exit 4" }}"#;
-    let always = r#"{{ "" if restart else "sleep 3;" }} exit 4"#;
-    let crash = "sleep 3; kill -SEGV $$";
+    let once = r#"{{ "exec sleep 9999" if restart else "sleep 8; exit 4" }}"#;
+    let always = r#"sleep {{ 1 if restart else 8 }}; exit 4"#;
+    let crash = "sleep 8; kill -SEGV $$";
     for (index, (script, may_exit, code, text)) in [
         (once, false, 1, "no_panic"),
         (once, true, 0, "PASS"),
@@ -111,9 +111,19 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
     .enumerate()
     {
         let project = project(&format!("exit{index}"), &format!("{}may_exit = {may_exit}", worker(script)));
-        write_steps(&project, r#"{ "sleep": "5s" }, { "assert": { "count": { "of": "up", "equals": 5 } } }"#);
+        write_steps(
+            &project,
+            r#"{ "sleep": "10s" }, { "assert": { "count": { "of": "up", "equals": 5 } } }"#,
+        );
         project.ends("run story.json", code, &[text]);
     }
+}
+
+#[test]
+fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
+    let project = project("restart", &worker(r#"{{ "sleep 2; exit 4" if restart else "exec sleep 9999" }}"#));
+    write_steps(&project, r#"{ "kill": "role worker" }"#);
+    project.ends("run story.json", 1, &["no_panic", "status 4"]);
 }
 
 #[test]
@@ -183,12 +193,13 @@ fn a_mistake_in_the_roles_is_named() {
 
 #[test]
 fn a_table_that_is_like_another_replaces_single_keys_of_its_roles() {
-    let old = "[node.old]\nlike = 'store'\nroles.master.arguments = ['-c', 'echo older; exec sleep 9999']";
+    let old = "[node.old]\nlike = 'store'\n\
+               roles.master.arguments = ['-c', 'echo older {{ restart }}; exec sleep 9999']";
     let project = project("like", old);
     write_steps(
         &project,
-        r#"{ "sleep": "1s" }, { "restart_with": { "nodes": "role master 2", "version": "previous" } },
-        { "sleep": "1s" }, { "assert": { "printed": { "text": "older", "nodes": 2 } } }"#,
+        r#"{ "restart_with": { "nodes": "role master 2", "version": "previous" } },
+        { "sleep": "1s" }, { "assert": { "printed": { "text": "older False", "nodes": 2 } } }"#,
     );
     project.ends("run story.json --node store --previous old", 0, &[]);
 }

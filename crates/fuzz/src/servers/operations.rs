@@ -12,11 +12,7 @@ impl Drawing<'_> {
     /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
     /// back, because few servers promise to read the files of a later version.
     pub(super) fn upgrade(&mut self, previous: &Declaration, voters: u16) {
-        let names = |server: &ServerOffer| Vec::from_iter(server.roles.iter().map(|role| role.name.clone()));
-        if previous
-            .server()
-            .is_none_or(|old| !old.sizes.contains(&voters) || names(old) != names(self.server))
-        {
+        if previous.server().is_none_or(|server| !server.sizes.contains(&voters)) {
             return;
         }
         // If the previous version lacks a value, each version has its own default.

@@ -99,7 +99,7 @@ impl Implementation {
     ///
     /// # Errors
     ///
-    /// If the two have different types of message or different conventions.
+    /// If the two have different types of message, conventions or roles.
     pub fn with_previous(self, previous: Self) -> Result<Self, String> {
         let new = self.declaration();
         let old = previous.declaration();
@@ -110,6 +110,13 @@ impl Implementation {
         if let Some(convention) = Convention::ALL.iter().find(|it| new.follows(**it) != old.follows(**it)) {
             return refuse(format!("only one of them has {convention}"));
         }
+        if let Some((new, old)) = new.server().zip(old.server()) {
+            let mut names = new.roles.iter().chain(&old.roles).map(|role| role.name.as_str());
+            if let Some(name) = names.find(|name| new.role(name).and(old.role(name)).is_none()) {
+                return refuse(format!("only one of them has the role `{name}`"));
+            }
+        }
+
         let declaration = Arc::new(new.clone().with_previous(old));
         Ok(Self { declaration, previous: Some(Arc::new(previous)), ..self })
     }

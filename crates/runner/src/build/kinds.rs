@@ -37,7 +37,13 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         None => {
             let builtin: Arc<dyn NodeKind> = Arc::new(InServer::Builtin);
             let nodes = vec![builtin; scenario.nodes.into()];
-            return Ok(Kinds { nodes, cluster: Arc::new(Inside), bug, implementation: None });
+            return Ok(Kinds {
+                roles: Vec::new(),
+                nodes,
+                cluster: Arc::new(Inside),
+                bug,
+                implementation: None,
+            });
         }
     };
     let mut kinds = vec![guest(usual.clone())?; scenario.nodes.into()];
@@ -76,5 +82,6 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
         Some(program) => program.cluster_kind(),
         None => Arc::new(Inside),
     };
-    Ok(Kinds { nodes: kinds, cluster, bug, implementation: own.is_empty().then_some(usual) })
+    let roles = scenario.roles.clone();
+    Ok(Kinds { roles, nodes: kinds, cluster, bug, implementation: own.is_empty().then_some(usual) })
 }

@@ -28,7 +28,7 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
     {
         let names = || node.declaration().bugs().iter().map(|(name, _)| name.as_str());
         if names().any(|own| own == name) {
-            return check_effect(name, &node, scenario.nodes).map(|()| None);
+            return check_effect(name, &node, scenario).map(|()| None);
         }
 
         let shown: Vec<String> = names().map(escaped).collect();
@@ -49,13 +49,15 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
 }
 
 /// Fails if the bug of a whole server changes nothing, so that a pass would say nothing about it.
-fn check_effect(name: &str, node: &Implementation, size: u16) -> Result<(), Unavailable> {
+fn check_effect(name: &str, node: &Implementation, scenario: &Scenario) -> Result<(), Unavailable> {
     let bug = IdleChoice::Bug { name: name.to_owned() };
     let is_idle = |version: &Implementation| {
-        version
-            .declaration()
-            .server()
-            .is_some_and(|offer| offer.sizes.contains(&size) && offer.idle_choices.contains(&bug))
+        let Some(offer) = version.declaration().server() else { return false };
+        let roles = scenario.roles.iter().filter_map(|name| offer.role(name.as_str()));
+        let others = roles.filter(|role| !role.votes).count();
+        let has_size =
+            offer.sizes.iter().any(|voters| usize::from(*voters) + others == usize::from(scenario.nodes));
+        has_size && offer.idle_choices.contains(&bug)
     };
     if is_idle(node) && node.previous().is_none_or(is_idle) {
         let message = format!("{bug}\nuse `bugs.{name}` in a template of {}", node.declaration().name());

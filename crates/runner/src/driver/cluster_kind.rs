@@ -64,11 +64,6 @@ pub trait ClusterKind: Send + Sync {
     /// Returns whether a node is up and has a role.
     fn has_role(&self, sim: &Cluster<'_>, node: ProcessId, role: Role) -> bool;
 
-    /// Returns the nodes that have a role of a server's table.
-    fn nodes_of_role(&self, _: &Cluster<'_>, _name: &str) -> Vec<ProcessId> {
-        Vec::new()
-    }
-
     /// Returns the configuration in force.
     fn in_force<'a>(&self, sim: &'a Cluster<'_>) -> Cow<'a, Members>;
 

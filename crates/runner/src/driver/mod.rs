@@ -336,6 +336,8 @@ impl<'s> Driver<'s> {
 /// The kind of a cluster and of each of its nodes, resolved once before a run.
 #[derive(Clone)]
 pub struct Kinds {
+    /// The role of each node, if they have roles.
+    pub(crate) roles: Vec<Name>,
     pub(crate) nodes: Vec<Arc<dyn NodeKind>>,
     pub(crate) cluster: Arc<dyn ClusterKind>,
     pub(crate) bug: OptionalBug,

@@ -70,6 +70,7 @@ fn run(steps: &str, end: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
     let scenario =
         Scenario::parse("kinds.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     let kinds = Kinds {
+        roles: Vec::new(),
         implementation: None,
         nodes: vec![Arc::new(InServer::Builtin), Arc::new(InServer::Builtin), Arc::new(OnlyLog)],
         cluster: Arc::new(build::Inside),

@@ -3,7 +3,7 @@
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::operator::{knowledge, layout, poll, reachable};
+use super::operator::{knowledge, layout, poll, reachable, supervise};
 use crate::server::ConnectedServer;
 use crate::task::Reply;
 use seaworthy_runner::Evaluator;
@@ -44,6 +44,7 @@ pub(super) fn poll_until(
     let interval = server.heartbeat().max(Span::from_nanos(1));
     while !is_over(&driver.evaluator()) && driver.sim.now() < deadline {
         driver.advance(interval.min(deadline.since(driver.sim.now())))?;
+        supervise(driver)?;
         find_leaders(driver, server)?;
     }
     Ok(())

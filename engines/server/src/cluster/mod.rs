@@ -51,6 +51,14 @@ fn leaders(sim: &Cluster<'_>) -> Vec<ProcessId> {
     claimants.copied().filter(|node| sim.is_up(*node)).collect()
 }
 
+/// Returns whether a target has only numbers and roles.
+fn is_fixed(target: &Target) -> bool {
+    match target {
+        Target::List(items) => items.iter().all(is_fixed),
+        other => matches!(other, Target::Node(_) | Target::Role { .. }),
+    }
+}
+
 impl ClusterKind for ThroughClients {
     fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig> {
         let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
@@ -76,7 +84,7 @@ impl ClusterKind for ThroughClients {
     /// An old version may not read newer data, so a first `restart_with` decides how the nodes begin.
     fn restart_before_start<'a>(&self, first: &'a Step) -> Option<&'a RestartWith> {
         let Step::RestartWith(restart) = first else { return None };
-        (restart.nodes == Target::All || restart.nodes.literal().is_some()).then_some(restart)
+        (restart.nodes == Target::All || is_fixed(&restart.nodes)).then_some(restart)
     }
 
     fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
@@ -118,10 +126,6 @@ impl ClusterKind for ThroughClients {
     fn has_role(&self, sim: &Cluster<'_>, node: ProcessId, role: Role) -> bool {
         let own = if self.leads(sim, node) { Role::Leader } else { Role::Follower };
         sim.is_up(node) && self.in_force(sim).is_voter(node) && own == role
-    }
-
-    fn nodes_of_role(&self, sim: &Cluster<'_>, name: &str) -> Vec<ProcessId> {
-        known(sim).map(|known| known.layout.nodes(|node| node.role.name == name)).unwrap_or_default()
     }
 
     /// The members of a role that does not vote count as learners.

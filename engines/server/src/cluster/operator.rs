@@ -30,11 +30,14 @@ pub(super) fn layout(driver: &mut Driver<'_>) -> Layout {
 
 /// Starts the members again that have exited as their roles allow, as a supervisor would.
 pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    // These starts are no effect of the current step.
+    let result = driver.result;
     for process in core::mem::take(&mut knowledge(driver).supervised_exits).into_keys() {
         if knowledge(driver).standings[process.index()].may_be_member() {
             driver.inject(&Fault::Restart { process })?;
         }
     }
+    driver.result = result;
     Ok(())
 }
 

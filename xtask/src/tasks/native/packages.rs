@@ -13,11 +13,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The directories of `examples/native`, the slowest server last.
-pub(super) const SERVERS: [&str; 10] =
-    ["etcd", "nats", "dqlite", "ovsdb", "restate", "openraft", "hiqlite", "vault", "jraft", "kafka"];
+pub(super) const SERVERS: [&str; 11] = [
+    "etcd",
+    "nats",
+    "dqlite",
+    "ovsdb",
+    "restate",
+    "openraft",
+    "hiqlite",
+    "vault",
+    "seaweedfs",
+    "jraft",
+    "kafka",
+];
 
 const RESTATE: &str = "@restatedev/restate-server-linux-x64@1.8.1";
 const VAULT: &str = "vault=2.0.1";
+const SEAWEEDFS: &str = "seaweedfs=4.18";
 const OVS: &str = "openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1";
 const JRAFT_VERSION: &str = "1.4.0";
 
@@ -48,6 +60,7 @@ pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
         "restate" => (restate(job)?.join("package/bin/restate-server"), FoundBy::SearchPath),
         "ovsdb" => (debian(job, OVS)?, FoundBy::Variable("OVS")),
         "vault" => (tools::conda_programs(job, VAULT)?, FoundBy::Variable("VAULT")),
+        "seaweedfs" => (tools::conda_programs(job, SEAWEEDFS)?, FoundBy::Variable("SEAWEEDFS")),
         "kafka" => (kafka(job)?, FoundBy::Variable("KAFKA_LIBS")),
         "jraft" => (jraft(job)?, FoundBy::Variable("JRAFT")),
         "hiqlite" => (hiqlite(job)?, FoundBy::Variable("HIQLITE")),

@@ -86,7 +86,7 @@ impl Site {
 /// Returns the seeds with `cpuid` trapped, and those with it patched. They do not overlap, because a
 /// processor that cannot trap it would do the same work twice.
 fn seeds(job: &Job, server: &str) -> [Range<u64>; 2] {
-    let is_slow = matches!(server, "kafka" | "vault");
+    let is_slow = matches!(server, "kafka" | "vault" | "seaweedfs");
     let trapped = job.size.pick(if is_slow { [2, 2, 10] } else { [2, 4, 50] });
     let trapped = job.options.seeds.unwrap_or(trapped);
     let patched = job.size.pick(if is_slow { [1, 1, 10] } else { [1, 2, 10] }).min(trapped);

@@ -93,7 +93,8 @@ impl Evaluator<'_> {
             }
             Target::Random => vec![*draws.ok_or_else(not_allowed)?.pick(&all().collect::<Vec<_>>())],
             Target::Role { name, ordinal } => {
-                let nodes = self.kinds.cluster.nodes_of_role(self.sim, name.as_str());
+                let nodes =
+                    Vec::from_iter(all().filter(|node| self.kinds.roles.get(node.index()) == Some(name)));
                 let found = nodes.get(usize::from(ordinal.unwrap_or(0))).copied();
                 let node = found.ok_or_else(|| PredicateError::NoRole(target.clone()))?;
                 if ordinal.is_some() { vec![node] } else { nodes }

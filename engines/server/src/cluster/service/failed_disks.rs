@@ -25,9 +25,12 @@ impl Service<'_, '_> {
         within: Span,
     ) -> Result<(), Halt> {
         for node in failed.iter().copied() {
+            // A node that serves no clients gets its work from one that does.
+            let through = if self.nodes.contains(&node) { Some(&node) } else { self.candidates.first() };
+            let Some(through) = through.copied() else { continue };
             for ask in [Self::read_from_failed, Self::write_through_failed] {
-                if self.driver.sim.is_up(node) && self.nodes.contains(&node) {
-                    ignore_outage(ask(self, node))?;
+                if self.driver.sim.is_up(node) {
+                    ignore_outage(ask(self, through))?;
                 }
             }
         }

@@ -57,6 +57,9 @@ const TASKS_MIN: u64 = 8;
 const PATIENCE_TIMEOUTS: u64 = 30;
 const PATIENCE_MIN: Span = Span::from_secs(60);
 
+/// How long a node that serves no clients must run after a restart. No call shows that it has recovered.
+const UPTIME_MIN: Span = Span::from_secs(5);
+
 /// The longest back-off of a client. That of gRPC ends at 144 s.
 const BACK_OFF_MAX: Span = Span::from_secs(150);
 
@@ -370,10 +373,10 @@ impl<'r, 's> Service<'r, 's> {
     /// Sees whether a node works that serves no clients.
     fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         self.last_operation = None;
-        // A supervisor may have started it just now, and it may end after every start.
-        let known = knowledge(self.driver);
-        if known.layout[node].role.may_exit || known.standings[node.index()] == Standing::Joining {
-            self.driver.advance(self.server.election_timeout_max())?;
+        if let Some(start) = knowledge(self.driver).restarted.get(&node).copied() {
+            let uptime = self.driver.sim.now().since(start);
+            let rest = Span::from_nanos(UPTIME_MIN.nanos().saturating_sub(uptime.nanos()));
+            self.driver.await_state(rest, &|sim| !sim.is_up(node))?;
         }
         self.ping_without_read(node, "it does not keep running".into())
     }

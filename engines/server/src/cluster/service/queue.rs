@@ -65,7 +65,9 @@ impl Service<'_, '_> {
 
     /// Waits for the missing messages. Returns why some of them could still come, if they could.
     fn await_messages(&mut self, probe: &Probe) -> Result<Option<&'static str>, Outage> {
-        self.take_all()?;
+        if !self.take_all()? {
+            self.driver.warn("the queue never became empty: removed messages kept coming again".into());
+        }
         for _ in 0..WAITS_MAX {
             if !self.lacks_messages() {
                 return Ok(None);

@@ -15,6 +15,8 @@ const READS_PER_PROBE: u32 = 8;
 /// The most different queries that the operator asks again at the end.
 const QUERIES_MAX: usize = 32;
 
+const LAGGING_PROXY: &str = "stale reads through a node that does not vote cannot show a lost write";
+
 impl Service<'_, '_> {
     /// Reads everything from one node, waits for the others, and compares the replicas. It also reads
     /// everything from each other node that serves reads, unless the state of that node was compared.
@@ -34,10 +36,11 @@ impl Service<'_, '_> {
         }
 
         for node in others.into_iter().filter(|node| *node != first) {
-            if let Attempt::Failed(_) = self.read_all(node)?
-                && !has_states
-            {
-                self.driver.warn(Caveat::NO_STATE.into());
+            if let Attempt::Failed(_) = self.read_all(node)? {
+                let is_replica = self.replicas.contains(&node);
+                let refusal =
+                    format!("node {node} has refused the last reads, although its role serves clients");
+                self.driver.warn(if is_replica { Caveat::NO_STATE.into() } else { refusal });
             }
         }
         Ok(())
@@ -114,17 +117,24 @@ impl Service<'_, '_> {
             return Ok(Attempt::Failed(refusal));
         }
 
+        // A proxy may pass the next read to a replica that has not caught up.
+        let may_lag = self.server.has_stale_reads && !knowledge(self.driver).layout[node].role.votes;
+        if may_lag {
+            self.driver.warn(LAGGING_PROXY.into());
+        }
+        let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
+
         let mut reads = if is_log {
-            vec![Job::Read { positions: Vec::new(), is_complete: true }]
+            vec![Job::Read { positions: self.positions(), is_complete: !may_lag }]
         } else {
             let keys = knowledge(self.driver).keys.clone().into_iter();
-            keys.map(|(key, name)| on_key(key, name, Action::Get, ReadKind::Log)).collect()
+            keys.map(|(key, name)| on_key(key, name, Action::Get, kind)).collect()
         };
         if knowledge(self.driver).tallies.has(ClientOperation::Transact) {
             reads.push(Job::Transact(Job::read_of_transaction_keys()));
         }
         let queries = knowledge(self.driver).queries.iter().take(QUERIES_MAX).cloned();
-        reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), ReadKind::Log)));
+        reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), kind)));
 
         for job in &reads {
             if let Attempt::Failed(refusal) = self.read(job, node)? {
