@@ -329,17 +329,15 @@ class _Workers:
                 connection = self.take(node, is_for_watch=task["operation"] in WATCHES)
             elif (connection := self.take_holder(node, task["value"])) is None:
                 return {"result": "no_effect", "error": "no free connection holds the message"}, None
-        except MISTAKES:
-            raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
+            _raise_mistake(error)
             return _failure("unconnected", error), None
 
         try:
             _watchdog.limit(_current.deadline, succeeds=task["operation"] == "watch_from")
             result = {"result": "ok", **_execute(connection, task)}
-        except MISTAKES:
-            raise
         except Exception as error:  # noqa: BLE001 - Each library has its own.
+            _raise_mistake(error)
             result = _failure("no_effect" if isinstance(error, NoEffect) else "unknown", error)
         return result, connection
 
@@ -384,6 +382,17 @@ def _deadline(task: Json) -> float:
     return time.monotonic() + int(task["timeout_ms"]) / 1000
 
 
+def _raise_mistake(error: Exception) -> None:
+    """Raises an error again if it shows that the client is wrong. An installed package may also fail on a bad answer."""
+    trace = error.__traceback__
+    while trace and trace.tb_next:
+        trace = trace.tb_next
+    path = trace.tb_frame.f_code.co_filename if trace else __file__
+    is_of_package = "-packages/" in path and path != __file__
+    if isinstance(error, (ImportError, SyntaxError) if is_of_package else MISTAKES):
+        raise error
+
+
 def _failure(result: str, error: Exception) -> Json:
     return {"result": result, "error": f"{type(error).__name__}: {error}"}
 
@@ -392,9 +401,8 @@ def _close(connection: Any) -> None:
     try:
         if hasattr(connection, "close"):
             connection.close()
-    except MISTAKES:
-        raise
     except Exception as error:  # noqa: BLE001 - The connection has failed already.
+        _raise_mistake(error)
         print(f"close: {error}")
 
 

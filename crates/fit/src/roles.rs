@@ -1,7 +1,9 @@
 //! Gives the nodes of a scenario the roles of a server, and finds roles that the server does not have.
 
 use seaworthy_node::{Declaration, NodeRole};
-use seaworthy_scenario::{Scenario, Step, Target};
+use seaworthy_scenario::{NODES_MAX, Scenario, Step, Target};
+
+const REMEDY: &str = "change `roles` and `nodes` in the scenario to suit the table";
 
 fn roles_of(node: &Declaration) -> &[NodeRole] {
     node.server().map_or(&[], |offer| &offer.roles)
@@ -27,12 +29,12 @@ pub fn wrong_roles(scenario: &Scenario, node: &Declaration) -> Option<String> {
         return (!scenario.roles.is_empty()).then(|| "has no roles".into());
     }
     if scenario.roles.len() != usize::from(scenario.nodes) {
-        return Some("has roles, so the scenario must give each node one in `roles`".into());
+        return Some(format!("needs a role for each node: {REMEDY}"));
     }
 
     let names = Vec::from_iter(roles.iter().map(|role| role.name.as_str()));
     if let Some(unknown) = scenario.roles.iter().find(|role| !names.contains(&role.as_str())) {
-        return Some(format!("has no role `{unknown}`: its roles are {}", names.join(", ")));
+        return Some(format!("has no role `{unknown}`: its roles are {}; {REMEDY}", names.join(", ")));
     }
 
     let is_listed = |number| scenario.members.as_ref().is_none_or(|it| it.voters.contains(&number));
@@ -40,25 +42,23 @@ pub fn wrong_roles(scenario: &Scenario, node: &Declaration) -> Option<String> {
         let mut own = (0..).zip(&scenario.roles).filter(|(_, name)| name.as_str() == role.name);
         own.any(|(number, _)| !role.votes || is_listed(number))
     };
-    let missing = roles.iter().find(|role| !has_founder(role))?;
-    Some(format!("needs a founder with the role `{}`", missing.name))
+    if let Some(missing) = roles.iter().find(|role| !has_founder(role)) {
+        return Some(format!("needs a founder with the role `{}`: {REMEDY}", missing.name));
+    }
+
+    // A file without `roles` was read before its targets could be checked.
+    if scenario.nodes > NODES_MAX || scenario.has_step(&names_role) {
+        let problems = scenario.clone().with_valid_labels().check().err()?;
+        return Some(format!("cannot run this with its roles: {}", problems.first()?));
+    }
+    None
 }
 
-/// Returns why a written scenario does not suit the roles of a node.
+/// Returns why a scenario with roles is skipped for a node without any. A role that is only misspelt must not
+/// lead to a skip, so a run refuses all other mistakes.
 pub(crate) fn reason_to_skip(scenario: &Scenario, node: &Declaration) -> Option<String> {
-    if roles_of(node).is_empty() && scenario.roles.is_empty() {
-        return scenario.has_step(&names_role).then(|| format!("{} has no roles", node.name()));
-    }
-
-    let mut whole = scenario.clone();
-    assign_roles(&mut whole, node, &NodeRole::usual_count);
-    if let Some(why) = wrong_roles(&whole, node) {
-        return Some(format!("{} {why}", node.name()));
-    }
-
-    // Only now can the roles in its targets be checked.
-    let problems = whole.with_valid_labels().check().err()?;
-    Some(format!("with the roles of {}, {}", node.name(), problems.first()?.replace('\n', "; ")))
+    let needs_roles = || !scenario.roles.is_empty() || scenario.has_step(&names_role);
+    (roles_of(node).is_empty() && needs_roles()).then(|| format!("{} has no roles", node.name()))
 }
 
 fn names_role(step: &Step) -> bool {

@@ -131,8 +131,11 @@ fn check_host(host: &str, index: u16) -> Result<(), String> {
     };
     let has_letter = host.contains(|c: char| c.is_ascii_alphabetic());
     if host.len() > HOST_MAX || !has_letter || !host.split('.').all(is_label) {
-        let expected = format!("at most {HOST_MAX} letters, digits, `-`, `_` and `.`, such as db-0.cluster");
-        return Err(format!("`{}` is no host name: expected {expected}", short(host)));
+        return Err(format!(
+            "`{}` is no host name: expected a name such as db-0.cluster, and no address\n\
+             it has at most {HOST_MAX} characters: words of letters, digits, `-` and `_`, with dots between",
+            short(host)
+        ));
     }
 
     // Every machine also has the name `node` with its number.

@@ -113,14 +113,17 @@ fn a_client_imports_a_library_from_its_virtual_environment_and_outlasts_a_call_t
     let python = fs::canonicalize("/usr/bin/python3").unwrap();
     let packages = format!("venv/lib/{}/site-packages", python.file_name().unwrap().to_str().unwrap());
     let template = |name: &str| fs::read_to_string(root().join("templates/server").join(name)).unwrap();
-    let blocking = "if key == 'stuck': __import__('time').sleep(9999)\n        # An exception means";
+    let blocking = "if key == 'stuck': __import__('time').sleep(9999)\n        \
+                    if key == 'odd': __import__('strict').parse()\n        # An exception means";
 
     let [one, other] = ["venv-here", "venv-elsewhere"].map(|name| {
         let project = Project::new(name, keys);
         project.write(&format!("{packages}/seaworthy_client.py"), &template("seaworthy_client.py"));
+        project.write(&format!("{packages}/strict.py"), "def parse(): assert False");
         project.write("client.py", &template("client.py").replace("# An exception means", blocking));
         project.write_scenario(
             r#""steps": [{ "call": { "put": { "key": "stuck", "value": "1" }, "expect": "timeout" } },
+                { "call": { "put": { "key": "odd", "value": "1" }, "expect": "timeout" } },
                 { "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }]"#,
         );
         digest(&project, 1, true)

@@ -45,7 +45,7 @@ fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
         [("steps", "correct", STEPS), ("timeout", "timeout", STEPS), ("work", "correct", WORKLOAD)]
     {
         let output = broker(name, mode, fields).ends("run story.json --seed 1", 0, &["PASS"]);
-        assert!(!output.contains("messages are missing"), "{output}");
+        assert!(!output.contains("messages are missing") && !output.contains("linearizability"), "{output}");
     }
 }
 

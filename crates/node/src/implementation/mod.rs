@@ -112,7 +112,7 @@ impl Implementation {
         }
         if let Some((new, old)) = new.server().zip(old.server()) {
             let mut names = new.roles.iter().chain(&old.roles).map(|role| role.name.as_str());
-            if let Some(name) = names.find(|name| new.role(name).and(old.role(name)).is_none()) {
+            if let Some(name) = names.find(|name| new.role(name).is_none() || old.role(name).is_none()) {
                 return refuse(format!("only one of them has the role `{name}`"));
             }
         }

@@ -96,7 +96,9 @@ pub fn of_clients(scenario: &Scenario, happened: &RunStats, judge: &Judge) -> Ve
     } else if happened.answers == 0 {
         facts.push(CaveatFacts::NoCallServed);
     } else {
-        if happened.operations_judged == 0 && !was_waived {
+        // A queue has its own rules.
+        let is_queue = happened.server.as_ref().is_some_and(|run| run.activity.calls.contains_key("Enqueue"));
+        if happened.operations_judged == 0 && !was_waived && !is_queue {
             facts.push(CaveatFacts::NoCallChecked);
         }
         if workload.is_some_and(|it| it.mix.get > 0 && it.reads.local > 0) {

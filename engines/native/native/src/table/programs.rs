@@ -52,7 +52,7 @@ impl fmt::Display for StartError {
             Self::MissingLibrary { library, key } => write!(
                 f,
                 "this program needs the library {}, which its machine lacks\nadd it to `{key}`: programs \
-                 find the libraries in {NAMED} and {NAMED}/lib",
+                 find the libraries in {NAMED} and {NAMED}/lib, so name the file, or a folder `lib`",
                 escaped(library)
             ),
             Self::OldLibrary { line, key } => write!(
