@@ -11,7 +11,7 @@ function drawEvent() {
     .map(({ property, what, headline }) => `${violationTitle(property)}: ${what.includes("\n") ? headline : what}`)
     .map((text) => element("span", { class: "note broken" }, text));
   if (sooner?.index === record) notes.push(element("span", { class: "note sooner" }, sooner.text));
-  if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "The calls in red are not linearizable."));
+  if (conflicting.has(record)) notes.push(element("span", { class: "note broken" }, "The calls in red show the violation."));
   byId("sentence").replaceChildren(sentenceOf(record), ...notes);
   let shown = record;
   while (shown > 0 && isMinor(shown)) shown--;
