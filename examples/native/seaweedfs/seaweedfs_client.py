@@ -16,6 +16,11 @@ class SeaweedFs:
     def close(self) -> None:
         self.http.close()
 
+    def setup(self) -> None:
+        # The first write creates a volume. The master then holds up all further writes until it has led for 15 s.
+        self.put("setup", "first")
+        self.put("setup", "second")
+
     def put(self, key: str, value: str) -> None:
         status, body = self.http.request("PUT", f"/keys/{quote(key)}?fsync=true", value)
         if status >= 300:
