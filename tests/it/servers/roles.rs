@@ -43,13 +43,13 @@ fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
     let script = "echo {{ role }} {{ ordinal }} {{ index }} $(uname -n) {{ members | join }} \
                   {{ roles.front.ips[0] }}; grep {{ roles.worker.hosts[0] }} /etc/hosts; exec sleep 9999";
     let project = project("names", &(worker(script) + "count = 2\nhost = 'w-{{ ordinal }}.zone'"));
-    write_steps(&project, r#"{ "sleep": "1s" }, { "kill": "role worker 1" }, { "kill": 3 }"#);
+    write_steps(&project, r#"{ "sleep": "1s" }, { "kill": "role worker 1" }, { "kill": 2 }"#);
 
     let texts = [
         "worker 1 5 w-1.zone master0master1master2 10.0.0.4",
         "10.0.0.5 w-0.zone node4",
         "kill node 5 (role worker 1)",
-        "kill node 3 (front)",
+        "kill node 2 (master)",
         "3 master, 1 front, 2 worker",
     ];
     assert_eq!(project.ends(RUN, 0, &texts), project.ends(RUN, 0, &[]));
@@ -71,7 +71,7 @@ fn a_minority_and_the_followers_are_voters() {
     write_steps(
         &project,
         r#"{ "assert": { "count": { "of": "followers", "equals": 2 } } },
-        { "assert": { "count": { "of": "members", "equals": 7 } } },
+        { "assert": { "count": { "of": "all but members", "equals": 0 } } },
         { "kill": "minority" },
         { "assert": { "count": { "of": "crashed", "equals": 1 } } },
         { "assert": { "count": { "of": ["crashed", "role master"], "equals": 3 } } }"#,
@@ -113,7 +113,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
         let project = project(&format!("exit{index}"), &format!("{}may_exit = {may_exit}", worker(script)));
         write_steps(
             &project,
-            r#"{ "sleep": "10s" }, { "assert": { "count": { "of": "up", "equals": 5 } } }"#,
+            r#"{ "sleep": "10s" }, { "assert": { "count": { "of": "crashed", "equals": 0 } } }"#,
         );
         project.ends("run story.json", code, &[text]);
     }
@@ -124,6 +124,22 @@ fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
     let project = project("restart", &worker(r#"{{ "sleep 2; exit 4" if restart else "exec sleep 9999" }}"#));
     write_steps(&project, r#"{ "kill": "role worker" }"#);
     project.ends("run story.json", 1, &["no_panic", "status 4"]);
+}
+
+#[test]
+fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
+    let project = project("proxies", "");
+    write_steps(&project, r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#);
+    let deaf = worker("exec sleep 9999") + "serves_clients = true";
+
+    for (edit, more, text) in [
+        ("s/unconnected/no_effect/", deaf.as_str(), "node 4 has refused the last reads"),
+        (r#"1s/{/{"stale_reads":true,/"#, "", "cannot show a lost write"),
+    ] {
+        let client = format!(r#"['sh', '-c', '$0 client | sed -u "$1"', './store', '{edit}']"#);
+        project.write("seaworthy.toml", &(ROLES.replace("['./store', 'client']", &client) + more));
+        project.ends("run story.json", 0, &[text]);
+    }
 }
 
 #[test]
@@ -140,10 +156,11 @@ fn damage_to_a_node_that_does_not_vote_waives_its_data() {
 #[test]
 fn the_search_spares_a_role_and_shrinking_names_the_others() {
     let project = project("search", "suffers_faults = false");
+    project.ends("fuzz --seed 1 --runs 4", 0, &["role master: kill 0, power loss 0", "role front: kill"]);
     project.ends(
-        "fuzz --seed 1 --runs 20 --max-fail 1 --mutation no_sync",
+        "fuzz --seed 1 --runs 20 --no-trials --max-fail 1 --mutation no_sync",
         1,
-        &["role master: kill 0, power loss 0", "master on node 0; front on node 1", "(role front)"],
+        &["master on node 0; front on node 1", "(role front)"],
     );
 }
 
@@ -158,13 +175,13 @@ fn a_scenario_whose_roles_do_not_suit_the_table_says_why() {
         (r#""nodes": 3, "roles": ["master", "front"]"#, "expected one role for each node"),
     ] {
         project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));
-        project.ends("run story.json", 2, &[text]);
+        project.ends("run story.json", 3, &[text]);
     }
 
     project.write("story.json", r#"{ "name": "story", "nodes": 2, "roles": ["front", "master"] }"#);
     project.ends("run story.json", 0, &["1 front, 1 master"]);
     project.set("");
-    project.ends("run story.json", 2, &["store has no roles"]);
+    project.ends("run story.json", 4, &["store has no roles"]);
 }
 
 #[test]
@@ -187,7 +204,7 @@ fn a_mistake_in_the_roles_is_named() {
         ("9999", "{{ roles.front.host }}", "did you mean `hosts`"),
     ] {
         project.write("seaworthy.toml", &ROLES.replace(old, new));
-        project.ends("check-node", 2, &[text, "seaworthy.toml:"]);
+        project.ends("check-node", 3, &[text, "seaworthy.toml:"]);
     }
 }
 

@@ -346,15 +346,18 @@ pub(crate) fn hit_roles(scenario: &Scenario) -> BTreeSet<(String, String)> {
     let others = "restart resume reconnect disarm release release_writes partition cut join hold set_link \
                   reset_connections";
     let mut hits = BTreeSet::new();
-    for_each_step(&mut scenario.steps.clone(), |step| {
-        let verb = if let Step::Administer(it) = &*step { it.operation.as_str() } else { step.verb() };
-        for target in step.named_targets().iter().filter(|_| others.split(' ').all(|it| it != step.verb())) {
+    let inner = scenario.steps.iter().flat_map(Step::blocks).flatten();
+    for step in
+        scenario.steps.iter().chain(inner).filter(|step| others.split(' ').all(|it| it != step.verb()))
+    {
+        let verb = if let Step::Administer(it) = step { it.operation.as_str() } else { step.verb() };
+        for target in &step.named_targets() {
             let is_hit = |node: &u16| [Target::All, Target::Node(*node)].contains(target);
             for node in (0..scenario.nodes).filter(is_hit) {
                 hits.insert((verb.to_string(), scenario.role_of(node).unwrap().to_string()));
             }
         }
-    });
+    }
     hits
 }
 

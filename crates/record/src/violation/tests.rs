@@ -156,9 +156,9 @@ fn bare_numbers(sentence: &str) -> Vec<String> {
         "node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most", "position",
         "revision",
     ];
-    const AFTER: [&str; 11] = [
-        "bytes", "requests", "voter", "voters", "entries", "reads", "sessions", "times", "events", "steps",
-        "later",
+    const AFTER: [&str; 12] = [
+        "messages", "bytes", "requests", "voter", "voters", "entries", "reads", "sessions", "times",
+        "events", "steps", "later",
     ];
     let words: Vec<&str> =
         sentence.split([' ', ',', ':', ';', '(', ')', '\n']).filter(|word| !word.is_empty()).collect();

@@ -70,7 +70,7 @@ pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, original: &Outcome)
     if is_harsh {
         search.choose_disk(own_journal);
     }
-    search.attempt(roles::name_nodes);
+    search.name_roles();
 }
 
 struct Search<'a> {
@@ -153,6 +153,15 @@ impl Search<'_> {
             self.attempt(|plan| plan.header.storage.journal = own);
         } else if losses.without_journal > 0 {
             self.reducer.disk_trial = disks::try_journal(self.reducer, self.plan);
+        }
+    }
+
+    /// Names the nodes by role. An attempt would keep the steps as they ran, which have numbers again.
+    fn name_roles(&mut self) {
+        let mut named = self.plan.clone();
+        roles::name_nodes(&mut named);
+        if named != *self.plan && self.reducer.fails(&named).is_some() {
+            *self.plan = named;
         }
     }
 

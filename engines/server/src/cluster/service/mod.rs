@@ -353,8 +353,8 @@ impl<'r, 's> Service<'r, 's> {
         })
     }
 
-    /// Asks a node for its state, or whether it leads. If the client can do neither, the node only has to run,
-    /// and the attempt otherwise fails with `error`.
+    /// Asks a node for its state, or whether it leads. If the client can do neither, the node only has to
+    /// run, and the attempt otherwise fails with `error`.
     fn ping_without_read(&mut self, node: ProcessId, error: String) -> Result<Attempt<()>, Outage> {
         if self.server.offer.offers(ClientOperation::State) && self.replicas.contains(&node) {
             return Ok(self.attempt(Job::State, node)?.map(drop));
