@@ -105,6 +105,7 @@ impl ServerObserver {
             Record::OperationFailed { process, error: DiskError::NoSpace, .. } => {
                 self.aim(*process, Kind::FullDisk);
             }
+
             Record::Captioned { kind, text } => self.caption(at, *kind, text),
             Record::Booted { process, .. } => drop(self.run.logs.remove(process)),
             Record::Panicked { process, report, .. } => self.deaths.push((*process, (**report).clone())),

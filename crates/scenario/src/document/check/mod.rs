@@ -45,7 +45,8 @@ impl Checker {
             c.wrong_if(nodes == 0 || nodes > NODES_MAX, || nodes_message(u64::from(nodes)));
         });
         self.under("roles", |c| {
-            let (count, nodes) = (scenario.roles.len(), scenario.nodes);
+            let count = scenario.roles.len();
+            let nodes = scenario.nodes;
             c.wrong_if(count > 0 && count != usize::from(nodes), || {
                 format!("a list of length {count}: expected one role for each node, and `nodes` is {nodes}")
             });
