@@ -14,7 +14,7 @@ os.fsync(os.open("/", os.O_RDONLY))
 lines = os.read(log, 1 << 20).split()
 messages = [line[1:] for line in lines if line[:1] == b"+" and b"-" + line[1:] not in lines]
 # The connection that holds each message, and since when.
-held = {}
+held: dict[bytes, tuple[socket.socket, float]] = {}
 
 
 def store(line):
