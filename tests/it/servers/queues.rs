@@ -75,3 +75,18 @@ fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
     let run = || project.ends("run story.json --seed 1", 1, &["has lost a confirmed message", "--digest"]);
     assert_eq!(run(), run());
 }
+
+#[test]
+fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let project = broker("proxy", "correct", WORKLOAD);
+    let table = r#"[node.store]
+        client = ['sh', '-c', 'python3 -S $0 | sed -u s/unconnected/no_effect/', './client.py']
+        client_folders = ['seaworthy_client.py']
+        roles.broker = { program = './broker.py', arguments = ["correct"], votes = true, serves_clients = true }
+        roles.proxy = { program = 'sleep', arguments = ['9999'], serves_clients = true }"#;
+    project.write("seaworthy.toml", table);
+    project.ends("run story.json --seed 1", 0, &["node 1 has refused the last reads"]);
+}

@@ -129,16 +129,19 @@ fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
 #[test]
 fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
     let project = project("proxies", "");
-    write_steps(&project, r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#);
+    let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;
     let deaf = worker("exec sleep 9999") + "serves_clients = true";
 
-    for (edit, more, text) in [
-        ("s/unconnected/no_effect/", deaf.as_str(), "node 4 has refused the last reads"),
-        (r#"1s/{/{"stale_reads":true,/"#, "", "cannot show a lost write"),
+    for (edit, more, steps, text) in [
+        ("s/unconnected/no_effect/", deaf.as_str(), put, "node 4 has refused the last reads"),
+        ("s/unconnected/no_effect/", deaf.as_str(), "", "node 4 has refused the last reads"),
+        (r#"1s/{/{"stale_reads":true,/"#, "", put, "cannot show a lost write"),
     ] {
+        write_steps(&project, steps);
         let client = format!(r#"['sh', '-c', '$0 client | sed -u "$1"', './store', '{edit}']"#);
         project.write("seaworthy.toml", &(ROLES.replace("['./store', 'client']", &client) + more));
-        project.ends("run story.json", 0, &[text]);
+        let output = project.ends("run story.json", 0, &[text]);
+        assert!(!output.contains("node 3 has refused"), "{output}");
     }
 }
 

@@ -66,6 +66,9 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let has_quorum = has_quorum || written.is_ok();
     let read = written.and_then(|probe| service.read_back(&probe));
     let found = read.and_then(|()| service.find_breach());
+    if let Ok(None) = found {
+        service.warn_of_refusals();
+    }
     let operation = service.last_operation;
 
     let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()

@@ -27,6 +27,7 @@ use super::operator::{
 use crate::client::append;
 use crate::commands::{CommandLog, Occasion};
 use crate::knowledge::{Knowledge, Standing};
+use crate::served::CallKind;
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, Task, bytes};
 use attempt::Attempt;
@@ -34,6 +35,7 @@ use core::ops::ControlFlow::{self, Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
+use sim_core::small_map::SmallSet;
 use sim_core::{Fault, ProcessId, Span, VirtualTime};
 
 /// The key that the operator writes, and its name. No scenario can name it.
@@ -121,6 +123,8 @@ pub(super) struct Service<'r, 's> {
     has_hung: bool,
     /// Whether a task may have left a message with its connection, since the last reset of connections.
     may_hold_message: bool,
+    /// The nodes that have served one of these tasks that reads or pings.
+    readers: SmallSet<ProcessId>,
 }
 
 impl<'r, 's> Service<'r, 's> {
@@ -151,6 +155,7 @@ impl<'r, 's> Service<'r, 's> {
             last_operation: None,
             has_hung: false,
             may_hold_message: false,
+            readers: SmallSet::new(),
         }
     }
 
@@ -253,6 +258,8 @@ impl<'r, 's> Service<'r, 's> {
             *positions = self.positions();
         }
         self.last_operation = Some(job.name().into());
+        let is_read = matches!(job, Job::Ping) || CallKind::of(&job) == Some(CallKind::Read);
+
         let began = self.driver.sim.now();
         let is_hurried = began < self.hurries_until;
         let short = Span::from_nanos(self.server.election_timeout_min().nanos() / HURRIED_PARTS);
@@ -266,6 +273,9 @@ impl<'r, 's> Service<'r, 's> {
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
         self.may_hold_message |= matches!(reply, Reply::Unknown(_));
+        if is_read && reply.error().is_none() {
+            self.readers.insert(node);
+        }
         Ok(reply)
     }
 

@@ -38,12 +38,20 @@ impl Service<'_, '_> {
         for node in others.into_iter().filter(|node| *node != first) {
             if let Attempt::Failed(_) = self.read_all(node)? {
                 let is_replica = self.replicas.contains(&node);
-                let refusal =
-                    format!("node {node} has refused the last reads, although its role serves clients");
-                self.driver.warn(if is_replica { Caveat::NO_STATE.into() } else { refusal });
+                self.driver.warn(if is_replica { Caveat::NO_STATE.into() } else { refusal_caveat(node) });
             }
         }
         Ok(())
+    }
+
+    /// Gives a caveat for each node that has served no read, except for the replicas, which may leave reads
+    /// to their leader. Reading back does not find such a node if the run has no keys, as with a queue.
+    pub(in crate::cluster) fn warn_of_refusals(&mut self) {
+        for node in &self.nodes {
+            if !self.replicas.contains(node) && !self.readers.contains(node) {
+                self.driver.warn(refusal_caveat(*node));
+            }
+        }
     }
 
     /// Lets each node that serves say what each user may do, if the run has users.
@@ -143,4 +151,8 @@ impl Service<'_, '_> {
         }
         Ok(Attempt::Served(()))
     }
+}
+
+fn refusal_caveat(node: ProcessId) -> String {
+    format!("node {node} has refused the last reads, although its role serves clients")
 }
