@@ -229,7 +229,7 @@ impl ServerNode {
 
         let is_asked = self.is_terminating && death.kind == DeathKind::Exit;
         if self.identity().role.may_exit && death.kind == DeathKind::Exit && !is_asked {
-            Self::note_supervised_exit(death, fx);
+            self.note_supervised_exit(death, fx);
         } else if Self::is_forming(fx) && !is_asked {
             Self::warn_of_early_end(death, fx);
         }
@@ -273,12 +273,18 @@ impl ServerNode {
     }
 
     /// Notes an exit after which a supervisor would start the program again.
-    fn note_supervised_exit(death: &Death, fx: Fx<'_, '_>) {
+    fn note_supervised_exit(&self, death: &Death, fx: Fx<'_, '_>) {
         let node = fx.id();
         knowledge(fx).supervised_exits.insert(node, death.message.clone());
         if !Self::has_cluster_served(fx) {
-            Self::note_false_start(death, fx);
+            return Self::note_false_start(death, fx);
         }
+
+        // The exit may have a good reason, but the node may also end again and again.
+        let role = &self.identity().role.name;
+        let why = escaped(&death.message);
+        let warning = format!("a node of the role {role} ended by itself, as `may_exit` allows: {why}");
+        fx.notebook::<Notebook>().warnings.insert(warning);
     }
 
     fn note_false_start(death: &Death, fx: Fx<'_, '_>) {
