@@ -115,7 +115,9 @@ impl Duties {
         if command_log(fx).open_setups.contains_key(&id) {
             self.continue_setup(node, due, fx);
         }
-        self.plan(&Occasion::AfterStart, 0, node, due);
+        if !self.plan(&Occasion::AfterStart, 0, node, due) {
+            command_log(fx).ready.insert(id);
+        }
     }
 
     /// Notes that the server gets SIGTERM.

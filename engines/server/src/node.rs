@@ -135,6 +135,7 @@ impl ServerNode {
 
         let node = fx.id();
         page::<NewDisks>(fx).0.insert(node, is_new_disk);
+        command_log(fx).ready.remove(&node);
         let obstacles = &mut command_log(fx).obstacles;
         obstacles.remove(&node);
         if let Some(output) = &launch.awaited {

@@ -127,6 +127,24 @@ fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
 }
 
 #[test]
+fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
+    let project = project("after-start", "");
+    write_steps(&project, r#"{ "kill": "role worker" }"#);
+    let slow = "echo >>/attempts; test $(wc -l </attempts) = 12";
+
+    for (after_restart, has_caveat) in [("false", true), ("sleep 9999", true), (slow, false)] {
+        let script = format!(r#"{{{{ "{after_restart}" if restart else "true" }}}}"#);
+        let worker = worker("exec sleep 9999");
+        let operator = format!("operator.after_start = [['sh', '-c', '{script}']]");
+        project.write("seaworthy.toml", &format!("{ROLES}{worker}{operator}"));
+
+        let output = project.ends("run story.json --seed 1", 0, &[]);
+        assert_eq!(output.contains("on node 4, command 1 of `after_start`"), has_caveat, "{output}");
+        assert_eq!(output, project.ends("run story.json --seed 1", 0, &[]));
+    }
+}
+
+#[test]
 fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;

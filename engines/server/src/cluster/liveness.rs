@@ -4,10 +4,10 @@
 //!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
-use super::damage;
 use super::health::may_have_faults;
 use super::operator::{knowledge, layout, page, with_obstacle};
 use super::service::{Breach, Outage, Service, doubt_outage, patience};
+use super::{after_start, damage};
 use crate::commands::CommandLog;
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
@@ -57,7 +57,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let layout = layout(driver);
     let has_quorum = layout.voters(&serving).len() * 2 > layout.voters(&members).len();
-    let mut service = Service::new(driver, server, serving, within);
+    let mut service = Service::new(driver, server, serving.clone(), within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
         service.driver.note_recovery();
@@ -68,6 +68,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let found = read.and_then(|()| service.find_breach());
     if let Ok(None) = found {
         service.warn_of_refusals();
+        after_start::warn_of_failures(service.driver, server, serving)?;
     }
     let operation = service.last_operation;
 

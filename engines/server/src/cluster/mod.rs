@@ -4,6 +4,7 @@
 //! (`operator.rs`) or through a fault.
 
 mod administration;
+mod after_start;
 mod damage;
 mod health;
 mod leaders;

@@ -5,19 +5,17 @@
 //!
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
+use super::after_start;
 use super::health::begins_healthy;
-use super::operator::{doubt, knowledge, known, layout, page, start_invariants, supervise, with_obstacle};
+use super::operator::{knowledge, known, layout, page, start_invariants, with_obstacle};
 use super::service::{Outage, Service, doubt_outage, patience};
 use crate::commands::{CommandLog, Obstacle, Occasion, OpenSetup};
 use crate::knowledge::Standing;
 use crate::node::Forming;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_runner::Cluster;
-use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
-use seaworthy_text::escaped;
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
@@ -65,9 +63,8 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         let must_serve = starting.len() == founders.len() && begins_healthy(&driver.scenario, server);
         await_first_write(driver, server, starting.clone(), must_serve)?;
 
-        starting.retain(|node| server.server.has_command_on(&layout[*node], &Occasion::AfterStart));
-        if must_serve && !starting.is_empty() {
-            await_commands(driver, server, &starting)?;
+        if must_serve {
+            after_start::require(driver, server, starting)?;
         }
     }
     if !server.invariants.is_empty() {
@@ -96,35 +93,6 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
             log.open_setups.insert(node, OpenSetup { count: 0, obstacle });
         }
     }
-}
-
-/// Waits until `after_start` has succeeded on all these nodes. Their server may serve before that.
-fn await_commands(
-    driver: &mut Driver<'_>,
-    server: &ConnectedServer,
-    nodes: &[ProcessId],
-) -> Result<(), Halt> {
-    let late_node = |sim: &Cluster<'_>| {
-        let log = sim.notebook::<Notebook>()?.page::<CommandLog>()?;
-        nodes.iter().copied().find(|node| !log.ready.contains(node))
-    };
-    let within = patience(driver, server);
-    let deadline = driver.sim.now().after(within);
-    let has_exit = |sim: &Cluster<'_>| known(sim).is_some_and(|known| !known.supervised_exits.is_empty());
-    while late_node(&driver.sim).is_some() && driver.sim.now() < deadline {
-        supervise(driver)?;
-        driver.await_state(deadline.since(driver.sim.now()), &|sim| {
-            late_node(sim).is_none() || has_exit(sim)
-        })?;
-        if has_exit(&driver.sim) {
-            driver.advance(server.election_timeout_min())?;
-        }
-    }
-
-    let Some(node) = late_node(&driver.sim) else { return Ok(()) };
-    let why = with_obstacle(driver, "the table's `after_start` has not succeeded".into());
-    doubt(driver, node, why.clone());
-    Err(driver.impossible(escaped(&why)))
 }
 
 /// Gives the clients the workload of this run, and starts it unless a step must do that.

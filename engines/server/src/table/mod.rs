@@ -79,7 +79,7 @@ impl ServerTable {
         if self.roles.is_empty() { core::slice::from_ref(self) } else { &self.roles }
     }
 
-    /// Returns the position among those of the first role that votes.
+    /// Returns the index of the first role that votes, in [`Self::node_tables`].
     #[must_use]
     pub fn main_role(&self) -> usize {
         self.roles.iter().position(|table| table.role.votes).unwrap_or(0)
