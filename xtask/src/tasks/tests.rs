@@ -7,6 +7,20 @@ use crate::options::Size;
 use crate::tools;
 use anyhow::Result;
 
+/// The further Debian packages that bring libraries at night, each after one of its files. Slurm is not among
+/// them, because its task runs alone.
+const PACKAGES_OF_THE_NIGHT: [(&str, &str); 9] = [
+    ("/usr/bin/c++", "g++"),
+    ("/usr/bin/ip", "iproute2"),
+    ("/usr/bin/javac", "default-jdk-headless"),
+    ("/usr/bin/man", "man-db"),
+    ("/usr/bin/mvn", "maven"),
+    ("/usr/bin/python3-config", "python3-dev"),
+    ("/usr/include/rocksdb/c.h", "librocksdb-dev"),
+    ("/usr/include/sqlite3.h", "libsqlite3-dev"),
+    ("/usr/lib/x86_64-linux-gnu/libuv.so.1", "libuv1"),
+];
+
 pub(crate) fn run(job: &Job) -> Result<()> {
     // Tests skip themselves without these.
     tools::program(job, "python3", "python3")?;
@@ -16,7 +30,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         tools::program(job, "tshark", "tshark")?;
     }
     if job.options.install {
-        install_packages_of_the_gate(job);
+        install_packages_of_other_tasks(job);
     }
 
     let mut command = job.command("cargo", &builds::readme_command("test")?);
@@ -36,12 +50,18 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(&mut command).map(drop)
 }
 
-/// Installs the Debian packages that the other tasks of the gate would install during the tests. That changes
+/// Installs the Debian packages that other tasks would install during native runs. That changes
 /// `/etc/ld.so.cache`, and a native run has no verdict if a file that it reads has changed.
-fn install_packages_of_the_gate(job: &Job) {
+fn install_packages_of_other_tasks(job: &Job) {
     // The task that needs a missing tool reports it.
     for (name, package) in [("protoc", "protobuf-compiler"), ("node", "nodejs"), ("npm", "npm")] {
         drop(tools::program(job, name, package));
     }
     drop(super::pages::chromium(job));
+
+    if job.size >= Size::Night && cfg!(all(target_os = "linux", target_arch = "x86_64")) {
+        for (path, package) in PACKAGES_OF_THE_NIGHT {
+            drop(tools::file(job, path, package));
+        }
+    }
 }
