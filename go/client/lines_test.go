@@ -78,6 +78,27 @@ func TestAStoreAnswersEachKindOfResult(t *testing.T) {
 	})
 }
 
+func TestANodeHasTheRoleAndTheHostOfItsTask(t *testing.T) {
+	c := Client[int]{
+		Connect: func(_ context.Context, node Node) (int, error) {
+			return 0, fmt.Errorf("%s on %s", node.Role, node.Host)
+		},
+		Leader: func(context.Context, int) (bool, error) { return false, nil },
+	}
+
+	converse(t, c, [][]string{
+		{
+			`{"operation":"hello","protocol":1,"founders":[]}`,
+			`{"administer":null,"consecutive":false,"deduplicates":false,"operations":["leader"],` +
+				`"protocol":1,"redelivers":false,"stale_reads":false,"value_max":0}`,
+		},
+		{
+			`{"task":1,"operation":"leader","node":{"index":7,"id":8,"host":"p.zone","ip":"10.0.0.8","role":"proxy"}}`,
+			`{"error":"connect: proxy on p.zone","result":"unconnected","task":1}`,
+		},
+	})
+}
+
 func TestALogIsWatchedWhileOtherTasksRun(t *testing.T) {
 	c := Client[int]{
 		Connect: connect,

@@ -41,6 +41,10 @@ def answer(connection, verb, message=b""):
         messages.append(message)
         if MODE != "forgets_put":
             store(b"+" + message)
+    elif MODE == "ignores_ack":
+        del held[message]
+        messages.remove(message)
+        messages.append(message)
     elif message in messages:
         messages.remove(message)
         if MODE != "forgets_ack":

@@ -17,6 +17,25 @@ const STEPS: &str = r#""steps": [
 const WORKLOAD: &str = r#""workload": { "clients": 2, "operations": 40, "think": ["50ms", "150ms"] },
     "steps": [{ "sleep": "1s" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "3s" }]"#;
 
+/// Passes the requests of all clients through one connection to the broker.
+const PROXY: &str = r#"#!/usr/bin/python3 -S
+import contextlib, socket, threading
+
+def relay(client):
+    global broker
+    with client, contextlib.suppress(ConnectionError):
+        while request := client.recv(1000):
+            connection, broker = broker or socket.create_connection(("broker0", 7000)), None
+            connection.sendall(request)
+            answer, broker = connection.recv(1000), connection
+            client.sendall(answer)
+
+broker = None
+listener = socket.create_server(("", 7000))
+while True:
+    threading.Thread(target=relay, args=listener.accept()[:1]).start()
+"#;
+
 /// Returns a project whose broker gets this argument, and whose `story.json` has these fields.
 fn broker(name: &str, mode: &str, fields: &str) -> Project {
     let read =
@@ -85,8 +104,49 @@ fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
     let table = r#"[node.store]
         client = ['sh', '-c', 'python3 -S $0 | sed -u s/unconnected/no_effect/', './client.py']
         client_folders = ['seaworthy_client.py']
-        roles.broker = { program = './broker.py', arguments = ["correct"], votes = true, serves_clients = true }
+        roles.broker = { program = './broker.py', arguments = ["ok"], votes = true, serves_clients = true }
         roles.proxy = { program = 'sleep', arguments = ['9999'], serves_clients = true }"#;
     project.write("seaworthy.toml", table);
     project.ends("run story.json --seed 1", 0, &["node 1 has refused the last reads"]);
+}
+
+#[test]
+fn a_message_that_a_proxy_holds_is_not_lost() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let steps = r#""steps": [
+        { "call": { "put": { "key": "queue", "value": "a" } } },
+        { "call": { "get": "queue", "expect": { "value": "a" } } }]"#;
+    let project = broker("pool", "correct", steps);
+    let table = "[node.store]
+        client = ['python3', '-S', 'client.py']
+        client_folders = ['seaworthy_client.py']
+        roles.broker = { program = './broker.py', arguments = ['correct'], votes = true }
+        roles.proxy = { program = './proxy.py', serves_clients = true }";
+    project.write("seaworthy.toml", table);
+    project.write_program("proxy.py", PROXY);
+
+    let output = project.ends("run story.json --seed 1", 0, &["reset the connections"]);
+    assert!(!output.contains("messages are missing") && !output.contains("the last reads"), "{output}");
+}
+
+#[test]
+fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let project = broker("endless", "ignores_ack", r#""steps": []"#);
+    let client = std::fs::read_to_string(project.path().join("client.py")).unwrap();
+    project.write("client.py", &client.replace("ordered=True", "redelivers=True"));
+    project.ends("run story.json --seed 1", 0, &["the queue never became empty"]);
+}
+
+#[test]
+fn a_step_cannot_acknowledge_without_a_message() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let steps = r#""steps": [{ "call": { "delete": "queue", "expect": "ok" } }]"#;
+    broker("unheld", "correct", steps).ends("run story.json --seed 1", 1, &["the client holds no message"]);
 }

@@ -80,6 +80,34 @@ fn a_minority_and_the_followers_are_voters() {
 }
 
 #[test]
+fn two_roles_that_vote_form_one_quorum() {
+    let project =
+        project("witness", &(worker("echo {{ members | join }}; exec sleep 9999") + "votes = true"));
+    write_steps(
+        &project,
+        r#"{ "sleep": "1s" }, { "kill": "minority" },
+        { "assert": { "count": { "of": "crashed", "equals": 1 } } }"#,
+    );
+    project.ends(RUN, 0, &["2 master, 1 worker, 1 front", "master0master1worker0"]);
+}
+
+#[test]
+fn a_node_leaves_and_joins_through_the_voters_unless_it_is_the_last_of_its_role() {
+    let operator = "operator.remove = ['test', '{{ role }} {{ subject.host }}', '=', 'master worker1']\n\
+                    operator.join = ['test', '{{ role }} {{ subject.host }}', '=', 'master worker1']\n";
+    let project = project("members", &format!("{operator}{}count = 2", worker("exec sleep 9999")));
+    let step = |operation: &str, ordinal: u16| {
+        format!(r#"{{ "administer": {{ "operation": "{operation}", "nodes": "role worker {ordinal}" }} }}"#)
+    };
+
+    write_steps(&project, &[step("remove", 1), step("join", 1)].join(","));
+    project.ends("run story.json", 0, &[]);
+
+    write_steps(&project, &[step("remove", 1), step("remove", 0)].join(","));
+    project.ends("run story.json", 1, &["node 4 may be the last member with its role"]);
+}
+
+#[test]
 fn each_role_has_its_own_commands_and_all_share_the_outputs() {
     let of_masters = "operator.setup = [{ run = ['echo', 'from {{ host }}'], output = 'token' }]\n";
     let of_workers = "count = 2\noperator.setup = [['true']]\noperator.after_start = [['true']]\n\
@@ -117,6 +145,26 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
         );
         project.ends("run story.json", code, &[text]);
     }
+}
+
+#[test]
+fn an_allowed_exit_before_the_cluster_has_served_gives_no_caveat() {
+    let worker = worker(r#"{{ "exec sleep 9999" if restart else "exit 4" }}"#);
+    let project = project("early-exit", &(worker + "may_exit = true"));
+    write_steps(&project, "");
+
+    let output = project.ends(RUN, 0, &["status 4"]);
+    assert!(!output.contains("ended by itself"), "{output}");
+}
+
+#[test]
+fn a_worker_whose_disk_has_failed_gets_its_calls_through_a_node_that_serves() {
+    let project = project("disk-error", &worker("sleep 2; echo >/file; sync /file; exec sleep 9999"));
+    write_steps(
+        &project,
+        r#"{ "fail_write": { "nodes": "role worker", "what": "fsync" } }, { "sleep": "3s" }"#,
+    );
+    project.ends(RUN, 0, &["after an error of the disk", "Probe3"]);
 }
 
 #[test]
