@@ -90,8 +90,8 @@ pub(crate) struct CommandLog {
     pub(crate) open_setups: SmallMap<ProcessId, OpenSetup>,
     /// What holds up the latest start of each node, or its `after_start`.
     pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
-    /// The nodes on which all commands of `after_start` have succeeded since their latest start.
-    pub(crate) ready: SmallSet<ProcessId>,
+    /// The nodes on which all commands of `after_start` have succeeded since their latest start, and when.
+    pub(crate) ready: SmallMap<ProcessId, VirtualTime>,
     /// The names of the commands of `setup` and `after_start` that have ever succeeded.
     pub(crate) succeeded: SmallSet<String>,
     /// The refused calls despite which a command has succeeded.

@@ -115,8 +115,9 @@ impl Duties {
         if command_log(fx).open_setups.contains_key(&id) {
             self.continue_setup(node, due, fx);
         }
+        // The cluster may wait for commands that only another version of the table has.
         if !self.plan(&Occasion::AfterStart, 0, node, due) {
-            command_log(fx).ready.insert(id);
+            note_ready(fx);
         }
     }
 
@@ -281,7 +282,7 @@ impl Duties {
             let id = fx.id();
             command_log(fx).obstacles.remove(&id);
             if !self.plan(&rule.occasion, ordinal(index, node), node, now) {
-                command_log(fx).ready.insert(id);
+                note_ready(fx);
             }
         }
     }
@@ -316,6 +317,12 @@ impl Duties {
         obstacle.text = format!("{name} fails: {errors}{refusal}");
         obstacle.is_doubtful = is_doubtful;
     }
+}
+
+fn note_ready(fx: Fx<'_, '_>) {
+    let id = fx.id();
+    let now = fx.now();
+    command_log(fx).ready.insert(id, now);
 }
 
 fn obstacle_of<'a>(rule: &CommandRule, fx: Fx<'a, '_>) -> &'a mut Obstacle {

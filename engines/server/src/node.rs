@@ -280,6 +280,9 @@ impl ServerNode {
         if !Self::has_cluster_served(fx) {
             return Self::note_false_start(death, fx);
         }
+        if !knowledge(fx).serving().contains(&node) {
+            return;
+        }
 
         // The exit may have a good reason, but the node may also end again and again.
         let role = &self.identity().role.name;

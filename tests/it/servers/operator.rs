@@ -124,6 +124,14 @@ fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
 }
 
 #[test]
+fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
+    let table = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
+    let project = Project::new("operator-failing", table);
+    project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
+    project.ends("run story.json", 0, &["on node 0, command 1 of `after_start` fails"]);
+}
+
+#[test]
 fn a_shutdown_kills_the_commands_of_its_node() {
     let project =
         Project::new("operator-shutdown", "operator.after_start = [['sleep', '{{ 20 if restart else 0 }}']]");

@@ -193,6 +193,28 @@ fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
 }
 
 #[test]
+fn a_worker_must_keep_running_after_a_slow_after_start() {
+    let worker = worker(r#"{{ "sleep 10; exit 4" if restart else "exec sleep 9999" }}"#);
+    let project = project("slow-command", &(worker + "operator.after_start = [['sleep', '8']]"));
+    write_steps(&project, r#"{ "kill": "role worker" }"#);
+    project.ends("run story.json", 1, &["no_panic", "status 4"]);
+}
+
+#[test]
+fn the_exit_of_a_removed_node_gives_no_caveat() {
+    let worker = worker("sleep {{ 8 if ordinal else 9999 }}; exit 4");
+    let project =
+        project("removed", &format!("operator.remove = ['true']\n{worker}count = 2\nmay_exit = true"));
+    write_steps(
+        &project,
+        r#"{ "administer": { "operation": "remove", "nodes": "role worker 1" } }, { "sleep": "10s" }"#,
+    );
+
+    let output = project.ends(RUN, 0, &["status 4"]);
+    assert!(!output.contains("ended by itself"), "{output}");
+}
+
+#[test]
 fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;

@@ -7,7 +7,7 @@ use crate::options::Size;
 use crate::tools;
 use anyhow::Result;
 
-/// The further Debian packages that bring libraries at night, each after one of its files. Slurm is not among
+/// The Debian packages with libraries that nightly tasks install, as (file, package). Slurm is not among
 /// them, because its task runs alone.
 const PACKAGES_OF_THE_NIGHT: [(&str, &str); 9] = [
     ("/usr/bin/c++", "g++"),

@@ -2,6 +2,9 @@
 //! serve. Then everything is read back, the replicas are compared, each kind of call must succeed again, each
 //! lease must expire, and each watch must report a new write.
 //!
+//! A proxy or a worker gets the time for its `after_start` before it is checked. A replica that serves
+//! clients gets that time at the end, because its earliest answers are the likeliest to be stale.
+//!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
 use super::health::may_have_faults;
@@ -57,18 +60,25 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let layout = layout(driver);
     let has_quorum = layout.voters(&serving).len() * 2 > layout.voters(&members).len();
-    let mut service = Service::new(driver, server, serving.clone(), within);
+    let serving_replicas = layout.replicas(&layout.endpoints(&serving));
+    let others = Vec::from_iter(serving.iter().copied().filter(|node| !serving_replicas.contains(node)));
+
+    let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
         service.driver.note_recovery();
         knowledge(service.driver).note_service();
     }
     let has_quorum = has_quorum || written.is_ok();
-    let read = written.and_then(|probe| service.read_back(&probe));
+
+    let read = written.and_then(|probe| {
+        after_start::warn_of_failures(service.driver, server, others, within)?;
+        service.read_back(&probe)
+    });
     let found = read.and_then(|()| service.find_breach());
     if let Ok(None) = found {
         service.warn_of_refusals();
-        after_start::warn_of_failures(service.driver, server, serving)?;
+        after_start::warn_of_failures(service.driver, server, serving_replicas, within)?;
     }
     let operation = service.last_operation;
 

@@ -59,7 +59,8 @@ const TASKS_MIN: u64 = 8;
 const PATIENCE_TIMEOUTS: u64 = 30;
 const PATIENCE_MIN: Span = Span::from_secs(60);
 
-/// How long a node that serves no clients must run after a restart. No call shows that it has recovered.
+/// How long a node that serves no clients must run after a restart and its `after_start`. No call shows that
+/// it has recovered.
 const UPTIME_MIN: Span = Span::from_secs(5);
 
 /// The longest back-off of a client. That of gRPC ends at 144 s.
@@ -123,7 +124,7 @@ pub(super) struct Service<'r, 's> {
     has_hung: bool,
     /// Whether a task may have left a message with its connection, since the last reset of connections.
     may_hold_message: bool,
-    /// The nodes that have served one of these tasks that reads or pings.
+    /// The nodes that have served a read or a ping.
     readers: SmallSet<ProcessId>,
 }
 
@@ -384,7 +385,8 @@ impl<'r, 's> Service<'r, 's> {
     fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         self.last_operation = None;
         if let Some(start) = knowledge(self.driver).restarted.get(&node).copied() {
-            let uptime = self.driver.sim.now().since(start);
+            let ready = page::<CommandLog>(self.driver).ready.get(&node).copied();
+            let uptime = self.driver.sim.now().since(ready.unwrap_or(start));
             let rest = Span::from_nanos(UPTIME_MIN.nanos().saturating_sub(uptime.nanos()));
             self.driver.await_state(rest, &|sim| !sim.is_up(node))?;
         }
