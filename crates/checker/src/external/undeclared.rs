@@ -6,6 +6,7 @@
 use crate::cluster_state::{Difference, Differences};
 use crate::external::{EventReader, Header, verdict};
 use core::cell::Cell;
+use sim_core::order::set_of;
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
@@ -63,7 +64,7 @@ fn candidates(header: &Header) -> BTreeSet<Difference> {
     let changes_oracles = |one: Difference| Differences::of(|other| other == one) != Differences::default();
     let changes_checks = |one: &Difference| *one == Difference::AppliesOnlyCommands || changes_oracles(*one);
     let may_add = |one: &Difference| !header.differs(*one) && header.why_not(*one).is_none();
-    Difference::ALL.iter().copied().filter(changes_checks).filter(may_add).collect()
+    set_of(Difference::ALL.iter().copied().filter(changes_checks).filter(may_add))
 }
 
 /// Returns the line of the first violation or error, if the header also declared `added`.

@@ -5,6 +5,7 @@ use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Va
 use seaworthy_import::history::{asked, held};
 use seaworthy_text::{pad, time, width};
 use sim_core::VirtualTime;
+use sim_core::order::sort;
 use sim_core::small_map::SmallMap;
 
 /// Operations that cannot be ordered.
@@ -64,7 +65,7 @@ impl Explanation {
         let with_end = |id: &OperationId| Some((history.operations()[id.0].end?.number, *id));
         let mut earlier: Vec<(u64, OperationId)> = self.operations.iter().filter_map(with_end).collect();
         earlier.retain(|(end, _)| *end < began);
-        earlier.sort_unstable();
+        sort(&mut earlier);
 
         let mut shown = vec![self.fits_nowhere];
         shown.extend(earlier.iter().rev().take(SHOWN_BEFORE).map(|(_, id)| *id));

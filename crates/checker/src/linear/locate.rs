@@ -9,6 +9,7 @@ use crate::linear::part::{Item, NEVER, Part, until};
 use crate::linear::search::{Progress, Search, relevant, shrink};
 use crate::linear::zones::{self, Conflict, Zones};
 use crate::linear::{Model, OperationId, Value};
+use sim_core::order::sort;
 
 /// One key may take this fraction of the remaining budget, however many keys follow.
 const SHARES_MAX: u64 = 16;
@@ -63,7 +64,7 @@ impl Locator {
     /// `guess` is tried first.
     fn bisect(&mut self, items: &[Item<'_>], initial: Option<&Value>, last: u64, guess: u64) -> u64 {
         let mut ends: Vec<u64> = items.iter().map(|item| item.end).filter(|end| *end <= last).collect();
-        ends.sort_unstable();
+        sort(&mut ends);
 
         // The return at `high` is too late. No return before `low` is known to be.
         let mut low = 0;
@@ -128,7 +129,7 @@ fn explain_return(part: &Part<'_>, end: u64, model: &Model, budget: u64) -> Expl
     let blamed = part.items.iter().find(|item| item.end == end).expect("the event is a return on this key");
     let explanation = |items: &[Item<'_>], why: String, reduced: bool| {
         let mut indexes: Vec<usize> = items.iter().chain([blamed]).map(|item| item.index).collect();
-        indexes.sort_unstable();
+        sort(&mut indexes);
         indexes.dedup();
         let operations = indexes.into_iter().map(OperationId).collect();
         let fits_nowhere = OperationId(blamed.index);

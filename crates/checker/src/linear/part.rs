@@ -5,6 +5,7 @@
 //! result.
 
 use crate::linear::{Action, Assumed, History, Model, Outcome, Value};
+use sim_core::order::sort_by_key;
 use std::collections::BTreeMap;
 
 /// The return of an operation that never returned.
@@ -121,6 +122,6 @@ pub(crate) fn parts<'h>(history: &'h History, model: &Model, null: Null) -> Vec<
         parts[part].items.push(item);
     }
 
-    parts.sort_unstable_by_key(|part| part.key);
+    sort_by_key(&mut parts, |part| part.key);
     parts
 }

@@ -28,6 +28,7 @@ use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, Rea
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
 use sim_core::Stamp;
+use sim_core::order::map_of;
 use sim_core::small_map::SmallSet;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -229,7 +230,7 @@ impl Linearizability {
             Directive::NewHistory { values } => {
                 let values = values.iter().map(|(key, held)| (key.as_bytes().into(), value(held)));
                 self.continue_from(Self {
-                    history: History::starting_with(values.collect()),
+                    history: History::starting_with(map_of(values)),
                     ..Self::default()
                 });
             }

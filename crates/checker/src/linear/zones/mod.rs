@@ -19,6 +19,7 @@ mod tests;
 
 use crate::linear::Value;
 use crate::linear::part::Item;
+use sim_core::order::sort;
 
 /// The result for a part.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +48,7 @@ enum Stop {
 impl Stop {
     fn conflict(items: &[usize], why: String) -> Self {
         let mut items = items.to_vec();
-        items.sort_unstable();
+        sort(&mut items);
         items.dedup();
         Self::Conflict(Conflict { items, why })
     }

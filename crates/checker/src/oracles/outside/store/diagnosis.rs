@@ -298,7 +298,7 @@ impl<'a> Diagnosis<'a> {
         }
 
         let wrong = (0..self.is_right.len()).filter(|index| !self.is_right[*index]);
-        wrong.flat_map(|index| self.access(index).keys()).collect()
+        set_of(wrong.flat_map(|index| self.access(index).keys()))
     }
 
     fn compare_watches_and_leases(&mut self) {

@@ -7,7 +7,7 @@
 use super::{Access, Kind, Store, change_text};
 use crate::record::{Bytes, Pair};
 use crate::violation::Sighting;
-use sim_core::order::{set_of, sort};
+use sim_core::order::{map_of, set_of, sort};
 use std::collections::BTreeMap;
 
 /// The lowest and the highest rank that an access can have.
@@ -118,7 +118,7 @@ impl Model {
             }
         }
 
-        let keys = keys.into_iter().map(|key| (key.clone(), Vec::new())).collect();
+        let keys = map_of(keys.into_iter().map(|key| (key.clone(), Vec::new())));
         let mut model = Self { operations: Vec::new(), keys, writers: BTreeMap::new() };
         for access in store.accesses.values() {
             model.add(access.clone(), has_stale_reads);
