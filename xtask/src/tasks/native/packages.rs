@@ -78,7 +78,9 @@ impl Package {
     pub(super) fn copy_to(&self, job: &Job, root: &Path) -> Result<Option<OsString>> {
         let directory = match &self.found_by {
             FoundBy::Directory(directory) => root.join(directory),
-            FoundBy::SearchPath | FoundBy::Variable(_) => root.join("servers"),
+            FoundBy::SearchPath => root.join("servers"),
+            // Two sources may have one name, such as `bin`.
+            FoundBy::Variable(name) => root.join("servers").join(name),
         };
         let copy = directory.join(self.source.file_name().unwrap_or_default());
         fs::create_dir_all(&directory)?;
