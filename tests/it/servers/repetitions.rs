@@ -15,12 +15,13 @@ fn failing(name: &str) -> Project {
     project
 }
 
-/// Returns a project whose runs would take hours.
+/// Returns a project whose runs would take hours. Its client only reads, because the store has room for only
+/// 4,096 writes.
 fn endless(name: &str) -> Project {
     let project = Project::new(name, "");
     project.write_scenario(
         r#""events_max": 1000000000000, "steps": [{ "sleep": "100000s" }],
-        "workload": { "clients": 1, "operations": 1000000, "think": ["100ms", "100ms"] }"#,
+        "workload": { "clients": 1, "operations": 1000000, "mix": { "get": 1 }, "think": ["100ms", "100ms"] }"#,
     );
     project
 }
