@@ -71,6 +71,13 @@ pub(crate) struct Obstacle {
     pub(crate) is_doubtful: bool,
 }
 
+impl Obstacle {
+    /// Words the obstacle together with its node.
+    pub(crate) fn describe(&self, node: ProcessId) -> String {
+        format!("on node {node}, {}", self.text)
+    }
+}
+
 /// The `setup` of one role, until its last command has succeeded.
 #[derive(Clone, Debug)]
 pub(crate) struct OpenSetup {
@@ -91,6 +98,7 @@ pub(crate) struct CommandLog {
     /// What holds up the latest start of each node, or its `after_start`.
     pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
     /// The nodes on which all commands of `after_start` have succeeded since their latest start, and when.
+    /// A node that has ended by itself is not among them.
     pub(crate) ready: SmallMap<ProcessId, VirtualTime>,
     /// The names of the commands of `setup` and `after_start` that have ever succeeded.
     pub(crate) succeeded: SmallSet<String>,
@@ -127,7 +135,7 @@ impl CommandLog {
     /// Describes what the table may still hold up at the end of the run.
     pub(crate) fn caveats(&self) -> Vec<String> {
         let doubtful = self.obstacles.iter().filter(|(_, it)| it.is_doubtful);
-        doubtful.map(|(node, it)| format!("on node {node}, {}", escaped(&it.text))).collect()
+        doubtful.map(|(node, it)| escaped(&it.describe(*node))).collect()
     }
 }
 

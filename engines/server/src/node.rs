@@ -307,6 +307,9 @@ impl ServerNode {
     }
 
     fn stop(death: &Death, fx: Fx<'_, '_>) {
+        let node = fx.id();
+        command_log(fx).ready.remove(&node);
+
         fx.note(ProgramNote::Exited(death.message.as_str().into()).into());
         fx.keep_machine_running();
         fx.stop();

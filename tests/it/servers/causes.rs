@@ -3,7 +3,7 @@
 use super::Project;
 
 /// Returns a project with a second table, `old`, which has the keys `of_old`.
-fn with_old(name: &str, keys: &str, of_old: &str) -> Project {
+pub(super) fn with_old(name: &str, keys: &str, of_old: &str) -> Project {
     let project = Project::new(name, keys);
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it was written");
     project.write("seaworthy.toml", &format!("{table}[node.old]\nlike = 'store'\n{of_old}"));

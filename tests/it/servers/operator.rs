@@ -1,6 +1,7 @@
 //! The commands of a table's `operator`, and their outputs.
 
 use super::Project;
+use super::causes::with_old;
 
 const RUN: &str = "run story.json --seed 1 --view full";
 
@@ -129,6 +130,45 @@ fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
     let project = Project::new("operator-failing", table);
     project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
     project.ends("run story.json", 0, &["on node 0, command 1 of `after_start` fails"]);
+}
+
+#[test]
+fn a_replica_must_still_serve_after_a_late_after_start() {
+    let project = Project::new("operator-late", "");
+    project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
+    let server = "program = 'sh'\nfolders = ['store']\n\
+                  arguments = ['-c', 'store serve /data on & echo $! >/tmp/pid; exec sleep 9999']";
+
+    for (command, code, text) in [("true", 0, "PASS"), ("kill $(cat /tmp/pid)", 1, "convergence")] {
+        let script = format!(r#"{{{{ "sleep 20; {command}" if restart else "true" }}}}"#);
+        project.set(&format!("{server}\noperator.after_start = [['sh', '-c', '{script}']]"));
+
+        let run = || project.ends("run story.json --seed 1", code, &[text]);
+        assert_eq!(run(), run());
+    }
+}
+
+#[test]
+fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
+    let project = Project::new("operator-within", "operator.after_start = [['sleep', '20']]");
+    for (within, has_caveat) in [("5s", true), ("25s", false)] {
+        project.write_scenario(&format!(
+            r#""steps": [{{ "kill": 0 }}], "end": {{ "live": {{ "within": "{within}" }} }}"#
+        ));
+        let output = project.ends("run story.json --seed 1", 0, &[]);
+        assert_eq!(output.contains("`after_start`"), has_caveat, "{output}");
+    }
+}
+
+#[test]
+fn a_previous_version_without_after_start_gives_no_caveat() {
+    let project = with_old("operator-old", "operator.after_start = [['true']]", "operator.after_start = []");
+    project.write_scenario(
+        r#""steps": [{ "sleep": "1ms" }, { "restart_with": { "nodes": 0, "version": "previous" } }]"#,
+    );
+
+    let output = project.ends(&format!("{RUN} --previous old"), 0, &["`after_start` has succeeded"]);
+    assert_eq!(output.matches("`after_start`").count(), 1, "{output}");
 }
 
 #[test]

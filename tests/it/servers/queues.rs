@@ -25,9 +25,12 @@ def relay(client):
     global broker
     with client, contextlib.suppress(ConnectionError):
         while request := client.recv(1000):
-            connection, broker = broker or socket.create_connection(("broker0", 7000)), None
+            # A connection that fails is not used again.
+            connection = broker or socket.create_connection(("broker0", 7000))
+            broker = None
             connection.sendall(request)
-            answer, broker = connection.recv(1000), connection
+            answer = connection.recv(1000)
+            broker = connection
             client.sendall(answer)
 
 broker = None
@@ -52,6 +55,21 @@ fn broker(name: &str, mode: &str, fields: &str) -> Project {
     let guide = read("docs/queues.md");
     let client = guide.split("```").find_map(|block| block.strip_prefix("python\n"));
     project.write("client.py", client.expect("the guide has a client"));
+    project
+}
+
+/// Returns a project with a correct broker, and a proxy whose role has these keys.
+fn behind_proxy(name: &str, keys: &str, fields: &str) -> Project {
+    let table = "[node.store]
+        client = ['python3', '-S', 'client.py']
+        client_folders = ['seaworthy_client.py']
+        roles.broker = { program = './broker.py', arguments = ['correct'], votes = true }
+        [node.store.roles.proxy]
+        program = './proxy.py'
+        serves_clients = true";
+    let project = broker(name, "correct", fields);
+    project.write("seaworthy.toml", &format!("{table}\n{keys}"));
+    project.write_program("proxy.py", PROXY);
     project
 }
 
@@ -118,17 +136,23 @@ fn a_message_that_a_proxy_holds_is_not_lost() {
     let steps = r#""steps": [
         { "call": { "put": { "key": "queue", "value": "a" } } },
         { "call": { "get": "queue", "expect": { "value": "a" } } }]"#;
-    let project = broker("pool", "correct", steps);
-    let table = "[node.store]
-        client = ['python3', '-S', 'client.py']
-        client_folders = ['seaworthy_client.py']
-        roles.broker = { program = './broker.py', arguments = ['correct'], votes = true }
-        roles.proxy = { program = './proxy.py', serves_clients = true }";
-    project.write("seaworthy.toml", table);
-    project.write_program("proxy.py", PROXY);
+    let project = behind_proxy("pool", "", steps);
 
     let output = project.ends("run story.json --seed 1", 0, &["reset the connections"]);
     assert!(!output.contains("messages are missing") && !output.contains("the last reads"), "{output}");
+}
+
+#[test]
+fn a_proxy_may_warm_up_before_the_queue_is_drained() {
+    if !has_python() {
+        return skipped("the system has no Python 3.10");
+    }
+    let keys = "operator.after_start = [['sleep', '20']]";
+    let project = behind_proxy("warm-up", keys, r#""steps": [{ "kill": "role proxy" }]"#);
+
+    let output = project.ends("run story.json --seed 1 --view full", 0, &[]);
+    let (before, _) = output.split_once("end: drain the queue").unwrap();
+    assert_eq!(before.matches("`after_start` of the role proxy has succeeded").count(), 2, "{output}");
 }
 
 #[test]

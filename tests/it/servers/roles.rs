@@ -23,6 +23,10 @@ votes = true
 arguments = ['-c', 'exec sleep 9999']
 "#;
 
+/// A shell command that counts a start of its node, and an expression for that count.
+const COUNT_START: &str = "echo >>/starts";
+const STARTS: &str = "$(wc -l </starts)";
+
 /// Returns a project with more keys for the masters, and perhaps more roles.
 fn project(name: &str, more: &str) -> Project {
     let project = Project::new(&format!("roles-{name}"), "");
@@ -190,6 +194,45 @@ fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
         assert_eq!(output.contains("on node 4, command 1 of `after_start`"), has_caveat, "{output}");
         assert_eq!(output, project.ends("run story.json --seed 1", 0, &[]));
     }
+}
+
+#[test]
+fn after_start_is_awaited_again_if_a_worker_exits_during_the_last_check() {
+    let worker = worker(&format!("{COUNT_START}; test {STARTS} = 2 || exec sleep 9999; sleep 3; exit 4"));
+    let keys = format!("may_exit = true\noperator.after_start = [['sh', '-c', 'test {STARTS} -lt 3']]");
+    let project = project("exit-in-check", &(worker + &keys));
+    write_steps(&project, r#"{ "kill": "role worker" }"#);
+    project.ends("run story.json --seed 1", 0, &["`after_start` of the role worker fails"]);
+}
+
+#[test]
+fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
+    let of_front = "serves_clients = true\nvotes = true\noperator.after_start = [['sleep', '20']]";
+    let voters = ROLES.replace("serves_clients = true", of_front).replace("[3, 1]", "2");
+    let worker = worker(r#"{{ "exec sleep 9999" if restart else "sleep 35; exit 4" }}"#);
+    let keys = "may_exit = true\noperator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
+
+    let project = project("exit-in-wait", "");
+    project.write("seaworthy.toml", &format!("{voters}{worker}{keys}"));
+    write_steps(&project, r#"{ "kill": "role front" }"#);
+    project.ends("run story.json --seed 1", 0, &["`after_start` of the role worker fails"]);
+}
+
+#[test]
+fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
+    let operator = "operator.remove = ['true']\noperator.join = ['true']\n";
+    let too_early = format!("{COUNT_START}; test {STARTS} -gt 3 || {{ sleep 1; exit 4; }};");
+    let worker = worker(&format!("{{% if joining %}}{too_early}{{% endif %}} exec sleep 9999"));
+    let keys = "count = 2\noperator.after_start = [['sleep', '2']]";
+    let project = project("early-member", &format!("{operator}{worker}{keys}"));
+    write_steps(
+        &project,
+        r#"{ "administer": { "operation": "remove", "nodes": "role worker 1" } },
+        { "administer": { "operation": "join", "nodes": "role worker 1" } }"#,
+    );
+
+    let output = project.ends(RUN, 0, &["status 4"]);
+    assert!(!output.contains("on node 5, "), "{output}");
 }
 
 #[test]

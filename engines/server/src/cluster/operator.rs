@@ -41,6 +41,28 @@ pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
     Ok(())
 }
 
+/// Starts those members again, and also each new member that is down. It may have come too early.
+pub(super) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    supervise(driver)?;
+    for process in stopped_new_members(&driver.sim) {
+        driver.inject(&Fault::Restart { process })?;
+    }
+    Ok(())
+}
+
+/// Returns whether [`supervise_with_new_members`] has work to do.
+pub(super) fn needs_supervision(sim: &Cluster<'_>) -> bool {
+    let has_exit = known(sim).is_some_and(|known| !known.supervised_exits.is_empty());
+    has_exit || !stopped_new_members(sim).is_empty()
+}
+
+fn stopped_new_members(sim: &Cluster<'_>) -> Vec<ProcessId> {
+    let Some(known) = known(sim) else { return Vec::new() };
+    let mut nodes = known.nodes(|standing| standing == Standing::Joining);
+    nodes.retain(|node| !sim.is_up(*node));
+    nodes
+}
+
 /// Returns a page of the run's notebook, to change it.
 pub(super) fn page<'a, T: Any + Clone + Default + Send + Sync>(driver: &'a mut Driver<'_>) -> &'a mut T {
     driver.sim.notebook_mut::<Notebook>().page_mut()
@@ -97,7 +119,7 @@ pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> Strin
         error += &format!("; node {node} has ended: {why}");
     }
     match obstacles(driver).first() {
-        Some((node, obstacle)) => format!("{error}; on node {node}, {}", obstacle.text),
+        Some((node, obstacle)) => format!("{error}; {}", obstacle.describe(*node)),
         None => error,
     }
 }

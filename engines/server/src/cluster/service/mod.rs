@@ -22,11 +22,11 @@ mod setup;
 pub(super) use promises::Breach;
 
 use super::operator::{
-    ask_last, doubt, knowledge, layout, obstacles, operate, page, poll, reachable, supervise,
+    ask_last, doubt, knowledge, layout, obstacles, operate, page, poll, reachable, supervise_with_new_members,
 };
 use crate::client::append;
 use crate::commands::{CommandLog, Occasion};
-use crate::knowledge::{Knowledge, Standing};
+use crate::knowledge::Knowledge;
 use crate::served::CallKind;
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, Task, bytes};
@@ -36,7 +36,7 @@ use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::small_map::SmallSet;
-use sim_core::{Fault, ProcessId, Span, VirtualTime};
+use sim_core::{ProcessId, Span, VirtualTime};
 
 /// The key that the operator writes, and its name. No scenario can name it.
 const PROBE_KEY: u64 = Call::PROBE_KEY;
@@ -219,14 +219,7 @@ impl<'r, 's> Service<'r, 's> {
                 Continue(_) => self.driver.advance(pause)?,
             }
             pause = longer(pause);
-
-            supervise(self.driver)?;
-            // A supervisor also starts a new member again if it has come too early.
-            for process in knowledge(self.driver).nodes(|standing| standing == Standing::Joining) {
-                if !self.driver.sim.is_up(process) {
-                    self.driver.inject(&Fault::Restart { process })?;
-                }
-            }
+            supervise_with_new_members(self.driver)?;
         }
     }
 
