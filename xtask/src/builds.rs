@@ -135,7 +135,7 @@ pub(crate) fn selecting(job: &Job, packages: &[&str]) -> String {
 /// Builds the examples in Rust.
 pub(crate) fn examples(job: &Job) -> Result<&'static Artifacts> {
     static BUILD: Shared<Artifacts> = Shared::new();
-    tools::program(job, "protoc", "protobuf-compiler")?;
+    tools::program(job, "protoc")?;
     BUILD.get(|| build(job, &format!("build {}", selecting(job, EXAMPLES))))
 }
 

@@ -4,6 +4,7 @@
 
 mod artifacts;
 mod builds;
+mod debian;
 mod examples;
 mod job;
 mod options;

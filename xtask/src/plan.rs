@@ -33,24 +33,32 @@ pub(crate) struct Task {
     pub(crate) name: &'static str,
     when: When,
     pub(crate) priority: Priority,
+    /// Whether it runs programs on the native engine.
+    pub(crate) has_native_runs: bool,
     pub(crate) run: fn(&Job) -> Result<()>,
     about: &'static str,
 }
 
 const fn task(name: &'static str, when: When, run: fn(&Job) -> Result<()>, about: &'static str) -> Task {
-    Task { name, when, priority: Priority::Low, run, about }
+    Task { name, when, priority: Priority::Low, has_native_runs: false, run, about }
 }
 
 impl Task {
     const fn with(self, priority: Priority) -> Self {
         Self { priority, ..self }
     }
+
+    const fn with_native_runs(self) -> Self {
+        Self { has_native_runs: true, ..self }
+    }
 }
 
 /// The tasks in the order in which they start. Those that need no build of the program come early, and run
 /// while it is built.
 static TASKS: &[Task] = &[
-    task("tests", When::Both, tests::run, "the README's test command").with(Priority::High),
+    task("tests", When::Both, tests::run, "the README's test command")
+        .with(Priority::High)
+        .with_native_runs(),
     task("format", When::Gate, lints::format, "rustfmt"),
     task("go", When::Both, go::run, "seaworthy-go, with its example Rafts and servers"),
     task("wasm", When::Both, pages::wasm, "the wasm module gives the native digests"),
@@ -70,11 +78,16 @@ static TASKS: &[Task] = &[
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
-    task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere"),
-    task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs"),
-    task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust"),
-    task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit"),
-    task("go-tests", When::Night, native::go_tests, "Go's own tests pass in `exec` as they do on Linux"),
+    task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere")
+        .with_native_runs(),
+    task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs")
+        .with_native_runs(),
+    task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust")
+        .with_native_runs(),
+    task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit")
+        .with_native_runs(),
+    task("go-tests", When::Night, native::go_tests, "Go's own tests pass in `exec` as they do on Linux")
+        .with_native_runs(),
     task("search", When::Night, search::run, "every injected bug is found, shrunk and replayed"),
     task("campaign", When::Night, campaign::correct_node, "the correct node passes a long campaign"),
     task("scenarios", When::Night, scenarios::many_seeds, "the example scenarios pass with many seeds"),

@@ -1,6 +1,7 @@
 //! Runs tasks side by side, goes on after a failure, and prints the summary.
 
 use crate::builds;
+use crate::debian;
 use crate::job::{Job, root};
 use crate::options::{Options, Size};
 use crate::passes::{Pass, Passes};
@@ -89,6 +90,9 @@ fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
     let (result, log) =
         match Job::new(options, plan.size, task.priority == Priority::Low && !is_live, is_live) {
             Ok(job) => {
+                if task.has_native_runs && plan.tasks.len() > 1 {
+                    debian::install_all(&job);
+                }
                 let result = catch_unwind(AssertUnwindSafe(|| (task.run)(&job)));
                 (result.unwrap_or_else(|_| Err(anyhow!("the task panicked"))), job.into_log())
             }

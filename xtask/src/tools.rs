@@ -1,5 +1,6 @@
 //! Finds the tools that tasks need, and installs them if `--install` allows it.
 
+use crate::debian::package_of;
 use crate::job::{Job, output};
 use anyhow::{Context, Result};
 use std::path::{Path, PathBuf};
@@ -73,13 +74,13 @@ pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>)
 }
 
 /// Returns the path of a program that a Debian package provides.
-pub(crate) fn program(job: &Job, name: &str, package: &str) -> Result<PathBuf> {
-    debian(job, package, || which(name))
+pub(crate) fn program(job: &Job, name: &str) -> Result<PathBuf> {
+    debian(job, package_of(name)?, || which(name))
 }
 
 /// Makes sure that a file of a Debian package exists.
-pub(crate) fn file(job: &Job, path: &str, package: &str) -> Result<()> {
-    debian(job, package, || existing(path.into())).map(drop)
+pub(crate) fn file(job: &Job, path: &str) -> Result<()> {
+    debian(job, package_of(path)?, || existing(path.into())).map(drop)
 }
 
 /// Returns the directory with a package that is only unpacked, not installed. `unpack` fills the directory
@@ -105,7 +106,7 @@ pub(crate) fn unpacked(
 
 /// Returns a directory for `PYTHONPATH` that holds one version of a Python package.
 pub(crate) fn python_package(job: &Job, name: &str, version: &str) -> Result<PathBuf> {
-    let python = program(job, "python3", "python3")?;
+    let python = program(job, "python3")?;
     let package = format!("{name}=={version}");
     debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
     let directory = prefix_of(&package);

@@ -9,7 +9,7 @@ use crate::tools;
 use anyhow::{Result, ensure};
 
 pub(crate) fn check(job: &Job) -> Result<()> {
-    tools::program(job, "python3", "python3")?;
+    tools::program(job, "python3")?;
     let program = Program::new(job, &builds::seaworthy(job)?);
     let fixed = program.with_node_command("python3 examples/python/raft.py --fixed");
     let mut some = String::from("scenarios/eliben scenarios/kv scenarios/tour");

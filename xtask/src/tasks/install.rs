@@ -35,7 +35,7 @@ pub(crate) fn install_quickly(job: &Job, command: &mut Command) -> Result<()> {
 }
 
 pub(crate) fn run(job: &Job) -> Result<()> {
-    let man = tools::program(job, "man", "man-db")?;
+    let man = tools::program(job, "man")?;
     let home = job.temporary("");
     let (url, commit) = repository(job)?;
     let installed = home.join(".cargo/bin/seaworthy");

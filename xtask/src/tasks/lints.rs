@@ -33,7 +33,7 @@ pub(super) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
 pub(crate) fn clippy(job: &Job) -> Result<()> {
     // Cargo locks its target directory, and more tasks wait for the build than for the lints.
     builds::tests(job)?;
-    tools::program(job, "protoc", "protobuf-compiler")?;
+    tools::program(job, "protoc")?;
     deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))?;
 
     // The store of the guide is one file without a package.
@@ -61,8 +61,8 @@ pub(crate) fn xtask(job: &Job) -> Result<()> {
 }
 
 pub(crate) fn peers(job: &Job) -> Result<()> {
-    tools::program(job, "protoc", "protobuf-compiler")?;
-    tools::program(job, "python3-config", "python3-dev")?;
+    tools::program(job, "protoc")?;
+    tools::program(job, "python3-config")?;
 
     let cargo = |subcommand: &str| {
         let mut command = builds::cargo_in(job, "peers", &format!("{subcommand} --quiet --locked"));
@@ -99,7 +99,7 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
     }
 
     if !javascript.is_empty() {
-        let npx = tools::program(job, "npx", "npm")?;
+        let npx = tools::program(job, "npx")?;
         job.run(job.command(&npx, "--yes eslint@9 --config xtask/eslint.config.mjs").args(&javascript))?;
 
         // Tests need no types.
@@ -128,7 +128,7 @@ pub(crate) fn oldest_rust(job: &Job) -> Result<()> {
 
 pub(crate) fn fuzz_targets(job: &Job) -> Result<()> {
     // libFuzzer is written in C++.
-    tools::program(job, "c++", "g++")?;
+    tools::program(job, "c++")?;
     job.run(&mut builds::cargo_in(job, "fuzz", "build --quiet --manifest-path tests/fuzz/Cargo.toml"))
         .map(drop)
 }

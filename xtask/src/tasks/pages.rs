@@ -32,14 +32,14 @@ const GATE_TESTS: [&str; 10] = [
 ];
 
 pub(crate) fn wasm(job: &Job) -> Result<()> {
-    let node = tools::program(job, "node", "nodejs")?;
+    let node = tools::program(job, "node")?;
     let mut command = job.command(node, "tests/wasm/check.mjs");
     command.arg(builds::wasm_module(job)?).arg(builds::sized(job)?);
     job.run(command.args((job.size >= Size::Night).then_some("long"))).map(drop)
 }
 
 /// Returns the browser for the tests.
-pub(super) fn chromium(job: &Job) -> Result<PathBuf> {
+pub(crate) fn chromium(job: &Job) -> Result<PathBuf> {
     let names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
     let find = || {
         std::env::var_os("SEAWORTHY_BROWSER")
@@ -53,7 +53,7 @@ pub(super) fn chromium(job: &Job) -> Result<PathBuf> {
 fn test_runner(job: &Job) -> Result<Command> {
     static DRIVER: Shared<String> = Shared::new();
     let browser = chromium(job)?;
-    let npm = tools::program(job, "npm", "npm")?;
+    let npm = tools::program(job, "npm")?;
     DRIVER.get(|| {
         job.run(&mut job.command(npm, "ci --prefix tests/browser --prefer-offline --no-audit --no-fund"))
     })?;

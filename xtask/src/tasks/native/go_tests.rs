@@ -117,7 +117,7 @@ impl<'a> Sides<'a> {
         copy.args(["lib/time", "src/net", "src/os", "src/syscall", "src/testdata", "src/time"]);
         output(copy.arg(&go_root).current_dir(original))?;
 
-        let ip = tools::program(job, "ip", "iproute2")?;
+        let ip = tools::program(job, "ip")?;
         let mut sides = Self { job, seaworthy: builds::seaworthy(job)?, go_root, ip, user: USERS[0] };
         for user in USERS {
             sides.user = user;

@@ -101,7 +101,7 @@ fn check_each(job: &Job, names: &[&str], check: impl Fn(&str) -> Result<()>) -> 
 /// Copies the tables and clients of `examples/native` to the same paths below another root.
 fn copy_examples(job: &Job, copy: &Path) -> Result<()> {
     // The simulator takes Python from the system, not from `PATH`.
-    tools::file(job, "/usr/bin/python3", "python3")?;
+    tools::file(job, "/usr/bin/python3")?;
 
     // Without the build that a user may have in the example's directory.
     let archive = "--create --file $TMP/examples.tar --exclude target examples/native templates/server";

@@ -3,6 +3,7 @@
 
 use super::assignment;
 use crate::builds;
+use crate::debian::ROOT_CERTIFICATE;
 use crate::job::{Job, files, output, read};
 use crate::tasks::lints;
 use crate::tools;
@@ -32,8 +33,6 @@ const VAULT: &str = "vault=2.0.1";
 const SEAWEEDFS: &str = "seaweedfs=4.18";
 const OVS: &str = "openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1";
 const JRAFT_VERSION: &str = "1.4.0";
-
-const ROOT_CERTIFICATE: &str = "/usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt";
 
 const KAFKA_POM: &str = "examples/native/kafka/pom.xml";
 
@@ -114,14 +113,14 @@ fn debian(job: &Job, packages: &str) -> Result<PathBuf> {
 }
 
 fn dqlite(job: &Job) -> Result<PathBuf> {
-    tools::file(job, "/usr/lib/x86_64-linux-gnu/libsqlite3.so.0", "libsqlite3-0")?;
-    tools::file(job, "/usr/lib/x86_64-linux-gnu/libuv.so.1", "libuv1")?;
+    tools::file(job, "/usr/lib/x86_64-linux-gnu/libsqlite3.so.0")?;
+    tools::file(job, "/usr/lib/x86_64-linux-gnu/libuv.so.1")?;
     debian(job, "go-dqlite libdqlite0 libraft2")
 }
 
 fn restate(job: &Job) -> Result<PathBuf> {
-    tools::file(job, ROOT_CERTIFICATE, "ca-certificates")?;
-    let npm = tools::program(job, "npm", "npm")?;
+    tools::file(job, ROOT_CERTIFICATE)?;
+    let npm = tools::program(job, "npm")?;
 
     let name = RESTATE.trim_start_matches('@').replace(['/', '@'], "-");
     tools::unpacked(job, &name, |directory| {
@@ -132,8 +131,8 @@ fn restate(job: &Job) -> Result<PathBuf> {
 }
 
 fn kafka(job: &Job) -> Result<PathBuf> {
-    tools::file(job, "/usr/bin/java", "default-jre-headless")?;
-    let maven = tools::program(job, "mvn", "maven")?;
+    tools::file(job, "/usr/bin/java")?;
+    let maven = tools::program(job, "mvn")?;
 
     // Another list of libraries gets another directory.
     let hash: String =
@@ -145,8 +144,8 @@ fn kafka(job: &Job) -> Result<PathBuf> {
 }
 
 fn jraft(job: &Job) -> Result<PathBuf> {
-    tools::file(job, "/usr/bin/javac", "default-jdk-headless")?;
-    tools::program(job, "mvn", "maven")?;
+    tools::file(job, "/usr/bin/javac")?;
+    tools::program(job, "mvn")?;
 
     job.run(&mut job.command("sh", &format!("examples/native/jraft/build.sh {JRAFT_VERSION} $TMP/jraft")))?;
     Ok(job.temporary("jraft"))
@@ -154,7 +153,7 @@ fn jraft(job: &Job) -> Result<PathBuf> {
 
 /// Lints and builds the server that embeds hiqlite.
 fn hiqlite(job: &Job) -> Result<PathBuf> {
-    tools::file(job, ROOT_CERTIFICATE, "ca-certificates")?;
+    tools::file(job, ROOT_CERTIFICATE)?;
     let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::HIQLITE_STORE);
     lints::deny_warnings(job, builds::cargo_in(job, "hiqlite", &format!("clippy {options}")))?;
     job.run(&mut builds::cargo_in(job, "hiqlite", &format!("build {options}")))?;

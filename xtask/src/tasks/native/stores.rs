@@ -39,7 +39,7 @@ fn build(job: &Job, name: &str) -> Result<()> {
         "rocksdb" => ("rocksdb", "/usr/include/rocksdb/c.h"),
         _ => return copy_from_cargo(job, &format!("{name}-store")),
     };
-    tools::file(job, header, &format!("lib{library}-dev"))?;
+    tools::file(job, header)?;
 
     let sources = format!("examples/stores/src/serve.c examples/stores/src/{name}.c");
     let arguments = format!("-O2 -Wall -Wextra -Werror -o $TMP/{name}-store {sources} -l{library}");
