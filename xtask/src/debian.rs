@@ -10,7 +10,7 @@ use anyhow::{Context, Result};
 pub(crate) const ROOT_CERTIFICATE: &str = "/usr/share/ca-certificates/mozilla/ISRG_Root_X1.crt";
 
 /// Each program or file that a task needs, its package, and the smallest size at which a task needs it.
-/// Slurm is not among them, because its task runs alone.
+/// Chromium and pip are found in other ways. Slurm is left out, because its task runs alone.
 const PACKAGES: &[(&str, &str, Size)] = &[
     ("bash", "bash", Size::Gate),
     ("gdb", "gdb", Size::Gate),
@@ -57,4 +57,5 @@ pub(crate) fn install_all(job: &Job) {
         }
     }
     drop(pages::chromium(job));
+    drop(tools::python_with_pip(job));
 }

@@ -104,11 +104,17 @@ pub(crate) fn unpacked(
     provide(job, &format!("the package {package}"), || existing(directory.clone()), install)
 }
 
+/// Returns the path of a Python that has pip.
+pub(crate) fn python_with_pip(job: &Job) -> Result<PathBuf> {
+    let python = program(job, "python3")?;
+    debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
+    Ok(python)
+}
+
 /// Returns a directory for `PYTHONPATH` that holds one version of a Python package.
 pub(crate) fn python_package(job: &Job, name: &str, version: &str) -> Result<PathBuf> {
-    let python = program(job, "python3")?;
+    let python = python_with_pip(job)?;
     let package = format!("{name}=={version}");
-    debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
     let directory = prefix_of(&package);
     let install = || {
         let arguments = format!("-m pip install --quiet {package} --target");
