@@ -72,7 +72,7 @@ pub(crate) struct Obstacle {
 }
 
 impl Obstacle {
-    /// Words the obstacle together with its node.
+    /// Describes the obstacle, and names its node.
     pub(crate) fn describe(&self, node: ProcessId) -> String {
         format!("on node {node}, {}", self.text)
     }

@@ -133,13 +133,28 @@ fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
 }
 
 #[test]
-fn a_replica_must_still_serve_after_a_late_after_start() {
+fn a_replica_must_still_serve_its_data_after_a_late_after_start() {
+    let server = r#"program = 'sh'
+folders = ['store']
+files.start = """
+store serve /data on &
+echo $! >/tmp/pid
+wait
+test -e /tmp/reload || exec sleep 9999
+test -e /data/log || store format /data
+exec store serve /data on
+"""
+arguments = ['/start']"#;
     let project = Project::new("operator-late", "");
-    project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
-    let server = "program = 'sh'\nfolders = ['store']\n\
-                  arguments = ['-c', 'store serve /data on & echo $! >/tmp/pid; exec sleep 9999']";
+    project
+        .write_scenario(r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }, { "kill": 0 }]"#);
 
-    for (command, code, text) in [("true", 0, "PASS"), ("kill $(cat /tmp/pid)", 1, "convergence")] {
+    for (command, code, text) in [
+        (": >/tmp/reload; kill $(cat /tmp/pid)", 0, "PASS"),
+        (": >/tmp/reload; rm /data/*; kill $(cat /tmp/pid)", 1, "FAIL linearizability"),
+        ("kill $(cat /tmp/pid)", 1, "FAIL convergence"),
+        ("kill $(cat /tmp/pid); false", 1, "FAIL convergence"),
+    ] {
         let script = format!(r#"{{{{ "sleep 20; {command}" if restart else "true" }}}}"#);
         project.set(&format!("{server}\noperator.after_start = [['sh', '-c', '{script}']]"));
 

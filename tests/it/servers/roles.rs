@@ -219,6 +219,36 @@ fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
 }
 
 #[test]
+fn workers_that_exit_in_turn_need_not_be_ready_at_once() {
+    let worker = worker("sleep {{ 20 if restart else 9999 }}");
+    let keys = "count = 2\nmay_exit = true\noperator.after_start = [['sleep', '12']]";
+    let project = project("in-turn", &(worker + keys));
+    write_steps(&project, r#"{ "kill": "role worker" }, { "restart": "role worker 0" }, { "sleep": "10s" }"#);
+
+    let output = project.ends("run story.json --seed 1", 0, &["ended by itself"]);
+    assert!(!output.contains("`after_start`"), "{output}");
+}
+
+#[test]
+fn a_worker_that_always_exits_soon_after_its_after_start_fails_the_run() {
+    let worker = worker("sleep {{ 30 if restart else 9999 }}");
+    let project =
+        project("soon-after", &(worker + "may_exit = true\noperator.after_start = [['sleep', '26']]"));
+    write_steps(&project, r#"{ "kill": "role worker" }"#);
+    project.ends("run story.json --seed 1", 1, &["does not keep running"]);
+}
+
+#[test]
+fn a_worker_that_exits_while_another_is_checked_is_no_longer_ready() {
+    let worker = worker("sleep {{ 9999 if restart or ordinal else 3 }}");
+    let command = "['test', '{{ ordinal if restart else 1 }}', '=', '1']";
+    let keys = format!("count = 2\nmay_exit = true\noperator.after_start = [{command}]");
+    let project = project("no-longer-ready", &(worker + &keys));
+    write_steps(&project, r#"{ "kill": "role worker 1" }"#);
+    project.ends("run story.json --seed 1", 0, &["on node 4, command 1 of `after_start`"]);
+}
+
+#[test]
 fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
     let operator = "operator.remove = ['true']\noperator.join = ['true']\n";
     let too_early = format!("{COUNT_START}; test {STARTS} -gt 3 || {{ sleep 1; exit 4; }};");

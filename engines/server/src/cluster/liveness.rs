@@ -4,10 +4,10 @@
 //!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
+use super::damage;
 use super::health::may_have_faults;
 use super::operator::{knowledge, layout, page, with_obstacle};
-use super::service::{Breach, Outage, Probe, Service, doubt_outage, patience};
-use super::{after_start, damage};
+use super::service::{Breach, Outage, Service, doubt_outage, patience};
 use crate::commands::CommandLog;
 use crate::knowledge::Standing;
 use crate::server::ConnectedServer;
@@ -58,7 +58,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let layout = layout(driver);
     let has_quorum = layout.voters(&serving).len() * 2 > layout.voters(&members).len();
 
-    let mut service = Service::new(driver, server, serving.clone(), within);
+    let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
         service.driver.note_recovery();
@@ -66,7 +66,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     }
     let has_quorum = has_quorum || written.is_ok();
 
-    let found = written.and_then(|probe| check_nodes(&mut service, server, serving, &probe, within));
+    let found = written.and_then(|probe| service.check_healed(&probe));
     let operation = service.last_operation;
 
     let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()
@@ -104,40 +104,6 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
             Err(driver.failed(node, facts))
         }
     }
-}
-
-/// Checks these nodes of a healed cluster, which has taken the write of `probe`.
-///
-/// A proxy or a worker gets the time for its `after_start` before it is checked. A replica that serves
-/// clients gets that time at the end, because its earliest answers are the likeliest to be stale.
-fn check_nodes(
-    service: &mut Service<'_, '_>,
-    server: &ConnectedServer,
-    mut nodes: Vec<ProcessId>,
-    probe: &Probe,
-    within: Span,
-) -> Result<Option<Breach>, Outage> {
-    let layout = layout(service.driver);
-    let serving_replicas = layout.replicas(&layout.endpoints(&nodes));
-    let others = Vec::from_iter(nodes.iter().copied().filter(|node| !serving_replicas.contains(node)));
-    let late = after_start::warn_of_failures(service.driver, server, others, within)?;
-
-    let began = service.driver.sim.now();
-    service.read_back(probe)?;
-    if let Some(breach) = service.find_breach()? {
-        return Ok(Some(breach));
-    }
-
-    // A node that was ready may have started again since.
-    nodes.retain(|node| !late.contains(node));
-    after_start::warn_of_failures(service.driver, server, nodes, within)?;
-    if after_start::has_succeeded_since(service.driver, server, began) {
-        let probe = service.await_write()?;
-        service.await_nodes(&probe)?;
-    }
-
-    service.warn_of_refusals();
-    Ok(None)
 }
 
 /// Heals the cluster and gives calls to its `failed` nodes, if it has any. Returns how long messages and

@@ -4,7 +4,6 @@
 //! (`operator.rs`) or through a fault.
 
 mod administration;
-mod after_start;
 mod damage;
 mod health;
 mod leaders;

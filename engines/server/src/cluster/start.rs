@@ -5,7 +5,6 @@
 //!
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
-use super::after_start;
 use super::health::begins_healthy;
 use super::operator::{knowledge, known, layout, page, start_invariants, with_obstacle};
 use super::service::{Outage, Service, doubt_outage, patience};
@@ -64,7 +63,8 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         await_first_write(driver, server, starting.clone(), must_serve)?;
 
         if must_serve {
-            after_start::require(driver, server, starting)?;
+            let within = patience(driver, server);
+            Service::new(driver, server, starting, within).require_after_start()?;
         }
     }
     if !server.invariants.is_empty() {

@@ -5,12 +5,14 @@
 //! | module | asks |
 //! |---|---|
 //! | `setup.rs` | for the setup of a new cluster |
+//! | `after_start.rs` | for the table's `after_start`, before and after the checks of a healed cluster |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
 //! | `promises.rs` | whether watches report and leases expire |
 
+mod after_start;
 mod attempt;
 mod failed_disks;
 mod operations;
@@ -126,6 +128,8 @@ pub(super) struct Service<'r, 's> {
     may_hold_message: bool,
     /// The nodes that have served a read or a ping.
     readers: SmallSet<ProcessId>,
+    /// The nodes on which `after_start` has not succeeded in time.
+    overdue: Vec<ProcessId>,
 }
 
 impl<'r, 's> Service<'r, 's> {
@@ -157,6 +161,7 @@ impl<'r, 's> Service<'r, 's> {
             has_hung: false,
             may_hold_message: false,
             readers: SmallSet::new(),
+            overdue: Vec::new(),
         }
     }
 
@@ -377,8 +382,12 @@ impl<'r, 's> Service<'r, 's> {
     /// Sees whether a node works that serves no clients.
     fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         self.last_operation = None;
+        if knowledge(self.driver).is_ending {
+            self.await_after_start(&[node])?;
+        }
+
         if let Some(start) = knowledge(self.driver).restarted.get(&node).copied() {
-            let ready = page::<CommandLog>(self.driver).ready.get(&node).copied();
+            let ready = after_start::ready_since(&self.driver.sim, node);
             let uptime = self.driver.sim.now().since(ready.unwrap_or(start));
             let rest = Span::from_nanos(UPTIME_MIN.nanos().saturating_sub(uptime.nanos()));
             self.driver.await_state(rest, &|sim| !sim.is_up(node))?;

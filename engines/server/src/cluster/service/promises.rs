@@ -22,7 +22,7 @@ pub(in crate::cluster) struct Breach {
 
 impl Service<'_, '_> {
     /// Waits for the operations, the watches and the leases. Returns the first that has not come in time.
-    pub(in crate::cluster) fn find_breach(&mut self) -> Result<Option<Breach>, Outage> {
+    pub(super) fn find_breach(&mut self) -> Result<Option<Breach>, Outage> {
         if let Some(breach) = self.await_operations()? {
             return Ok(Some(breach));
         }

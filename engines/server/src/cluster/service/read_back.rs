@@ -20,7 +20,7 @@ const LAGGING_PROXY: &str = "stale reads through a node that does not vote canno
 impl Service<'_, '_> {
     /// Reads everything from one node, waits for the others, and compares the replicas. It also reads
     /// everything from each other node that serves reads, unless the state of that node was compared.
-    pub(in crate::cluster) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
+    pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
         self.await_nodes(probe)?;
         if self.server.offer.is_queue() {
@@ -46,7 +46,7 @@ impl Service<'_, '_> {
 
     /// Gives a caveat for each node that has served no read, except for the replicas, which may leave reads
     /// to their leader. Reading back does not find such a node if the run has no keys, as with a queue.
-    pub(in crate::cluster) fn warn_of_refusals(&mut self) {
+    pub(super) fn warn_of_refusals(&mut self) {
         for node in &self.nodes {
             if !self.replicas.contains(node) && !self.readers.contains(node) {
                 self.driver.warn(refusal_caveat(*node));
