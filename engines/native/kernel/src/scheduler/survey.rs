@@ -71,7 +71,8 @@ impl Current<'_> {
         length: usize,
         step: &mut dyn FnMut(&mut Self) -> Result<Option<T>>,
     ) -> Result<ControlFlow<T, Activity>> {
-        let mut observer = Observer { factory: InstructionInfoFactory::new(), sources: [0; _], steps: 0 };
+        let mut observer =
+            Observer { factory: InstructionInfoFactory::new(), sources: [0; FLAGS.len()], steps: 0 };
         let mut visits = Vec::new();
         for _ in 0..2 * length {
             let visit = observer.visit(&self.next_instruction(), self);
