@@ -121,7 +121,7 @@ pub(crate) fn scripts(job: &Job) -> Result<()> {
 
 pub(crate) fn oldest_rust(job: &Job) -> Result<()> {
     let directory = tools::toolchain(job, &builds::package_field(job, "rust_version")?)?;
-    let arguments = "check --quiet --locked --all-targets";
+    let arguments = "check --quiet --locked --all-targets --keep-going";
     let mut command = tools::cargo_of(job, &directory, arguments)?;
     job.run(command.env("CARGO_TARGET_DIR", builds::side_target("oldest-rust"))).map(drop)
 }

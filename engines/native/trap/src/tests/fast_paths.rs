@@ -167,7 +167,9 @@ fn a_jump_to_an_impossible_address_is_a_fault_of_the_guest() {
 
 #[test]
 fn the_owner_and_its_new_threads_can_execute_cpuid_between_turns() {
-    let maker = || std::arch::x86_64::__cpuid(0).ebx;
+    #[allow(unused_unsafe, reason = "the function is unsafe in Rust 1.88")]
+    // SAFETY: Each x86-64 processor has this instruction and its leaf 0.
+    let maker = || unsafe { std::arch::x86_64::__cpuid(0).ebx };
     let expected = maker();
     let (mut process, mut context) = load(&[SYSCALL, SYSCALL].concat());
     process.trap_cpuid();
