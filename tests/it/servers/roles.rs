@@ -253,7 +253,7 @@ fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
     let operator = "operator.remove = ['true']\noperator.join = ['true']\n";
     let too_early = format!("{COUNT_START}; test {STARTS} -gt 3 || {{ sleep 1; exit 4; }};");
     let worker = worker(&format!("{{% if joining %}}{too_early}{{% endif %}} exec sleep 9999"));
-    let keys = "count = 2\noperator.after_start = [['sleep', '2']]";
+    let keys = "count = 2\noperator.after_start = [['sleep', '20']]";
     let project = project("early-member", &format!("{operator}{worker}{keys}"));
     write_steps(
         &project,
