@@ -41,7 +41,7 @@ pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
     Ok(())
 }
 
-/// Calls [`supervise`], and starts each new member that is down. A new member may exit if it starts too early.
+/// Calls [`supervise`], and starts each new member that is down. It may have exited after an early start.
 pub(super) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), Halt> {
     supervise(driver)?;
     for process in stopped_new_members(&driver.sim) {
