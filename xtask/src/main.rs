@@ -4,7 +4,6 @@
 
 mod artifacts;
 mod builds;
-mod debian;
 mod examples;
 mod job;
 mod options;

@@ -1,12 +1,11 @@
 //! Runs tasks side by side, goes on after a failure, and prints the summary.
 
 use crate::builds;
-use crate::debian;
 use crate::job::{Job, root};
 use crate::options::{Options, Size};
 use crate::passes::{Pass, Passes};
 use crate::plan::{Plan, Priority, Task};
-use crate::tools::Missing;
+use crate::tools::{Missing, debian};
 use anyhow::{Result, anyhow};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Mutex;

@@ -38,21 +38,10 @@ pub(crate) fn wasm(job: &Job) -> Result<()> {
     job.run(command.args((job.size >= Size::Night).then_some("long"))).map(drop)
 }
 
-/// Returns the browser for the tests.
-pub(crate) fn chromium(job: &Job) -> Result<PathBuf> {
-    let names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
-    let find = || {
-        std::env::var_os("SEAWORTHY_BROWSER")
-            .map(PathBuf::from)
-            .or_else(|| names.into_iter().find_map(tools::which))
-    };
-    tools::debian(job, names[0], find)
-}
-
 /// Returns Node's test runner, with a browser, its driver and the program at hand.
 fn test_runner(job: &Job) -> Result<Command> {
     static DRIVER: Shared<String> = Shared::new();
-    let browser = chromium(job)?;
+    let browser = tools::chromium(job)?;
     let npm = tools::program(job, "npm")?;
     DRIVER.get(|| {
         job.run(&mut job.command(npm, "ci --prefix tests/browser --prefer-offline --no-audit --no-fund"))

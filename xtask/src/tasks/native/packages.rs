@@ -3,10 +3,10 @@
 
 use super::assignment;
 use crate::builds;
-use crate::debian::ROOT_CERTIFICATE;
 use crate::job::{Job, files, output, read};
 use crate::tasks::lints;
 use crate::tools;
+use crate::tools::debian::ROOT_CERTIFICATE;
 use anyhow::{Result, bail};
 use sha2::{Digest, Sha256};
 use std::ffi::OsString;

@@ -2,7 +2,6 @@
 
 use crate::job::Job;
 use crate::options::Size;
-use crate::tasks::pages;
 use crate::tools;
 use anyhow::{Context, Result};
 
@@ -56,6 +55,6 @@ pub(crate) fn install_all(job: &Job) {
             drop(tools::program(job, name));
         }
     }
-    drop(pages::chromium(job));
+    drop(tools::chromium(job));
     drop(tools::python_with_pip(job));
 }

@@ -1,8 +1,10 @@
 //! Finds the tools that tasks need, and installs them if `--install` allows it.
 
-use crate::debian::package_of;
+pub(crate) mod debian;
+
 use crate::job::{Job, output};
 use anyhow::{Context, Result};
+use debian::package_of;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
@@ -102,6 +104,14 @@ pub(crate) fn unpacked(
         Ok(())
     };
     provide(job, &format!("the package {package}"), || existing(directory.clone()), install)
+}
+
+/// Returns the browser for the tests.
+pub(crate) fn chromium(job: &Job) -> Result<PathBuf> {
+    let names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
+    let find =
+        || env::var_os("SEAWORTHY_BROWSER").map(PathBuf::from).or_else(|| names.into_iter().find_map(which));
+    debian(job, names[0], find)
 }
 
 /// Returns the path of a Python that has pip.
