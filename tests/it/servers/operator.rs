@@ -176,6 +176,31 @@ fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
 }
 
 #[test]
+fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_reads() {
+    let project = Project::new("operator-overdue", "");
+    project.write_scenario(
+        r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }, { "kill": 0 }],
+        "end": { "live": { "within": "1s" } }"#,
+    );
+
+    // These commands end shortly before, during and after the second reading.
+    let mut caveats = Vec::new();
+    for millis in (950..1150).step_by(10) {
+        project.set(&format!("operator.after_start = [['sleep', '{millis}e-3']]"));
+        let output = project.ends(RUN, 0, &[]);
+
+        let (before, _) = output.rsplit_once(r#"get "a""#).unwrap();
+        let is_in_time = before.matches("`after_start` has succeeded").count() == 2;
+        let caveat = output.lines().find_map(|it| it.strip_prefix("  on node 0, the table's `after_start` "));
+        assert_eq!(caveat.is_none(), is_in_time, "{output}");
+        caveats.push(caveat.unwrap_or_default().to_string());
+    }
+
+    caveats.dedup();
+    assert_eq!(caveats, ["", "has succeeded only after the last reads began", "has not succeeded"]);
+}
+
+#[test]
 fn a_previous_version_without_after_start_gives_no_caveat() {
     let project = with_old("operator-old", "operator.after_start = [['true']]", "operator.after_start = []");
     project.write_scenario(

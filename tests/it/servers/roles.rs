@@ -42,6 +42,17 @@ fn write_steps(project: &Project, steps: &str) {
     project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{steps}] }}"#));
 }
 
+/// Returns a project whose store votes, and is killed once. Its second `after_start` ends after about 40 s.
+fn with_slow_replica(name: &str, more: &str) -> Project {
+    let of_front = "serves_clients = true\nvotes = true\noperator.after_start = [['sleep', '20']]";
+    let voters = ROLES.replace("serves_clients = true", of_front).replace("[3, 1]", "2");
+
+    let project = project(name, "");
+    project.write("seaworthy.toml", &format!("{voters}{more}"));
+    write_steps(&project, r#"{ "kill": "role front" }"#);
+    project
+}
+
 #[test]
 fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
     let script = "echo {{ role }} {{ ordinal }} {{ index }} $(uname -n) {{ members | join }} \
@@ -207,15 +218,20 @@ fn after_start_is_awaited_again_if_a_worker_exits_during_the_last_check() {
 
 #[test]
 fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
-    let of_front = "serves_clients = true\nvotes = true\noperator.after_start = [['sleep', '20']]";
-    let voters = ROLES.replace("serves_clients = true", of_front).replace("[3, 1]", "2");
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "sleep 35; exit 4" }}"#);
     let keys = "may_exit = true\noperator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
-
-    let project = project("exit-in-wait", "");
-    project.write("seaworthy.toml", &format!("{voters}{worker}{keys}"));
-    write_steps(&project, r#"{ "kill": "role front" }"#);
+    let project = with_slow_replica("exit-in-wait", &(worker + keys));
     project.ends("run story.json --seed 1", 0, &["`after_start` of the role worker fails"]);
+}
+
+#[test]
+fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
+    // The first worker has been checked, and exits while the other must show that it keeps running.
+    let worker = worker("sleep {{ 9999 if restart else [42, 38][ordinal] }}");
+    let command = "['test', '{{ ordinal if restart else 1 }}', '=', '1']";
+    let keys = format!("count = 2\nmay_exit = true\noperator.after_start = [{command}]");
+    let project = with_slow_replica("exit-in-reading", &(worker + &keys));
+    project.ends("run story.json --seed 1", 0, &["on node 3, command 1 of `after_start`"]);
 }
 
 #[test]

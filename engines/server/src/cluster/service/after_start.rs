@@ -1,6 +1,6 @@
 //! Waits for the table's `after_start`. A cluster may serve before those commands have succeeded.
 
-use super::{Breach, Outage, Probe, Service};
+use super::Service;
 use crate::cluster::operator::{
     doubt, layout, needs_supervision, page, supervise_with_new_members, with_obstacle,
 };
@@ -12,12 +12,12 @@ use seaworthy_text::escaped;
 use sim_core::{ProcessId, VirtualTime};
 
 const UNFINISHED: &str = "the table's `after_start` has not succeeded";
+const TOO_LATE: &str = "the table's `after_start` has succeeded only after the last reads began";
 
 impl Service<'_, '_> {
     /// Ends the run without a verdict, unless the commands succeed on all nodes of a new cluster.
     pub(in crate::cluster) fn require_after_start(&mut self) -> Result<(), Halt> {
-        let nodes = self.nodes_with_after_start();
-        self.await_after_start(&nodes)?;
+        self.await_after_start(&self.all_nodes())?;
         let Some(node) = self.overdue.first().copied() else { return Ok(()) };
 
         let why = with_obstacle(self.driver, UNFINISHED.into());
@@ -25,41 +25,11 @@ impl Service<'_, '_> {
         Err(self.driver.impossible(escaped(&why)))
     }
 
-    /// Checks the nodes of a healed cluster, which has taken the write of `probe`.
-    ///
-    /// A proxy or a worker gets the time for its commands before it is checked. A replica that serves
-    /// clients gets that time afterwards, because its earliest answers are the likeliest to be stale.
-    pub(in crate::cluster) fn check_healed(&mut self, probe: &Probe) -> Result<Option<Breach>, Outage> {
-        let nodes = self.nodes_with_after_start();
-        let mut first = nodes.clone();
-        first.retain(|node| self.inner_nodes.contains(node) || !self.replicas.contains(node));
-        self.await_after_start(&first)?;
-
-        let began = self.driver.sim.now();
-        self.read_back(probe)?;
-        if let Some(breach) = self.find_breach()? {
-            return Ok(Some(breach));
-        }
-        self.await_after_start(&nodes)?;
-
-        // A command that has run since the reads began may have changed what the cluster serves.
-        let was_ready =
-            |node: &ProcessId| ready_since(&self.driver.sim, *node).is_some_and(|time| time <= began);
-        if !nodes.iter().all(was_ready) {
-            let probe = self.await_write()?;
-            self.read_back(&probe)?;
-            self.await_after_start(&nodes)?;
-        }
-
-        self.warn_of_refusals();
-        self.warn_of_overdue();
-        Ok(None)
-    }
-
-    /// Waits until the commands have succeeded on each of these nodes. Only one wait for a node can run out.
+    /// Waits until the commands have succeeded on each of these nodes that has any. A node becomes overdue if
+    /// its wait runs out, and later waits skip it.
     pub(super) fn await_after_start(&mut self, nodes: &[ProcessId]) -> Result<(), Halt> {
-        let mut awaited = self.nodes_with_after_start();
-        awaited.retain(|node| nodes.contains(node) && !self.overdue.contains(node));
+        let mut awaited = self.nodes_with_after_start(nodes);
+        awaited.retain(|node| !self.overdue.contains(node));
         let driver = &mut *self.driver;
         let deadline = driver.sim.now().after(self.patience);
 
@@ -83,22 +53,33 @@ impl Service<'_, '_> {
         }
     }
 
-    fn nodes_with_after_start(&mut self) -> Vec<ProcessId> {
+    /// Returns whether a command may have run on any node since this time.
+    pub(super) fn has_after_start_run_since(&mut self, time: VirtualTime) -> bool {
+        let nodes = self.nodes_with_after_start(&self.all_nodes());
+        nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
+    }
+
+    fn nodes_with_after_start(&mut self, among: &[ProcessId]) -> Vec<ProcessId> {
         let layout = layout(self.driver);
         let mut nodes = layout.nodes(|node| self.server.server.has_command_on(node, &Occasion::AfterStart));
-        nodes.retain(|node| self.nodes.contains(node) || self.inner_nodes.contains(node));
+        nodes.retain(|node| among.contains(node));
         nodes
     }
 
-    /// Gives a caveat for each overdue node that is still not ready. The run passes, because a command may
-    /// fail when its work is already done.
-    fn warn_of_overdue(&mut self) {
-        let unfinished = Obstacle { text: UNFINISHED.into(), ..Obstacle::default() };
+    /// Gives a caveat for each overdue node that has not been ready since the last reads began. The run
+    /// passes, because a command may fail when its work is already done.
+    pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
+        let with_text = |text: &str| Obstacle { text: text.into(), ..Obstacle::default() };
         for node in self.overdue.iter().copied() {
-            let obstacle =
-                page::<CommandLog>(self.driver).obstacles.get(&node).unwrap_or(&unfinished).clone();
+            let noted = page::<CommandLog>(self.driver).obstacles.get(&node).cloned();
+            let obstacle = match ready_since(&self.driver.sim, node) {
+                Some(ready) if ready <= reads_began => continue,
+                Some(_) => with_text(TOO_LATE),
+                None => noted.unwrap_or_else(|| with_text(UNFINISHED)),
+            };
+
             // A doubtful obstacle has its caveat in each run, also without a liveness check.
-            if !obstacle.is_doubtful && !is_ready(&self.driver.sim, node) {
+            if !obstacle.is_doubtful {
                 self.driver.warn(escaped(&obstacle.describe(node)));
             }
         }

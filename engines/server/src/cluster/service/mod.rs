@@ -5,7 +5,8 @@
 //! | module | asks |
 //! |---|---|
 //! | `setup.rs` | for the setup of a new cluster |
-//! | `after_start.rs` | for the table's `after_start`, before and after the checks of a healed cluster |
+//! | `healed.rs` | for all that a healed cluster must do, in order |
+//! | `after_start.rs` | for the table's `after_start` |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `queue.rs` | for all messages of a queue |
@@ -15,6 +16,7 @@
 mod after_start;
 mod attempt;
 mod failed_disks;
+mod healed;
 mod operations;
 mod promises;
 mod queue;
@@ -200,6 +202,11 @@ impl<'r, 's> Service<'r, 's> {
             self.retry(Some(node), |service| service.ping_inner_node(node))?;
         }
         Ok(())
+    }
+
+    /// Returns the nodes that must work, whether or not they serve clients.
+    fn all_nodes(&self) -> Vec<ProcessId> {
+        self.nodes.iter().chain(&self.inner_nodes).copied().collect()
     }
 
     /// Makes attempts until one succeeds, with growing pauses. `node` is to blame if none does.
