@@ -29,7 +29,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
             .all(Option::is_some)
             .then_some(())
     };
-    tools::debian(job, "slurm-wlm munge iproute2", find)?;
+    tools::from_debian(job, "slurm-wlm munge iproute2", find)?;
     let directory = job.temporary("");
     fs::create_dir(directory.join("bin"))?;
     fs::create_dir(directory.join("state"))?;

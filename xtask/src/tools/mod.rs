@@ -66,7 +66,7 @@ fn is_root(job: &Job) -> Result<bool> {
 }
 
 /// Returns what `find` finds. These Debian packages provide it.
-pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>) -> Result<T> {
+pub(crate) fn from_debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>) -> Result<T> {
     provide(job, &format!("Debian's {packages}"), find, || {
         apt_get(job, "update")?;
         apt_get(job, &format!("install -y --no-install-recommends {packages}"))?;
@@ -77,12 +77,12 @@ pub(crate) fn debian<T>(job: &Job, packages: &str, find: impl Fn() -> Option<T>)
 
 /// Returns the path of a program that a Debian package provides.
 pub(crate) fn program(job: &Job, name: &str) -> Result<PathBuf> {
-    debian(job, package_of(name)?, || which(name))
+    from_debian(job, package_of(name)?, || which(name))
 }
 
 /// Makes sure that a file of a Debian package exists.
 pub(crate) fn file(job: &Job, path: &str) -> Result<()> {
-    debian(job, package_of(path)?, || existing(path.into())).map(drop)
+    from_debian(job, package_of(path)?, || existing(path.into())).map(drop)
 }
 
 /// Returns the directory with a package that is only unpacked, not installed. `unpack` fills the directory
@@ -111,13 +111,13 @@ pub(crate) fn chromium(job: &Job) -> Result<PathBuf> {
     let names = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
     let find =
         || env::var_os("SEAWORTHY_BROWSER").map(PathBuf::from).or_else(|| names.into_iter().find_map(which));
-    debian(job, names[0], find)
+    from_debian(job, names[0], find)
 }
 
 /// Returns the path of a Python that has pip.
 pub(crate) fn python_with_pip(job: &Job) -> Result<PathBuf> {
     let python = program(job, "python3")?;
-    debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
+    from_debian(job, "python3-pip", || output(&mut job.command(&python, "-m pip --version")).ok())?;
     Ok(python)
 }
 
