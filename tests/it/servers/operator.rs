@@ -137,10 +137,12 @@ fn a_replica_must_still_serve_its_data_after_a_late_after_start() {
     let server = r#"program = 'sh'
 folders = ['store']
 files.start = """
+old=$(wc -c </data/log)
 store serve /data on &
 echo $! >/tmp/pid
 wait
 test -e /tmp/reload || exec sleep 9999
+test -e /tmp/drop_old && tail -c +$((old + 1)) /data/log >/data/new && mv /data/new /data/log
 test -e /data/log || store format /data
 exec store serve /data on
 """
@@ -152,6 +154,7 @@ arguments = ['/start']"#;
     for (command, code, text) in [
         (": >/tmp/reload; kill $(cat /tmp/pid)", 0, "PASS"),
         (": >/tmp/reload; rm /data/*; kill $(cat /tmp/pid)", 1, "FAIL linearizability"),
+        (": >/tmp/reload >/tmp/drop_old; kill $(cat /tmp/pid)", 1, "FAIL linearizability"),
         ("kill $(cat /tmp/pid)", 1, "FAIL convergence"),
         ("kill $(cat /tmp/pid); false", 1, "FAIL convergence"),
     ] {
@@ -185,11 +188,12 @@ fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_re
 
     // These commands end shortly before, during and after the second reading.
     let mut caveats = Vec::new();
-    for millis in (950..1150).step_by(10) {
+    for millis in (900..1200).step_by(10) {
         project.set(&format!("operator.after_start = [['sleep', '{millis}e-3']]"));
         let output = project.ends(RUN, 0, &[]);
 
-        let (before, _) = output.rsplit_once(r#"get "a""#).unwrap();
+        let (before_writes, _) = output.split_once(r#"put "a" = "probe"#).unwrap();
+        let (before, _) = before_writes.rsplit_once(r#"get "a""#).unwrap();
         let is_in_time = before.matches("`after_start` has succeeded").count() == 2;
         let caveat = output.lines().find_map(|it| it.strip_prefix("  on node 0, the table's `after_start` "));
         assert_eq!(caveat.is_none(), is_in_time, "{output}");

@@ -221,7 +221,10 @@ fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "sleep 35; exit 4" }}"#);
     let keys = "may_exit = true\noperator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
     let project = with_slow_replica("exit-in-wait", &(worker + keys));
-    project.ends("run story.json --seed 1", 0, &["`after_start` of the role worker fails"]);
+
+    let output = project.ends(RUN, 0, &["`after_start` of the role worker fails"]);
+    let (before, _) = output.rsplit_once("`after_start` of the role front has succeeded").unwrap();
+    assert!(before.contains("injected: restart node 3"), "{output}");
 }
 
 #[test]
@@ -232,6 +235,23 @@ fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
     let keys = format!("count = 2\nmay_exit = true\noperator.after_start = [{command}]");
     let project = with_slow_replica("exit-in-reading", &(worker + &keys));
     project.ends("run story.json --seed 1", 0, &["on node 3, command 1 of `after_start`"]);
+}
+
+#[test]
+fn a_server_that_exits_during_the_second_reading_must_serve_again() {
+    // The worker makes that reading last beyond the exit of the server, which then exits at each start.
+    let worker = worker("sleep {{ 9999 if restart else 38 }}");
+    let project = with_slow_replica("exit-loop", &(worker + "may_exit = true"));
+    let script = format!("{COUNT_START}; test {STARTS} -gt 2 || {{ store $0 $@ & sleep 22; }}; exit 4");
+    let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
+        .unwrap()
+        .replace("program = './store'", "folders = ['store']\nmay_exit = true")
+        .replace("['serve',", &format!("['-c', '{script}', 'serve',"));
+    project.write("seaworthy.toml", &table);
+
+    let output = project.ends(RUN, 1, &["FAIL convergence", "did not serve Get", "node 0 has ended"]);
+    // The pauses between these starts grow.
+    assert!(output.matches("injected: restart").count() < 200, "{output}");
 }
 
 #[test]

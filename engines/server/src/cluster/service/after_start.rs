@@ -1,6 +1,6 @@
 //! Waits for the table's `after_start`. A cluster may serve before those commands have succeeded.
 
-use super::Service;
+use super::{Service, longer};
 use crate::cluster::operator::{
     doubt, layout, needs_supervision, page, supervise_with_new_members, with_obstacle,
 };
@@ -32,9 +32,10 @@ impl Service<'_, '_> {
         awaited.retain(|node| !self.overdue.contains(node));
         let driver = &mut *self.driver;
         let deadline = driver.sim.now().after(self.patience);
+        let mut pause = self.server.election_timeout_min();
 
         loop {
-            // Nodes that may exit need never be ready at the same time.
+            // Each node counts on its own, because nodes with `may_exit` may never all be ready at once.
             awaited.retain(|node| !is_ready(&driver.sim, *node));
             if awaited.is_empty() || driver.sim.now() >= deadline {
                 self.overdue.extend(awaited);
@@ -47,9 +48,8 @@ impl Service<'_, '_> {
             driver.await_state(rest, &|sim| is_any_ready(sim) || needs_supervision(sim))?;
 
             // A supervisor pauses before it starts a node again.
-            driver.await_state(self.server.election_timeout_min(), &|sim| {
-                is_any_ready(sim) || !needs_supervision(sim)
-            })?;
+            driver.await_state(pause, &|sim| is_any_ready(sim) || !needs_supervision(sim))?;
+            pause = longer(pause);
         }
     }
 
@@ -66,7 +66,7 @@ impl Service<'_, '_> {
         nodes
     }
 
-    /// Gives a caveat for each overdue node that has not been ready since the last reads began. The run
+    /// Gives a caveat for each overdue node, unless it has been ready throughout the last reads. The run
     /// passes, because a command may fail when its work is already done.
     pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
         let with_text = |text: &str| Obstacle { text: text.into(), ..Obstacle::default() };

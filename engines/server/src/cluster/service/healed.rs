@@ -15,9 +15,6 @@ impl Service<'_, '_> {
 
         let mut reads_began = self.driver.sim.now();
         self.read_back(probe)?;
-        if let Some(breach) = self.find_breach()? {
-            return Ok(Some(breach));
-        }
         self.await_after_start(&nodes)?;
 
         // A late command may have changed what the cluster serves.
@@ -25,7 +22,15 @@ impl Service<'_, '_> {
             let probe = self.await_write()?;
             reads_began = self.driver.sim.now();
             self.read_back(&probe)?;
+
+            // A node may have exited meanwhile.
             self.await_after_start(&nodes)?;
+            self.await_nodes(&probe)?;
+        }
+
+        // These checks come last, because their writes replace the values of the run.
+        if let Some(breach) = self.find_breach()? {
+            return Ok(Some(breach));
         }
 
         self.warn_of_refusals();
