@@ -17,7 +17,7 @@ const TOO_LATE: &str = "the table's `after_start` has succeeded only after the l
 impl Service<'_, '_> {
     /// Ends the run without a verdict, unless the commands succeed on all nodes of a new cluster.
     pub(in crate::cluster) fn require_after_start(&mut self) -> Result<(), Halt> {
-        self.await_after_start(&self.all_nodes())?;
+        self.await_after_start(&self.required_nodes())?;
         let Some(node) = self.overdue.first().copied() else { return Ok(()) };
 
         let why = with_obstacle(self.driver, UNFINISHED.into());
@@ -55,7 +55,7 @@ impl Service<'_, '_> {
 
     /// Returns whether a command may have run on any node since this time.
     pub(super) fn has_after_start_run_since(&mut self, time: VirtualTime) -> bool {
-        let nodes = self.nodes_with_after_start(&self.all_nodes());
+        let nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 

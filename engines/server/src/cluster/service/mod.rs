@@ -205,7 +205,7 @@ impl<'r, 's> Service<'r, 's> {
     }
 
     /// Returns the nodes that must work, whether or not they serve clients.
-    fn all_nodes(&self) -> Vec<ProcessId> {
+    fn required_nodes(&self) -> Vec<ProcessId> {
         self.nodes.iter().chain(&self.inner_nodes).copied().collect()
     }
 
