@@ -53,6 +53,25 @@ fn with_slow_replica(name: &str, more: &str) -> Project {
     project
 }
 
+/// Returns such a project whose store exits during the second reading. From then on, its node runs the shell
+/// commands `server` and `after_start`.
+fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> Project {
+    // The worker makes that reading last beyond the exit.
+    let worker = worker("sleep {{ 9999 if restart else 38 }}");
+    let project = with_slow_replica(name, &(worker + "may_exit = true"));
+
+    let after_exit = "test -e /exited &&";
+    let server = format!("{after_exit} {server}; store $0 $@ & sleep 22; touch /exited; exit 4");
+    let after_start = format!("{after_exit} exec {after_start}; sleep 20");
+    let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
+        .unwrap()
+        .replace("program = './store'", "folders = ['store']\nmay_exit = true")
+        .replace("['serve',", &format!("['-c', '{server}', 'serve',"))
+        .replace("['sleep', '20']", &format!("['sh', '-c', '{after_start}']"));
+    project.write("seaworthy.toml", &table);
+    project
+}
+
 #[test]
 fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
     let script = "echo {{ role }} {{ ordinal }} {{ index }} $(uname -n) {{ members | join }} \
@@ -224,7 +243,8 @@ fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
 
     let output = project.ends(RUN, 0, &["`after_start` of the role worker fails"]);
     let (before, _) = output.rsplit_once("`after_start` of the role front has succeeded").unwrap();
-    assert!(before.contains("injected: restart node 3"), "{output}");
+    let (_, after_exit) = before.split_once("ends: exit with status 4").unwrap();
+    assert!(after_exit.contains("injected: restart node 3"), "{output}");
 }
 
 #[test]
@@ -239,19 +259,17 @@ fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
 
 #[test]
 fn a_server_that_exits_during_the_second_reading_must_serve_again() {
-    // The worker makes that reading last beyond the exit of the server, which then exits at each start.
-    let worker = worker("sleep {{ 9999 if restart else 38 }}");
-    let project = with_slow_replica("exit-loop", &(worker + "may_exit = true"));
-    let script = format!("{COUNT_START}; test {STARTS} -gt 2 || {{ store $0 $@ & sleep 22; }}; exit 4");
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
-        .unwrap()
-        .replace("program = './store'", "folders = ['store']\nmay_exit = true")
-        .replace("['serve',", &format!("['-c', '{script}', 'serve',"));
-    project.write("seaworthy.toml", &table);
+    let project = with_exit_in_second_reading("exit-loop", "exit 4", "sleep 20");
 
     let output = project.ends(RUN, 1, &["FAIL convergence", "did not serve Get", "node 0 has ended"]);
     // The pauses between these starts grow.
     assert!(output.matches("injected: restart").count() < 200, "{output}");
+}
+
+#[test]
+fn after_start_is_awaited_again_if_a_server_exits_during_the_second_reading() {
+    let project = with_exit_in_second_reading("exit-once", "exec store $0 $@", "false");
+    project.ends("run story.json --seed 1", 0, &["`after_start` of the role front fails"]);
 }
 
 #[test]
