@@ -77,6 +77,21 @@ fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
 }
 
 #[test]
+fn an_outage_names_an_after_start_that_still_runs() {
+    let project = Project::new("operator-unfinished", "");
+    project.write_scenario(r#""steps": [{ "crash": 0 }], "end": { "live": { "within": "3s" } }"#);
+
+    for (after_restart, still_runs) in [("sleep 20", true), ("true", false), ("false", false)] {
+        let script = format!(r#"{{{{ "{after_restart}" if restart else ": > /tmp/key" }}}}"#);
+        project.set(&format!("{SEALED}operator.after_start = [['sh', '-c', '{script}']]"));
+
+        let output = project.ends("run story.json --seed 1", 1, &["FAIL convergence"]);
+        assert_eq!(output.contains("on node 0, the table's `after_start`"), still_runs, "{output}");
+        assert_eq!(output, project.ends("run story.json --seed 1", 1, &[]));
+    }
+}
+
+#[test]
 fn a_node_waits_for_the_output_that_its_start_reads() {
     let keys = r#"operator.setup = [{ run = ['echo', 'token'], output = 'mode' }]
 arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;

@@ -67,6 +67,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let has_quorum = has_quorum || written.is_ok();
 
     let found = written.and_then(|probe| service.check_healed(&probe));
+    let unfinished = service.unfinished_after_start();
     let operation = service.last_operation;
 
     let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()
@@ -94,7 +95,11 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         }
         Err(Outage::Unserved { node, error }) => {
             doubt_outage(driver, &error);
-            let error = with_obstacle(driver, error);
+            let mut error = with_obstacle(driver, error);
+            if let Some(unfinished) = unfinished {
+                error += &format!("; {unfinished}");
+            }
+
             let was_down = node.is_some_and(|node| down.contains(&node));
             let facts = if was_down {
                 Facts::NotRestarted { within, error, operation }

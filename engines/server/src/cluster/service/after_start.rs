@@ -59,6 +59,17 @@ impl Service<'_, '_> {
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 
+    /// Describes the first running node whose commands have neither succeeded nor met an obstacle. They may be
+    /// the cause of an outage.
+    pub(in crate::cluster) fn unfinished_after_start(&mut self) -> Option<String> {
+        let mut nodes = self.nodes_with_after_start(&self.required_nodes());
+        nodes.retain(|node| self.driver.sim.is_up(*node) && !is_ready(&self.driver.sim, *node));
+
+        let obstacles = &page::<CommandLog>(self.driver).obstacles;
+        let node = nodes.into_iter().find(|node| !obstacles.contains_key(node))?;
+        Some(with_text(UNFINISHED).describe(node))
+    }
+
     fn nodes_with_after_start(&mut self, among: &[ProcessId]) -> Vec<ProcessId> {
         let layout = layout(self.driver);
         let mut nodes = layout.nodes(|node| self.server.server.has_command_on(node, &Occasion::AfterStart));
@@ -69,7 +80,6 @@ impl Service<'_, '_> {
     /// Gives a caveat for each overdue node, unless it has been ready throughout the last reads. The run
     /// passes, because a command may fail when its work is already done.
     pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
-        let with_text = |text: &str| Obstacle { text: text.into(), ..Obstacle::default() };
         for node in self.overdue.iter().copied() {
             let noted = page::<CommandLog>(self.driver).obstacles.get(&node).cloned();
             let obstacle = match ready_since(&self.driver.sim, node) {
@@ -93,4 +103,8 @@ pub(super) fn ready_since(sim: &Cluster<'_>, node: ProcessId) -> Option<VirtualT
 
 fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
     ready_since(sim, node).is_some()
+}
+
+fn with_text(text: &str) -> Obstacle {
+    Obstacle { text: text.into(), ..Obstacle::default() }
 }
