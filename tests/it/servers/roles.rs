@@ -346,10 +346,12 @@ fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;
     let deaf = worker("exec sleep 9999") + "serves_clients = true";
+    let refusal = "node 4 has refused the last reads, although the role worker serves clients; \
+                   the last error: cannot connect";
 
     for (edit, more, steps, text) in [
-        ("s/unconnected/no_effect/", deaf.as_str(), put, "node 4 has refused the last reads"),
-        ("s/unconnected/no_effect/", deaf.as_str(), "", "node 4 has refused the last reads"),
+        ("s/unconnected/no_effect/", deaf.as_str(), put, refusal),
+        ("s/unconnected/no_effect/", deaf.as_str(), "", refusal),
         (r#"1s/{/{"stale_reads":true,/"#, "", put, "cannot show a lost write"),
     ] {
         write_steps(&project, steps);

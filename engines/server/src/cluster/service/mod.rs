@@ -9,6 +9,7 @@
 //! | `after_start.rs` | for the table's `after_start` |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
+//! | `refusals.rs` | whether a node that serves clients has refused those reads |
 //! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
 //! | `promises.rs` | whether watches report and leases expire |
@@ -21,6 +22,7 @@ mod operations;
 mod promises;
 mod queue;
 mod read_back;
+mod refusals;
 mod setup;
 
 pub(super) use promises::Breach;
@@ -36,10 +38,11 @@ use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, Task, bytes};
 use attempt::Attempt;
 use core::ops::ControlFlow::{self, Break, Continue};
+use refusals::Reads;
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
-use sim_core::small_map::SmallSet;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 
 /// The key that the operator writes, and its name. No scenario can name it.
@@ -128,8 +131,8 @@ pub(super) struct Service<'r, 's> {
     has_hung: bool,
     /// Whether a task may have left a message with its connection, since the last reset of connections.
     may_hold_message: bool,
-    /// The nodes that have served a read or a ping.
-    readers: SmallSet<ProcessId>,
+    /// How each node has answered reads and pings.
+    reads: SmallMap<ProcessId, Reads>,
     /// The nodes on which `after_start` has not succeeded in time.
     overdue: Vec<ProcessId>,
 }
@@ -162,7 +165,7 @@ impl<'r, 's> Service<'r, 's> {
             last_operation: None,
             has_hung: false,
             may_hold_message: false,
-            readers: SmallSet::new(),
+            reads: SmallMap::new(),
             overdue: Vec::new(),
         }
     }
@@ -279,8 +282,8 @@ impl<'r, 's> Service<'r, 's> {
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
         self.may_hold_message |= matches!(reply, Reply::Unknown(_));
-        if is_read && reply.error().is_none() {
-            self.readers.insert(node);
+        if is_read {
+            self.reads.get_or_default(node).note(&reply);
         }
         Ok(reply)
     }

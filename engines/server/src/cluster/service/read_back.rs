@@ -36,22 +36,15 @@ impl Service<'_, '_> {
         }
 
         for node in others.into_iter().filter(|node| *node != first) {
-            if let Attempt::Failed(_) = self.read_all(node)? {
-                let is_replica = self.replicas.contains(&node);
-                self.driver.warn(if is_replica { Caveat::NO_STATE.into() } else { refusal_caveat(node) });
+            match self.read_all(node)? {
+                Attempt::Served(()) => {}
+                Attempt::Failed(_) if self.replicas.contains(&node) => {
+                    self.driver.warn(Caveat::NO_STATE.into())
+                }
+                Attempt::Failed(refusal) => self.reads.get_or_default(node).refusal = Some(refusal),
             }
         }
         Ok(())
-    }
-
-    /// Gives a caveat for each node that has served no read, except for the replicas, which may leave reads
-    /// to their leader. Reading back does not find such a node if the run has no keys, as with a queue.
-    pub(super) fn warn_of_refusals(&mut self) {
-        for node in &self.nodes {
-            if !self.replicas.contains(node) && !self.readers.contains(node) {
-                self.driver.warn(refusal_caveat(*node));
-            }
-        }
     }
 
     /// Lets each node that serves say what each user may do, if the run has users.
@@ -151,8 +144,4 @@ impl Service<'_, '_> {
         }
         Ok(Attempt::Served(()))
     }
-}
-
-fn refusal_caveat(node: ProcessId) -> String {
-    format!("node {node} has refused the last reads, although its role serves clients")
 }

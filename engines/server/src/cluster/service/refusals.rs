@@ -1,0 +1,47 @@
+//! Gives caveats for the nodes that refuse reads, although their roles serve clients.
+
+use super::Service;
+use crate::cluster::operator::layout;
+use crate::tallies::last_error;
+use crate::task::Reply;
+use sim_core::ProcessId;
+
+/// How a node has answered the reads and pings of the operator.
+#[derive(Default)]
+pub(super) struct Reads {
+    has_served: bool,
+    last_error: String,
+    /// Why the data of the run could not be read back through the node.
+    pub(super) refusal: Option<String>,
+}
+
+impl Reads {
+    pub(super) fn note(&mut self, reply: &Reply) {
+        match reply.error() {
+            Some(error) => self.last_error = error.into(),
+            None => self.has_served = true,
+        }
+    }
+}
+
+impl Service<'_, '_> {
+    /// Gives a caveat for each such node, except for the replicas, which may leave reads to their leader.
+    pub(super) fn warn_of_refusals(&mut self) {
+        let layout = layout(self.driver);
+        for node in self.nodes.iter().copied().filter(|node| !self.replicas.contains(node)) {
+            let reads = self.reads.get_or_default(node);
+            let error = match &reads.refusal {
+                Some(refusal) => refusal,
+                None if reads.has_served => continue,
+                // Reading back meets no refusal if the run has no keys, as with a queue.
+                None => &reads.last_error,
+            };
+            self.driver.warn(caveat(node, &layout[node].role.name, error));
+        }
+    }
+}
+
+fn caveat(node: ProcessId, role: &str, error: &str) -> String {
+    let error = last_error(error);
+    format!("node {node} has refused the last reads, although the role {role} serves clients{error}")
+}
