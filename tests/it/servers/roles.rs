@@ -363,6 +363,25 @@ fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
 }
 
 #[test]
+fn a_proxy_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_reads() {
+    let project = with_slow_replica("one-key", &(worker("exec sleep 9999") + "serves_clients = true"));
+    let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
+    write_steps(&project, &format!(r#"{put}, {{ "kill": "role front" }}"#));
+    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+
+    // The client sends the tasks for the worker to the store, except those that this address of sed selects.
+    for (refused, has_caveat) in [("/k0/", true), ("0,/k0/", false)] {
+        let route = format!("/10.0.0.4/{{ {refused}!s/10.0.0.4/10.0.0.1/; }}");
+        let script = format!(r#"sed -u "{route}" | $0 client | sed -u s/unconnected/no_effect/"#);
+        let client = format!("['sh', '-c', '{script}', './store']");
+        project.write("seaworthy.toml", &table.replace("['./store', 'client']", &client));
+
+        let output = project.ends(RUN, 0, &[]);
+        assert_eq!(output.contains("node 3 has refused the last reads"), has_caveat, "{output}");
+    }
+}
+
+#[test]
 fn damage_to_a_node_that_does_not_vote_waives_its_data() {
     let project = project("damage", "");
     write_steps(

@@ -21,6 +21,7 @@ impl Service<'_, '_> {
         if self.has_after_start_run_since(reads_began) {
             let probe = self.await_write()?;
             reads_began = self.driver.sim.now();
+            self.reads.clear();
             self.read_back(&probe)?;
 
             // A node may have exited meanwhile.

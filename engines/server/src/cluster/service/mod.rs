@@ -131,7 +131,7 @@ pub(super) struct Service<'r, 's> {
     has_hung: bool,
     /// Whether a task may have left a message with its connection, since the last reset of connections.
     may_hold_message: bool,
-    /// How each node has answered reads and pings.
+    /// How each node has answered reads and pings. A second reading replaces the answers of the first.
     reads: SmallMap<ProcessId, Reads>,
     /// The nodes on which `after_start` has not succeeded in time.
     overdue: Vec<ProcessId>,

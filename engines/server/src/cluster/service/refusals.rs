@@ -25,7 +25,7 @@ impl Reads {
 }
 
 impl Service<'_, '_> {
-    /// Gives a caveat for each such node, except for the replicas, which may leave reads to their leader.
+    /// Gives a caveat for each node that has refused the last reads. Replicas may leave them to their leader.
     pub(super) fn warn_of_refusals(&mut self) {
         let layout = layout(self.driver);
         for node in self.nodes.iter().copied().filter(|node| !self.replicas.contains(node)) {
