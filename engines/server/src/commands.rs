@@ -69,9 +69,20 @@ pub(crate) struct Obstacle {
     pub(crate) first_error: Option<String>,
     /// Whether the table or the simulator may be the cause, and not the server.
     pub(crate) is_doubtful: bool,
+    /// Whether it ends as soon as an output exists.
+    pub(crate) awaits_output: bool,
 }
 
 impl Obstacle {
+    pub(crate) fn new(text: &str) -> Self {
+        Self { text: text.into(), ..Self::default() }
+    }
+
+    /// Returns the obstacle of a server or a command that waits for an output.
+    pub(crate) fn missing_output(text: &str) -> Self {
+        Self { is_doubtful: true, awaits_output: true, ..Self::new(text) }
+    }
+
     /// Describes the obstacle, and names its node.
     pub(crate) fn describe(&self, node: ProcessId) -> String {
         format!("on node {node}, {}", self.text)

@@ -170,9 +170,14 @@ impl Duties {
                 continue;
             }
 
+            let rule = &node.rules()[index];
+            if has_awaited_output(rule, fx) {
+                clear_obstacle(rule, fx);
+            }
+
             let limit = match &duty.order {
                 Some(order) => order.deadline.since(fx.now()),
-                None => node.rules()[index].timeout,
+                None => rule.timeout,
             };
             self.attempts += 1;
             self.all.push(Duty {
@@ -194,9 +199,8 @@ impl Duties {
             );
         }
 
-        let obstacle = obstacle_of(&node.rules()[duty.index], fx);
-        obstacle.text = format!("{} waits for the output `{output}`", name_of(duty.index, node));
-        obstacle.is_doubtful = true;
+        let text = format!("{} waits for the output `{output}`", name_of(duty.index, node));
+        *obstacle_of(&node.rules()[duty.index], fx) = Obstacle::missing_output(&text);
         self.all.push(Duty { due: now.saturating_add(ServerNode::OUTPUT_POLL.nanos()), ..duty });
     }
 
@@ -273,17 +277,12 @@ impl Duties {
         command_log(fx).succeeded.insert(name);
 
         let rule = &node.rules()[index];
+        clear_obstacle(rule, fx);
         if rule.occasion == Occasion::Setup {
-            let text = "`setup` has not ended".to_string();
-            *obstacle_of(rule, fx) = Obstacle { text, ..Obstacle::default() };
             open_setup(fx).count += 1;
             self.continue_setup(node, now, fx);
-        } else {
-            let id = fx.id();
-            command_log(fx).obstacles.remove(&id);
-            if !self.plan(&rule.occasion, ordinal(index, node), node, now) {
-                note_ready(fx);
-            }
+        } else if !self.plan(&rule.occasion, ordinal(index, node), node, now) {
+            note_ready(fx);
         }
     }
 
@@ -323,6 +322,24 @@ fn note_ready(fx: Fx<'_, '_>) {
     let id = fx.id();
     let now = fx.now();
     command_log(fx).ready.insert(id, now);
+}
+
+fn has_awaited_output(rule: &CommandRule, fx: Fx<'_, '_>) -> bool {
+    let id = fx.id();
+    match rule.occasion {
+        Occasion::Setup => open_setup(fx).obstacle.awaits_output,
+        Occasion::AfterStart => command_log(fx).obstacles.get(&id).is_some_and(|it| it.awaits_output),
+        _ => false,
+    }
+}
+
+fn clear_obstacle(rule: &CommandRule, fx: Fx<'_, '_>) {
+    let id = fx.id();
+    if rule.occasion == Occasion::Setup {
+        open_setup(fx).obstacle = Obstacle::new("`setup` has not ended");
+    } else {
+        command_log(fx).obstacles.remove(&id);
+    }
 }
 
 fn obstacle_of<'a>(rule: &CommandRule, fx: Fx<'a, '_>) -> &'a mut Obstacle {

@@ -140,7 +140,7 @@ impl ServerNode {
         obstacles.remove(&node);
         if let Some(output) = &launch.awaited {
             let text = format!("the server waits for the output `{output}` before it starts");
-            obstacles.insert(node, Obstacle { text, first_error: None, is_doubtful: true });
+            obstacles.insert(node, Obstacle::missing_output(&text));
         }
         launch
     }

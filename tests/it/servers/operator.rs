@@ -92,6 +92,20 @@ fn an_outage_names_an_after_start_that_still_runs() {
 }
 
 #[test]
+fn a_command_that_has_begun_no_longer_waits_for_its_output() {
+    let keys = "operator.setup = [{ run = ['sh', '-c', 'sleep 1; echo 20'], output = 'time' }]
+        operator.after_start = [['sleep', '{{ outputs.time }}']]";
+    let project = Project::new("operator-begun", keys);
+    project.write_scenario(
+        r#""program": { "while_forming": true }, "steps": [{ "sleep": "2s" }],
+        "end": { "live": { "within": "3s" } }"#,
+    );
+
+    let output = project.ends("run story.json --seed 1", 0, &["`after_start` has not succeeded"]);
+    assert!(!output.contains("waits for the output"), "{output}");
+}
+
+#[test]
 fn a_node_waits_for_the_output_that_its_start_reads() {
     let keys = r#"operator.setup = [{ run = ['echo', 'token'], output = 'mode' }]
 arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;

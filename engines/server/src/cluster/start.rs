@@ -89,7 +89,7 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
     for node in founders {
         let is_first = log.open_setups.keys().all(|other| layout[*other].table != layout[node].table);
         if is_first && server.server.has_command_on(&layout[node], &Occasion::Setup) {
-            let obstacle = Obstacle { text: "no command of `setup` has ended".into(), ..Obstacle::default() };
+            let obstacle = Obstacle::new("no command of `setup` has ended");
             log.open_setups.insert(node, OpenSetup { count: 0, obstacle });
         }
     }

@@ -67,7 +67,7 @@ impl Service<'_, '_> {
 
         let obstacles = &page::<CommandLog>(self.driver).obstacles;
         let node = nodes.into_iter().find(|node| !obstacles.contains_key(node))?;
-        Some(with_text(UNFINISHED).describe(node))
+        Some(Obstacle::new(UNFINISHED).describe(node))
     }
 
     fn nodes_with_after_start(&mut self, among: &[ProcessId]) -> Vec<ProcessId> {
@@ -84,8 +84,8 @@ impl Service<'_, '_> {
             let noted = page::<CommandLog>(self.driver).obstacles.get(&node).cloned();
             let obstacle = match ready_since(&self.driver.sim, node) {
                 Some(ready) if ready <= reads_began => continue,
-                Some(_) => with_text(TOO_LATE),
-                None => noted.unwrap_or_else(|| with_text(UNFINISHED)),
+                Some(_) => Obstacle::new(TOO_LATE),
+                None => noted.unwrap_or_else(|| Obstacle::new(UNFINISHED)),
             };
 
             // A doubtful obstacle has its caveat in each run, also without a liveness check.
@@ -103,8 +103,4 @@ pub(super) fn ready_since(sim: &Cluster<'_>, node: ProcessId) -> Option<VirtualT
 
 fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
     ready_since(sim, node).is_some()
-}
-
-fn with_text(text: &str) -> Obstacle {
-    Obstacle { text: text.into(), ..Obstacle::default() }
 }
