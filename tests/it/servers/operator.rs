@@ -92,6 +92,23 @@ fn an_outage_names_an_after_start_that_still_runs() {
 }
 
 #[test]
+fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
+    let project = Project::raft_store("after-start", "fails:delete", "");
+    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    project.write(
+        "story.json",
+        r#"{ "name": "story", "nodes": 3, "steps": [{ "call": { "delete": "a" } }, { "kill": "all" }],
+        "end": { "live": { "within": "5s" } } }"#,
+    );
+
+    for (seconds, text) in [("25", "`after_start` has not succeeded"), ("wrong", "`after_start` fails")] {
+        let command = format!(r#"['sleep', '{{{{ "{seconds}" if restart else 0 }}}}']"#);
+        project.write("seaworthy.toml", &format!("{table}operator.after_start = [{command}]"));
+        project.ends("run story.json --seed 1", 1, &["no node served Delete", text]);
+    }
+}
+
+#[test]
 fn a_command_that_has_begun_no_longer_waits_for_its_output() {
     let keys = "operator.setup = [{ run = ['sh', '-c', 'sleep 1; echo 20'], output = 'time' }]
         operator.after_start = [['sleep', '{{ outputs.time }}']]";

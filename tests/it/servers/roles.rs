@@ -262,6 +262,7 @@ fn a_server_that_exits_during_the_second_reading_must_serve_again() {
     let project = with_exit_in_second_reading("exit-loop", "exit 4", "sleep 20");
 
     let output = project.ends(RUN, 1, &["FAIL convergence", "did not serve Get", "node 0 has ended"]);
+    assert!(!output.contains("`after_start` has not succeeded"), "a node that is down runs no command");
     // The pauses between these starts grow.
     assert!(output.matches("injected: restart").count() < 200, "{output}");
 }

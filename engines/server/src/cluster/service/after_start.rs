@@ -59,8 +59,8 @@ impl Service<'_, '_> {
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 
-    /// Describes the first running node whose commands have neither succeeded nor met an obstacle. They may
-    /// be the cause of an outage.
+    /// Describes the first running node whose commands have neither succeeded nor met an obstacle. An
+    /// outage may only mean that these commands need more time.
     pub(in crate::cluster) fn unfinished_after_start(&mut self) -> Option<String> {
         let mut nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.retain(|node| self.driver.sim.is_up(*node) && !is_ready(&self.driver.sim, *node));
