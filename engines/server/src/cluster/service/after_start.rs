@@ -48,7 +48,8 @@ impl Service<'_, '_> {
             driver.await_state(rest, &|sim| is_any_ready(sim) || needs_supervision(sim))?;
 
             // A supervisor pauses before it starts a node again.
-            driver.await_state(pause, &|sim| is_any_ready(sim) || !needs_supervision(sim))?;
+            let rest = deadline.since(driver.sim.now());
+            driver.await_state(pause.min(rest), &|sim| is_any_ready(sim) || !needs_supervision(sim))?;
             pause = longer(pause);
         }
     }
