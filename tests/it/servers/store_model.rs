@@ -48,6 +48,21 @@ fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
 }
 
 #[test]
+fn a_lease_must_survive_the_last_restart() {
+    let project = Project::raft_store("model-last-restart", "", "no_revisions");
+    let work = r#""clients": 1, "operations": 1, "server": { "lease": 1000 }"#;
+    let steps = r#"{ "await_clients": { "within": "5s" } }, { "kill": "all" }"#;
+    let fields = format!(r#""nodes": 3, "workload": {{ {work} }}, "steps": [{steps}]"#);
+    project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));
+    project.ends("run story.json --seed 1", 0, &[]);
+
+    // Without revisions, no watch shows the loss.
+    project.switch("lease_lost_at_election", "no_revisions");
+    let run = || project.ends("run story.json --seed 1", 1, &["A lease ended early"]);
+    assert_eq!(run(), run());
+}
+
+#[test]
 fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
     let cases = [
         ("watch_from_is_silent", "watches", "`WatchFrom` reported no event"),

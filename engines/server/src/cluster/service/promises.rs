@@ -9,7 +9,7 @@ use seaworthy_checker::violation::{Facts, Property};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallSet;
 
-/// The most leases, the newest ones, for whose end the operator waits.
+/// The most leases, the newest ones, that the operator reads back, and for whose end it waits.
 const LEASES_MAX: usize = 64;
 
 /// What a cluster has not done in time.
@@ -75,19 +75,13 @@ impl Service<'_, '_> {
 
     /// Reads the keys with leases until they are gone. A new leader may renew each lease.
     fn await_expiry(&mut self) -> Result<Option<Breach>, Outage> {
-        if self.driver.is_waived(Property::LeaseConsistency) {
-            return Ok(None);
-        }
-
         let within = self.patience.plus(self.server.lease_lifetime());
         let deadline = self.driver.sim.now().after(within);
-        let keys = knowledge(self.driver).leases.clone();
-        for key in keys.into_iter().rev().take(LEASES_MAX) {
-            let read = Job::Lease { key: key.clone(), action: LeaseAction::Read, lease: Bytes::default() };
+        for key in self.checked_leases() {
             let mut pause = PAUSE_MIN;
             loop {
                 let is_last = self.driver.sim.now() >= deadline;
-                if self.retry_on_any(|service, node| service.attempt(read.clone(), node))?.value().is_none() {
+                if self.read_lease(&key)?.is_none() {
                     break;
                 }
                 if is_last {
@@ -100,5 +94,19 @@ impl Service<'_, '_> {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the keys of the leases to check, the newest first.
+    pub(super) fn checked_leases(&mut self) -> Vec<Bytes> {
+        if self.driver.is_waived(Property::LeaseConsistency) {
+            return Vec::new();
+        }
+        knowledge(self.driver).leases.iter().rev().take(LEASES_MAX).cloned().collect()
+    }
+
+    /// Reads the key of a lease from any node, and returns its value.
+    pub(super) fn read_lease(&mut self, key: &Bytes) -> Result<Option<Bytes>, Outage> {
+        let read = Job::Lease { key: key.clone(), action: LeaseAction::Read, lease: Bytes::default() };
+        Ok(self.retry_on_any(|service, node| service.attempt(read.clone(), node))?.value())
     }
 }

@@ -22,6 +22,12 @@ impl Service<'_, '_> {
     /// everything from each other node that serves reads, unless the state of that node was compared.
     pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
+
+        // A lost lease shows only until its lifetime is over.
+        for key in self.checked_leases() {
+            self.read_lease(&key)?;
+        }
+
         self.await_nodes(probe)?;
         if self.server.offer.is_queue() {
             self.drain(probe)?;

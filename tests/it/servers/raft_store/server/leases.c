@@ -73,6 +73,7 @@ void leases_after_election(void) {
             extend(lease);
             lease->deadline += ELECTION_TIMEOUT;
         }
+        if (bug.lease_lost_at_election) lease->deadline = 0;
         if (bug.lease_never_after_election) lease->deadline = NEVER;
     }
 }

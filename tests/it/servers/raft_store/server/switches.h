@@ -39,6 +39,7 @@
     X(write_skew, "A transaction reads an earlier snapshot, and aborts only if writes conflict.") \
     /* Leases */ \
     X(lease_early, "A lease expires after a third of its lifetime.") \
+    X(lease_lost_at_election, "An election lets all leases expire at once.") \
     X(lease_never_after_election, "An election stops the timers of all leases.") \
     X(lease_ten_times_too_long, "A lease lasts for ten lifetimes.") \
     X(renew_denies_live_lease, "A renewal always says that the lease has expired.") \
