@@ -45,7 +45,7 @@ impl Service<'_, '_> {
             match self.read_all(node)? {
                 Attempt::Served(()) => {}
                 Attempt::Failed(_) if self.replicas.contains(&node) => {
-                    self.driver.warn(Caveat::NO_STATE.into())
+                    self.driver.warn(Caveat::NO_STATE.into());
                 }
                 Attempt::Failed(refusal) => self.reads.get_or_default(node).refusal = Some(refusal),
             }
