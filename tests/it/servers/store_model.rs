@@ -54,7 +54,12 @@ fn a_lease_must_survive_the_last_restart() {
     let steps = r#"{ "await_clients": { "within": "5s" } }, { "kill": "all" }"#;
     let fields = format!(r#""nodes": 3, "workload": {{ {work} }}, "steps": [{steps}]"#);
     project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));
-    project.ends("run story.json --seed 1", 0, &[]);
+
+    // The reads of leases must not delay the first read of any node.
+    let output = project.ends("run story.json --seed 1 --view full", 0, &[]);
+    let (_, healed) = output.split_once("end: heal everything").unwrap();
+    let (before_leases, _) = healed.split_once(r#""lease"#).unwrap();
+    assert!(before_leases.matches(r#"get "Probe""#).count() >= 3, "{output}");
 
     // Without revisions, no watch shows the loss.
     project.switch("lease_lost_at_election", "no_revisions");

@@ -20,14 +20,11 @@ const LAGGING_PROXY: &str = "stale reads through a node that does not vote canno
 impl Service<'_, '_> {
     /// Reads everything from one node, waits for the others, and compares the replicas. It also reads
     /// everything from each other node that serves reads, unless the state of that node was compared.
+    ///
+    /// The leases come last, because their many reads would give a stale node the time to catch up. They
+    /// cannot wait for the check of their expiry: by then, a lost lease looks like an expired one.
     pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
-
-        // A lost lease shows only until its lifetime is over.
-        for key in self.checked_leases() {
-            self.read_lease(&key)?;
-        }
-
         self.await_nodes(probe)?;
         if self.server.offer.is_queue() {
             self.drain(probe)?;
@@ -49,6 +46,10 @@ impl Service<'_, '_> {
                 }
                 Attempt::Failed(refusal) => self.reads.get_or_default(node).refusal = Some(refusal),
             }
+        }
+
+        for key in self.checked_leases() {
+            self.read_lease(&key)?;
         }
         Ok(())
     }
