@@ -1,6 +1,6 @@
 //! Waits for the table's `after_start`. A cluster may serve before those commands have succeeded.
 
-use super::{Service, longer};
+use super::{PAUSE_MAX, Service, longer};
 use crate::cluster::operator::{
     doubt, layout, needs_supervision, page, supervise_with_new_members, with_obstacle,
 };
@@ -32,7 +32,7 @@ impl Service<'_, '_> {
         awaited.retain(|node| !self.overdue.contains(node));
         let driver = &mut *self.driver;
         let deadline = driver.sim.now().after(self.patience);
-        let mut pause = self.server.election_timeout_min();
+        let mut pause = self.server.election_timeout_min().min(PAUSE_MAX);
 
         loop {
             // Each node counts on its own, because nodes with `may_exit` may never all be ready at once.

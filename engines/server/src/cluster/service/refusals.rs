@@ -25,7 +25,8 @@ impl Reads {
 }
 
 impl Service<'_, '_> {
-    /// Gives a caveat for each node that has refused the last reads. Replicas may leave them to their leader.
+    /// Gives a caveat for each node that has refused the last reads. Replicas are exempt, because they may
+    /// leave reads to their leader.
     pub(super) fn warn_of_refusals(&mut self) {
         let layout = layout(self.driver);
         for node in self.nodes.iter().copied().filter(|node| !self.replicas.contains(node)) {
