@@ -104,7 +104,11 @@ fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
     for (seconds, text) in [("25", "`after_start` has not succeeded"), ("wrong", "`after_start` fails")] {
         let command = format!(r#"['sleep', '{{{{ "{seconds}" if restart else 0 }}}}']"#);
         project.write("seaworthy.toml", &format!("{table}operator.after_start = [{command}]"));
-        project.ends("run story.json --seed 1", 1, &["no node served Delete", text]);
+        let output = project.ends("run story.json --seed 1", 1, &["no node served Delete", text]);
+
+        // The error decides the signature, which must not depend on these commands.
+        let mut errors = output.lines().filter(|line| line.contains("no node served Delete"));
+        assert!(errors.all(|line| !line.contains("after_start")), "{output}");
     }
 }
 

@@ -67,7 +67,9 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let has_quorum = has_quorum || written.is_ok();
 
     let found = written.and_then(|probe| service.check_healed(&probe));
-    let unfinished = service.unfinished_after_start().map(|text| format!("; {text}")).unwrap_or_default();
+    if matches!(found, Ok(Some(_)) | Err(Outage::Unserved { .. })) {
+        service.mark_unfinished_after_start();
+    }
     let operation = service.last_operation;
 
     let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()
@@ -78,11 +80,8 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         Ok(None) if server.invariants.is_empty() => Ok(()),
         // The operator begins and ends one more check of the invariants in this time.
         Ok(None) => driver.advance(server.election_timeout_min().times(2)),
-        Ok(Some(Breach { node, mut facts, error })) => {
+        Ok(Some(Breach { node, facts, error })) => {
             doubt_outage(driver, &error);
-            if let Facts::OperationFails { error, .. } = &mut facts {
-                *error = with_obstacle(driver, core::mem::take(error)) + &unfinished;
-            }
             Err(driver.failed(node, facts))
         }
         Err(Outage::Halted(halt)) => Err(halt),
@@ -98,7 +97,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         }
         Err(Outage::Unserved { node, error }) => {
             doubt_outage(driver, &error);
-            let error = with_obstacle(driver, error) + &unfinished;
+            let error = with_obstacle(driver, error);
             let was_down = node.is_some_and(|node| down.contains(&node));
             let facts = if was_down {
                 Facts::NotRestarted { within, error, operation }

@@ -7,8 +7,9 @@ use crate::cluster::operator::{
 use crate::commands::{CommandLog, Obstacle, Occasion};
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::Notebook;
-use seaworthy_runner::internals::Halt;
+use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_text::escaped;
+use sim_core::record::MarkKind;
 use sim_core::{ProcessId, VirtualTime};
 
 const UNFINISHED: &str = "the table's `after_start` has not succeeded";
@@ -60,15 +61,16 @@ impl Service<'_, '_> {
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 
-    /// Describes the first running node whose commands have neither succeeded nor met an obstacle. An
-    /// outage may only mean that these commands need more time.
-    pub(in crate::cluster) fn unfinished_after_start(&mut self) -> Option<String> {
+    /// Names in the timeline each running node whose commands have not succeeded. They may explain a failure.
+    /// In its error, these words would give one bug several signatures.
+    pub(in crate::cluster) fn mark_unfinished_after_start(&mut self) {
         let mut nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.retain(|node| self.driver.sim.is_up(*node) && !is_ready(&self.driver.sim, *node));
 
-        let obstacles = &page::<CommandLog>(self.driver).obstacles;
-        let node = nodes.into_iter().find(|node| !obstacles.contains_key(node))?;
-        Some(Obstacle::new(UNFINISHED).describe(node))
+        for node in nodes {
+            let text = escaped(&obstacle_of(self.driver, node).describe(node));
+            self.driver.annotate(MarkKind::Check, format_args!("end: {text}"));
+        }
     }
 
     fn nodes_with_after_start(&mut self, among: &[ProcessId]) -> Vec<ProcessId> {
@@ -82,11 +84,10 @@ impl Service<'_, '_> {
     /// passes, because a command may fail when its work is already done.
     pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
         for node in self.overdue.iter().copied() {
-            let noted = page::<CommandLog>(self.driver).obstacles.get(&node).cloned();
             let obstacle = match ready_since(&self.driver.sim, node) {
                 Some(ready) if ready <= reads_began => continue,
                 Some(_) => Obstacle::new(TOO_LATE),
-                None => noted.unwrap_or_else(|| Obstacle::new(UNFINISHED)),
+                None => obstacle_of(self.driver, node),
             };
 
             // A doubtful obstacle has its caveat in each run, also without a liveness check.
@@ -104,4 +105,9 @@ pub(super) fn ready_since(sim: &Cluster<'_>, node: ProcessId) -> Option<VirtualT
 
 fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
     ready_since(sim, node).is_some()
+}
+
+/// Returns why a node is not ready.
+fn obstacle_of(driver: &mut Driver<'_>, node: ProcessId) -> Obstacle {
+    page::<CommandLog>(driver).obstacles.get(&node).cloned().unwrap_or_else(|| Obstacle::new(UNFINISHED))
 }
