@@ -64,7 +64,7 @@ fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> P
     let server = format!("{after_exit} {server}; store $0 $@ & sleep 22; touch /exited; exit 4");
     let after_start = format!("{after_exit} exec {after_start}; sleep 20");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
-        .unwrap()
+        .expect("the project has a table")
         .replace("program = './store'", "folders = ['store']\nmay_exit = true")
         .replace("['serve',", &format!("['-c', '{server}', 'serve',"))
         .replace("['sleep', '20']", &format!("['sh', '-c', '{after_start}']"));
