@@ -159,6 +159,20 @@ fn each_role_has_its_own_commands_and_all_share_the_outputs() {
 }
 
 #[test]
+fn a_setup_that_has_begun_no_longer_waits_for_the_output_of_another_role() {
+    // The output comes shortly before the time for the setup runs out.
+    let late = "echo >>/attempts; sleep 27; test $(wc -l </attempts) = 4 && echo 29";
+    let first = format!("operator.setup = [{{ run = ['sh', '-c', '{late}'], output = 'time' }}]\n");
+    let second = "operator.setup = [['sleep', '{{ outputs.time }}']]";
+    let project = project("setup-begun", &format!("{first}{}{second}", worker("exec sleep 9999")));
+    project.write_scenario(
+        r#""program": { "while_forming": true }, "steps": [{ "sleep": "2s" }],
+        "end": { "live": { "within": "3s" } }"#,
+    );
+    project.ends("run story.json --seed 1", 3, &["`setup` has not ended"]);
+}
+
+#[test]
 fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
     let once = r#"{{ "exec sleep 9999" if restart else "sleep 8; exit 4" }}"#;
     let always = r#"sleep {{ 1 if restart else 8 }}; exit 4"#;
@@ -274,6 +288,23 @@ fn after_start_is_awaited_again_if_a_server_exits_during_the_second_reading() {
 }
 
 #[test]
+fn a_pause_between_restarts_ends_after_two_seconds_or_with_the_wait() {
+    let worker = worker(r#"{{ "exit 4" if restart else "exec sleep 9999" }}"#);
+    let keys = "may_exit = true\noperator.after_start = [['sleep', '{{ 1 if restart else 0 }}']]";
+    let slow = ROLES.replace("['100ms', '200ms']", "['10s', '20s']");
+    let project = project("pauses", "");
+    project.write("seaworthy.toml", &format!("{slow}{worker}{keys}"));
+    project.write_scenario(r#""steps": [{ "kill": "role worker" }], "end": { "live": { "within": "3s" } }"#);
+
+    let output = project.ends(RUN, 1, &["does not keep running"]);
+    let seconds = output.lines().filter(|line| line.contains("injected: restart")).filter_map(|line| {
+        let (before_point, _) = line.split_once('.')?;
+        Some(before_point.rsplit(' ').next()?.parse::<u64>().ok()? / 1000)
+    });
+    assert_eq!(Vec::from_iter(seconds.filter(|second| *second > 0).take(2)), [2, 3], "{output}");
+}
+
+#[test]
 fn workers_that_exit_in_turn_need_not_be_ready_at_once() {
     let worker = worker("sleep {{ 20 if restart else 9999 }}");
     let keys = "count = 2\nmay_exit = true\noperator.after_start = [['sleep', '12']]";
@@ -364,21 +395,26 @@ fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
 }
 
 #[test]
-fn a_proxy_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_reads() {
+fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_reads() {
     let project = with_slow_replica("one-key", &(worker("exec sleep 9999") + "serves_clients = true"));
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
     write_steps(&project, &format!(r#"{put}, {{ "kill": "role front" }}"#));
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
 
-    // The client sends the tasks for the worker to the store, except those that this address of sed selects.
+    let table = table.replace("count = 2", "count = 1");
+
+    // The client sends the tasks for the second replica and the worker to the first replica. Those that this
+    // address of sed selects go to the master, which does not listen.
     for (refused, has_caveat) in [("/k0/", true), ("0,/k0/", false)] {
-        let route = format!("/10.0.0.4/{{ {refused}!s/10.0.0.4/10.0.0.1/; }}");
-        let script = format!(r#"sed -u "{route}" | $0 client | sed -u s/unconnected/no_effect/"#);
+        let route = |ip| format!("/{ip}/{{ {refused}s/{ip}/10.0.0.3/; s/{ip}/10.0.0.1/; }}");
+        let routes = ["10.0.0.2", "10.0.0.4"].map(route).join(";");
+        let script = format!(r#"sed -u "{routes}" | $0 client | sed -u s/unconnected/no_effect/"#);
         let client = format!("['sh', '-c', '{script}', './store']");
         project.write("seaworthy.toml", &table.replace("['./store', 'client']", &client));
 
         let output = project.ends(RUN, 0, &[]);
         assert_eq!(output.contains("node 3 has refused the last reads"), has_caveat, "{output}");
+        assert_eq!(output.contains(seaworthy::Caveat::NO_STATE), has_caveat, "{output}");
     }
 }
 

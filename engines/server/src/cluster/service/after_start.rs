@@ -61,14 +61,14 @@ impl Service<'_, '_> {
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 
-    /// Names in the timeline each running node whose commands have not succeeded. They may explain a failure.
-    /// In its error, these words would give one bug several signatures.
+    /// Names in the timeline the running members whose commands have not succeeded, because that may explain
+    /// a failure. The failure's error is the wrong place for this hint: it is part of the signature.
     pub(in crate::cluster) fn mark_unfinished_after_start(&mut self) {
         let mut nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.retain(|node| self.driver.sim.is_up(*node) && !is_ready(&self.driver.sim, *node));
 
         for node in nodes {
-            let text = escaped(&obstacle_of(self.driver, node).describe(node));
+            let text = escaped(&why_not_ready(self.driver, node).describe(node));
             self.driver.annotate(MarkKind::Check, format_args!("end: {text}"));
         }
     }
@@ -87,7 +87,7 @@ impl Service<'_, '_> {
             let obstacle = match ready_since(&self.driver.sim, node) {
                 Some(ready) if ready <= reads_began => continue,
                 Some(_) => Obstacle::new(TOO_LATE),
-                None => obstacle_of(self.driver, node),
+                None => why_not_ready(self.driver, node),
             };
 
             // A doubtful obstacle has its caveat in each run, also without a liveness check.
@@ -107,7 +107,6 @@ fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
     ready_since(sim, node).is_some()
 }
 
-/// Returns why a node is not ready.
-fn obstacle_of(driver: &mut Driver<'_>, node: ProcessId) -> Obstacle {
+fn why_not_ready(driver: &mut Driver<'_>, node: ProcessId) -> Obstacle {
     page::<CommandLog>(driver).obstacles.get(&node).cloned().unwrap_or_else(|| Obstacle::new(UNFINISHED))
 }

@@ -6,7 +6,6 @@ use crate::task::{Job, USERS};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
-use seaworthy_runner::Caveat;
 use sim_core::ProcessId;
 
 /// The reads that wait for one probe, before the operator writes another.
@@ -39,12 +38,8 @@ impl Service<'_, '_> {
         }
 
         for node in others.into_iter().filter(|node| *node != first) {
-            match self.read_all(node)? {
-                Attempt::Served(()) => {}
-                Attempt::Failed(_) if self.replicas.contains(&node) => {
-                    self.driver.warn(Caveat::NO_STATE.into());
-                }
-                Attempt::Failed(refusal) => self.reads.get_or_default(node).refusal = Some(refusal),
+            if let Attempt::Failed(refusal) = self.read_all(node)? {
+                self.reads.get_or_default(node).refusal = Some(refusal);
             }
         }
 

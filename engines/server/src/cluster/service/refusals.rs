@@ -4,6 +4,7 @@ use super::Service;
 use crate::cluster::operator::layout;
 use crate::tallies::last_error;
 use crate::task::Reply;
+use seaworthy_runner::Caveat;
 use sim_core::ProcessId;
 
 /// How a node has answered the reads and pings of the operator.
@@ -25,19 +26,23 @@ impl Reads {
 }
 
 impl Service<'_, '_> {
-    /// Gives a caveat for each node that has refused the last reads. Replicas are exempt, because they may
-    /// leave reads to their leader.
+    /// Gives a caveat for each node that has refused the last reads. A replica may leave reads to its leader,
+    /// so it gets one only if that has left its data unchecked.
     pub(super) fn warn_of_refusals(&mut self) {
         let layout = layout(self.driver);
-        for node in self.nodes.iter().copied().filter(|node| !self.replicas.contains(node)) {
+        for node in self.nodes.iter().copied() {
             let reads = self.reads.get_or_default(node);
-            let error = match &reads.refusal {
-                Some(refusal) => refusal,
-                None if reads.has_served => continue,
+            let is_replica = self.replicas.contains(&node);
+            let role = &layout[node].role.name;
+
+            let text = match &reads.refusal {
+                Some(_) if is_replica => Caveat::NO_STATE.into(),
+                Some(refusal) => caveat(node, role, refusal),
+                None if is_replica || reads.has_served => continue,
                 // Reading back meets no refusal if the run has no keys, as with a queue.
-                None => &reads.last_error,
+                None => caveat(node, role, &reads.last_error),
             };
-            self.driver.warn(caveat(node, &layout[node].role.name, error));
+            self.driver.warn(text);
         }
     }
 }
