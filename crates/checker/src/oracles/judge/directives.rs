@@ -81,7 +81,7 @@ impl Judge {
             Directive::Waiver { properties, cause, because } => {
                 // The fault does not excuse the wrong answers of a server before it.
                 let mut new = properties.iter().filter(|property| !self.is_waived(**property));
-                if self.outside.get().is_some_and(|outside| new.any(|it| outside.may_hold_back(*it))) {
+                if self.outside.as_deref().is_some_and(|outside| new.any(|it| outside.may_hold_back(*it))) {
                     self.check_history(before);
                 }
                 self.waive(properties, *cause, because);
@@ -92,7 +92,7 @@ impl Judge {
                 }
             }
             // Several processes may have crashed while a cluster of servers formed.
-            Directive::Found(crash) if self.outside.get().is_some() && crash.death_kind().is_some() => {
+            Directive::Found(crash) if self.outside.is_some() && crash.death_kind().is_some() => {
                 self.violations.push_another(crash.clone());
             }
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
@@ -254,7 +254,7 @@ impl Judge {
         // explains no wrong answer that it has given before.
         if let Some(finding) = self.findings.failure.as_ref().filter(|it| it.hindrance().is_some()) {
             let mut wrong_answers = Vec::new();
-            if self.outside.get().is_some() && finding.hindrance() == Some(Hindrance::Node) {
+            if self.outside.is_some() && finding.hindrance() == Some(Hindrance::Node) {
                 wrong_answers
                     .extend(self.violations().iter().filter(|it| it.property != Property::NoPanic).cloned());
             }

@@ -9,13 +9,13 @@ use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
+use crate::oracles::outside::Outside;
 use crate::record::{Note, ProgramNote, Record};
 use crate::violation::{Facts, Property, Violation};
 use data_loss::Losses;
 pub use data_loss::LostEntry;
 use directives::Findings;
 use oracles::Oracles;
-use outside::OutsideChecks;
 use recovery::Recoveries;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
@@ -32,7 +32,8 @@ pub struct Judge {
     flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
-    outside: OutsideChecks,
+    /// The checks of whole servers, if the nodes are opaque.
+    outside: Option<Box<Outside>>,
     losses: Losses,
     recoveries: Recoveries,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
@@ -78,7 +79,7 @@ impl Judge {
             flow_control: FlowControl::default(),
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
-            outside: OutsideChecks::default(),
+            outside: None,
             losses: Losses::default(),
             recoveries: Recoveries::default(),
             invalid_snapshot: None,
@@ -209,7 +210,7 @@ impl Judge {
 
     #[inline(never)]
     fn note_rare(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note) {
-        if let Some(outside) = self.outside.get_mut() {
+        if let Some(outside) = self.outside.as_deref_mut() {
             outside.note(stamp, process, note, &mut self.violations);
         }
 

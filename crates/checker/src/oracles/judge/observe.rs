@@ -38,7 +38,7 @@ impl Judge {
     fn observe_rare(&mut self, stamp: Stamp, record: &Record) {
         match record {
             Record::Panicked { process, report, .. } => {
-                if let Some(outside) = self.outside.get_mut() {
+                if let Some(outside) = self.outside.as_deref_mut() {
                     outside.crashed(stamp, *process);
                     outside.died(stamp, *process, report, &mut self.violations);
                 }
@@ -47,14 +47,14 @@ impl Judge {
                 self.cluster.apply(stamp, record);
             }
             Record::Booted { process, .. } => {
-                if let Some(outside) = self.outside.get_mut() {
+                if let Some(outside) = self.outside.as_deref_mut() {
                     outside.booted(*process);
                 }
                 show!(self, stamp, record, Booted);
                 self.cluster.apply(stamp, record);
             }
             Record::Crashed { process, .. } => {
-                if let Some(outside) = self.outside.get_mut() {
+                if let Some(outside) = self.outside.as_deref_mut() {
                     outside.crashed(stamp, *process);
                 }
                 self.note_stop(*process);

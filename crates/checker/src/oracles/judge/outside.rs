@@ -5,62 +5,26 @@ use crate::cluster_state::ClusterKind;
 use crate::oracles::outside::Outside;
 use crate::record::{Directive, Recognition};
 use crate::violation::Property;
-use core::mem::ManuallyDrop;
 use sim_core::{ProcessId, Stamp};
-
-/// The checks of whole servers, if the nodes are opaque.
-///
-/// They hold many types of map. With a derived `Clone` and the usual drop, each crate that owns a judge would
-/// compile the code for all of them again.
-#[derive(Debug, Default, Hash)]
-pub(super) struct OutsideChecks(ManuallyDrop<Option<Box<Outside>>>);
-
-impl OutsideChecks {
-    fn begin(&mut self, checks: Outside) {
-        *self.0 = Some(Box::new(checks));
-    }
-
-    pub(super) fn get(&self) -> Option<&Outside> {
-        self.0.as_deref()
-    }
-
-    pub(super) fn get_mut(&mut self) -> Option<&mut Outside> {
-        self.0.as_deref_mut()
-    }
-}
-
-impl Clone for OutsideChecks {
-    #[inline(never)]
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
-    }
-}
-
-impl Drop for OutsideChecks {
-    #[inline(never)]
-    fn drop(&mut self) {
-        *self.0 = None;
-    }
-}
 
 impl Judge {
     /// Returns whether all these nodes have answered the last request for their state, and with the same.
     #[must_use]
     pub fn replicas_agree(&self, nodes: &[ProcessId]) -> bool {
-        self.outside.get().is_some_and(|outside| outside.replicas.agree(nodes))
+        self.outside.as_deref().is_some_and(|outside| outside.replicas.agree(nodes))
     }
 
     /// Returns the number of confirmed messages that a server's queue has yet to deliver, and how many
     /// messages dequeues with an unknown outcome may have removed.
     #[must_use]
     pub fn missing_messages(&self) -> (u64, u64) {
-        self.outside.get().map_or((0, 0), |outside| outside.queue.missing())
+        self.outside.as_deref().map_or((0, 0), |outside| outside.queue.missing())
     }
 
     /// Returns whether the search for an order of the calls to a server's keys has given up.
     #[must_use]
     pub fn has_unchecked_transactions(&self) -> bool {
-        self.outside.get().is_some_and(|outside| outside.is_undecided)
+        self.outside.as_deref().is_some_and(|outside| outside.is_undecided)
     }
 
     /// Returns how often each property of [`Property::OUTSIDE`] was checked.
@@ -72,12 +36,12 @@ impl Judge {
     /// Describes the answers of a server that are suspicious, but that no sound check can fail.
     #[must_use]
     pub fn suspicious_answers(&self) -> Vec<String> {
-        self.outside.get().map(Outside::caveats).unwrap_or_default()
+        self.outside.as_deref().map(Outside::caveats).unwrap_or_default()
     }
 
     /// Checks what clients have seen so far.
     pub(super) fn check_history(&mut self, stamp: Stamp) {
-        if let Some(outside) = self.outside.get_mut() {
+        if let Some(outside) = self.outside.as_deref_mut() {
             self.linearizability.check_form(stamp, &mut self.violations);
             outside.conclude(stamp, &mut self.violations);
             if outside.checks_each_key() {
@@ -88,7 +52,7 @@ impl Judge {
     }
 
     pub(super) fn follow_outside(&mut self, stamp: Stamp, directive: &Directive) {
-        match (directive, self.outside.get_mut()) {
+        match (directive, self.outside.as_deref_mut()) {
             (Directive::Rules(nodes), None) if ClusterKind::of(directive) == ClusterKind::Outside => {
                 self.cluster.learn_rules(directive);
                 let mut programs = nodes.iter().filter_map(|rules| rules.program.as_ref());
@@ -96,7 +60,7 @@ impl Judge {
                 if let Some(client) = programs.next() {
                     outside.queue.declare(client);
                 }
-                self.outside.begin(outside);
+                self.outside = Some(Box::new(outside));
             }
             (Directive::CompareReplicas(nodes), Some(outside)) => {
                 outside.compare_replicas(nodes, stamp, &mut self.violations);
