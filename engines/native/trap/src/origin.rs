@@ -98,7 +98,7 @@ fn clear(origin: &mut Child) -> Result<(), HostError> {
     let _ = origin.call("unmap the vDSO", libc::SYS_munmap, &[above, USER_END - above]);
 
     origin.area.set_words(offset::BUFFER, &[0, 0]);
-    origin.call("forbid core dumps", libc::SYS_setrlimit, &[libc::RLIMIT_CORE.into(), BUFFER])?;
+    origin.call("forbid core dumps", libc::SYS_setrlimit, &[libc::RLIMIT_CORE as u64, BUFFER])?;
     Ok(())
 }
 

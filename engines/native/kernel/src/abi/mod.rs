@@ -3,6 +3,7 @@
 //! The fields of a structure follow each other without gaps. Padding, and fields that we do not use, have
 //! names that begin with `_`. Each structure states its size, which the compiler checks.
 
+mod constants;
 mod descriptors;
 mod files;
 mod signals;
@@ -10,6 +11,7 @@ mod system_v;
 mod tasks;
 mod time;
 
+pub(crate) use constants::*;
 pub(crate) use descriptors::*;
 pub(crate) use files::*;
 pub(crate) use signals::*;

@@ -35,6 +35,7 @@ mod watches;
 pub(crate) use buffers::{Buffers, Source};
 pub(crate) use watches::{EVENTS_MAX, FileEvent, INSTANCES_MAX, WATCHES_MAX};
 
+use crate::abi;
 use crate::call::{Result, fail_if};
 use crate::calls::system_calls;
 use crate::world::Stream;
@@ -128,11 +129,11 @@ struct Description {
 
 impl Description {
     const fn can_read(&self) -> bool {
-        matches!(self.flags & (libc::O_ACCMODE | libc::O_PATH), libc::O_RDONLY | libc::O_RDWR)
+        matches!(self.flags & (abi::O_ACCMODE | libc::O_PATH), libc::O_RDONLY | libc::O_RDWR)
     }
 
     const fn can_write(&self) -> bool {
-        matches!(self.flags & (libc::O_ACCMODE | libc::O_PATH), libc::O_WRONLY | libc::O_RDWR)
+        matches!(self.flags & (abi::O_ACCMODE | libc::O_PATH), libc::O_WRONLY | libc::O_RDWR)
     }
 
     const fn is_blocking(&self) -> bool {
@@ -225,7 +226,7 @@ impl Current<'_> {
     pub(crate) fn reopen_descriptor(&mut self, descriptor: i32, flags: i32) -> Result {
         let old = self.find_description(descriptor)?;
         // Such an end would not keep its pipe open.
-        fail_if(flags & libc::O_PATH != 0 || flags & libc::O_ACCMODE == libc::O_ACCMODE, Errno::EINVAL)?;
+        fail_if(flags & libc::O_PATH != 0 || flags & abi::O_ACCMODE == abi::O_ACCMODE, Errno::EINVAL)?;
 
         let id = match self.description(old).resource {
             Resource::Pipe(pipe) => self.open_pipe_end(pipe, table::kept_flags(flags)),

@@ -5,6 +5,7 @@
 use super::buffers::{Buffers, Source};
 use super::table::kept_flags;
 use super::{ANY, DescriptionId, Events, FileId, READABLE, Resource, WRITABLE, events_if};
+use crate::abi;
 use crate::call::{Few, OnSignal, PAGE, Result, fail_if, size};
 use crate::calls::system_calls;
 use crate::signals::Signal;
@@ -146,8 +147,8 @@ impl Current<'_> {
     pub(crate) fn open_named_pipe(&mut self, inode: Inode, file: FileId, flags: i32) -> Result {
         let id = PipeId(NAMED | inode.0);
         let has_reader = self.kernel.descriptors.pipes.get(&id).is_some_and(|pipe| !pipe.readers.is_empty());
-        let is_invalid = flags & libc::O_ACCMODE == libc::O_ACCMODE || flags & libc::O_DIRECT != 0;
-        let needs_reader = flags & libc::O_ACCMODE == libc::O_WRONLY && flags & libc::O_NONBLOCK != 0;
+        let is_invalid = flags & abi::O_ACCMODE == abi::O_ACCMODE || flags & libc::O_DIRECT != 0;
+        let needs_reader = flags & abi::O_ACCMODE == libc::O_WRONLY && flags & libc::O_NONBLOCK != 0;
         fail_if(is_invalid, Errno::EINVAL)
             .and_then(|()| fail_if(needs_reader && !has_reader, Errno::ENXIO))
             .inspect_err(|_| self.release_file(file))?;

@@ -2,6 +2,7 @@
 
 use super::numbers::TakenNumbers;
 use super::{Description, DescriptionId, FileId, Resource};
+use crate::abi;
 use crate::call::{Incomplete, Result, fail_if, int, word};
 use crate::calls::{names, system_calls};
 use crate::{Current, TaskId};
@@ -285,30 +286,30 @@ impl Current<'_> {
         fail_if(flags & libc::O_PATH != 0, Errno::EBADF)?;
 
         match (request, resource) {
-            (libc::FIOCLEX, _) => self.set_close_on_exec(descriptor, true),
-            (libc::FIONCLEX, _) => self.set_close_on_exec(descriptor, false),
-            (libc::FIONBIO, _) => {
+            (abi::FIOCLEX, _) => self.set_close_on_exec(descriptor, true),
+            (abi::FIONCLEX, _) => self.set_close_on_exec(descriptor, false),
+            (abi::FIONBIO, _) => {
                 let added = if self.read::<i32>(argument)? == 0 { 0 } else { libc::O_NONBLOCK };
                 self.description(id).flags = flags & !libc::O_NONBLOCK | added;
                 Ok(0)
             }
 
             (_, Resource::File(file)) => self.file_ioctl(file, request, argument),
-            (libc::FIOASYNC, _) => {
+            (abi::FIOASYNC, _) => {
                 let added = if self.read::<i32>(argument)? == 0 { 0 } else { libc::O_ASYNC };
                 self.set_status_flags(id, flags | added)
             }
-            (libc::FIONREAD, Resource::Pipe(pipe)) => {
+            (abi::FIONREAD, Resource::Pipe(pipe)) => {
                 let count = self.kernel.descriptors.pipes[&pipe].length();
                 self.write::<i32>(argument, int(count))?;
                 Ok(0)
             }
-            (libc::FIONREAD, Resource::Watches) => {
+            (abi::FIONREAD, Resource::Watches) => {
                 let count = self.kernel.descriptors.watches.unread(id);
                 self.write::<i32>(argument, int(count))?;
                 Ok(0)
             }
-            (libc::FIONREAD, Resource::Output(_)) => {
+            (abi::FIONREAD, Resource::Output(_)) => {
                 self.write::<i32>(argument, 0)?;
                 Ok(0)
             }

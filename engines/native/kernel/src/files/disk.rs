@@ -2,6 +2,7 @@
 
 use super::node::{DiskNode, DiskPath};
 use crate::Current;
+use crate::abi;
 use crate::call::{Event, Incomplete, OnSignal, Result, Wait, int};
 use core::ops::Range;
 use seaworthy_linux::{
@@ -27,7 +28,7 @@ pub(super) struct Loaded {
 /// Returns what the flags of `open` mean to the disk.
 pub(super) const fn disk_flags(flags: i32) -> Flags {
     Flags {
-        access: match flags & libc::O_ACCMODE {
+        access: match flags & abi::O_ACCMODE {
             libc::O_RDONLY => Access::Read,
             libc::O_WRONLY => Access::Write,
             _ => Access::ReadWrite,

@@ -6,6 +6,7 @@
 use super::node::{DiskPath, Node};
 use super::paths::Subject;
 use crate::Current;
+use crate::abi;
 use crate::call::{Result, fail_if};
 use crate::descriptors::{FileEvent, FileId};
 use seaworthy_linux::{FileKind, Handle, Query, Status};
@@ -59,7 +60,7 @@ impl Current<'_> {
     /// Announces that the last descriptor of an open file is gone.
     pub(crate) fn announce_closing(&mut self, file: FileId, flags: i32) {
         if flags & libc::O_PATH == 0 {
-            let writes = flags & libc::O_ACCMODE != libc::O_RDONLY;
+            let writes = flags & abi::O_ACCMODE != libc::O_RDONLY;
             self.announce_use(file, if writes { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE });
         }
     }

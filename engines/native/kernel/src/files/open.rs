@@ -3,6 +3,7 @@
 use super::node::{Device, DiskNode, DiskPath, Fixed, Node, Source};
 use super::paths::{Found, PathArgument, Subject};
 use super::permissions::needed_to_open;
+use crate::abi;
 use crate::call::{Incomplete, Result, fail_if, short, size};
 use crate::calls::system_calls;
 use crate::descriptors::FileId;
@@ -41,11 +42,11 @@ pub(super) struct Description {
 
 impl Description {
     pub(super) const fn reads(self) -> bool {
-        matches!(self.flags & libc::O_ACCMODE, libc::O_RDONLY | libc::O_RDWR)
+        matches!(self.flags & abi::O_ACCMODE, libc::O_RDONLY | libc::O_RDWR)
     }
 
     pub(super) const fn writes(self) -> bool {
-        matches!(self.flags & libc::O_ACCMODE, libc::O_WRONLY | libc::O_RDWR)
+        matches!(self.flags & abi::O_ACCMODE, libc::O_WRONLY | libc::O_RDWR)
     }
 }
 
@@ -247,7 +248,7 @@ impl Current<'_> {
 
     fn open_fixed(&mut self, fixed: Fixed, flags: i32) -> Result<Fixed> {
         let kind = fixed.source.kind();
-        let changes = flags & (libc::O_ACCMODE | libc::O_TRUNC) != 0;
+        let changes = flags & (abi::O_ACCMODE | libc::O_TRUNC) != 0;
         fail_if(kind != FileKind::Directory && flags & libc::O_DIRECTORY != 0, Errno::ENOTDIR)?;
         fail_if(kind == FileKind::SymbolicLink && flags & libc::O_PATH == 0, Errno::ELOOP)?;
         fail_if(kind == FileKind::Directory && (changes || flags & libc::O_CREAT != 0), Errno::EISDIR)?;

@@ -2,6 +2,7 @@
 
 use super::node::{DiskNode, DiskPath};
 use crate::Current;
+use crate::abi;
 use crate::call::{Result, fail_if};
 use seaworthy_linux::FileKind;
 use syscalls::Errno;
@@ -12,7 +13,7 @@ const OWNER_SHIFT: u32 = 6;
 /// Returns the permissions that the flags of `open` need.
 pub(super) const fn needed_to_open(flags: i32) -> i32 {
     let truncation = if flags & libc::O_TRUNC == 0 { 0 } else { libc::W_OK };
-    match flags & libc::O_ACCMODE {
+    match flags & abi::O_ACCMODE {
         _ if flags & libc::O_PATH != 0 => libc::F_OK,
         libc::O_RDONLY => libc::R_OK | truncation,
         libc::O_WRONLY => libc::W_OK,

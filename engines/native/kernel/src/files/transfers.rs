@@ -8,6 +8,7 @@ use super::node::{Device, DiskNode, Node, Source, unreadable};
 use super::open::Description;
 use super::paths::Subject;
 use crate::Current;
+use crate::abi;
 use crate::call::{Incomplete, Result, TRANSFER_MAX, fail_if, int, size};
 use crate::calls::system_calls;
 use crate::descriptors::{self, Buffers, FileId};
@@ -332,7 +333,7 @@ impl Current<'_> {
     fn send_file(&mut self, target: i32, source: i32, offset: u64, count: u64) -> Result {
         let from = self.file_of(source, Errno::EINVAL)?;
         let to = self.entry(target)?;
-        fail_if(!from.reads() || to.flags & libc::O_ACCMODE == libc::O_RDONLY, Errno::EBADF)?;
+        fail_if(!from.reads() || to.flags & abi::O_ACCMODE == libc::O_RDONLY, Errno::EBADF)?;
         fail_if(
             to.flags & libc::O_APPEND != 0 || self.open_file(from.file).node.is_directory(),
             Errno::EINVAL,
@@ -480,13 +481,13 @@ impl Current<'_> {
     pub(crate) fn file_ioctl(&mut self, file: FileId, request: u64, address: u64) -> Result {
         let is_regular = self.open_file(file).node.kind() == FileKind::Regular;
         match request {
-            libc::FIONREAD if is_regular => {
+            abi::FIONREAD if is_regular => {
                 let left = self.size_of_file(file)?.wrapping_sub(self.position(file)?);
                 self.write::<i32>(address, int(left))?;
                 Ok(0)
             }
             // ext4 cannot share blocks between files.
-            libc::FICLONE | libc::FICLONERANGE => Err(Errno::EOPNOTSUPP.into()),
+            abi::FICLONE | abi::FICLONERANGE => Err(Errno::EOPNOTSUPP.into()),
             _ => Err(self.refuse_request(request)),
         }
     }

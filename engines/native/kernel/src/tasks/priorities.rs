@@ -1,6 +1,7 @@
 //! The niceness, the policy and the cores of each thread. A program reads back what it has set, but none of
 //! them decides which thread runs.
 
+use crate::abi;
 use crate::call::{Result, fail_if, int, size, word};
 use crate::calls::system_calls;
 use crate::identity::USER;
@@ -146,14 +147,14 @@ impl Current<'_> {
 
     /// Returns the threads that `getpriority` and `setpriority` mean.
     fn select_threads(&mut self, kind: i32, id: i32) -> Result<Vec<TaskId>> {
-        let processes = match kind.cast_unsigned() {
-            libc::PRIO_PROCESS => {
+        let processes = match kind {
+            abi::PRIO_PROCESS => {
                 self.priorities_of(id)?;
                 return Ok(vec![self.thread_or_own(id)]);
             }
-            libc::PRIO_PGRP if id == 0 || id > 1 => self.select_processes(-id),
-            libc::PRIO_USER if id == 0 || id == int(USER) => self.select_processes(-1),
-            libc::PRIO_PGRP | libc::PRIO_USER => Vec::new(),
+            abi::PRIO_PGRP if id == 0 || id > 1 => self.select_processes(-id),
+            abi::PRIO_USER if id == 0 || id == int(USER) => self.select_processes(-1),
+            abi::PRIO_PGRP | abi::PRIO_USER => Vec::new(),
             _ => return Err(Errno::EINVAL.into()),
         };
         let threads = self.kernel.threads.iter().filter(|(_, thread)| processes.contains(&thread.process));

@@ -7,7 +7,7 @@ use super::address::{Address, NETWORK_MASK, family_of, mapped};
 use super::inbox::Packet;
 use super::{Phase, Protocol, ints};
 use crate::Current;
-use crate::abi::InterfaceList;
+use crate::abi::{self, InterfaceList};
 use crate::call::{Result, fail_if, int, size, word};
 use crate::calls::names;
 use crate::descriptors::buffers::Source;
@@ -251,20 +251,20 @@ impl Current<'_> {
     ) -> Result {
         let socket = self.socket(id);
         let count = match request {
-            libc::FIONREAD if socket.phase == Phase::Listening => return Err(Errno::EINVAL.into()),
-            libc::FIONREAD if socket.needs_connection() => socket.inbox.length(),
-            libc::FIONREAD => socket.inbox.next_datagram().map_or(0, |packet| packet.bytes.len()),
-            libc::TIOCOUTQ | libc::SIOCOUTQNSD if socket.protocol == Protocol::Tcp => {
+            abi::FIONREAD if socket.phase == Phase::Listening => return Err(Errno::EINVAL.into()),
+            abi::FIONREAD if socket.needs_connection() => socket.inbox.length(),
+            abi::FIONREAD => socket.inbox.next_datagram().map_or(0, |packet| packet.bytes.len()),
+            abi::TIOCOUTQ | libc::SIOCOUTQNSD if socket.protocol == Protocol::Tcp => {
                 fail_if(socket.phase == Phase::Listening, Errno::EINVAL)?;
                 let bytes = self.undelivered(id);
-                if request == libc::TIOCOUTQ { bytes.queued + bytes.sent } else { bytes.queued }
+                if request == abi::TIOCOUTQ { bytes.queued + bytes.sent } else { bytes.queued }
             }
-            libc::TIOCOUTQ if socket.needs_connection() => {
+            abi::TIOCOUTQ if socket.needs_connection() => {
                 let peer = socket.peer.and_then(|peer| self.kernel.descriptors.sockets.all.get(&peer));
                 peer.map_or(0, |peer| peer.inbox.length())
             }
             // A datagram counts as sent at once, and no byte is urgent.
-            libc::TIOCOUTQ | SIOCATMARK if socket.protocol != Protocol::Route => 0,
+            abi::TIOCOUTQ | SIOCATMARK if socket.protocol != Protocol::Route => 0,
             libc::SIOCGIFCONF => return self.list_interfaces(address),
             libc::SIOCGIFNAME..=libc::SIOCSIFMAP => return self.describe_interface(request, address),
             _ => return Err(self.refuse_request(request)),
