@@ -107,3 +107,8 @@ impl Edition {
 pub(crate) fn program() -> String {
     std::env::args().next().filter(|name| !name.is_empty()).unwrap_or_else(|| "seaworthy".to_string())
 }
+
+/// Returns that name as the first word of a printed command.
+pub(crate) fn quoted_program() -> String {
+    seaworthy_failure::report::Shell::LOCAL.program(&program())
+}

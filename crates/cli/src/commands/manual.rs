@@ -1,10 +1,9 @@
 //! `seaworthy manual`: prints a page of the manual.
 
 use crate::bundle::{Bundle, Page};
-use crate::edition::program;
+use crate::edition::quoted_program;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::report::quoted;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
@@ -79,7 +78,7 @@ fn print_index(pages: &[Page], output: &mut Output) -> std::io::Result<()> {
             output.line(&format!("\n{group}:"))?;
         }
     }
-    output.next(&format!("{} manual tutorial", quoted(&program())))
+    output.next(&format!("{} manual tutorial", quoted_program()))
 }
 
 /// Prints a page of the manual, or its index.

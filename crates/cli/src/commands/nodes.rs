@@ -141,6 +141,6 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
     } else {
         "node-protocol"
     };
-    output.next(&format!("{} manual {page}", quoted(&crate::edition::program())))?;
+    output.next(&format!("{} manual {page}", crate::edition::quoted_program()))?;
     Ok(Exit::Clean)
 }

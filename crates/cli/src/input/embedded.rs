@@ -4,9 +4,8 @@
 //! `example:all` names every example. A file with such a path comes first.
 
 use crate::bundle::Bundle;
-use crate::edition::program;
+use crate::edition::quoted_program;
 use crate::node_check;
-use seaworthy_failure::report::quoted;
 use seaworthy_text::diagnostics::did_you_mean;
 use std::path::{Path, PathBuf};
 
@@ -60,6 +59,6 @@ pub(crate) fn example(path: &Path) -> Option<Result<String, String>> {
             return "this is a group of examples, expected one scenario".to_string();
         }
         let similar = did_you_mean(wanted, examples.iter().map(|(name, _)| *name));
-        format!("there is no such example{similar}\ntry: {} list {ALL}", quoted(&program()))
+        format!("there is no such example{similar}\ntry: {} list {ALL}", quoted_program())
     }))
 }

@@ -1,7 +1,7 @@
 //! Recognizes the kinds of file that this program reads and writes, and names the right command for each.
 
 use crate::Failure;
-use crate::edition::program;
+use crate::edition::quoted_program;
 use crate::input::text_file;
 use seaworthy_failure::report::quoted;
 use std::io::Read;
@@ -85,7 +85,7 @@ pub(crate) fn mismatch(path: &Path, expected: &[FileKind]) -> Option<Failure> {
     let expected = expected.join(" or ").replacen(" or", ",", expected.len().saturating_sub(2));
     let advice = command.map_or_else(
         || "open it in a browser".to_string(),
-        |command| format!("try: {} {command} {}", quoted(&program()), quoted(&path.to_string_lossy())),
+        |command| format!("try: {} {command} {}", quoted_program(), quoted(&path.to_string_lossy())),
     );
     Some(Failure::file(path, format!("this is {name}, expected {expected}\n{advice}")))
 }

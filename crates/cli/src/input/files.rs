@@ -1,13 +1,12 @@
 //! Input files: finds and reads them.
 
-use crate::edition::program;
+use crate::edition::quoted_program;
 use crate::input::embedded;
 use crate::input::file_kind::{FileKind, mismatch};
 use crate::nodes::Nodes;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Answer, Capsule};
-use seaworthy_failure::report::quoted;
 use seaworthy_failure::stored;
 use seaworthy_failure::words::shown;
 use seaworthy_scenario::{Scenario, ScenarioError};
@@ -51,7 +50,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String, Failure> {
     }
 
     stored::read_text(path).map_err(|error| {
-        let program = quoted(&program());
+        let program = quoted_program();
         // The manual names the examples by their paths in the repository.
         let advice = match path.strip_prefix("scenarios").map(Path::to_string_lossy) {
             _ if path.symlink_metadata().is_ok() => String::new(),

@@ -95,6 +95,15 @@ impl Output {
         if self.quiet { Ok(()) } else { self.line(&format!("next: {command}")) }
     }
 
+    /// Does the same for two commands. The PowerShell that comes with Windows has no `&&` to join them.
+    pub(crate) fn next_two(&mut self, first: &str, second: &str) -> io::Result<()> {
+        if cfg!(windows) {
+            self.next(first)?;
+            return self.next(second);
+        }
+        self.next(&format!("{first} && {second}"))
+    }
+
     /// Prints the lines that explain and debug a failure, unless `--quiet` is set.
     pub(crate) fn offer(&mut self, lines: &[String]) -> io::Result<()> {
         if self.quiet || lines.is_empty() { Ok(()) } else { self.line(&lines.join("\n")) }

@@ -1,12 +1,12 @@
 //! The commands that repeat a run, quoted for a shell.
 
+use super::shell::{Shell, quoted};
 use crate::fingerprint::Fingerprint;
 use seaworthy_checker::violation::Violation;
 use seaworthy_fuzz::Strategy;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::Outcome;
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
 use std::path::{Path, PathBuf};
 
 /// A way to look into a failed run, which the command line and Rust tests both offer.
@@ -127,7 +127,7 @@ impl Replay {
     }
 
     fn with_options(&self, verb: &str, subject: Vec<String>) -> String {
-        let mut words = [vec![self.program.clone(), verb.to_string()], subject].concat();
+        let mut words = [vec![verb.to_string()], subject].concat();
         if self.capsule.is_none() && self.strategy != Strategy::default() {
             words.extend(["--strategy".to_string(), self.strategy.to_string()]);
         }
@@ -139,7 +139,8 @@ impl Replay {
             words.extend(self.check_steps.then(|| "--check-steps".to_string()));
             words.extend(self.strict.then(|| "--strict".to_string()));
         }
-        words.iter().map(|word| quoted(word)).collect::<Vec<_>>().join(" ")
+        let arguments = Vec::from_iter(words.iter().map(|word| quoted(word)));
+        format!("{} {}", Shell::LOCAL.program(&self.program), arguments.join(" "))
     }
 }
 
@@ -148,46 +149,4 @@ pub fn argument(path: &Path) -> String {
     let path = path.to_string_lossy();
     let here = if path.starts_with('-') || !path.contains(['.', '/', ':']) { "./" } else { "" };
     format!("{here}{path}")
-}
-
-/// Quotes a word for a shell, if it needs quotes. The result is one line that is safe to print.
-pub fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "/._-+=:,@%".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
-        word.to_string()
-    } else if escaped(word) != word {
-        // Bash, zsh and ksh read the escapes of this form.
-        let spelled = |c: char| match c {
-            '\'' | '\\' => format!("\\{c}"),
-            c if c.is_ascii_graphic() || c == ' ' => c.to_string(),
-            c => {
-                let mut bytes = [0; 4];
-                c.encode_utf8(&mut bytes).bytes().map(|byte| format!("\\x{byte:02x}")).collect()
-            }
-        };
-        format!("$'{}'", word.chars().map(spelled).collect::<String>())
-    } else {
-        format!("'{}'", word.replace('\'', "'\\''"))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::quoted;
-
-    #[test]
-    fn a_word_is_quoted_for_a_shell_and_safe_to_print() {
-        let cases = [
-            ("a/b-1.json", "a/b-1.json"),
-            ("", "''"),
-            ("two words", "'two words'"),
-            ("it's", "'it'\\''s'"),
-            ("naïve", "'naïve'"),
-            ("a\n\u{1b}[31m'\\", "$'a\\x0a\\x1b[31m\\'\\\\'"),
-            ("\u{202e}x", "$'\\xe2\\x80\\xaex'"),
-        ];
-        for (word, expected) in cases {
-            assert_eq!(quoted(word), expected, "{word:?}");
-        }
-    }
 }

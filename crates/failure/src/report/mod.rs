@@ -9,6 +9,7 @@ mod json;
 mod logs;
 mod options;
 pub mod page;
+mod shell;
 mod text;
 
 #[doc(hidden)]
@@ -16,12 +17,12 @@ pub use crate::compat::in_report::*;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use caveats::{Sentences, below_verdict, is_warning_of_runs};
-pub use command::{Replay, Tool};
-pub use command::{argument, quoted};
+pub use command::{Replay, Tool, argument};
 pub use conditions::{Conditions, changed_settings, milder_disk};
 pub use json::{SCHEMA_VERSION, document, run_json};
 pub use json::{add_caveats, with_recognition};
 pub use logs::{log_lines, logs_of, write_logs};
+pub use shell::{Shell, quoted};
 pub use text::text;
 pub use text::{clipped, finding, verdict_lines};
 pub use text::{idle_lines, location, note, recognition, remarks};

@@ -16,10 +16,13 @@ pub(super) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
 
     let code = scenario.attachments.get::<UserCode>();
     if let Some(name) = first_missing(needed, &code.map(UserCode::names).unwrap_or_default()) {
-        let message = format!(
-            "this scenario needs {name} of a Rust test: run a test that has it, with `SEAWORTHY_FILE=FILE \
-             cargo test NAME`"
-        );
+        let command = if cfg!(windows) {
+            r#"cargo test --config "env.SEAWORTHY_FILE='FILE'" NAME"#
+        } else {
+            "SEAWORTHY_FILE=FILE cargo test NAME"
+        };
+        let message =
+            format!("this scenario needs {name} of a Rust test: run a test that has it, with `{command}`");
         return Err(Unavailable { name, message });
     }
     if !needed.machine {

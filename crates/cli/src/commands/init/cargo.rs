@@ -2,7 +2,7 @@
 
 use seaworthy_table::values::{Value, parse};
 use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::{short, toml_string};
+use seaworthy_text::short;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -10,7 +10,6 @@ use std::path::Path;
 pub(super) const NO_PACKAGE: &str = "name the directory of the package that has the server";
 
 pub(super) struct Package {
-    name: String,
     /// The names that Cargo may give to its binaries. It may omit some, such as with `autobins = false`.
     binaries: BTreeSet<String>,
 }
@@ -42,7 +41,7 @@ impl Package {
                 binaries.insert(stem.into());
             }
         }
-        Ok(Self { name: name.into(), binaries })
+        Ok(Self { binaries })
     }
 
     /// Checks that it has this binary. The compiler would say so only after minutes.
@@ -57,15 +56,6 @@ impl Package {
         let all: Vec<&str> = self.binaries.iter().map(String::as_str).collect();
         let advice = did_you_mean(name, all.iter().copied());
         Err(format!("this package has no binary `{}`, only `{}`{advice}", short(name), all.join("`, `")))
-    }
-
-    /// Puts its name in place of `PROGRAM` in a profile. Drops that line if the profile has the name already.
-    pub(super) fn fill_in(&self, profile: &str) -> String {
-        let is_own = |line: &str| line.split(['.', ' ']).next() == Some(&self.name);
-        if profile.lines().any(is_own) {
-            return profile.split_inclusive('\n').filter(|line| !line.starts_with("PROGRAM")).collect();
-        }
-        profile.replace("PROGRAM", &toml_string(&self.name))
     }
 }
 
@@ -98,13 +88,5 @@ mod tests {
     fn an_invalid_manifest_is_refused_with_its_line() {
         let error = package("team", "x = ").err().unwrap();
         assert!(error.starts_with("line 3: invalid TOML"), "{error}");
-    }
-
-    #[test]
-    fn a_profile_names_no_package_twice() {
-        let profile = "raft-node = {}\nPROGRAM.opt-level = 1\n";
-        let of = |name| package(name, "").unwrap().fill_in(profile);
-        assert_eq!(of("raft"), "raft-node = {}\n\"raft\".opt-level = 1\n");
-        assert_eq!(of("raft-node"), "raft-node = {}\n");
     }
 }

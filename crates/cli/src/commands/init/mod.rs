@@ -8,7 +8,7 @@ mod server_test;
 
 use crate::args::{Init, Language};
 use crate::bundle::Bundle;
-use crate::edition::{Edition, program};
+use crate::edition::{Edition, program, quoted_program};
 use crate::input::embedded;
 use crate::nodes::go;
 use crate::terminal::output::Output;
@@ -202,18 +202,22 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     let word = |path: &Path| quoted(&path.to_string_lossy());
     // `cd` would take a leading hyphen for an option.
     let here = if folder.to_string_lossy().starts_with('-') { "./" } else { "" };
-    let enter = format!("cd {here}{} && ", word(folder));
-    output.next(&match language {
-        Some(Language::Rust) => format!("{enter}cargo run --release -- check-node"),
+    let enter = format!("cd {here}{}", word(folder));
+    let seaworthy = quoted_program();
+    match language {
+        Some(Language::Rust) => output.next_two(&enter, "cargo run --release -- check-node")?,
         Some(Language::Python) => {
-            format!("{} check-node --node {NODE} --project {}", quoted(&program()), word(&first))
+            output.next(&format!("{seaworthy} check-node --node {NODE} --project {}", word(&first)))?;
         }
-        Some(Language::Go) => format!("{} nodes --go {}", quoted(&program()), quoted(&argument(folder))),
-        None if args.proptest => format!("{enter}cargo test"),
+        Some(Language::Go) => {
+            output.next(&format!("{seaworthy} nodes --go {}", quoted(&argument(folder))))?
+        }
+        None if args.proptest => output.next_two(&enter, "cargo test")?,
         None => {
-            Replay { program: program(), scenario: Some(first), ..Replay::default() }.command("run", None)
+            let replay = Replay { program: program(), scenario: Some(first), ..Replay::default() };
+            output.next(&replay.command("run", None))?;
         }
-    })?;
+    }
     Ok(Exit::Clean)
 }
 

@@ -2,7 +2,7 @@
 
 use super::{check_new, client_manifest, template, warn_without_sources, write_all};
 use crate::args::Language;
-use crate::edition::{Edition, program};
+use crate::edition::{Edition, quoted_program};
 use crate::nodes::go;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -60,7 +60,7 @@ fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, F
     if !is_local && !output.quiet {
         output.line(&format!("if the server is in another module, run: go get -tool {}", quoted(main)))?;
     }
-    output.next(&format!("{} check-node --go {}", quoted(&program()), quoted(&argument(folder))))?;
+    output.next(&format!("{} check-node --go {}", quoted_program(), quoted(&argument(folder))))?;
     Ok(Exit::Clean)
 }
 
@@ -89,16 +89,17 @@ fn for_program(
     write_files(folder, &keys, files, output)?;
 
     let word = |path: PathBuf| quoted(&argument(path.strip_prefix(".").unwrap_or(&path)));
-    let mut next = format!("{} check-node", quoted(&program()));
+    let mut next = format!("{} check-node", quoted_program());
     if folder != Path::new(".") {
         next += &format!(" --project {}", word(folder.join("seaworthy.toml")));
     }
     if language == Language::Rust {
         warn_without_sources(output);
         let manifest = word(folder.join(CLIENT).join("Cargo.toml"));
-        next = format!("cargo build --release --manifest-path {manifest} && {next}");
+        output.next_two(&format!("cargo build --release --manifest-path {manifest}"), &next)?;
+    } else {
+        output.next(&next)?;
     }
-    output.next(&next)?;
     Ok(Exit::Clean)
 }
 

@@ -38,7 +38,9 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     check_new(&[(folder.join("tests/simulation/main.rs"), String::new())])?;
     write_all(&files, output)?;
 
-    let profile = package.fill_in(&(template("test_profile.toml") + &template("server/test_profile.toml")));
+    // Runs of a server take seconds, so optimisation soon pays.
+    let profile = template("test_profile.toml").replace("opt-level = 0", "opt-level = 2")
+        + &template("server/test_profile.toml");
     let profile_path = folder.join(FOLDER).join("profile.toml");
     // The manifest may lack its last line break.
     write_all(&[(profile_path.clone(), format!("\n{profile}"))], output)?;
@@ -51,8 +53,8 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     output.line(&format!("add this to {}:\n", shown(&manifest)))?;
     output.raw(format!("[dev-dependencies]\n{dependencies}\n").as_bytes())?;
 
-    if text.contains("[profile.") {
-        // TOML allows each table only once.
+    // TOML allows each table only once, and the shells of Windows have no common command to append a file.
+    if text.contains("[profile.") || cfg!(windows) {
         output.line(&format!("for faster runs, merge {} into your profiles\n", shown(&profile_path)))?;
     } else {
         output
