@@ -2,6 +2,7 @@
 
 use super::repeats::Repeats;
 use super::seeds::DrawnFrom;
+use super::speed;
 use super::summary::Summary;
 use crate::execute::{CaveatKind, Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fuzz::{FaultKind, Scope};
@@ -93,6 +94,7 @@ pub(super) fn conclude(
     let no_verdict = |why| failed(failure.of_no_verdict(&why));
     let outcome = result.map_err(no_verdict)?;
     failure.confirm(&outcome).map_err(no_verdict)?;
+    speed::count_case(&outcome);
 
     if outcome.verdict.as_expected() {
         failure.check_determinism(&outcome).map_err(failed)?;

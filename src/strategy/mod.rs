@@ -30,6 +30,7 @@ mod faults;
 mod repeats;
 mod search;
 mod seeds;
+mod speed;
 mod summary;
 
 #[doc(inline)]

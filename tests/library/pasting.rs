@@ -44,7 +44,7 @@ name = "needs-sim"
 required-features = ["sim"]
 "#;
 
-/// `IGNORE` stands for the attribute, which the repository forbids.
+/// `IGNORE` stands for the attribute, which the repository allows only for slow tests.
 const TESTS: &str = r#"
 fn fail() {
     let mut cluster = seaworthy::testing::Cluster::builder().nodes(1).seed(7).start();
@@ -189,13 +189,13 @@ const PACKAGE: &str = "work space/jobs";
 fn the_line_builds_the_same_program() {
     let checkout = Checkout::new("programs");
     let cases = [
-        ("--test first --features sim behind_a_feature", "--test first --features real,sim behind_a_feature"),
-        ("--test needs-sim --all-features plain", "--test needs-sim --features real,sim plain"),
+        ("--test first --features sim behind_a_feature", "--test first --features sim behind_a_feature"),
+        ("--test needs-sim --all-features plain", "--test needs-sim --features sim plain"),
         (
             "--test first --no-default-features without_",
             "--test first --no-default-features without_defaults",
         ),
-        ("--profile quick plain", "--lib --features real --profile quick plain"),
+        ("--profile quick plain", "--lib --profile quick plain"),
     ];
     for (given, printed) in cases {
         checkout.assert_replays(
@@ -208,13 +208,13 @@ fn the_line_builds_the_same_program() {
     checkout.assert_replays(
         ROOT,
         "cargo test --workspace --all-features --test first with_a_member",
-        "--manifest-path jobs/Cargo.toml -p jobs --test first --features real,sim,my-raft/bug \
+        "--manifest-path jobs/Cargo.toml -p jobs --test first --features sim,my-raft/bug \
          with_a_member -- --exact",
     );
     checkout.assert_replays(
         PACKAGE,
         "RUSTFLAGS='--cfg simulated' cargo test --test first behind_a_cfg",
-        "-p jobs --test first --features real behind_a_cfg -- --exact",
+        "-p jobs --test first behind_a_cfg -- --exact",
     );
 }
 
@@ -222,7 +222,7 @@ fn the_line_builds_the_same_program() {
 fn the_line_works_in_the_folder_of_the_first_command() {
     let checkout = Checkout::new("folders");
     let cases = [
-        (ROOT, "-p jobs", "--manifest-path jobs/Cargo.toml "),
+        (ROOT, "-p jobs", ""),
         (
             ".",
             "-p jobs --manifest-path 'work space/Cargo.toml'",
@@ -232,7 +232,7 @@ fn the_line_works_in_the_folder_of_the_first_command() {
         ("work space/jobs/tests", "", ""),
     ];
     for (directory, given, path) in cases {
-        let printed = format!("{path}-p jobs --test first --features real plain -- --exact");
+        let printed = format!("{path}-p jobs --test first plain -- --exact");
         checkout.assert_replays(directory, &format!("cargo test {given} --test first plain"), &printed);
     }
 }
@@ -248,7 +248,7 @@ fn the_line_runs_the_same_test() {
         ("on_a_named_thread -- --exact", "on_a_named_thread -- --exact"),
     ];
     for (given, printed) in cases {
-        let printed = format!("-p jobs --test first --features real {printed}");
+        let printed = format!("-p jobs --test first {printed}");
         checkout.assert_replays(PACKAGE, &format!("cargo test --test first {given}"), &printed);
     }
 
@@ -257,7 +257,7 @@ fn the_line_runs_the_same_test() {
 
     let replay =
         checkout.replay_line(PACKAGE, "NEXTEST=1 cargo test --test first ignored -- --exact --ignored");
-    let options = "-p jobs --test first --features real --run-ignored=all --no-tests=fail --no-capture";
+    let options = "-p jobs --test first --run-ignored=all --no-tests=fail --no-capture";
     let (variables, command) = replay.split_once(" cargo ").unwrap();
     assert_eq!(variables.strip_prefix("SEAWORTHY_SEED=0x7 SEAWORTHY_DIGEST=").map(str::len), Some(16));
     assert_eq!(command, format!("nextest run {options} -E 'test(=ignored)'"));
@@ -284,7 +284,7 @@ fn the_line_succeeds_only_if_its_test_has_passed() {
     assert_eq!(code, 0, "{printed}");
     assert!(!printed.contains("NOT PASSED"), "{printed}");
 
-    for (old, new) in [("behind_a_feature", "renamed"), ("--features real,sim", ""), ("first", "moved")] {
+    for (old, new) in [("behind_a_feature", "renamed"), ("--features sim", ""), ("first", "moved")] {
         let (code, printed) = checkout.paste(PACKAGE, &format!("FIXED=1 {}", replay.replace(old, new)));
         assert_eq!(code, 101, "{printed}");
         assert!(printed.ends_with("NOT PASSED\n"), "{printed}");

@@ -3,6 +3,7 @@
 //! Cargo tells a running test neither its target nor its features. They are in the fingerprint that Cargo
 //! keeps near the program. Its format is not stable, so what cannot be read is left out.
 
+use super::usual_features::UsualFeatures;
 use crate::testing::environment::variable;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -18,6 +19,7 @@ pub(super) struct Build {
     pub(super) target: Vec<String>,
     pub(super) lacks_default_features: bool,
     /// The features of the package, and as `MEMBER/FEATURE` those of its dependencies in the workspace.
+    /// Those that Cargo enables anyway are left out.
     pub(super) features: Vec<String>,
     /// The directory of the profile, such as `debug`.
     pub(super) profile: Option<String>,
@@ -39,10 +41,11 @@ impl Build {
         })?;
         let (target, fingerprint) = unit.fingerprint("test-")?;
 
-        let mut features = fingerprint.features();
         let has_default = fingerprint.declared_features.contains("\"default\"");
         let lacks_default_features = has_default && !fingerprint.features.contains("\"default\"");
-        features.extend(features_of_members(profile, &unit, &fingerprint));
+        let usual = UsualFeatures::new(&unit.package, lacks_default_features);
+        let mut features = usual.leave_out(&unit.package, fingerprint.features());
+        features.extend(features_of_members(profile, &unit, &fingerprint, &usual));
 
         let is_cross_compiled = fingerprint.compile_kind != 0;
         Some(Self {
@@ -135,7 +138,12 @@ fn units(profile: &Path) -> impl Iterator<Item = Unit> {
 
 /// Returns the features of the test's dependencies in the workspace. Options such as `--all-features` enable
 /// them, and so do other members that are built at the same time.
-fn features_of_members(profile: &Path, test: &Unit, built: &Fingerprint) -> Vec<String> {
+fn features_of_members(
+    profile: &Path,
+    test: &Unit,
+    built: &Fingerprint,
+    usual: &UsualFeatures<'_>,
+) -> Vec<String> {
     let mut features = Vec::new();
     for unit in units(profile).filter(|unit| unit.package != test.package) {
         let Some((library, fingerprint)) = unit.fingerprint("lib-") else { continue };
@@ -145,9 +153,10 @@ fn features_of_members(profile: &Path, test: &Unit, built: &Fingerprint) -> Vec<
         };
 
         if unit.is_member(&library) {
+            let unusual = usual.leave_out(&unit.package, fingerprint.features());
             let is_renamed = *in_code != library.replace('-', "_");
             let name = if is_renamed { as_in_manifest(in_code) } else { unit.package };
-            features.extend(fingerprint.features().iter().map(|feature| format!("{name}/{feature}")));
+            features.extend(unusual.iter().map(|feature| format!("{name}/{feature}")));
         }
     }
     features.sort();

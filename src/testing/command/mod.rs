@@ -1,73 +1,78 @@
 //! The shell command that runs the current test again.
 //!
 //! Pasted in the folder where the tests were started, it builds the same test program and runs the same test.
-//! A replay succeeds only if a test has run and passed.
+//! Except on Windows, whose shells have no common filter, a replay succeeds only if a test has run and passed.
 
 mod build;
 mod harness;
 mod manifest;
+mod usual_features;
+mod variables;
 
 pub(super) use harness::is_only_test;
 
 use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
-use crate::report::{Tool, argument, quoted};
+use crate::report::{Shell, Tool, argument, quoted};
 use crate::scenario::{Scenario, Seed};
 use build::Build;
 use harness::Selection;
 use std::path::Path;
+use variables::{RUSTFLAGS, Variables};
 
 /// The command that runs the current test again.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestCommand {
-    /// The variables that the test depends on, as `NAME=value`.
-    variables: Vec<String>,
+    /// The variables that the test depends on.
+    variables: Variables,
 }
 
 impl TestCommand {
     pub(super) fn set(&mut self, name: &str, value: &str) {
-        self.variables.push(format!("{name}={}", quoted(value)));
+        self.variables.append(name, value);
     }
 
     /// Adds the run that the line must give.
     pub(super) fn expecting(mut self, run: NamedRun) -> Self {
-        self.variables.insert(0, format!("{DIGEST}={run}"));
+        self.variables.prepend(DIGEST, run);
         self
     }
 
     /// Returns the line that runs the test with one seed.
     pub(crate) fn with_seed(&self, seed: u64) -> String {
-        format!("{SEED}={} {}", Seed(seed), self.line())
+        self.clone().seeded(Some(seed)).line()
     }
 
     /// Returns the line that runs the test with one file.
     /// A relative path begins at the package, where Cargo starts tests.
     pub(crate) fn with_file(&self, path: &Path) -> String {
-        let line = format!("{FILE}={} {}", quoted(&argument(path)), self.line());
-        match environment::seed() {
-            Some(seed) => format!("{SEED}={} {line}", Seed(seed)),
-            None => line,
-        }
+        let mut command = self.clone();
+        command.variables.prepend(FILE, argument(path));
+        command.seeded(environment::seed()).line()
     }
 
     /// Adds the seed of the test, if it needs one.
     pub(super) fn seeded(mut self, seed: Option<u64>) -> Self {
-        self.variables.splice(..0, seed.map(|seed| format!("{SEED}={}", Seed(seed))));
+        if let Some(seed) = seed {
+            self.variables.prepend(SEED, Seed(seed));
+        }
         self
     }
 
     /// Returns the line that runs the whole test.
     pub(super) fn line(&self) -> String {
-        let mut words = self.all_variables();
         let build = Build::of_this_program();
         let selection = Selection::of_this_test();
-        match &selection.test {
-            Some(test) if environment::is_under_nextest() => words.extend(nextest(build, test, &selection)),
-            _ => {
-                words.push(cargo("test", build, &test_arguments(build, &selection)));
-                words.extend(selection.has_harness.then(|| demand_of_a_pass(build)));
-            }
+        if let Some(test) = &selection.test
+            && environment::is_under_nextest()
+        {
+            return self.cargo("nextest run", &nextest_arguments(build, test, &selection));
         }
-        words.join(" ")
+
+        let command = self.cargo("test", &test_arguments(build, &selection));
+        if selection.has_harness && Shell::LOCAL == Shell::Posix {
+            return format!("{command} {}", demand_of_a_pass(build));
+        }
+        command
     }
 
     /// Returns the labelled lines that open a file in these tools, or without one the test's first failure.
@@ -77,24 +82,31 @@ impl TestCommand {
 
     /// Returns the command of one such line. A pipe, nextest or a fork would take the terminal away.
     pub(super) fn opening(&self, tool: Tool, file: Option<&Path>) -> String {
-        let value = file.map_or_else(|| FIRST_FAILURE.to_string(), argument);
-        let mut words = vec![format!("{}={}", tool.variable(), quoted(&value))];
-        words.extend(self.all_variables());
+        let mut command = self.clone();
+        command.variables.prepend(tool.variable(), file.map_or_else(|| FIRST_FAILURE.to_string(), argument));
         if environment::is_forked() {
-            words.push("PROPTEST_FORK=false PROPTEST_TIMEOUT=0".to_string());
+            command.set("PROPTEST_FORK", "false");
+            command.set("PROPTEST_TIMEOUT", "0");
         }
-
-        words.push(cargo("test", Build::of_this_program(), &arguments_for(tool)));
-        words.join(" ")
+        command.cargo("test", &arguments_for(tool))
     }
 
-    fn all_variables(&self) -> Vec<String> {
-        let mut words = self.variables.clone();
+    /// Returns a command of Cargo for the test's package, quoted for a shell.
+    fn cargo(&self, subcommand: &str, arguments: &[String]) -> String {
+        let mut variables = self.variables.clone();
         // A test may be behind a `cfg` that is no feature.
-        if let Some(flags) = variable("RUSTFLAGS").filter(|flags| flags.contains("--cfg")) {
-            words.push(format!("RUSTFLAGS={}", quoted(&flags)));
+        if let Some(flags) = variable(RUSTFLAGS).filter(|flags| flags.contains("--cfg")) {
+            variables.append(RUSTFLAGS, flags);
         }
-        words
+
+        let build = Build::of_this_program();
+        let mut words = vec![variables.cargo(subcommand, Shell::LOCAL)];
+        if let Some(path) = manifest::path_to_name(build.lacks_default_features || !build.features.is_empty())
+        {
+            words.push(format!("--manifest-path {}", quoted(&argument(&path))));
+        }
+        words.extend(arguments.iter().map(|word| quoted(word)));
+        words.join(" ")
     }
 }
 
@@ -116,16 +128,6 @@ pub(super) fn arguments_for(tool: Tool) -> Vec<String> {
         words.push("--test-threads=1".to_string());
     }
     words
-}
-
-/// Returns a command of Cargo for the test's package, quoted for a shell.
-fn cargo(subcommand: &str, build: &Build, arguments: &[String]) -> String {
-    let mut words = vec![format!("cargo {subcommand}")];
-    if let Some(path) = manifest::path_to_name(build.lacks_default_features || !build.features.is_empty()) {
-        words.push(format!("--manifest-path {}", quoted(&argument(&path))));
-    }
-    words.extend(arguments.iter().map(|word| quoted(word)));
-    words.join(" ")
 }
 
 fn test_arguments(build: &Build, selection: &Selection) -> Vec<String> {
@@ -155,14 +157,15 @@ fn demand_of_a_pass(build: &Build) -> String {
     format!("| awk '1; {reset}/^test result: ok. [1-9]/ {{ok=1}} {end}'")
 }
 
-fn nextest(build: &Build, test: &str, selection: &Selection) -> Vec<String> {
-    let mut words = vec![cargo("nextest run", build, &cargo_options(build, "--cargo-profile"))];
+fn nextest_arguments(build: &Build, test: &str, selection: &Selection) -> Vec<String> {
+    let mut words = cargo_options(build, "--cargo-profile");
     if selection.runs_ignored {
         words.push("--run-ignored=all".to_string());
     }
 
     // Without capture, a replay that passes shows its warnings.
-    words.push(format!("--no-tests=fail --no-capture -E {}", quoted(&format!("test(={test})"))));
+    words.extend(["--no-tests=fail", "--no-capture", "-E"].map(String::from));
+    words.push(format!("test(={test})"));
     words
 }
 
