@@ -1,8 +1,9 @@
 //! `fuzz` stays within Raft's fault model unless it is asked to leave it, and prints the shrunk finding.
 
-use crate::support::{bulk, directory_with, printed};
+use crate::support::{directory_with, printed};
 use seaworthy::Run;
 use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, run_seed, within_model};
+use test_host::bulk;
 
 #[test]
 fn the_correct_node_has_no_warning_within_the_model() {

@@ -1,9 +1,10 @@
 //! `seaworthy fuzz` and `seaworthy merge`: reports, results files, resuming and shards.
 
-use crate::support::{bulk, program};
+use crate::support::program;
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Output;
+use test_host::bulk;
 
 fn fuzz(arguments: &[&str]) -> Output {
     program().arg("fuzz").args(arguments).output().expect("the program starts")

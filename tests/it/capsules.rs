@@ -439,11 +439,7 @@ fn saved_files_follow_links_and_keep_their_permissions() {
 fn reproductions_of_capsules_from_a_pipe_are_printed() {
     let (path, _) = find_capsule("piped", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
-    let pipe = path.with_file_name("pipe");
-    let script = r#"mkfifo "$2" && { cat "$1" > "$2" & timeout 60 "$0" shrink "$2"; }"#;
-    let mut shell = std::process::Command::new("sh");
-    shell.args(["-c", script]).arg(program().get_program()).arg(&path).arg(&pipe);
-    let output = shell.output().expect("there is a shell");
+    let output = crate::support::run_on_pipe("shrink", &path.with_file_name("pipe"), whole.clone());
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     assert!(text(&output.stdout).contains("\"name\": \"shrunk_durable_vote\""), "{}", text(&output.stdout));
     assert_eq!(std::fs::read_to_string(&path).expect("the file exists"), whole);

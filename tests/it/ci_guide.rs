@@ -2,10 +2,11 @@
 //! `docs/campaigns.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
 //! commands that need Cargo or Slurm.
 
-use crate::support::{lacks, program, rest_after, root, text};
+use crate::support::{program, rest_after, root, text};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use test_host::needs;
 
 /// Returns the first code block in a language after a heading of a page.
 fn block(page: &str, heading: &str, language: &str) -> String {
@@ -67,10 +68,7 @@ impl Project {
 
 #[test]
 fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
-    if lacks("bash") {
-        return;
-    }
-
+    needs!("bash");
     let project = Project::new("green");
     let [_, scenarios, regressions, _, campaign] = steps();
     let night = |build: u64| {
@@ -90,10 +88,7 @@ fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
 /// GitHub gives such a build no secrets, no repository variables and a read-only token.
 #[test]
 fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
-    if lacks("bash") {
-        return;
-    }
-
+    needs!("bash");
     let workflow = block("ci.md", "GitHub Actions", "yaml");
     assert!(
         workflow.contains("\n  pull_request:\n")
@@ -118,10 +113,7 @@ fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
 
 #[test]
 fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
-    if lacks("bash") || lacks("git") {
-        return;
-    }
-
+    needs!("bash", "git");
     let project = Project::new("compare");
     let commit =
         "git -c user.name=test -c user.email=test@example.com commit --allow-empty --no-gpg-sign -m change";
@@ -141,10 +133,7 @@ fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
 
 #[test]
 fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
-    if lacks("bash") {
-        return;
-    }
-
+    needs!("bash");
     let project = Project::new("red");
     let [_, scenarios, .., campaign] = steps();
     project.run(&scenarios, 0);
@@ -158,10 +147,7 @@ fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
 
 #[test]
 fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
-    if lacks("bash") {
-        return;
-    }
-
+    needs!("bash");
     let project = Project::new("rehearsal");
     let [_, scenarios, regressions, ..] = steps();
     for example in block("ci.md", "A new campaign every night", "console").split("$ ").skip(1) {
@@ -180,10 +166,7 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
 
 #[test]
 fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
-    if lacks("bash") {
-        return;
-    }
-
+    needs!("bash");
     let project = Project::new("shards");
     let recipe = |heading| changed(&block("campaigns.md", heading, "sh"), "10000000", "260");
     let pod = changed(&recipe("Kubernetes"), "\"/results/", "\"pod");

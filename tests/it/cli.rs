@@ -319,16 +319,13 @@ fn small_commands_print_their_results() {
 #[test]
 fn scenarios_can_be_read_from_a_pipe() {
     let pipe = temporary("pipe.json");
-    let script = r#"for i in $(seq 30); do
-        rm -f "$1" && mkfifo "$1" || exit 1
-        cat "$2" >"$1" &
-        timeout 30 "$0" check "$1" || exit 1
-    done"#;
-    let mut shell = std::process::Command::new("sh");
-    shell.args(["-c", script]).arg(program().get_program()).arg(&pipe).arg(root().join(SCENARIO));
-    let output = shell.output().expect("there is a shell");
-    assert_eq!(output.status.code(), Some(0), "{}{}", text(&output.stdout), text(&output.stderr));
-    assert_eq!(text(&output.stdout).matches("leader_disconnect_reconnect_5").count(), 30);
+    let scenario = std::fs::read_to_string(root().join(SCENARIO)).expect("the file is readable");
+    for _ in 0..30 {
+        let output = crate::support::run_on_pipe("check", pipe.as_ref(), scenario.clone());
+        assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
+        assert!(text(&output.stdout).contains("leader_disconnect_reconnect_5"));
+    }
+
     let capsule = std::fs::read_dir(root().join("tests/capsules")).expect("the directory is readable").next();
     let capsule = capsule.expect("there is a capsule").expect("the directory is readable").path();
     let mut shell = std::process::Command::new("sh");

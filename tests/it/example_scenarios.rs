@@ -1,10 +1,11 @@
 //! The example scenarios: each gives the expected result and digests, and the table in their README is
 //! current.
 
-use crate::support::{assert_current, bulk, can_run, example_scenarios, root};
+use crate::support::{assert_current, can_run, example_scenarios, root};
 use seaworthy::execute::{Limits, run};
 use seaworthy::fingerprint::Fingerprint;
 use seaworthy::scenario::Expect;
+use test_host::bulk;
 
 /// The number of seeds whose digests are committed.
 const COMMITTED_SEEDS: usize = 3;

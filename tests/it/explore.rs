@@ -117,10 +117,7 @@ fn a_moment_that_the_run_does_not_reach_is_refused() {
 #[cfg(unix)]
 #[test]
 fn a_node_that_cannot_be_copied_or_hashed_is_searched_too() {
-    if crate::support::lacks("python3") {
-        return;
-    }
-
+    test_host::needs!("python3");
     let here = directory("python");
     let mut command = program();
     command.arg("explore").arg(here.join("small.json")).arg("--output").arg(here.join("found.json"));

@@ -1,10 +1,11 @@
 //! The fresh and the held-out bugs: each has a witness, a scenario that fails with the bug and passes without
 //! it.
 
-use crate::support::{bulk, root};
+use crate::support::root;
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
+use test_host::bulk;
 
 /// The bugs whose harm shows only after a fault that waives properties. Their witnesses fail by an
 /// expectation.

@@ -1,8 +1,8 @@
 //! The search finds every injected bug, and no violation of the correct node.
 
-use crate::support::bulk;
 use seaworthy::execute::run;
 use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use test_host::bulk;
 
 /// Runs a campaign and returns the number of the first run that fails.
 #[cfg(feature = "mutations")]

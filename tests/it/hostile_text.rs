@@ -144,7 +144,7 @@ fn paths_are_printed_as_text_and_their_replay_lines_work() {
     let (code, printed) = prints_text(&["run", &scenario, "--view", "none"]);
     assert_eq!(code, 0, "{printed}");
     let line = printed.lines().find_map(|line| line.strip_prefix("replay: ")).expect("a replay line");
-    if !crate::support::lacks("bash") {
+    if !test_host::lacks("bash") {
         let output = std::process::Command::new("bash").args(["-c", line]).output().expect("bash starts");
         assert_eq!(output.status.code(), Some(0), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     }

@@ -2,13 +2,14 @@
 //! ones, or say at once what is wrong. `SEAWORTHY_KILLS` is the number of kills (default 4),
 //! `SEAWORTHY_KILL_SEED` decides their moments.
 
-use crate::support::{bulk, interruptible_program, kill, program, skipped, text};
+use crate::support::{interruptible_program, kill, program, text};
 use core::time::Duration;
 use serde_json::Value;
 use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use test_host::{bulk, needs, skipped};
 
 /// Creates an empty directory with a scenario that fails with some seeds: no leader is elected within 200 ms.
 fn directory(name: &str) -> PathBuf {
@@ -275,6 +276,8 @@ fn junit_reports_an_error_for_unfinished_campaigns() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_campaign_whose_terminal_closes_ends_cleanly() {
+    // Only the `script` of util-linux has `--version`, and the options below.
+    needs!("script");
     let directory = directory("terminal");
     let mut command = resumable(&directory, ENDLESS);
     command.args(["--junit", "report.xml"]);
@@ -282,9 +285,7 @@ fn a_campaign_whose_terminal_closes_ends_cleanly() {
     let line = format!("exec '{}' {}", command.get_program().to_string_lossy(), words.join(" "));
     let mut terminal = Command::new("script");
     terminal.args(["-qec", &line, "/dev/null"]).current_dir(&directory).stdin(Stdio::null());
-    let Ok(mut terminal) = terminal.stdout(Stdio::null()).spawn() else {
-        return skipped("there is no `script`, which makes terminals");
-    };
+    let mut terminal = terminal.stdout(Stdio::null()).spawn().expect("it starts");
     wait_for_more_than(HEAD, &directory);
     terminal.kill().and_then(|()| terminal.wait()).expect("it can be killed");
     for _ in 0..6_000 {

@@ -152,7 +152,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
         let (outcome, records) =
             run(&scenario, 1, Limits::default(), Vec::new()).expect("the build has the bug");
         // A few long runs would take most of the time.
-        if records.len() > crate::support::bulk(2_000, RECORDS_MAX) {
+        if records.len() > test_host::bulk(2_000, RECORDS_MAX) {
             continue;
         }
         // Faults outside the fault model waive properties, but event files have no faults.

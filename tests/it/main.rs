@@ -68,6 +68,7 @@ mod score;
 mod scoreboard;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod servers;
+mod shells;
 mod short_output;
 mod show_invalid_traces;
 #[cfg(feature = "mutations")]
@@ -85,8 +86,6 @@ mod text_files;
 #[cfg(feature = "strategy")]
 mod text_machine;
 mod tidy;
-#[cfg(unix)]
-mod tools;
 mod trace_verdicts;
 #[cfg(all(unix, feature = "mutations"))]
 mod tutorial;

@@ -1,8 +1,6 @@
 //! Views and verdicts depend on the kind of a mark or a death, never on its text.
 
-use crate::support::{
-    assert_current, bulk, can_run, directory_with, example_scenarios, printed, root, scenario,
-};
+use crate::support::{assert_current, can_run, directory_with, example_scenarios, printed, root, scenario};
 use seaworthy::adapter::AnyProcess;
 use seaworthy::oracles::Judge;
 use seaworthy::record::{MessageFacts, Note, Record};
@@ -15,6 +13,7 @@ use sim_core::record::MarkKind;
 use sim_core::trace::{Header, Trace};
 use sim_core::{Observer, Stamp, VirtualTime};
 use std::collections::BTreeSet;
+use test_host::bulk;
 
 /// Notes that start like the captions of steps.
 const NOTES: [&str; 3] = ["end: warm-up", "deliver the old vote", "live: x"];

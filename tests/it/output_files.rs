@@ -4,6 +4,7 @@ use crate::support::{program, text};
 use std::fs;
 use std::path::PathBuf;
 use std::process::Output;
+use test_host::skipped;
 
 /// Creates an empty directory with a scenario, a trace of it, and results.
 fn directory(name: &str) -> PathBuf {
@@ -138,7 +139,6 @@ fn an_output_never_replaces_an_input() {
 #[cfg(target_os = "linux")]
 #[test]
 fn a_read_only_directory_is_reported_before_the_run() {
-    use crate::support::skipped;
     use std::os::unix::fs::PermissionsExt;
 
     let directory = directory("read_only");

@@ -305,7 +305,7 @@ const BUILDER: u32 = 65_533;
 fn give(user: u32, path: &Path) -> bool {
     let is_given = std::os::unix::fs::lchown(path, Some(user), None).is_ok();
     if !is_given {
-        crate::support::skipped("only root can give a file to another user");
+        test_host::skipped("only root can give a file to another user");
     }
     is_given
 }

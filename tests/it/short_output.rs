@@ -1,6 +1,7 @@
 //! The default output is short, and ends with the verdict, the replay line and the next command.
 
-use crate::support::{bulk, can_run, directory_with, example_scenarios, printed, root};
+use crate::support::{can_run, directory_with, example_scenarios, printed, root};
+use test_host::bulk;
 
 /// Returns the rows that a text takes on a screen. There, one bar replaces the lines of progress that a log
 /// gets every 20 s.

@@ -1,12 +1,7 @@
 //! Helpers for several tests.
 
-#[cfg(unix)]
-pub(crate) use crate::tools::{lacks, skipped, succeeds};
-
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::Scenario;
-use std::io::Write;
-use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
@@ -108,7 +103,7 @@ pub(crate) fn interruptible_program() -> Command {
     const RESET: &str = "--default-signal=INT,HUP,TERM";
 
     // Only GNU's `env` has this option, from version 8.31 on.
-    if !succeeds(Command::new("env").args([RESET, "true"])) {
+    if !test_host::succeeds(Command::new("env").args([RESET, "true"])) {
         return program();
     }
 
@@ -135,6 +130,31 @@ pub(crate) fn printed(directory: &Path, arguments: &str, code: i32) -> String {
     let printed = text(&output.stdout) + &text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{arguments}: {printed}");
     printed
+}
+
+/// Runs a command of the program on a new named pipe, which delivers a text once.
+#[cfg(unix)]
+#[expect(clippy::disallowed_methods, reason = "a program that opens the pipe twice hangs in real time")]
+pub(crate) fn run_on_pipe(command: &str, pipe: &Path, text: String) -> std::process::Output {
+    use std::process::Stdio;
+    use std::thread;
+
+    let _ = std::fs::remove_file(pipe);
+    assert!(test_host::succeeds(Command::new("mkfifo").arg(pipe)), "a pipe can be made");
+    let path = pipe.to_path_buf();
+    thread::spawn(move || std::fs::write(path, text));
+
+    let child = program().arg(command).arg(pipe).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
+    let child = child.expect("the program starts");
+    let id = child.id();
+    let (sender, receiver) = std::sync::mpsc::channel();
+    thread::spawn(move || sender.send(child.wait_with_output()));
+
+    let Ok(output) = receiver.recv_timeout(std::time::Duration::from_secs(60)) else {
+        kill("KILL", id);
+        panic!("`{command}` hangs at the pipe");
+    };
+    output.expect("it is our child")
 }
 
 /// Returns a new directory with these files.
@@ -176,26 +196,7 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
 /// the shell.
 #[cfg(unix)]
 pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
-    succeeds(Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]))
-}
-
-/// Returns the size of a bulk test: `full` if `SEAWORTHY_FULL_TESTS` is set, as it is every night, and
-/// `short` otherwise.
-pub(crate) fn bulk<T>(short: T, full: T) -> T {
-    if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { full } else { short }
-}
-
-/// Returns whether `part` of a test must wait for the night, and then reports it as skipped.
-#[track_caller]
-pub(crate) fn skips_until_night(part: &str) -> bool {
-    let is_skipped = bulk(true, false);
-    if is_skipped {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = format!("SKIPPED: {}: only with SEAWORTHY_FULL_TESTS=1: {part}\n", Location::caller());
-        std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
-    }
-
-    is_skipped
+    test_host::succeeds(Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]))
 }
 
 /// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.

@@ -1,6 +1,6 @@
 //! A trace alone gives the verdict: a new judge that reads only the file agrees with the run.
 
-use crate::support::{can_run, example_scenarios, skips_until_night};
+use crate::support::{can_run, example_scenarios};
 use seaworthy::adapter::AnyProcess;
 use seaworthy::oracles::Judge;
 use seaworthy::record::{Directive, MessageFacts, Note, Record};
@@ -8,6 +8,7 @@ use seaworthy::{Limits, Run};
 use sim_core::trace::{End, Header, Trace, TraceWriter};
 use sim_core::{Observer, Stamp};
 use std::collections::BTreeSet;
+use test_host::skips_until_night;
 
 /// The gate cuts off longer runs here, as livelocks: they would take most of the time.
 const EVENTS_MAX: u64 = 1_500;

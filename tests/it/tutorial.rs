@@ -1,12 +1,11 @@
 //! Runs the commands on pages of the documentation in a shell, and compares their output with the lines below
 //! them.
 
-use crate::support::{
-    assert_current, directory_with, lacks, rest_after, root, shell, skips_until_night, text,
-};
+use crate::support::{assert_current, directory_with, rest_after, root, shell, text};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use test_host::{needs, skips_until_night};
 
 /// The columns and the rows of a screen.
 const SCREEN: (usize, usize) = (80, 60);
@@ -136,10 +135,6 @@ fn the_first_screen_of_the_readme_has_a_failure_and_the_line_that_replays_it() {
     }
 }
 
-/// The test that `init --proptest` writes.
-#[path = "../../templates/first_test.rs"]
-mod first_test;
-
 #[test]
 fn the_page_about_capsules_shows_the_real_output() {
     run_examples("docs/capsules.md", root());
@@ -157,10 +152,7 @@ fn the_page_about_rust_tests_shows_the_real_output() {
 
 #[test]
 fn the_page_about_adapters_shows_the_real_output() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = directory_with("adapters_page", &[]);
     crate::support::printed(&directory, "init --adapter python", 0);
     run_examples("docs/your-raft.md", &directory.join("my-raft"));

@@ -1,7 +1,7 @@
 //! The views of many real runs: the overview fits its screen, and all views use one vocabulary and the user's
 //! keys.
 
-use crate::support::{bulk, can_run, example_scenarios, program, scenario, text};
+use crate::support::{can_run, example_scenarios, program, scenario, text};
 use seaworthy::debug::{Debugger, Renderer, Reply};
 use seaworthy::execute::{Limits, Outcome, Run};
 use seaworthy::fuzz::{LIMITS, draw, run_seed};
@@ -12,6 +12,7 @@ use seaworthy::view::{About, Detail, Heading, Records, TableOptions, record_to_m
 use sim_core::Stamp;
 use std::collections::BTreeMap;
 use std::path::Path;
+use test_host::bulk;
 
 /// A run and its records.
 struct Played {

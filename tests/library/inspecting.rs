@@ -8,11 +8,12 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Drops the arguments before the name of the test, and the `--` after it.
+/// Drops the arguments before the name of the test, and the `--` after it. The test may be a slow one.
 const CARGO: &str = r#"#!/bin/sh
 until [ "$2" = -- ]; do shift; done
 name=$1
 shift 2
+case "$*" in *--include-ignored*) ;; *) set -- "$@" --include-ignored ;; esac
 exec "$TEST_PROGRAM" "$name" "$@"
 "#;
 

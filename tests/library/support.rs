@@ -68,7 +68,7 @@ pub(crate) fn assert_has(message: &str, parts: &[&str]) {
 pub(crate) fn paste(test: &str, line: &str) -> (bool, String) {
     let variables = line.split_whitespace().map_while(|word| word.split_once('='));
     let mut command = std::process::Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", test]).env("SEAWORTHY_SHRINK", "0").envs(variables);
+    command.args(["--exact", "--include-ignored", test]).env("SEAWORTHY_SHRINK", "0").envs(variables);
 
     let output = command.output().unwrap();
     (output.status.success(), String::from_utf8([output.stderr, output.stdout].concat()).unwrap())

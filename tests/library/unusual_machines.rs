@@ -4,6 +4,7 @@
 use crate::support::{assert_has, failure, runner};
 use seaworthy::prelude::*;
 use std::collections::HashMap;
+use test_host::bulk;
 
 /// A hash map whose snapshots have `PADDING` more bytes.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -36,7 +37,7 @@ fn assert_passes<const PADDING: usize>(value_bytes: usize) {
     let rows = (0..4_u8, 0..value_bytes)
         .prop_map(|(key, length)| [(key, "x".repeat(length)), (9, "é\n".into())].into());
     let search = Cluster::builder().machine::<Table<PADDING>>().search().commands(rows).queries(Just(None));
-    let cases = if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { 1_000 } else { 30 };
+    let cases = bulk(30, 1_000);
     if let Err(error) = runner(cases).run(&search.calls(10..=100), |scenario| check(&scenario)) {
         panic!("{error}");
     }

@@ -20,6 +20,3 @@ mod fourth;
 mod program;
 mod second;
 mod third;
-#[cfg(all(unix, feature = "mutations"))]
-#[path = "../it/tools.rs"]
-mod tools;

@@ -265,9 +265,7 @@ mod tests {
 
     #[test]
     fn the_programs_in_the_documentation_do_what_they_say() {
-        // The package in `tests/crates` compiles this test too, and is as deep in the workspace.
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/runner/README.md");
-        let readme = example(&std::fs::read_to_string(path).unwrap());
+        let readme = example(include_str!("../README.md"));
         assert_eq!(Run::new(&readme).seed(7).run().unwrap().verdict, Verdict::Passed);
         let scenario = example(include_str!("lib.rs"));
         let outcome = Run::new(&scenario).seed(7).run().unwrap();

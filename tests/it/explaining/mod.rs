@@ -4,7 +4,7 @@ mod claims;
 #[cfg(feature = "mutations")]
 mod json;
 
-use crate::support::{bulk, example_scenarios, program, text};
+use crate::support::{example_scenarios, program, text};
 use claims::{Truth, event, unquoted};
 use seaworthy::execute::Run;
 use seaworthy::execute::build::disks::beginnings;
@@ -15,6 +15,7 @@ use seaworthy::shrink::shrink;
 use seaworthy::view::{ExplainOptions, Keeper, Kept};
 use seaworthy::violation::Violation;
 use std::path::Path;
+use test_host::bulk;
 
 /// A run that has failed.
 struct Failure {

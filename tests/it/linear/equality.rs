@@ -1,10 +1,10 @@
 //! Jepsen's values are equal exactly when Clojure's `=` says so, however they are spelled.
 
 use super::cli::{reports, run};
-use crate::support::bulk;
 use seaworthy::linear::{Action, History, Model, Value};
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
+use test_host::bulk;
 
 /// Each row has spellings of one value, and the first is how reports show it. Clojure 1.12 reads the values
 /// of a row as equal, and those of two rows as different.

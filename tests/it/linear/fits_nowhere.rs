@@ -3,9 +3,10 @@
 use super::brute_force;
 use super::cli::{reports, run};
 use super::random::{DrawnHistory, Shape, draw};
-use crate::support::{bulk, root};
+use crate::support::root;
 use seaworthy::linear::{Model, Verdict, check, check_by_search, check_by_zones};
 use sim_core::Stream;
+use test_host::bulk;
 
 #[test]
 fn the_first_wrong_return_is_named_whichever_key_it_has() {

@@ -4,12 +4,12 @@
 use super::brute_force::is_linearizable;
 use super::formats::{Format, written};
 use super::random::{Shape, draw};
-use crate::support::bulk;
 use seaworthy::linear::{
     Action, BUDGET_DEFAULT, History, Model, Outcome, Value, Verdict, check, other_initial,
 };
 use sim_core::Stream;
 use std::collections::BTreeSet;
+use test_host::bulk;
 
 /// Returns every beginning of every value in a history, and a value that is not in it.
 fn every_initial(history: &History) -> BTreeSet<Value> {

@@ -12,8 +12,8 @@ mod orders;
 mod random;
 mod texts;
 
-use crate::support::bulk;
 use compare::{Source, Tally, compare, compare_long};
+use test_host::bulk;
 
 /// Compares the histories with these numbers, and checks that enough of them are interesting.
 fn compare_all(indices: core::ops::Range<u64>, source: Source) {

@@ -3,9 +3,9 @@
 use super::brute_force::is_linearizable;
 use super::compare::draw_small;
 use super::random::DrawnHistory;
-use crate::support::bulk;
 use seaworthy::linear::{History, Operation, Order, OrderEnd, Outcome, check, orders};
 use sim_core::Stream;
+use test_host::bulk;
 
 /// Returns what is known about the calls on a key once all that return up to event `last` have.
 fn until(history: &History, order: &Order, last: u64) -> History {

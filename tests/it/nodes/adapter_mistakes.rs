@@ -1,10 +1,11 @@
 //! `check-node` passes correct nodes, and names the typical mistakes in an adapter. The nodes are what `init`
 //! writes for Python.
 
-use crate::support::{directory_with, lacks, printed, program, text};
+use crate::support::{directory_with, printed, program, text};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
+use test_host::needs;
 
 /// Replacements in the adapter, or else in its library.
 type Edits = &'static [(&'static str, &'static str)];
@@ -80,10 +81,7 @@ fn names(group: &str, mistakes: &[(&[Edits], &str, &str)]) {
 
 #[test]
 fn a_string_in_place_of_a_list_is_one_name() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = edited("one_name", &[(r#"["set_term"]"#, r#""set_term", operations="ping""#)]);
     let steps = r#"[{ "administer": { "operation": "ping", "node": 0 } }]"#;
     fs::write(directory.join("ping.json"), format!(r#"{{ "name": "ping", "nodes": 3, "steps": {steps} }}"#))
@@ -94,10 +92,7 @@ fn a_string_in_place_of_a_list_is_one_name() {
 
 #[test]
 fn a_declaration_of_the_wrong_type_is_an_error_without_a_traceback() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     for (argument, why) in [
         ("settings={'cache': {'on', 'off'}}", "found a set in the setting `cache`"),
         ("settings={'size': range(2)}", "found 0 in the setting `size`"),
@@ -113,10 +108,7 @@ fn a_declaration_of_the_wrong_type_is_an_error_without_a_traceback() {
 
 #[test]
 fn a_message_that_json_cannot_hold_is_an_error_of_the_adapter() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = edited("not_json", &[("host.send(", "host.actions.append({b'raw'}) or self.host.send(")]);
     let output = printed(&directory, "fuzz --node my-raft --seed 1 --runs 3 --no-shrink", 1);
     assert!(output.contains("a value that JSON cannot hold") && !output.contains("Traceback"), "{output}");
@@ -124,10 +116,7 @@ fn a_message_that_json_cannot_hold_is_an_error_of_the_adapter() {
 
 #[test]
 fn an_explanation_names_the_settings_that_are_not_at_their_defaults() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let settings = "['set_term'], settings={'cache': ('on', 'off'), 'colour': ['red', 'blue']}";
     let directory = edited("explained_setting", &[(r#"["set_term"]"#, settings)]);
     let scenario = r#"{ "name": "off", "nodes": 3, "program": { "settings": { "cache": "off" } },
@@ -140,27 +129,21 @@ fn an_explanation_names_the_settings_that_are_not_at_their_defaults() {
 
 #[test]
 fn what_init_writes_passes_the_check_and_a_search() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = edited("unchanged", &[]);
     let checked = printed(&directory, "check-node --node my-raft", 0);
     assert!(checked.starts_with("PASS start ") && checked.contains("\nPASS blocking_storage "), "{checked}");
     assert_eq!(checked, printed(&directory, "check-node --node my-raft", 0));
     printed(
         &directory,
-        &format!("fuzz --node my-raft --seed 1 --jobs 1 --runs {}", crate::support::bulk(5, 1_000)),
+        &format!("fuzz --node my-raft --seed 1 --jobs 1 --runs {}", test_host::bulk(5, 1_000)),
         0,
     );
 }
 
 #[test]
 fn a_node_with_timers_and_an_empty_entry_passes() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     assert_eq!(last_step(&edited("timers", &[TIMERS, &[EMPTY_ENTRY]].concat()))["verdict"], "PASS");
 }
 
@@ -184,10 +167,7 @@ fn a_missing_convention_is_named() {
     const PLACEHOLDER: Edits =
         &[("for entry in start[\"entries\"]]", "for entry in start[\"entries\"]] or [raft.Entry(0, None)]")];
 
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     names(
         "conventions",
         &[
@@ -212,10 +192,7 @@ fn a_missing_convention_is_named() {
 
 #[test]
 fn mistakes_with_time_are_named() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     names(
         "time",
         &[
@@ -254,10 +231,7 @@ fn mistakes_with_the_disk_are_named() {
         ),
     ];
 
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     names(
         "disk",
         &[
@@ -287,10 +261,7 @@ fn mistakes_in_reports_are_named() {
         ("request[\"entries\"]", "request[\"own\"]"),
     ];
 
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     names(
         "reports",
         &[
@@ -337,10 +308,7 @@ fn nodes_that_are_not_deterministic_are_named() {
         ),
     ];
 
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     names(
         "determinism",
         &[
@@ -357,10 +325,7 @@ fn nodes_that_are_not_deterministic_are_named() {
 
 #[test]
 fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = edited("shown", &[("start[\"vote\"]", "None")]);
     let checked = printed(&directory, "check-node --node my-raft", 1);
     let (_, command) = checked.trim_end().rsplit_once("\nsee the run: ").unwrap();
@@ -380,10 +345,7 @@ fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
 
 #[test]
 fn an_invalid_action_points_to_the_check() {
-    if lacks("python3") {
-        return;
-    }
-
+    needs!("python3");
     let directory = edited("invalid", &[("host.send(to,", "host.send(7,")]);
     for command in ["run example:check-node/election", "fuzz --seed 1 --runs 5 --no-capsule"] {
         assert!(

@@ -1,13 +1,14 @@
 //! Conventions in whole runs: the built-in node, made to depend on each of them.
 
 use super::on;
-use crate::support::{bulk, play, scenario};
+use crate::support::{play, scenario};
 use seaworthy::Run;
 use seaworthy::node::{
     Action, Actions, Builtin, BuiltinSettings, Change, Convention, Declaration, Event, Feature, Host,
     Implementation, MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };
 use std::collections::BTreeMap;
+use test_host::bulk;
 
 type Raft = <Builtin as Node>::Message;
 

@@ -1,6 +1,6 @@
 //! What any node must do: serve each kind of request that it declares. It need not be quick to campaign.
 
-use crate::support::{bulk, example_scenarios, play, scenario};
+use crate::support::{example_scenarios, play, scenario};
 use seaworthy::fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for, run_seed};
 use seaworthy::node::{
     Builtin, BuiltinSettings, Change, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node,
@@ -8,6 +8,7 @@ use seaworthy::node::{
 };
 use seaworthy::scenario::{End, Expect};
 use seaworthy::{Run, Scenario};
+use test_host::bulk;
 
 type Message = <Builtin as Node>::Message;
 

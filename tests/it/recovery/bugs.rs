@@ -2,10 +2,10 @@
 
 use super::by_the_book::join;
 use super::{FORCE_BACKUP, PRODUCTION, RESTORE_ALL, SYNCED, WIPE, judged, outdated_backup, put, recorded};
-use crate::support::bulk;
 use seaworthy::Verdict;
 use seaworthy::record::Record;
 use seaworthy::violation::Property;
+use test_host::bulk;
 
 const STALE_READ: &str = r#"{ "hold_applies": "f" },
     { "call": { "op": { "put": { "key": "k", "value": "later" } } } }, { "sleep": "100ms" },

@@ -1,8 +1,8 @@
 //! Random sequences of operations, as a careful operator does them while clients work.
 
 use super::{RESTORE_ALL, checked_in_full, get, put};
-use crate::support::bulk;
 use sim_core::RandomStream;
+use test_host::bulk;
 
 const SETTLE: &str = r#"{ "sleep": "700ms" }, { "until": { "that": "single_leader" } }"#;
 

@@ -5,13 +5,14 @@ mod bugs;
 mod by_the_book;
 mod replacements;
 
-use crate::support::{bulk, directory_with, fails, printed, scenario};
+use crate::support::{directory_with, fails, printed, scenario};
 use seaworthy::fuzz::Warnings;
 use seaworthy::oracles::Judge;
 use seaworthy::record::{Cause, Directive, Record};
 use seaworthy::violation::Property;
 use seaworthy::{Outcome, Run, Verdict};
 use sim_core::{Observer, Stamp};
+use test_host::bulk;
 
 const PRODUCTION: &str = r#""raft": { "preset": "production" }"#;
 const SYNCED: &str = r#"{ "until": { "that": { "synced": { "among": "members" } } } }"#;

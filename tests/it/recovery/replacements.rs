@@ -2,7 +2,8 @@
 
 use super::by_the_book::join;
 use super::{PRODUCTION, checked_in_full, put};
-use crate::support::{bulk, fails};
+use crate::support::fails;
+use test_host::bulk;
 
 #[test]
 fn a_retired_node_does_not_block_a_second_replacement() {

@@ -1,10 +1,11 @@
 //! The bugs of the Raft store that are modelled on Jepsen's analyses, and its legal variants.
 
 use super::Project;
-use crate::support::bulk;
+use test_host::{bulk, needs};
 
 #[test]
 fn each_bug_fails_its_scenario_which_passes_without_it() {
+    needs!(native_engine);
     let project = Project::raft_store("analyses", "", "");
     for (bug, options, headline) in [
         ("answers_crossed", "", "a value that no client wrote"),
@@ -27,6 +28,7 @@ fn each_bug_fails_its_scenario_which_passes_without_it() {
 
 #[test]
 fn the_search_passes_on_each_legal_variant() {
+    needs!(native_engine);
     let project = Project::raft_store("variants", "", "");
     for (variants, options) in [
         ("followers_refuse compacts_history read_only_after_disk_error noisy_log", "members"),

@@ -2,6 +2,7 @@
 
 use super::Project;
 use super::trials::results;
+use test_host::needs;
 
 const KEYS: &str =
     "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";
@@ -25,6 +26,7 @@ fn asserting(name: &str, script: &str, steps: &str) -> Project {
 
 #[test]
 fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
+    needs!(native_engine);
     let steps = r#"{ "pause": 0 }, { "resume": 0 }, { "kill": 0 }, { "restart": 0 }"#;
     let project = asserting("always", &format!("[ $1 = True ] && {FAIL}"), steps);
     let texts = ["failed the assertion `crc32 matches`", "log.c:7", r#"{"term":41}"#];
@@ -44,6 +46,7 @@ fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
 
 #[test]
 fn the_output_takes_the_calls_for_a_regular_file() {
+    needs!(native_engine);
     let script = r#"out=$ANTITHESIS_SDK_LOCAL_OUTPUT
         truncate -s 0 $out && chmod 644 $out && sync $out && say reachability false true false 'no log'"#;
     asserting("file", script, "").ends(RUN, 1, &["failed the assertion `no log`"]);
@@ -51,6 +54,7 @@ fn the_output_takes_the_calls_for_a_regular_file() {
 
 #[test]
 fn a_table_that_names_another_output_switches_the_check_off() {
+    needs!(native_engine);
     let project = asserting("own", "say always false true false optional", "");
     project.ends(RUN, 1, &["`optional`"]);
     for (path, warns) in [("/dev/null", false), ("/data/sdk", true)] {
@@ -61,6 +65,7 @@ fn a_table_that_names_another_output_switches_the_check_off() {
 
 #[test]
 fn an_error_of_the_disk_makes_a_false_always_a_caveat() {
+    needs!(native_engine);
     let script = format!("(sleep 5; echo a >>/data/other || {FAIL}) &");
     let steps = r#"{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "6s" }"#;
     let project = asserting("disk", &format!("echo a >/data/other\n{script}"), steps);
@@ -69,6 +74,7 @@ fn an_error_of_the_disk_makes_a_false_always_a_caveat() {
 
 #[test]
 fn a_false_always_after_a_refused_call_has_no_verdict() {
+    needs!(native_engine);
     let steps = r#"{ "call": { "get": "gap" } }, { "sleep": "6s" }"#;
     let project = asserting("refused", &format!("mode=abort; (sleep 5; {FAIL}) &"), steps);
     project.ends(RUN, 3, &["`crc32 matches` failed after Seaworthy had refused"]);
@@ -76,6 +82,7 @@ fn a_false_always_after_a_refused_call_has_no_verdict() {
 
 #[test]
 fn a_campaign_lists_what_was_never_reached_or_never_true() {
+    needs!(native_engine);
     let script = "say always true false false unseen; say reachability false false false forbidden\n\
         say sometimes true true false rare; say reachability true true true started\n\
         say sometimes true true true usual; say sometimes true true false usual";
@@ -95,6 +102,7 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 
 #[test]
 fn an_assertion_is_a_moment() {
+    needs!(native_engine);
     let script = "(sleep 0.5; say sometimes true true true 'a late step') &";
     let project = asserting("moment", script, "");
     let moments = project.json("fuzz --seed 1 --runs 1")["moments"].to_string();
@@ -103,6 +111,7 @@ fn an_assertion_is_a_moment() {
 
 #[test]
 fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
+    needs!(native_engine);
     let word = "$(od -An -N4 -tx4 /dev/urandom | tr 0-9 g-p)";
     let script = format!("[ $1 = True ] && say always true true false \"kind{word}\"");
     let project = asserting("kinds", &script, "");

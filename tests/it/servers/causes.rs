@@ -1,6 +1,7 @@
 //! A report and its capsule name the right cause, setting and table.
 
 use super::Project;
+use test_host::needs;
 
 /// Returns a project with a second table, `old`, which has the keys `of_old`.
 pub(super) fn with_old(name: &str, keys: &str, of_old: &str) -> Project {
@@ -15,6 +16,7 @@ const WITH_SETTING: &str =
 
 #[test]
 fn a_previous_version_that_lacks_a_chosen_value_uses_its_default() {
+    needs!(native_engine);
     let project = with_old("lacking-value", WITH_SETTING, "settings = { sync = ['on'] }");
     project.write_scenario(
         r#""program": { "settings": { "sync": "off" } },
@@ -37,6 +39,7 @@ pub(super) fn capsule(project: &Project) -> String {
 
 #[test]
 fn the_capsule_of_another_table_does_not_run_on_the_main_one_unasked() {
+    needs!(native_engine);
     for (name, version, commands) in
         [("named", "", ["replay", "regress"]), ("numbered", "version = '1.9'", ["replay", "explain"])]
     {
@@ -62,6 +65,7 @@ fn without_sync(name: &str) -> Project {
 
 #[test]
 fn a_search_that_does_not_shrink_keeps_the_shrunk_capsule_of_its_run() {
+    needs!(native_engine);
     let project = without_sync("kept-capsule");
     let [shrunk, later] = ["-q", "--no-shrink"].map(|option| {
         project.ends(&format!("{FUZZ} {option}"), 1, &[]);
@@ -73,11 +77,13 @@ fn a_search_that_does_not_shrink_keeps_the_shrunk_capsule_of_its_run() {
 
 #[test]
 fn a_proposed_entry_demands_the_setting_that_its_failure_needs() {
+    needs!(native_engine);
     without_sync("needed-setting").ends(FUZZ, 1, &[r#"option = "sync=off""#]);
 }
 
 #[test]
 fn an_unanswered_removal_names_the_node_that_was_asked() {
+    needs!(native_engine);
     let project = Project::new("unanswered", "client = ['sh', 'client.sh']");
     let client = r#"read line; echo '{"protocol":1,"operations":["put","get","join","remove"]}'
         while read line; do
@@ -99,6 +105,7 @@ fn an_unanswered_removal_names_the_node_that_was_asked() {
 
 #[test]
 fn a_panic_of_several_lines_has_all_of_them_in_its_finding() {
+    needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";
     let project = Project::new("long-panic", keys);
     project.write_scenario(r#""steps": [{ "kill": 0 }, { "restart": 0 }]"#);

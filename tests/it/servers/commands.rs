@@ -1,6 +1,7 @@
 //! The commands for failures and campaigns work on a native server.
 
 use super::Project;
+use test_host::needs;
 
 /// Returns a project whose store loses a write in its scenario, after three steps that do not matter.
 fn careless(name: &str) -> Project {
@@ -15,6 +16,7 @@ fn careless(name: &str) -> Project {
 
 #[test]
 fn a_failure_is_shrunk_explained_and_debugged() {
+    needs!(native_engine);
     let project = careless("shrunk");
     let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &["minimal reproduction: 3 steps"]);
     let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
@@ -29,6 +31,7 @@ fn a_failure_is_shrunk_explained_and_debugged() {
 
 #[test]
 fn the_shards_of_a_campaign_have_the_results_of_the_whole() {
+    needs!(native_engine);
     let project = careless("shards");
     let search = "fuzz story.json --seed 1 --runs 8 --max-fail 9 --no-capsule";
     project.ends(&format!("{search} --results whole.ndjson"), 1, &["8 of 8 runs failed"]);

@@ -1,6 +1,7 @@
 //! `--cover-profile` lists the functions of a server that never ran, and changes no run.
 
 use super::Project;
+use test_host::needs;
 
 const KEYS: &str = "program = './counted'\nclient = ['./counted', 'client']\n\
                     before = [['mkdir', '/data'], ['counted', 'format', '/data']]";
@@ -8,6 +9,7 @@ const FUZZ: &str = "fuzz story.json --seeds 1..4 -v";
 
 #[test]
 fn a_campaign_is_the_same_with_a_profile_and_the_profile_is_the_same_with_two_jobs() {
+    needs!(native_engine);
     let project = Project::new("coverage", KEYS);
     project.compile(include_str!("store.c"), "-O1 -g -o counted");
     project.write_scenario(r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }]"#);
@@ -33,6 +35,7 @@ fn a_campaign_is_the_same_with_a_profile_and_the_profile_is_the_same_with_two_jo
 
 #[test]
 fn a_program_whose_functions_cannot_be_seen_is_refused() {
+    needs!(native_engine);
     let project = Project::new("coverage-refused", "");
     project.compile("int main(void) { return 0; }", "-s -o stripped");
     project.write_program("start", "#!/bin/sh\n");

@@ -2,6 +2,7 @@
 
 use super::Project;
 use seaworthy::violation::Violation;
+use test_host::needs;
 
 /// Asserts that a scenario fails twice in the same way, and passes with an entry for its signature.
 #[track_caller]
@@ -31,12 +32,14 @@ fn with_child(name: &str, script: &str) -> Project {
 
 #[test]
 fn the_crash_of_a_child_fails_the_run() {
+    needs!(native_engine);
     let project = Project::raft_store("worker", "worker_crashes", "");
     fails_until_accepted(&project, "failover.json", &["no_panic", "SIGSEGV", "in a child process"]);
 }
 
 #[test]
 fn a_child_may_end_in_any_way_except_a_crash() {
+    needs!(native_engine);
     for (script, crash) in [
         ("kill -ABRT $$", Some("SIGABRT")),
         ("kill -BUS $$", Some("SIGBUS")),
@@ -56,6 +59,7 @@ fn a_child_may_end_in_any_way_except_a_crash() {
 
 #[test]
 fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
+    needs!(native_engine);
     for scenario in ["forming.json", "plain.json"] {
         let project = Project::raft_store("early", "asserts_in_first_election", "");
         fails_until_accepted(&project, scenario, &["no_panic", "node 1 panicked: Assertion"]);
@@ -72,6 +76,7 @@ fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
 
 #[test]
 fn a_founder_that_crashes_between_the_first_write_and_its_first_answer_fails() {
+    needs!(native_engine);
     let project = Project::raft_store("after-first-write", "", "");
     let script = "{% if index == 2 %}sleep 20; kill -SEGV $$; {% endif %}exec server {{ index }} {{ count }}";
     let keys = "program = 'sh'\nfolders = ['server']\nclient = ['./client']";
@@ -86,6 +91,7 @@ fn a_founder_that_crashes_between_the_first_write_and_its_first_answer_fails() {
 
 #[test]
 fn an_early_crash_and_a_later_failure_do_not_hide_each_other() {
+    needs!(native_engine);
     let project = Project::raft_store("early-and-late", "asserts_in_first_election", "");
     let steps = r#"[{ "sleep": "3s" }, { "call": { "get": "a" } }, { "assert": { "up": 0 } }]"#;
     let fields = r#""name": "late", "nodes": 3, "program": { "while_forming": true }"#;
@@ -97,6 +103,7 @@ fn an_early_crash_and_a_later_failure_do_not_hide_each_other() {
 
 #[test]
 fn each_kind_of_early_crash_is_a_violation() {
+    needs!(native_engine);
     let script = "sh -c 'kill -SEGV $$'; sh -c 'kill -ILL $$'; exec store serve /data on";
     let keys = format!("program = 'sh'\nfolders = ['store']\narguments = ['-c', \"{script}\"]");
     let project = Project::new("two-early-crashes", &keys);
@@ -110,6 +117,7 @@ fn each_kind_of_early_crash_is_a_violation() {
 
 #[test]
 fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write() {
+    needs!(native_engine);
     let project = Project::raft_store("old-error", "retries_disk asserts_later", "");
     fails_until_accepted(&project, "old_disk_error.json", &["no_panic", "node 1 panicked: Assertion"]);
 
@@ -124,6 +132,7 @@ fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write
 
 #[test]
 fn a_node_that_ignores_sigterm_fails_unless_a_fault_is_active() {
+    needs!(native_engine);
     let project = Project::raft_store("sigterm", "hangs_at_shutdown", "");
     for fault in [r#""isolate": 1"#, r#""kill": 2"#, r#""pause": 0"#, r#""hold_writes": 1"#] {
         let steps = format!(r#"[{{ {fault} }}, {{ "shutdown": 1 }}]"#);
@@ -136,12 +145,14 @@ fn a_node_that_ignores_sigterm_fails_unless_a_fault_is_active() {
 
 #[test]
 fn a_node_may_take_a_while_to_exit() {
+    needs!(native_engine);
     let project = Project::raft_store("slow-shutdown", "slow_shutdown", "");
     assert!(!project.ends("run shutdown.json", 0, &[]).contains("SIGTERM"));
 }
 
 #[test]
 fn a_refused_call_that_the_server_has_worked_around_excuses_nothing() {
+    needs!(native_engine);
     let project = Project::new("workaround", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(r#""steps": [{ "call": { "get": "detour" } }, { "call": { "get": "bug" } }]"#);
     project.ends("run story.json", 1, &["no_panic"]);
@@ -156,6 +167,7 @@ fn a_refused_call_that_the_server_has_worked_around_excuses_nothing() {
 
 #[test]
 fn a_lost_write_fails_the_run_although_a_later_death_has_no_verdict() {
+    needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\
         arguments = ['-c', ': >/data/log; exec store serve /data abort']";
     let project = Project::new("lost-then-doubted", keys);

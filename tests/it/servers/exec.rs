@@ -1,8 +1,9 @@
 //! `seaworthy exec` runs one command on a simulated machine.
 
 use super::Project;
-use crate::support::{program, skips_until_night, text};
+use crate::support::{program, text};
 use std::process::{Output, Stdio};
+use test_host::{needs, skips_until_night};
 
 /// Runs a script of the shell.
 fn script(project: &Project, options: &str, script: &str) -> Output {
@@ -13,6 +14,7 @@ fn script(project: &Project, options: &str, script: &str) -> Output {
 
 #[test]
 fn both_streams_and_the_status_are_passed_on_without_a_project_file() {
+    needs!(native_engine);
     let project = Project::new("exec-streams", "");
     project.write("seaworthy.toml", "this is never read");
 
@@ -30,6 +32,7 @@ fn both_streams_and_the_status_are_passed_on_without_a_project_file() {
 
 #[test]
 fn the_seed_decides_the_run() {
+    needs!(native_engine);
     let project = Project::new("exec-seeds", "");
     let random = |options: &str| project.ends(&format!("exec {options} -- od -N16 /dev/urandom"), 0, &[]);
     assert_eq!(random("-v --seed 1"), random("-v --seed 1 --strace calls"));
@@ -38,6 +41,7 @@ fn the_seed_decides_the_run() {
 
 #[test]
 fn a_command_gets_folders_variables_and_a_directory() {
+    needs!(native_engine);
     let project = Project::new("exec-options", "");
     project.write("data/a", "real\n");
     let options = "--folder /app/data=data --folder /all=. --directory /app --env A=b=c";
@@ -48,6 +52,7 @@ fn a_command_gets_folders_variables_and_a_directory() {
 
 #[test]
 fn a_node_has_the_files_and_the_environment_of_its_table() {
+    needs!(native_engine);
     let keys = "folders = ['data']\nfiles = { '/etc/own' = '{{ host }} of {{ count }}' }\nsizes = [3]\n\
                 environment = { A = '{{ ip }}', B = 'table' }\nclient = './missing'";
     let project = Project::new("exec-node", keys);
@@ -61,6 +66,7 @@ fn a_node_has_the_files_and_the_environment_of_its_table() {
 
 #[test]
 fn a_command_that_does_not_end_is_stopped_and_its_refused_calls_are_listed() {
+    needs!(native_engine);
     let project = Project::new("exec-ends", "");
     let source = "#include <unistd.h>\nint main(void) { syscall(425, 1, 0); pause(); }";
     project.compile(source, "-g -o waits");
@@ -69,14 +75,28 @@ fn a_command_that_does_not_end_is_stopped_and_its_refused_calls_are_listed() {
 
     project.ends("exec -- sleep 700", 3, &["still runs after", "--time-limit"]);
     project.ends("exec --time-limit 12min -- sleep 700", 0, &[]);
+}
 
-    let mut endless = program().args(["exec", "--", "yes"]).stdout(Stdio::piped()).spawn().unwrap();
+#[test]
+fn each_print_is_passed_on_before_the_next_so_that_a_closed_pipe_ends_the_command() {
+    needs!(native_engine);
+    let project = Project::new("exec-pipe", "");
+    let source = "#include <unistd.h>\nchar b[1 << 20]; int main(void) { while (write(1, b, sizeof b)) {} }";
+    project.compile(source, "-o endless");
+
+    let mut command = program();
+    command.current_dir(project.path()).args(["exec", "--strace", "calls", "--", "./endless"]);
+    let mut endless = command.stdout(Stdio::piped()).spawn().unwrap();
     drop(endless.stdout.take());
     assert_eq!(endless.wait().unwrap().code(), Some(141));
+
+    let calls = std::fs::read_to_string(project.path().join("calls")).unwrap();
+    assert_eq!(calls.matches(" write(").count(), 1);
 }
 
 #[test]
 fn a_wrong_command_line_is_refused_with_its_remedy() {
+    needs!(native_engine);
     let project = Project::new("exec-errors", "");
     for (arguments, code, message) in [
         ("--", 2, "<COMMAND>"),
@@ -96,6 +116,7 @@ fn a_wrong_command_line_is_refused_with_its_remedy() {
 
 #[test]
 fn a_busy_wait_ends_and_neither_its_output_nor_its_calls_show_twice() {
+    needs!(native_engine);
     if skips_until_night("a busy wait in `exec`, which computes for 40 s") {
         return;
     }

@@ -1,10 +1,11 @@
 //! The logs, the files and the traffic of servers, in a folder, in the debugger and in reports.
 
 use super::Project;
-use crate::support::{lacks, root, succeeds, text};
+use crate::support::{root, text};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
+use test_host::{lacks, needs, succeeds};
 
 /// Returns a project whose store does not sync, and loses a write in its scenario.
 fn careless(name: &str) -> Project {
@@ -61,6 +62,7 @@ const FLAWED: &str =
 
 #[test]
 fn an_export_has_the_logs_and_the_files_around_a_crash_and_repeats() {
+    needs!(native_engine);
     let project = careless("crash");
     let explanation = project.ends("explain story.json --quick", 0, &[]);
     let line = explanation.lines().find(|line| line.contains("--export")).unwrap();
@@ -85,6 +87,7 @@ fn an_export_has_the_logs_and_the_files_around_a_crash_and_repeats() {
 
 #[test]
 fn an_export_ends_with_its_event() {
+    needs!(native_engine);
     let project = careless("event");
     let session = debug(&project, "export start\ngoto 900ms\nexport early\n", 0, &[]);
     assert!(read(&project, "early/node0/data/log").contains("afloat"));
@@ -102,6 +105,7 @@ fn an_export_ends_with_its_event() {
 
 #[test]
 fn the_export_of_a_death_has_the_last_words_and_the_files() {
+    needs!(native_engine);
     let project = Project::new("export-death", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(
         r#""steps": [{ "call": { "put": { "key": "ship", "value": "afloat" } } }, { "call": { "get": { "key": "bug" } } }]"#,
@@ -114,6 +118,7 @@ fn the_export_of_a_death_has_the_last_words_and_the_files() {
 
 #[test]
 fn an_export_needs_an_empty_folder_and_a_run_of_programs() {
+    needs!(native_engine);
     let project = careless("refused");
     project.write("used/node0.log", "mine");
     project.ends("show story.json --export used", 3, &["used: this folder is not empty"]);
@@ -132,6 +137,7 @@ fn an_export_needs_an_empty_folder_and_a_run_of_programs() {
 
 #[test]
 fn names_and_bytes_of_a_server_stay_in_the_folder_and_control_no_terminal() {
+    needs!(native_engine);
     let project = unruly("export-unruly");
     let commands = "goto end\nexport out\nlog 0 9999\nlog 0\ndisk 0\ndisk 0 /data/%1B[2J%0A\n\
         disk 0 /data/sparse\ndisk 0 data/sparse 0x4000000\ndisk 0 /data/..%5Cup 4\ndisk 0 /none\n";
@@ -164,6 +170,7 @@ fn names_and_bytes_of_a_server_stay_in_the_folder_and_control_no_terminal() {
 
 #[test]
 fn the_session_in_the_manual_shows_messages_and_files() {
+    needs!(native_engine);
     let page = fs::read_to_string(root().join("docs/debugger.md")).unwrap();
     let blocks = page.split("```text\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     let lines = Vec::from_iter(blocks.flat_map(str::lines));
@@ -176,6 +183,7 @@ fn the_session_in_the_manual_shows_messages_and_files() {
 
 #[test]
 fn each_report_has_the_bytes_of_the_messages() {
+    needs!(native_engine);
     let project = careless("reports");
     project.ends("run story.json --html run.html", 1, &[]);
     let shown = project.ends("show story.json --format html", 0, &[]);
@@ -205,9 +213,7 @@ fn each_report_has_the_bytes_of_the_messages() {
 
 #[test]
 fn tshark_decodes_the_http_of_a_run() {
-    if lacks("tshark") {
-        return;
-    }
+    needs!(native_engine, "tshark");
     let project = careless("http");
     project.ends("show story.json --export out", 0, &[]);
 
@@ -225,9 +231,7 @@ fn tshark_decodes_the_http_of_a_run() {
 
 #[test]
 fn tshark_joins_a_large_request_within_one_machine() {
-    if lacks("tshark") {
-        return;
-    }
+    needs!(native_engine, "tshark");
     let project = unruly("export-large");
     project.ends("show story.json --export out", 0, &[]);
     let requests = tshark(&project, r#"http.request.method == "POST""#, "ip.src tcp.reassembled.length");
@@ -236,9 +240,7 @@ fn tshark_joins_a_large_request_within_one_machine() {
 
 #[test]
 fn tshark_follows_connections_through_losses_and_crashes() {
-    if lacks("tshark") {
-        return;
-    }
+    needs!(native_engine, "tshark");
     let project = Project::new("export-losses", "");
     project.write_scenario(
         r#""workload": { "clients": 2, "operations": 30 }, "steps": [
@@ -254,6 +256,7 @@ fn tshark_follows_connections_through_losses_and_crashes() {
 
 #[test]
 fn datagrams_are_captured_and_the_lines_of_nodes_are_merged_in_order() {
+    needs!(native_engine);
     let keys = "arguments = ['beat', '{{ ips[1 - index] }}']\nbefore = []\nsizes = [2]";
     let project = Project::new("export-udp", keys);
     project.write(
@@ -274,6 +277,7 @@ fn datagrams_are_captured_and_the_lines_of_nodes_are_merged_in_order() {
 
 #[test]
 fn the_debugger_finds_a_text_in_messages_and_in_printed_lines() {
+    needs!(native_engine);
     let commands = "next \"afloat\"\nprev \"serving\"\nprev \"afloat\"";
     let texts = ["PUT /keys/ship", "serving 0 records", "none before this event"];
     debug(&careless("search"), commands, 0, &texts);

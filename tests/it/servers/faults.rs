@@ -1,6 +1,7 @@
 //! Faults of whole servers: resets, paused clients, the time of day, a cluster that forms, and damage.
 
 use super::Project;
+use test_host::{bulk, needs};
 
 /// Three stores whose clients only ever ask the first, which so stands for a cluster with a fixed leader.
 const THREE_NODES: &str = r#"client = ['sh', '-c', 'sed -u "s/10\.0\.0\.[23]/10.0.0.1/" | store client']
@@ -32,6 +33,7 @@ fn write_steps_for_three(project: &Project, steps: &str) {
 
 #[test]
 fn a_reset_ends_an_open_call_at_once() {
+    needs!(native_engine);
     let project = Project::new("reset", "");
     let scenario = |fault: &str| {
         project.write_scenario(&format!(
@@ -50,6 +52,7 @@ fn a_reset_ends_an_open_call_at_once() {
 
 #[test]
 fn a_paused_client_makes_no_call_until_it_resumes() {
+    needs!(native_engine);
     let project = Project::new("paused-client", "");
     project.write_scenario(
         r#""workload": { "clients": 2, "operations": 3 }, "steps": [{ "pause": "client 0" }, { "sleep": "3s" },
@@ -61,6 +64,7 @@ fn a_paused_client_makes_no_call_until_it_resumes() {
 
 #[test]
 fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
+    needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\
         arguments = ['-c', 'for i in 1 2 3; do sleep 1; date +time=%s; done & exec store serve /data on']";
     let project = Project::new("wall-clock", keys);
@@ -76,6 +80,7 @@ fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
 
 #[test]
 fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
+    needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\
         arguments = ['-c', '{% if not restart %}exit 1; {% endif %}exec store serve /data on']";
     let project = Project::new("forming", keys);
@@ -91,6 +96,7 @@ fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
 
 #[test]
 fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
+    needs!(native_engine);
     let project = Project::new("confined", THREE_NODES);
     let damage = r#"{ "kill": 1 }, { "wipe": 1 }, { "restart": 1 }"#;
     write_steps_for_three(&project, &format!(r#"{damage}, {PUT}, {{ "crash": 0 }}, {{ "restart": 0 }}"#));
@@ -102,6 +108,7 @@ fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
 
 #[test]
 fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
+    needs!(native_engine);
     let project = led_by_last_node("needed");
     let lose = r#"{ "kill": 2 }, { "lose_file": { "nodes": 2, "file": "log" } }, { "restart": 2 }"#;
     write_steps_for_three(&project, &format!("{PUT}, {lose}"));
@@ -114,6 +121,7 @@ fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
 
 #[test]
 fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
+    needs!(native_engine);
     let project = led_by_last_node("order");
     let damage = r#"{ "kill": "all" }, { "wipe": 1 }"#;
     write_steps_for_three(&project, &format!(r#"{damage}, {{ "restart": "all" }}"#));
@@ -127,6 +135,7 @@ fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
 
 #[test]
 fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
+    needs!(native_engine);
     let project = Project::new("excused", "");
     project.write_scenario(
         r#""workload": { "clients": 1, "operations": 9, "mix": { "put": 1 }, "server": { "lease": 1, "retries": 1 } },
@@ -138,6 +147,7 @@ fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
 
 #[test]
 fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
+    needs!(native_engine);
     let project = Project::new("unconfined", THREE_NODES);
     let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
     write_steps_for_three(&project, &format!("{PUT}, {lose}"));
@@ -149,11 +159,15 @@ fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
 
 #[test]
 fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
-    Project::new("search", "").ends("fuzz --seed 1 --runs 16 --beyond-model", 0, &["PASS 16 runs"]);
+    needs!(native_engine);
+    let runs = bulk(4, 16);
+    let search = format!("fuzz --seed 1 --runs {runs} --beyond-model");
+    Project::new("search", "").ends(&search, 0, &[&format!("PASS {runs} runs")]);
 }
 
 #[test]
 fn a_busy_file_hides_no_missing_sync_of_another_and_gets_a_caveat() {
+    needs!(native_engine);
     let table = |sync: &str| {
         let script = format!(
             "(while :; do seq 200 | sed -u n; sleep 0.1; done >/lines &); exec store serve /data {sync}"

@@ -2,8 +2,9 @@
 
 use super::Project;
 use super::images::with_image;
-use crate::support::{interruptible_program, lacks, rest_after, root, succeeds};
+use crate::support::{interruptible_program, rest_after, root};
 use std::process::Command;
+use test_host::{needs, succeeds};
 
 const SAME_RUN: &str = "gdb has ended, and the run had the same digest as before";
 
@@ -52,9 +53,7 @@ fn session(project: &Project, commands: &[&str], texts: &[&str]) -> String {
 
 #[test]
 fn gdb_shows_the_stack_and_the_variables_of_a_server_in_c_and_shows_the_same_after_going_back() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = in_c("c", C_SERVER, PUT);
     let commands = [
         "break put if *key == 99",
@@ -89,9 +88,7 @@ fn gdb_shows_the_stack_and_the_variables_of_a_server_in_c_and_shows_the_same_aft
 
 #[test]
 fn gdb_shows_all_threads_of_a_server_in_rust_and_stops_at_its_panic() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = in_rust("rust", [r#"sync("new.tmp")?;"#, r#"assert_ne!(value, "blue");"#]);
     let commands = [
         "break server::put if key.length == 6",
@@ -120,9 +117,7 @@ fn gdb_shows_all_threads_of_a_server_in_rust_and_stops_at_its_panic() {
 
 #[test]
 fn gdb_sees_a_node_go_down_and_attaches_to_its_next_start_and_cannot_change_it() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = in_c("restart", C_SERVER, &format!("{PUT}, {RESTART}"));
     let writes =
         ["set var count = 77", "set may-write-memory on", r#"eval "maint packet M%lx,1:4d", &count"#];
@@ -148,9 +143,7 @@ fn gdb_sees_a_node_go_down_and_attaches_to_its_next_start_and_cannot_change_it()
 
 #[test]
 fn at_a_reboot_gdb_attaches_to_the_new_process() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = in_c("reboot", C_SERVER, &format!(r#"{PUT}, {{ "reboot": 0 }}"#));
 
     let commands = [r#"next "blue""#, "next fault", &gdb("0", &["break open_log", "continue"])];
@@ -159,9 +152,7 @@ fn at_a_reboot_gdb_attaches_to_the_new_process() {
 
 #[test]
 fn at_a_crash_gdb_chooses_the_server_behind_its_script_and_stops_at_the_signal() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let keys = "program = '/bin/sh'\nfolders = ['server']\n\
                 before = [['mkdir', '/data'], ['touch', '/data/log']]\n\
                 arguments = ['-c', '/opt/server serve /data abort; exit 3']";
@@ -185,9 +176,7 @@ fn at_a_crash_gdb_chooses_the_server_behind_its_script_and_stops_at_the_signal()
 
 #[test]
 fn a_cluster_with_stalls_keeps_its_digest_under_many_breakpoints_and_steps() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = Project::raft_store("gdb", "", "");
     let stall = r#"{ "stall": { "nodes": 1, "before": "line", "at": "machine_apply_next", "for": "50ms" } }"#;
     project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{stall}, {PUT}] }}"#));
@@ -202,9 +191,7 @@ fn a_cluster_with_stalls_keeps_its_digest_under_many_breakpoints_and_steps() {
 
 #[test]
 fn at_a_terminal_gdb_takes_over_and_neither_ctrl_c_nor_its_death_ends_the_session() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = in_c("terminal", C_SERVER, &format!("{PUT}, {PUT}"));
     let mut command = interruptible_program();
     command.current_dir(project.path()).args(["debug", "story.json"]).env("TERM", "dumb");
@@ -234,9 +221,7 @@ fn at_a_terminal_gdb_takes_over_and_neither_ctrl_c_nor_its_death_ends_the_sessio
 
 #[test]
 fn ctrl_c_ends_the_steps_through_a_busy_wait_which_then_ends_as_without_gdb() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let wait = "static FLAG: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
         let order = std::sync::atomic::Ordering::SeqCst;
         std::thread::spawn(move || {
@@ -261,9 +246,7 @@ fn a_node_that_is_no_native_server_is_refused() {
 
 #[test]
 fn gdb_takes_the_libraries_of_a_server_from_its_image() {
-    if lacks("gdb") {
-        return;
-    }
+    needs!(native_engine, "gdb");
     let project = with_image("gdb-image", "");
     project.write_scenario(&format!(r#""steps": [{PUT}]"#));
     let line = gdb("0", &["break fdatasync", "continue", "info sharedlibrary"]);

@@ -1,18 +1,12 @@
 //! Follows `docs/servers.md` in a copy of `examples/tiny-store`, as a reader does.
 
-use super::has_python;
-use crate::support::{directory_with, lacks, root, shell, skipped, succeeds};
+use crate::support::{directory_with, root, shell};
 use crate::tutorial::run_examples;
+use test_host::{needs, succeeds};
 
 #[test]
 fn the_guide_leads_from_init_through_a_lost_write_to_its_fix() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
-    if lacks("gdb") {
-        return;
-    }
-
+    needs!(native_engine, system_python, "gdb");
     let page = std::fs::read_to_string(root().join("docs/servers.md")).unwrap();
     let commands = page.lines().filter_map(|line| line.strip_prefix("$ seaworthy ")?.split(' ').next());
     assert_eq!(

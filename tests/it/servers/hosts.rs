@@ -3,6 +3,7 @@
 use super::Project;
 use crate::support::{program, text};
 use std::process::Command;
+use test_host::needs;
 
 /// The arguments of `forbid.c`, and the cause and the remedy that the error must name.
 const RESTRICTIONS: [(&str, &str, &str); 8] = [
@@ -18,6 +19,7 @@ const RESTRICTIONS: [(&str, &str, &str); 8] = [
 
 #[test]
 fn a_restricted_host_gets_the_cause_and_the_remedy() {
+    needs!(native_engine);
     let project = Project::new("hosts", "");
     project.compile(include_str!("forbid.c"), "-o forbid");
 

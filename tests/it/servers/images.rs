@@ -1,12 +1,13 @@
 //! What a team brings along: its image, files with a mode or on the disk, and a virtual environment.
 
 use super::runs::{FAULTS, digest};
-use super::{Project, STORE, has_python};
-use crate::support::{root, skipped, text};
+use super::{Project, STORE};
+use crate::support::{root, text};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::process::Command;
+use test_host::needs;
 
 const IN_IMAGE: &str = "root = 'rootfs'\nclient_root = 'rootfs'\nworking_directory = '/app'\n\
     program = 'store'\nclient = ['/bin/store', 'client']\n\
@@ -43,6 +44,7 @@ pub(super) fn with_image(name: &str, keys: &str) -> Project {
 
 #[test]
 fn a_cluster_in_an_image_keeps_its_data_and_repeats_in_another_folder() {
+    needs!(native_engine);
     let [one, other] = ["image-here", "image-elsewhere"].map(|name| with_image(name, ""));
     one.write_scenario(FAULTS);
     other.write_scenario(FAULTS);
@@ -51,6 +53,7 @@ fn a_cluster_in_an_image_keeps_its_data_and_repeats_in_another_folder() {
 
 #[test]
 fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system() {
+    needs!(native_engine);
     let keys = "folders = ['extra']\nfiles = { b = 'table', '/etc/a' = { text = 'new', writable = true } }";
     let project = with_image("image-view", keys);
     project.write("extra", "folder");
@@ -82,6 +85,7 @@ fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system()
 
 #[test]
 fn a_writable_file_is_durable_keeps_its_changes_and_returns_after_a_wipe() {
+    needs!(native_engine);
     let keys = "program = './tool'\n\
         arguments = ['mode', '/key', 'mode', '/x', 'read', '/x', 'append', '/x', 'read', '/y', \
         'exec', '/opt/store', 'serve', '/', 'on']\n\
@@ -106,9 +110,7 @@ fn a_writable_file_is_durable_keeps_its_changes_and_returns_after_a_wipe() {
 
 #[test]
 fn a_client_imports_a_library_from_its_virtual_environment_and_outlasts_a_call_that_blocks() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let keys = "client = ['/usr/bin/python3', '-S', 'client.py']\nclient_venv = 'venv'";
     let python = fs::canonicalize("/usr/bin/python3").unwrap();
     let packages = format!("venv/lib/{}/site-packages", python.file_name().unwrap().to_str().unwrap());

@@ -1,6 +1,7 @@
 //! A program finds the libraries that lie next to it.
 
 use super::Project;
+use test_host::needs;
 
 /// Builds `APP/bin/APP`, which returns `answer` through two libraries. The system may have a `libz.so.1` too.
 fn build(project: &Project, app: &str, answer: u8, options: &str) {
@@ -20,6 +21,7 @@ fn build(project: &Project, app: &str, answer: u8, options: &str) {
 
 #[test]
 fn a_program_gets_the_libraries_of_its_run_path_and_no_other_files() {
+    needs!(native_engine);
     let project = Project::new("origin", "before = [['new/bin/new']]");
     build(&project, "new", 42, ",--enable-new-dtags");
     build(&project, "old", 43, ",--disable-new-dtags");

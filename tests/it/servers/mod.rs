@@ -37,12 +37,12 @@ mod trials;
 mod undecided;
 mod verdicts;
 
-use crate::support::{directory_with, printed, program, root, succeeds};
+use crate::support::{directory_with, printed, program, root};
 use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::LazyLock;
 use std::time::Duration;
+use test_host::{assert_compiles, c_compiler};
 
 /// The keys of a table that works, each with its value.
 const TABLE: [(&str, &str); 5] = [
@@ -56,16 +56,9 @@ const TABLE: [(&str, &str); 5] = [
 static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
     let program = directory_with("servers", &[]).join("store");
     let source = root().join("tests/it/servers/store.c");
-    assert!(succeeds(Command::new("cc").args(["-O1", "-o"]).arg(&program).arg(source)), "the store compiles");
+    assert_compiles(c_compiler().args(["-O1", "-o"]).arg(&program).arg(source));
     program
 });
-
-/// Returns whether the system has a Python that can run the client that `init` writes.
-fn has_python() -> bool {
-    let python = Path::new("/usr/bin/python3");
-    let is_new = "import sys; sys.exit(sys.version_info < (3, 10))";
-    python.exists() && succeeds(Command::new(python).args(["-c", is_new]))
-}
 
 /// A directory with the store and a project file.
 struct Project(PathBuf);
@@ -109,11 +102,8 @@ impl Project {
     /// Compiles a text in C, with options that contain no spaces.
     fn compile(&self, source: &str, options: &str) {
         self.write("source.c", source);
-        let mut compiler = Command::new("cc");
-        assert!(
-            succeeds(compiler.arg("source.c").args(options.split(' ')).current_dir(&self.0)),
-            "{options}"
-        );
+        let mut compiler = c_compiler();
+        assert_compiles(compiler.arg("source.c").args(options.split(' ')).current_dir(&self.0));
     }
 
     /// Writes `story.json`, with one node and these further fields.

@@ -3,6 +3,7 @@
 use super::Project;
 use super::causes::capsule;
 use super::starts::digest;
+use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1";
 
@@ -15,6 +16,7 @@ fn write_steps(project: &Project, steps: &str) {
 
 #[test]
 fn a_crash_or_a_kill_counts_only_its_site_and_outlasts_restarts() {
+    needs!(native_engine);
     let project = Project::new("site-crash", "");
     for verb in ["crash_at", "kill_at"] {
         let steps = r#"{ "kill": 0 },
@@ -29,6 +31,7 @@ fn a_crash_or_a_kill_counts_only_its_site_and_outlasts_restarts() {
 
 #[test]
 fn an_error_at_a_site_counts_only_its_kind_and_excuses_an_exit() {
+    needs!(native_engine);
     let project = Project::new("site-error", "");
     for (what, check) in [
         ("fsync", r#"{ "printed": "cannot sync" }"#),
@@ -45,6 +48,7 @@ fn an_error_at_a_site_counts_only_its_kind_and_excuses_an_exit() {
 
 #[test]
 fn a_site_that_is_disarmed_replaced_or_healed_is_reported() {
+    needs!(native_engine);
     let project = Project::new("site-idle", "");
     let armed = r#"{ "kill_at": { "nodes": 0, "operation": "next", "site": { "action": "write" } } }"#;
     for rest in [
@@ -60,6 +64,7 @@ fn a_site_that_is_disarmed_replaced_or_healed_is_reported() {
 
 #[test]
 fn regress_finds_a_site_whose_line_has_moved() {
+    needs!(native_engine);
     let source = include_str!("store.c");
     let line = source.lines().position(|line| line.contains("pwrite(log")).unwrap() + 1;
     let project = Project::new("site-moved", "arguments = ['serve', '/data', 'off']");
@@ -80,6 +85,7 @@ fn regress_finds_a_site_whose_line_has_moved() {
 
 #[test]
 fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
+    needs!(native_engine);
     let project = Project::raft_store("printed", "", "");
     let story = r#"{ "name": "story", "nodes": 3, "steps": [
         { "assert": { "printed": "leads in term", "bind": "old" } },
@@ -105,6 +111,7 @@ fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
 
 #[test]
 fn a_pass_says_if_printed_has_not_seen_a_whole_line() {
+    needs!(native_engine);
     let project = Project::new("long-line", "");
     let absent = r#"{ "assert": { "not": { "printed": "lost" } } }"#;
     for (width, steps, warns) in [(2_000, absent, false), (2_001, absent, true), (2_001, "", false)] {

@@ -1,8 +1,8 @@
 //! A run without a verdict is reported like a failure, and ends no search. `troubled.c` causes such runs.
 
 use super::Project;
-use crate::support::{program, root, skipped, skips_until_night, succeeds};
-use std::process::Command;
+use crate::support::{program, root};
+use test_host::{assert_compiles, c_compiler, needs, skipped, skips_until_night};
 
 const RESTART: &str = r#""steps": [{ "kill": 0 }, { "restart": 0 }, { "sleep": "40s" }]"#;
 
@@ -22,9 +22,9 @@ fn project(name: &str, trouble: &str) -> Project {
 }
 
 fn compile(project: &Project, source: &str, options: &[&str]) {
-    let mut compiler = Command::new("cc");
+    let mut compiler = c_compiler();
     compiler.args(options).arg(root().join("tests/it/servers").join(source));
-    assert!(succeeds(compiler.arg("-o").arg(project.path().join("troubled"))), "the program compiles");
+    assert_compiles(compiler.arg("-o").arg(project.path().join("troubled")));
 }
 
 /// Writes the table. An expression of its templates names the trouble.
@@ -73,6 +73,7 @@ fn assert_reported(project: &Project, texts: &[&str]) -> String {
 
 #[test]
 fn a_leak_is_reported_with_its_log_and_its_steps_until_it_is_fixed() {
+    needs!(native_engine);
     let project = project("leak", "leak");
     let signature = "no_verdict: node: the program needs more than # MiB; raise `memory` in its table\"";
     let texts = ["raise `memory`", LAST_LINE, "kill node 0", "no verdict in 2 of 2 runs", signature];
@@ -86,12 +87,14 @@ fn a_leak_is_reported_with_its_log_and_its_steps_until_it_is_fixed() {
 
 #[test]
 fn an_unknown_signal_frame_and_the_limit_of_the_disk_are_reported() {
+    needs!(native_engine);
     assert_reported(&project("call", "signal_frame"), &["which the simulator does not offer"]);
     assert_reported(&project("disk", "fill_disk"), &["raise `disk`"]);
 }
 
 #[test]
 fn a_busy_wait_is_reported() {
+    needs!(native_engine);
     if !skips_until_night("the report of a busy wait") {
         assert_reported(&project("spin", "spin"), &["a thread spins"]);
     }
@@ -99,6 +102,7 @@ fn a_busy_wait_is_reported() {
 
 #[test]
 fn a_client_that_ends_or_breaks_its_protocol_is_reported_with_its_own_log() {
+    needs!(native_engine);
     let hello =
         r#"read line; echo '{"protocol":1,"operations":["put","get"]}'; read line; echo confused >&2"#;
     for (name, mistake) in [("exit", "exit 1"), ("malformed", r#"echo '{"x":1}'; read line"#)] {
@@ -111,6 +115,7 @@ fn a_client_that_ends_or_breaks_its_protocol_is_reported_with_its_own_log() {
 
 #[test]
 fn a_replay_that_differs_is_reported() {
+    needs!(native_engine);
     if !is_x86_feature_detected!("rdrand") {
         return skipped("the processor has no `rdrand`");
     }
@@ -121,6 +126,7 @@ fn a_replay_that_differs_is_reported() {
 
 #[test]
 fn threads_shards_and_a_resumed_campaign_give_the_same_report() {
+    needs!(native_engine);
     let project = project("same", "signal_frame");
     let reports = |command: &str| {
         project.ends(&format!("{command} --junit out.xml --html out.html"), 3, &["of 8 runs, for 1 reason"]);
@@ -154,6 +160,7 @@ fn threads_shards_and_a_resumed_campaign_give_the_same_report() {
 
 #[test]
 fn a_single_run_is_drawn_and_has_its_whole_log_in_a_file() {
+    needs!(native_engine);
     let project = project("single", "signal_frame");
     let run = "run story.json --view full --trace trace --html out.html";
     let output =
@@ -169,6 +176,7 @@ fn a_single_run_is_drawn_and_has_its_whole_log_in_a_file() {
 
 #[test]
 fn many_seeds_and_many_files_go_on() {
+    needs!(native_engine);
     let project = project("many", "signal_frame");
     project.write("copy.json", &read(&project, "story.json"));
     project.write("calm.json", r#"{ "name": "calm", "nodes": 1, "steps": [] }"#);
@@ -187,6 +195,7 @@ fn many_seeds_and_many_files_go_on() {
 
 #[test]
 fn a_server_that_cannot_start_ends_a_search_at_once() {
+    needs!(native_engine);
     let project = project("start", "none");
     set_trouble(&project, "'signal_frame'");
     project.ends(
@@ -199,6 +208,7 @@ fn a_server_that_cannot_start_ends_a_search_at_once() {
 
 #[test]
 fn the_command_that_check_node_prints_draws_the_run() {
+    needs!(native_engine);
     let project = project("check", "none");
     // The server exits if it does not know its trouble.
     for (trouble, code) in [("'signal_frame'", 3), ("'another'", 1)] {
@@ -212,11 +222,12 @@ fn the_command_that_check_node_prints_draws_the_run() {
 /// No known call makes the kernel panic, so `bad_read.c` breaks a promise of Linux on which it relies.
 #[test]
 fn a_panic_of_the_simulator_is_an_internal_error() {
+    needs!(native_engine);
     let project = project("bug", "none");
     set_trouble(&project, "'bad_read'");
-    let mut compiler = Command::new("cc");
+    let mut compiler = c_compiler();
     compiler.args(["-shared", "-fPIC", "-o", "bad_read.so"]).arg(root().join("tests/it/servers/bad_read.c"));
-    assert!(succeeds(compiler.current_dir(project.path())), "the library compiles");
+    assert_compiles(compiler.current_dir(project.path()));
 
     for command in ["check-node", "run story.json", "fuzz --seed 1 --runs 8 --jobs 2"] {
         let mut seaworthy = program();

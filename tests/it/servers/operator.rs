@@ -2,6 +2,7 @@
 
 use super::Project;
 use super::causes::with_old;
+use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1 --view full";
 
@@ -31,6 +32,7 @@ fn administer(name: &str) -> String {
 
 #[test]
 fn the_output_of_a_slow_setup_survives_a_crash_and_the_run_repeats() {
+    needs!(native_engine);
     let project = Project::new("operator-sealed", &format!("{SEALED}{INIT}"));
     project.write_scenario(RESTART);
 
@@ -44,6 +46,7 @@ fn the_output_of_a_slow_setup_survives_a_crash_and_the_run_repeats() {
 
 #[test]
 fn a_fault_that_loses_the_secret_of_the_setup_is_no_failure() {
+    needs!(native_engine);
     let project = Project::new("operator-lost", &format!("{SEALED}{INIT}"));
     project.write_scenario(
         r#""program": { "while_forming": true },
@@ -54,6 +57,7 @@ fn a_fault_that_loses_the_secret_of_the_setup_is_no_failure() {
 
 #[test]
 fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
+    needs!(native_engine);
     let script = "[ -e /tmp/once ] && exit 8; : > /tmp/once; echo no quorum >&2; exit 7";
     let keys = format!("operator.setup = [{{ run = ['sh', '-c', '{script}'], timeout = '1s' }}]");
     let project = Project::new("operator-broken", &keys);
@@ -66,6 +70,7 @@ fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
 
 #[test]
 fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
+    needs!(native_engine);
     let project = Project::new("operator-outage", "");
     project.write_scenario(RESTART);
     for (script, code) in [("exit 5", 3), (r#"{{ "exit 5" if restart else ": > /tmp/key" }}"#, 1)] {
@@ -78,6 +83,7 @@ fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
 
 #[test]
 fn an_outage_names_an_after_start_that_still_runs() {
+    needs!(native_engine);
     let project = Project::new("operator-unfinished", "");
     project.write_scenario(r#""steps": [{ "crash": 0 }], "end": { "live": { "within": "3s" } }"#);
 
@@ -93,6 +99,7 @@ fn an_outage_names_an_after_start_that_still_runs() {
 
 #[test]
 fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
+    needs!(native_engine);
     let project = Project::raft_store("after-start", "fails:delete", "");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     project.write(
@@ -114,6 +121,7 @@ fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
 
 #[test]
 fn a_command_that_has_begun_no_longer_waits_for_its_output() {
+    needs!(native_engine);
     let keys = "operator.setup = [{ run = ['sh', '-c', 'sleep 1; echo 20'], output = 'time' }]
         operator.after_start = [['sleep', '{{ outputs.time }}']]";
     let project = Project::new("operator-begun", keys);
@@ -128,6 +136,7 @@ fn a_command_that_has_begun_no_longer_waits_for_its_output() {
 
 #[test]
 fn a_node_waits_for_the_output_that_its_start_reads() {
+    needs!(native_engine);
     let keys = r#"operator.setup = [{ run = ['echo', 'token'], output = 'mode' }]
 arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;
     let project = Project::new("operator-token", keys);
@@ -137,6 +146,7 @@ arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;
 
 #[test]
 fn a_command_shares_the_node_but_cannot_fail_it_and_dies_with_its_children() {
+    needs!(native_engine);
     let keys = r#"environment.LOG = '/data/log'
 operator.leader = ['sh', '-c', 'test -s "$LOG"']
 operator.administer.crash = ['sh', '-c', 'kill -SEGV $$']
@@ -157,6 +167,7 @@ operator.administer.look = ['test', '!', '-e', '/tmp/late']"#;
 
 #[test]
 fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
+    needs!(native_engine);
     let project = Project::new("operator-join", "");
     project.write(
         "story.json",
@@ -176,6 +187,7 @@ fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
 
 #[test]
 fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
+    needs!(native_engine);
     let table = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
     let project = Project::new("operator-failing", table);
     project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
@@ -184,6 +196,7 @@ fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
 
 #[test]
 fn a_replica_must_still_serve_its_data_after_a_late_after_start() {
+    needs!(native_engine);
     let server = r#"program = 'sh'
 folders = ['store']
 files.start = """
@@ -218,6 +231,7 @@ arguments = ['/start']"#;
 
 #[test]
 fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
+    needs!(native_engine);
     let project = Project::new("operator-within", "operator.after_start = [['sleep', '20']]");
     for (within, has_caveat) in [("5s", true), ("25s", false)] {
         project.write_scenario(&format!(
@@ -230,6 +244,7 @@ fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
 
 #[test]
 fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_reads() {
+    needs!(native_engine);
     let project = Project::new("operator-overdue", "");
     project.write_scenario(
         r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }, { "kill": 0 }],
@@ -256,6 +271,7 @@ fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_re
 
 #[test]
 fn a_previous_version_without_after_start_gives_no_caveat() {
+    needs!(native_engine);
     let project = with_old("operator-old", "operator.after_start = [['true']]", "operator.after_start = []");
     project.write_scenario(
         r#""steps": [{ "sleep": "1ms" }, { "restart_with": { "nodes": 0, "version": "previous" } }]"#,
@@ -267,6 +283,7 @@ fn a_previous_version_without_after_start_gives_no_caveat() {
 
 #[test]
 fn a_shutdown_kills_the_commands_of_its_node() {
+    needs!(native_engine);
     let project =
         Project::new("operator-shutdown", "operator.after_start = [['sleep', '{{ 20 if restart else 0 }}']]");
     project.write_scenario(r#""steps": [{ "reboot": 0 }, { "sleep": "1s" }, { "shutdown": 0 }]"#);
@@ -275,6 +292,7 @@ fn a_shutdown_kills_the_commands_of_its_node() {
 
 #[test]
 fn an_output_has_a_limit() {
+    needs!(native_engine);
     let keys = "operator.administer.dump = { run = ['head', '-c', '65537', '/dev/zero'], output = 'all' }";
     let project = Project::new("operator-limit", keys);
     project.write_scenario(&administer("dump"));
@@ -283,6 +301,7 @@ fn an_output_has_a_limit() {
 
 #[test]
 fn a_setting_that_a_command_reads_is_used() {
+    needs!(native_engine);
     let keys = "settings.a = [1, 2]\noperator.administer.check = ['test', '{{ settings.a }}', '=', '2']";
     let project = Project::new("operator-setting", keys);
     project.ends("check-node --skip start,write,clients,restart", 0, &["PASS settings"]);
@@ -292,6 +311,7 @@ fn a_setting_that_a_command_reads_is_used() {
 
 #[test]
 fn a_wrong_operator_is_refused() {
+    needs!(native_engine);
     let project = Project::new("operator-mistakes", "");
     project.write_scenario(RESTART);
     project.write(
@@ -316,6 +336,7 @@ fn a_wrong_operator_is_refused() {
 
 #[test]
 fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
+    needs!(native_engine);
     let keys = "operator.administer.raw = ['store', 'raw']\noperator.administer.wrong = ['false']";
     let project = Project::new("operator-refused", keys);
     project.write_scenario(&administer("raw"));
@@ -326,6 +347,7 @@ fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
 
 #[test]
 fn the_steps_wait_for_the_commands_after_the_first_start() {
+    needs!(native_engine);
     let look = "operator.administer.look = ['test', '-e', '/tmp/ready']";
     let project =
         Project::new("operator-ready", &format!("operator.after_start = [['touch', '/tmp/ready']]\n{look}"));

@@ -1,7 +1,8 @@
 //! A queue, through the client in its guide. `broker.py` is the server.
 
-use super::{Project, has_python};
-use crate::support::{root, skipped};
+use super::Project;
+use crate::support::root;
+use test_host::needs;
 
 /// Keeps two messages across a restart, and ends while a connection holds one of them.
 const STEPS: &str = r#""steps": [
@@ -75,9 +76,7 @@ fn behind_proxy(name: &str, keys: &str, fields: &str) -> Project {
 
 #[test]
 fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     for (name, mode, fields) in
         [("steps", "correct", STEPS), ("timeout", "timeout", STEPS), ("work", "correct", WORKLOAD)]
     {
@@ -88,9 +87,7 @@ fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
 
 #[test]
 fn each_bug_of_a_queue_has_its_own_violation() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let cases = [
         ("forgets_put", "but the queue never delivered it; 2 messages are lost"),
         ("never_returns", "although no client acknowledged it"),
@@ -105,9 +102,7 @@ fn each_bug_of_a_queue_has_its_own_violation() {
 
 #[test]
 fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let project = broker("backlog", "forgets_put", WORKLOAD);
     let run = || project.ends("run story.json --seed 1", 1, &["has lost a confirmed message", "--digest"]);
     assert_eq!(run(), run());
@@ -115,9 +110,7 @@ fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
 
 #[test]
 fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let project = broker("proxy", "correct", WORKLOAD);
     let table = r#"[node.store]
         client = ['sh', '-c', 'python3 -S $0 | sed -u s/unconnected/no_effect/', './client.py']
@@ -130,9 +123,7 @@ fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
 
 #[test]
 fn a_message_that_a_proxy_holds_is_not_lost() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let steps = r#""steps": [
         { "call": { "put": { "key": "queue", "value": "a" } } },
         { "call": { "get": "queue", "expect": { "value": "a" } } }]"#;
@@ -144,9 +135,7 @@ fn a_message_that_a_proxy_holds_is_not_lost() {
 
 #[test]
 fn a_correct_queue_passes_a_second_drain_after_a_late_after_start() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let project = broker("late", "correct", WORKLOAD);
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     project.write("seaworthy.toml", &format!("{table}operator.after_start = [['sleep', '20']]"));
@@ -158,9 +147,7 @@ fn a_correct_queue_passes_a_second_drain_after_a_late_after_start() {
 
 #[test]
 fn a_proxy_may_warm_up_before_the_queue_is_drained() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let keys = "operator.after_start = [['sleep', '20']]";
     let project = behind_proxy("warm-up", keys, r#""steps": [{ "kill": "role proxy" }]"#);
 
@@ -171,9 +158,7 @@ fn a_proxy_may_warm_up_before_the_queue_is_drained() {
 
 #[test]
 fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let project = broker("endless", "ignores_ack", r#""steps": []"#);
     let client = std::fs::read_to_string(project.path().join("client.py")).unwrap();
     project.write("client.py", &client.replace("ordered=True", "redelivers=True"));
@@ -182,9 +167,7 @@ fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
 
 #[test]
 fn a_step_cannot_acknowledge_without_a_message() {
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(native_engine, system_python);
     let steps = r#""steps": [{ "call": { "delete": "queue", "expect": "ok" } }]"#;
     broker("unheld", "correct", steps).ends("run story.json --seed 1", 1, &["the client holds no message"]);
 }

@@ -1,6 +1,7 @@
 //! A refused socket option must not make a correct server fail.
 
 use super::Project;
+use test_host::needs;
 
 /// Returns a project whose server or client is `./changed`: the store with a macro in place of one call.
 fn with_macro(name: &str, keys: &str, definition: &str) -> Project {
@@ -14,6 +15,7 @@ fn with_macro(name: &str, keys: &str, definition: &str) -> Project {
 
 #[test]
 fn a_server_that_listens_but_cannot_join_its_multicast_group_has_no_verdict() {
+    needs!(native_engine);
     let listen = "listen(fd, backlog) \
         (setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, NULL, 0), listen(fd, backlog), pause())";
     let project = with_macro("multicast", "program = './changed'\nfolders = ['store']", listen);
@@ -22,6 +24,7 @@ fn a_server_that_listens_but_cannot_join_its_multicast_group_has_no_verdict() {
 
 #[test]
 fn a_client_that_gives_up_after_a_refused_option_accuses_no_server() {
+    needs!(native_engine);
     let connect = "connect(fd, ...) setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &(int){1}, sizeof(int))";
     let project = with_macro("client-option", "client = ['./changed', 'client']", connect);
     project.ends("run story.json", 3, &["refused it `setsockopt(SO_TIMESTAMP)`"]);

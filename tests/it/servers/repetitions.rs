@@ -4,6 +4,7 @@ use super::Project;
 use crate::support::{interruptible_program, kill, program};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
+use test_host::needs;
 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -28,6 +29,7 @@ fn endless(name: &str) -> Project {
 
 #[test]
 fn a_failure_is_made_twice_and_a_replay_that_agrees_once() {
+    needs!(native_engine);
     let project = failing("twice");
     let makes = |command: &str, runs: &str| {
         project.ends(&format!("{command} -v"), 1, &[&format!("made {runs} of the server")])
@@ -45,6 +47,7 @@ fn a_failure_is_made_twice_and_a_replay_that_agrees_once() {
 
 #[test]
 fn the_provisional_verdict_is_no_part_of_the_result() {
+    needs!(native_engine);
     let project = failing("provisional");
     for command in ["run story.json --seed 1", "run story.json --seeds 1..3", "fuzz story.json --seeds 1..3"]
     {
@@ -62,6 +65,7 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 
 #[test]
 fn a_time_limit_ends_a_run_that_has_begun() {
+    needs!(native_engine);
     let expected = [
         "no run has a verdict within the time limit",
         "abandoned; to check it: ",
@@ -72,6 +76,7 @@ fn a_time_limit_ends_a_run_that_has_begun() {
 
 #[test]
 fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
+    needs!(native_engine);
     let project = failing("late");
     project.ends("fuzz story.json --runs 1 --results all.jsonl --no-capsule", 1, &[]);
     let output = project.ends("fuzz story.json --time 1us --results all.jsonl", 1, &["capsule: "]);
@@ -86,6 +91,7 @@ fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
 
 #[test]
 fn a_signal_during_a_shrink_is_not_taken_for_the_time_limit() {
+    needs!(native_engine);
     let project = failing("interrupted");
     let mut command = interruptible_program();
     command.current_dir(project.path()).args("fuzz story.json --seed 1 --max-fail 1 --time 60min".split(' '));
@@ -102,6 +108,7 @@ fn a_signal_during_a_shrink_is_not_taken_for_the_time_limit() {
 
 #[test]
 fn a_signal_ends_a_run_that_has_begun_and_its_guests() {
+    needs!(native_engine);
     let project = endless("signal");
     let mut command = interruptible_program();
     command.current_dir(project.path()).args(["fuzz", "story.json", "--runs", "1", "-v"]);

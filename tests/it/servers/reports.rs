@@ -3,6 +3,7 @@
 use super::Project;
 use crate::support::{program, text};
 use serde_json::{Value, json};
+use test_host::needs;
 
 /// Keys with which the store syncs, unless its setting says otherwise.
 const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nversion = '1.2'\n\
@@ -24,6 +25,7 @@ impl Project {
 
 #[test]
 fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
+    needs!(native_engine);
     let project = Project::new("conditions", WITH_SETTING);
     project.write_scenario(&format!(r#""program": {{ "settings": {{ "sync": "off" }} }}, {POWER_LOSS}"#));
     let server = "server: store 1.2 on 1 node settings: sync=off (default on)";
@@ -41,6 +43,7 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
 
 #[test]
 fn a_failure_names_the_choices_that_save_idle_time() {
+    needs!(native_engine);
     let project = Project::new("thrifty-conditions", WITH_SETTING);
     let program = r#"{ "settings": { "sync": "off" }, "poll_interval": "5ms", "one_core": true }"#;
     project.write_scenario(&format!(r#""program": {program}, {POWER_LOSS}"#));
@@ -54,6 +57,7 @@ fn a_failure_names_the_choices_that_save_idle_time() {
 
 #[test]
 fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
+    needs!(native_engine);
     let project = Project::new("zeros", WITH_SETTING);
     let steps = POWER_LOSS.replace(r#""lose""#, r#""prefix", "journal": "ordered", "torn": true"#);
     project.write_scenario(&format!(r#""program": {{ "settings": {{ "sync": "off" }} }}, {steps}"#));
@@ -65,6 +69,7 @@ fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
 
 #[test]
 fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
+    needs!(native_engine);
     // With a journal, the sync of the log also stores the earlier creation of the marker.
     let project = Project::new("harsh", "program = './start'\nfolders = ['store']\narguments = []");
     project.write_program(
@@ -86,6 +91,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 
 #[test]
 fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
+    needs!(native_engine);
     let project = Project::new("kinds", WITH_SETTING);
     // Few starts draw the setting, and enough passes must lack its value.
     let search = "fuzz --seeds 128..160 --no-capsule";
@@ -107,6 +113,7 @@ fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
 
 #[test]
 fn a_run_without_a_verdict_hides_no_failure() {
+    needs!(native_engine);
     let project = Project::new("unverified", &WITH_SETTING.replace("'on'", "'invalid'"));
     let facts =
         ["FAIL linearizability", "NO VERDICT", "cannot simulate node 0", "of 16 runs and", "trials failed"];
@@ -115,6 +122,7 @@ fn a_run_without_a_verdict_hides_no_failure() {
 
 #[test]
 fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
+    needs!(native_engine);
     let project = Project::new("worth", "");
     project.write_scenario(POWER_LOSS);
     let facts = [
@@ -138,6 +146,7 @@ fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
 
 #[test]
 fn a_pass_with_few_answers_warns_even_if_it_is_quiet() {
+    needs!(native_engine);
     let project = Project::new("unanswered", "");
     project.write_scenario(
         r#""workload": { "clients": 1, "operations": 9 }, "steps": [{ "kill": 0 }, { "sleep": "30s" }]"#,

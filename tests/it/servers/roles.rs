@@ -1,6 +1,7 @@
 //! Clusters whose nodes have roles. Only the store does any work: the other roles are scripts.
 
 use super::Project;
+use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1 --view full";
 
@@ -74,6 +75,7 @@ fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> P
 
 #[test]
 fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
+    needs!(native_engine);
     let script = "echo {{ role }} {{ ordinal }} {{ index }} $(uname -n) {{ members | join }} \
                   {{ roles.front.ips[0] }}; grep {{ roles.worker.hosts[0] }} /etc/hosts; exec sleep 9999";
     let project = project("names", &(worker(script) + "count = 2\nhost = 'w-{{ ordinal }}.zone'"));
@@ -94,12 +96,14 @@ fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
 
 #[test]
 fn a_table_without_roles_can_name_its_hosts() {
+    needs!(native_engine);
     let project = Project::new("roles-host", "host = 'store-{{ id }}'");
     project.ends("exec --node store uname -n", 0, &["store-1"]);
 }
 
 #[test]
 fn a_minority_and_the_followers_are_voters() {
+    needs!(native_engine);
     let leader = "operator.leader = ['test', '{{ ordinal }}', '=', '1']\n";
     let project = project("minority", &format!("{leader}{}count = 3", worker("exec sleep 9999")));
     write_steps(
@@ -115,6 +119,7 @@ fn a_minority_and_the_followers_are_voters() {
 
 #[test]
 fn two_roles_that_vote_form_one_quorum() {
+    needs!(native_engine);
     let project =
         project("witness", &(worker("echo {{ members | join }}; exec sleep 9999") + "votes = true"));
     write_steps(
@@ -127,6 +132,7 @@ fn two_roles_that_vote_form_one_quorum() {
 
 #[test]
 fn a_node_leaves_and_joins_through_the_voters_unless_it_is_the_last_of_its_role() {
+    needs!(native_engine);
     let operator = "operator.remove = ['test', '{{ role }} {{ subject.host }}', '=', 'master worker1']\n\
                     operator.join = ['test', '{{ role }} {{ subject.host }}', '=', 'master worker1']\n";
     let project = project("members", &format!("{operator}{}count = 2", worker("exec sleep 9999")));
@@ -143,6 +149,7 @@ fn a_node_leaves_and_joins_through_the_voters_unless_it_is_the_last_of_its_role(
 
 #[test]
 fn each_role_has_its_own_commands_and_all_share_the_outputs() {
+    needs!(native_engine);
     let of_masters = "operator.setup = [{ run = ['echo', 'from {{ host }}'], output = 'token' }]\n";
     let of_workers = "count = 2\noperator.setup = [['true']]\noperator.after_start = [['true']]\n\
                       operator.administer.drain = ['true']";
@@ -160,6 +167,7 @@ fn each_role_has_its_own_commands_and_all_share_the_outputs() {
 
 #[test]
 fn a_setup_that_has_begun_no_longer_waits_for_the_output_of_another_role() {
+    needs!(native_engine);
     // The output comes shortly before the time for the setup runs out.
     let late = "echo >>/attempts; sleep 27; test $(wc -l </attempts) = 4 && echo 29";
     let first = format!("operator.setup = [{{ run = ['sh', '-c', '{late}'], output = 'time' }}]\n");
@@ -174,6 +182,7 @@ fn a_setup_that_has_begun_no_longer_waits_for_the_output_of_another_role() {
 
 #[test]
 fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
+    needs!(native_engine);
     let once = r#"{{ "exec sleep 9999" if restart else "sleep 8; exit 4" }}"#;
     let always = r#"sleep {{ 1 if restart else 8 }}; exit 4"#;
     let crash = "sleep 8; kill -SEGV $$";
@@ -197,6 +206,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
 
 #[test]
 fn an_allowed_exit_before_the_cluster_has_served_gives_no_caveat() {
+    needs!(native_engine);
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "exit 4" }}"#);
     let project = project("early-exit", &(worker + "may_exit = true"));
     write_steps(&project, "");
@@ -207,6 +217,7 @@ fn an_allowed_exit_before_the_cluster_has_served_gives_no_caveat() {
 
 #[test]
 fn a_worker_whose_disk_has_failed_gets_its_calls_through_a_node_that_serves() {
+    needs!(native_engine);
     let project = project("disk-error", &worker("sleep 2; echo >/file; sync /file; exec sleep 9999"));
     write_steps(
         &project,
@@ -217,6 +228,7 @@ fn a_worker_whose_disk_has_failed_gets_its_calls_through_a_node_that_serves() {
 
 #[test]
 fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
+    needs!(native_engine);
     let project = project("restart", &worker(r#"{{ "sleep 2; exit 4" if restart else "exec sleep 9999" }}"#));
     write_steps(&project, r#"{ "kill": "role worker" }"#);
     project.ends("run story.json", 1, &["no_panic", "status 4"]);
@@ -224,6 +236,7 @@ fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
 
 #[test]
 fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
+    needs!(native_engine);
     let project = project("after-start", "");
     write_steps(&project, r#"{ "kill": "role worker" }"#);
     let slow = "echo >>/attempts; test $(wc -l </attempts) = 12";
@@ -242,6 +255,7 @@ fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
 
 #[test]
 fn after_start_is_awaited_again_if_a_worker_exits_during_the_last_check() {
+    needs!(native_engine);
     let worker = worker(&format!("{COUNT_START}; test {STARTS} = 2 || exec sleep 9999; sleep 3; exit 4"));
     let keys = format!("may_exit = true\noperator.after_start = [['sh', '-c', 'test {STARTS} -lt 3']]");
     let project = project("exit-in-check", &(worker + &keys));
@@ -251,6 +265,7 @@ fn after_start_is_awaited_again_if_a_worker_exits_during_the_last_check() {
 
 #[test]
 fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
+    needs!(native_engine);
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "sleep 35; exit 4" }}"#);
     let keys = "may_exit = true\noperator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
     let project = with_slow_replica("exit-in-wait", &(worker + keys));
@@ -263,6 +278,7 @@ fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
 
 #[test]
 fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
+    needs!(native_engine);
     // The first worker has been checked, and exits while the other must show that it keeps running.
     let worker = worker("sleep {{ 9999 if restart else [42, 38][ordinal] }}");
     let command = "['test', '{{ ordinal if restart else 1 }}', '=', '1']";
@@ -273,6 +289,7 @@ fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
 
 #[test]
 fn a_server_that_exits_during_the_second_reading_must_serve_again() {
+    needs!(native_engine);
     let project = with_exit_in_second_reading("exit-loop", "exit 4", "sleep 20");
 
     let output = project.ends(RUN, 1, &["FAIL convergence", "did not serve Get", "node 0 has ended"]);
@@ -283,12 +300,14 @@ fn a_server_that_exits_during_the_second_reading_must_serve_again() {
 
 #[test]
 fn after_start_is_awaited_again_if_a_server_exits_during_the_second_reading() {
+    needs!(native_engine);
     let project = with_exit_in_second_reading("exit-once", "exec store $0 $@", "false");
     project.ends("run story.json --seed 1", 0, &["`after_start` of the role front fails"]);
 }
 
 #[test]
 fn a_pause_between_restarts_ends_after_two_seconds_or_with_the_wait() {
+    needs!(native_engine);
     let worker = worker(r#"{{ "exit 4" if restart else "exec sleep 9999" }}"#);
     let keys = "may_exit = true\noperator.after_start = [['sleep', '{{ 1 if restart else 0 }}']]";
     let slow = ROLES.replace("['100ms', '200ms']", "['10s', '20s']");
@@ -306,6 +325,7 @@ fn a_pause_between_restarts_ends_after_two_seconds_or_with_the_wait() {
 
 #[test]
 fn workers_that_exit_in_turn_need_not_be_ready_at_once() {
+    needs!(native_engine);
     let worker = worker("sleep {{ 20 if restart else 9999 }}");
     let keys = "count = 2\nmay_exit = true\noperator.after_start = [['sleep', '12']]";
     let project = project("in-turn", &(worker + keys));
@@ -317,6 +337,7 @@ fn workers_that_exit_in_turn_need_not_be_ready_at_once() {
 
 #[test]
 fn a_worker_that_always_exits_soon_after_its_after_start_fails_the_run() {
+    needs!(native_engine);
     let worker = worker("sleep {{ 30 if restart else 9999 }}");
     let project =
         project("soon-after", &(worker + "may_exit = true\noperator.after_start = [['sleep', '26']]"));
@@ -326,6 +347,7 @@ fn a_worker_that_always_exits_soon_after_its_after_start_fails_the_run() {
 
 #[test]
 fn a_worker_that_exits_while_another_is_checked_is_no_longer_ready() {
+    needs!(native_engine);
     let worker = worker("sleep {{ 9999 if restart or ordinal else 3 }}");
     let command = "['test', '{{ ordinal if restart else 1 }}', '=', '1']";
     let keys = format!("count = 2\nmay_exit = true\noperator.after_start = [{command}]");
@@ -336,6 +358,7 @@ fn a_worker_that_exits_while_another_is_checked_is_no_longer_ready() {
 
 #[test]
 fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
+    needs!(native_engine);
     let operator = "operator.remove = ['true']\noperator.join = ['true']\n";
     let too_early = format!("{COUNT_START}; test {STARTS} -gt 3 || {{ sleep 1; exit 4; }};");
     let worker = worker(&format!("{{% if joining %}}{too_early}{{% endif %}} exec sleep 9999"));
@@ -353,6 +376,7 @@ fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
 
 #[test]
 fn a_worker_must_keep_running_after_a_slow_after_start() {
+    needs!(native_engine);
     let worker = worker(r#"{{ "sleep 10; exit 4" if restart else "exec sleep 9999" }}"#);
     let project = project("slow-command", &(worker + "operator.after_start = [['sleep', '8']]"));
     write_steps(&project, r#"{ "kill": "role worker" }"#);
@@ -361,6 +385,7 @@ fn a_worker_must_keep_running_after_a_slow_after_start() {
 
 #[test]
 fn the_exit_of_a_removed_node_gives_no_caveat() {
+    needs!(native_engine);
     let worker = worker("sleep {{ 8 if ordinal else 9999 }}; exit 4");
     let project =
         project("removed", &format!("operator.remove = ['true']\n{worker}count = 2\nmay_exit = true"));
@@ -375,6 +400,7 @@ fn the_exit_of_a_removed_node_gives_no_caveat() {
 
 #[test]
 fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
+    needs!(native_engine);
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;
     let deaf = worker("exec sleep 9999") + "serves_clients = true";
@@ -396,6 +422,7 @@ fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
 
 #[test]
 fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_reads() {
+    needs!(native_engine);
     let project = with_slow_replica("one-key", &(worker("exec sleep 9999") + "serves_clients = true"));
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
     write_steps(&project, &format!(r#"{put}, {{ "kill": "role front" }}"#));
@@ -420,6 +447,7 @@ fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_rea
 
 #[test]
 fn damage_to_a_node_that_does_not_vote_waives_its_data() {
+    needs!(native_engine);
     let project = project("damage", "");
     write_steps(
         &project,
@@ -431,6 +459,7 @@ fn damage_to_a_node_that_does_not_vote_waives_its_data() {
 
 #[test]
 fn the_search_spares_a_role_and_shrinking_names_the_others() {
+    needs!(native_engine);
     let project = project("search", "suffers_faults = false");
     project.ends("fuzz --seed 1 --runs 4", 0, &["role master: kill 0, power loss 0", "role front: kill"]);
     project.ends(
@@ -442,6 +471,7 @@ fn the_search_spares_a_role_and_shrinking_names_the_others() {
 
 #[test]
 fn a_scenario_whose_roles_do_not_suit_the_table_says_why() {
+    needs!(native_engine);
     let project = project("scenarios", "");
     for (fields, text) in [
         (r#""nodes": 1, "steps": [{ "kill": "role back" }]"#, "no node has the role `back`"),
@@ -486,6 +516,7 @@ fn a_mistake_in_the_roles_is_named() {
 
 #[test]
 fn a_table_that_is_like_another_replaces_single_keys_of_its_roles() {
+    needs!(native_engine);
     let old = "[node.old]\nlike = 'store'\n\
                roles.master.arguments = ['-c', 'echo older {{ restart }}; exec sleep 9999']";
     let project = project("like", old);

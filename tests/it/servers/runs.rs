@@ -3,6 +3,7 @@
 use super::Project;
 use crate::support::{program, text};
 use serde_json::Value;
+use test_host::needs;
 
 pub(super) const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12, "mix": { "get": 1, "put": 2 } },
     "steps": [{ "sleep": "20ms" }, { "kill": 0 }, { "restart": 0 }, { "sleep": "20ms" }, { "crash": 0 }, { "restart": 0 }]"#;
@@ -24,6 +25,7 @@ pub(super) fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String 
 
 #[test]
 fn a_run_with_a_kill_and_a_crash_repeats_in_another_folder_and_next_to_other_files() {
+    needs!(native_engine);
     // The listing of /opt enters the digest.
     let keys = "before = [['mkdir', '/data'], ['store', 'format', '/data'], ['sh', '-c', 'echo /opt/* $0']]";
     let [one, other] = ["repeats", "repeats-elsewhere"].map(|name| Project::new(name, keys));
@@ -40,6 +42,7 @@ fn a_run_with_a_kill_and_a_crash_repeats_in_another_folder_and_next_to_other_fil
 
 #[test]
 fn a_write_without_a_sync_is_lost_in_a_crash() {
+    needs!(native_engine);
     let keys = "arguments = ['serve', '/data', '{{ \"off\" if bugs.no_sync else \"on\" }}']\n\
         bugs.no_sync = 'no sync'";
     let project = Project::new("lost", keys);
@@ -51,6 +54,7 @@ fn a_write_without_a_sync_is_lost_in_a_crash() {
 
 #[test]
 fn the_commands_run_once_for_each_disk_and_are_durable() {
+    needs!(native_engine);
     // A second `format` would fail, and the server cannot start without the first.
     let project = Project::new("before", "");
     project.write_scenario(POWER_LOSS);
@@ -60,6 +64,7 @@ fn the_commands_run_once_for_each_disk_and_are_durable() {
 
 #[test]
 fn commands_that_a_fault_has_interrupted_run_again_on_an_empty_disk() {
+    needs!(native_engine);
     // A second `mkdir` on one disk would fail.
     let keys = "before = [['mkdir', '/data'], \
         ['sh', '-c', 'echo prepares {{ restart }}; sleep 1; : >/data/log']]";
@@ -75,6 +80,7 @@ fn commands_that_a_fault_has_interrupted_run_again_on_an_empty_disk() {
 
 #[test]
 fn a_command_may_crash_after_an_error_of_the_disk() {
+    needs!(native_engine);
     let keys = "before = [['sh', '-c', 'mkdir /data && : >/data/log || kill -SEGV $$']]";
     let project = Project::new("command-crashes", keys);
     project.write_scenario(
@@ -85,6 +91,7 @@ fn a_command_may_crash_after_an_error_of_the_disk() {
 
 #[test]
 fn a_start_script_finds_its_folder_and_runs_children() {
+    needs!(native_engine);
     let keys = "program = 'app/bin/start'\nfolders = ['app', 'store']\nbefore = []\narguments = []";
     let project = Project::new("script", keys);
     project.write("app/mode", "on\n");
@@ -99,6 +106,7 @@ fn a_start_script_finds_its_folder_and_runs_children() {
 
 #[test]
 fn datagrams_between_nodes_meet_loss_and_partitions_and_repeat() {
+    needs!(native_engine);
     let keys = "arguments = ['beat', '{{ ips[1 - index] }}']\nbefore = []\nsizes = [2]";
     let project = Project::new("udp", keys);
     project.write(
@@ -121,6 +129,7 @@ fn datagrams_between_nodes_meet_loss_and_partitions_and_repeat() {
 
 #[test]
 fn idle_wake_ups_are_few_events_and_records() {
+    needs!(native_engine);
     const WAKE_UPS: u64 = 1_000;
 
     let keys =
@@ -139,6 +148,7 @@ fn idle_wake_ups_are_few_events_and_records() {
 
 #[test]
 fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
+    needs!(native_engine);
     let project = Project::new("deaths", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(r#""steps": [{ "call": { "get": "bug" } }]"#);
     project.ends("run story.json --seed 1", 1, &["no_panic", "panicked: Assertion `strcmp"]);
@@ -158,6 +168,7 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
 
 #[test]
 fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
+    needs!(native_engine);
     const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
     let get = |key| format!(r#"{{ "call": {{ "get": "{key}" }} }}"#);
     let put = |key| format!(r#"{{ "call": {{ "put": {{ "key": "{key}", "value": "1" }} }} }}"#);
@@ -177,6 +188,7 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
 
 #[test]
 fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
+    needs!(native_engine);
     let project = Project::new("outages", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(r#""steps": [{ "call": { "get": "hang" } }]"#);
     project.ends("run story.json --seed 1", 1, &["convergence"]);
@@ -194,6 +206,7 @@ fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
 
 #[test]
 fn a_panic_that_the_server_survives_is_a_caveat() {
+    needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";
     let project = Project::new("survived", keys);
     let panic = "thread 'worker' panicked at src/raft.rs:7:9:\nterm 3 is gone";
@@ -204,6 +217,7 @@ fn a_panic_that_the_server_survives_is_a_caveat() {
 
 #[test]
 fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
+    needs!(native_engine);
     let project = Project::new("silent", "client = ['sh', 'client.sh']");
     let hello = r#"read line; echo '{"protocol":1,"operations":["put","get"]}'"#;
     project.write("client.sh", &format!("{hello}\nwhile read line; do echo 'debug: {{}}'; done\n"));
@@ -218,6 +232,7 @@ fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
 
 #[test]
 fn a_failed_sync_excuses_an_exit_but_no_crash() {
+    needs!(native_engine);
     let project = Project::new("excuses", "");
     project.write_scenario(
         r#""steps": [{ "fail_write": { "nodes": 0, "what": "fsync" } },
@@ -233,6 +248,7 @@ fn a_failed_sync_excuses_an_exit_but_no_crash() {
 
 #[test]
 fn the_table_sets_the_limit_of_the_disk() {
+    needs!(native_engine);
     let project = Project::new("disk", "");
     project.write_scenario(r#""steps": []"#);
     let before =
@@ -246,6 +262,7 @@ fn the_table_sets_the_limit_of_the_disk() {
 
 #[test]
 fn a_previous_version_takes_its_keys_from_the_table_that_it_is_like() {
+    needs!(native_engine);
     let project = Project::new("previous", "");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     project.write(

@@ -1,13 +1,15 @@
 //! The end of a run proves that the cluster serves again.
 
-use super::{Project, has_python};
+use super::Project;
 use crate::support::program;
 use serde_json::Value;
+use test_host::needs;
 
 const ONLY_ERRORS: &str = "has served before, but after healing it gives only errors";
 
 #[test]
 fn keys_that_never_take_a_write_again_fail_the_run() {
+    needs!(native_engine);
     let project = Project::raft_store("locked", "keys_locked_after_election", "");
     let texts = ["convergence", "no node served Put on the key k0"];
     assert_eq!(project.ends("run failover.json", 1, &texts), project.ends("run failover.json", 1, &texts));
@@ -18,6 +20,7 @@ fn keys_that_never_take_a_write_again_fail_the_run() {
 
 #[test]
 fn each_kind_of_call_must_succeed_again() {
+    needs!(native_engine);
     let project = Project::raft_store("kinds", "", "");
     for (bug, operation) in [("transactions_stuck", "Transact"), ("ranges_fail", "Range")] {
         project.switch(bug, "");
@@ -27,6 +30,7 @@ fn each_kind_of_call_must_succeed_again() {
 
 #[test]
 fn no_operation_may_fail_for_ever_after_a_failover() {
+    needs!(native_engine);
     let project = Project::raft_store("operations", "compacts_history", "");
     project.ends("run every_operation.json", 0, &[]);
 
@@ -47,6 +51,7 @@ fn no_operation_may_fail_for_ever_after_a_failover() {
 
 #[test]
 fn a_node_whose_disk_has_failed_may_refuse_but_not_answer_wrongly() {
+    needs!(native_engine);
     let project = Project::raft_store("failed-disk", "read_only_after_disk_error", "");
     project.ends("run disk_error_at_the_end.json", 0, &["call node 1 after an error of the disk"]);
 
@@ -58,6 +63,7 @@ fn a_node_whose_disk_has_failed_may_refuse_but_not_answer_wrongly() {
 
 #[test]
 fn a_node_whose_disk_has_failed_must_not_acknowledge_a_write_that_it_drops() {
+    needs!(native_engine);
     let project =
         Project::raft_store("drops", "read_only_after_disk_error acknowledges_after_disk_error", "");
     project.ends("run disk_error_at_the_end.json", 1, &["linearizability", "Probe1"]);
@@ -65,6 +71,7 @@ fn a_node_whose_disk_has_failed_must_not_acknowledge_a_write_that_it_drops() {
 
 #[test]
 fn a_node_whose_disk_has_failed_is_compared_only_while_it_applies_writes() {
+    needs!(native_engine);
     let project = Project::raft_store("spoilt", "read_only_after_disk_error last_entry_is_late", "");
     project.ends("run disk_error_at_the_end.json", 0, &[]);
 
@@ -74,6 +81,7 @@ fn a_node_whose_disk_has_failed_is_compared_only_while_it_applies_writes() {
 
 #[test]
 fn a_node_that_lets_its_writes_time_out_fails_the_run() {
+    needs!(native_engine);
     let project = Project::raft_store("hangs-writes", "restarted_node_hangs_writes", "");
     project.ends("run restart_one.json", 1, &["node 1 let every Put time out"]);
 
@@ -83,12 +91,14 @@ fn a_node_that_lets_its_writes_time_out_fails_the_run() {
 
 #[test]
 fn an_outage_names_its_operation() {
+    needs!(native_engine);
     let project = Project::raft_store("hangs", "node_hangs", "");
     project.ends("run restart_one.json", 1, &["node 1 did not serve Get within"]);
 }
 
 #[test]
 fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
+    needs!(native_engine);
     let project = Project::raft_store("refuses", "node_refuses_all", "");
     project.ends("run restart_one.json", 0, &[&format!("node 1 {ONLY_ERRORS}"), "Get, Put", "not ready"]);
 
@@ -100,6 +110,7 @@ fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
 
 #[test]
 fn a_client_that_was_paused_at_its_start_does_not_write_during_the_final_reads() {
+    needs!(native_engine);
     let project = Project::raft_store("late-start", "reads_lag", "stale_reads");
     project.ends("run late_start.json", 0, &["PASS"]);
 }
@@ -126,9 +137,7 @@ for task in map(json.loads, sys.stdin):
 
 #[test]
 fn a_write_that_is_dropped_after_the_healing_is_soon_tried_again() {
-    if !has_python() {
-        return;
-    }
+    needs!(native_engine, system_python);
     let project = Project::new("dropped-write", "");
     project.write("client.py", DROPPING_CLIENT);
     project.write_scenario(r#""steps": [{ "sleep": "10ms" }]"#);

@@ -1,11 +1,13 @@
 //! The types of settings, and the settings, bugs and keys of a scenario that have no effect on a server.
 
 use super::Project;
+use test_host::needs;
 
 const CHECK: &str = "check-node --skip start,write,clients,restart";
 
 #[test]
 fn a_setting_or_a_bug_that_changes_nothing_fails_the_check() {
+    needs!(native_engine);
     let project = Project::new("idle-settings", "");
     let cases = [
         ("settings.a = ['false', 'true']", "{{ 1 if settings.a else 0 }}", "between `false` and `true`"),
@@ -23,6 +25,7 @@ fn a_setting_or_a_bug_that_changes_nothing_fails_the_check() {
 
 #[test]
 fn a_choice_may_matter_only_at_some_starts_or_with_other_choices() {
+    needs!(native_engine);
     let keys = r#"
 sizes = [1, 3]
 settings = { a = [false, true], b = [false, true], c = [1, 2] }
@@ -40,6 +43,7 @@ files.conf = '{{ settings.c if bugs.lazy }} {{ bugs.late and settings.a }}'"#;
 
 #[test]
 fn a_fraction_is_the_same_value_in_a_table_and_in_a_scenario() {
+    needs!(native_engine);
     let project = Project::new("fraction", "settings.a = [1, 1.50]\nenvironment.X = '{{ settings.a }}'");
     for (value, code) in [("1.50", 0), ("1.5", 0), ("1.25", 3)] {
         project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": {value} }} }}"#));
@@ -49,6 +53,7 @@ fn a_fraction_is_the_same_value_in_a_table_and_in_a_scenario() {
 
 #[test]
 fn a_bug_that_changes_nothing_cannot_be_injected() {
+    needs!(native_engine);
     let project = Project::new("idle-bug", "bugs.lazy = ''");
     project.write_scenario(r#""steps": []"#);
     for command in ["run story.json", "fuzz --runs 1"] {
@@ -58,6 +63,7 @@ fn a_bug_that_changes_nothing_cannot_be_injected() {
 
 #[test]
 fn a_template_sees_the_type_of_a_value() {
+    needs!(native_engine);
     let project = Project::new("typed-settings", "");
     let cases = [
         ("[true, false]", "false", "{{ a }},{{ a == false }},{{ 1 if a else 0 }}", "false,true,0"),
@@ -91,6 +97,7 @@ fn an_invalid_value_is_refused() {
 
 #[test]
 fn a_step_and_an_accepted_failure_can_name_a_boolean() {
+    needs!(native_engine);
     let keys = r#"settings.aborts = [false, true]
 arguments = ['serve', '/data', '{{ "abort" if settings.aborts else "on" }}']"#;
     let project = Project::new("boolean-setting", keys);
@@ -112,6 +119,7 @@ arguments = ['serve', '/data', '{{ "abort" if settings.aborts else "on" }}']"#;
 
 #[test]
 fn each_key_that_a_server_ignores_gets_a_line() {
+    needs!(native_engine);
     let project = Project::new("unused-keys", "");
     project.write_scenario(r#""workload": { "clients": 1, "operations": 2 }"#);
     assert!(!project.ends("run story.json", 0, &[]).contains("has no effect"));

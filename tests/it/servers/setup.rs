@@ -1,18 +1,21 @@
 //! `init --server` and `check-node`, with right and wrong tables.
 
-use super::{Project, has_python};
-use crate::support::{root, skipped};
+use super::Project;
+use crate::support::root;
+use test_host::needs;
 
 const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nsettings.sync =";
 
 #[test]
 fn a_right_table_passes_all_steps() {
+    needs!(native_engine);
     let project = Project::new("passes", &format!("{WITH_SETTING} ['on', 'off']"));
     project.ends("check-node", 0, &["PASS settings", "store@local passed 5 steps; 1 skipped"]);
 }
 
 #[test]
 fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
+    needs!(native_engine);
     let project = Project::new("wrong", "arguments = ['--help']");
     project.ends("check-node", 1, &["FAIL start", "server_ends", "status 2", "| usage: store"]);
     project.set("before = [['store', 'format', '/missing']]");
@@ -21,6 +24,7 @@ fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
 
 #[test]
 fn every_value_of_a_setting_is_tried() {
+    needs!(native_engine);
     let project = Project::new("values", &format!("{WITH_SETTING} ['on', 'off', 'of/']"));
     let texts = ["FAIL settings", "with sync=of/:", "| unknown mode of/", "bad_setting"];
     let output = project.ends("check-node --skip start,write,clients,restart", 1, &texts);
@@ -46,14 +50,13 @@ fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
 
 #[test]
 fn the_python_client_of_init_leads_to_a_first_write() {
+    needs!(native_engine);
     let project = initialised("python", "", &["seaworthy/client.py", "check-node"]);
     project.ends("init --server store", 3, &["exists already"]);
     project.ends("init other --server store", 0, &["--project other/seaworthy.toml"]);
     project.ends("nodes --project other/seaworthy.toml", 0, &["program ../store"]);
 
-    if !has_python() {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(system_python);
     project.ends("check-node --skip start,clients,restart", 0, &["PASS write"]);
 
     let methods = "'__init__': lambda *_: None, 'put': lambda *_: None, 'get': lambda *_: b'1'";
@@ -66,6 +69,7 @@ fn the_python_client_of_init_leads_to_a_first_write() {
 /// The task `rust-client` builds the package, and runs it.
 #[test]
 fn the_rust_client_of_init_is_a_package_whose_program_the_table_names() {
+    needs!(native_engine);
     let build = "cargo build --release --manifest-path seaworthy/Cargo.toml &&";
     let project = initialised("rust", " --client rust", &["seaworthy/src/main.rs", build]);
     project.ends("check-node", 3, &["seaworthy/target/release/client", "build it"]);
@@ -104,7 +108,13 @@ fn the_test_of_init_names_a_binary_of_the_package() {
     let append = output.lines().find(|line| line.starts_with("cat ")).expect("a command adds the profile");
     std::process::Command::new("sh").args(["-c", append]).current_dir(project.path()).status().unwrap();
     let manifest = std::fs::read_to_string(project.path().join("Cargo.toml")).expect("it is still there");
-    assert!(manifest.starts_with("[package]") && manifest.contains(r#""team".opt-level = 1"#), "{manifest}");
+    assert!(manifest.starts_with("[package]") && !manifest.contains("opt-level = 0"), "{manifest}");
+    let (_, profile) = manifest.split_once("[profile.dev.package]\n").expect("it has a profile");
+    for line in profile.lines() {
+        let is_ours =
+            ["#", "seaworthy", "sim-core ", "raft-node "].iter().any(|start| line.starts_with(start));
+        assert!(is_ours, "this changes a crate of the user: {line}");
+    }
     project.ends("init --server store --proptest", 3, &["exists already"]);
 
     let test = std::fs::read_to_string(project.path().join("tests/simulation.rs")).expect("it is written");

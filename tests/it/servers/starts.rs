@@ -1,9 +1,10 @@
 //! Runs begin with a copy of a cluster that has formed, and with the compiled modules of their clients.
 
-use super::{Project, has_python};
-use crate::support::{program, succeeds, text};
+use super::Project;
+use crate::support::{program, text};
 use serde_json::Value;
 use std::process::Command;
+use test_host::{needs, succeeds};
 
 /// A client that keeps the values itself, and prints each module that Python compiles.
 const PYTHON_CLIENT: &str = r#"
@@ -45,6 +46,7 @@ pub(super) fn digest(project: &Project, options: &str) -> u64 {
 
 #[test]
 fn a_run_from_a_copy_repeats_in_a_new_process() {
+    needs!(native_engine);
     let project = Project::raft_store("copies", "", "");
     for program in ["{}", r#"{ "while_forming": true }"#] {
         let story = format!(
@@ -63,9 +65,7 @@ fn a_run_from_a_copy_repeats_in_a_new_process() {
 
 #[test]
 fn no_client_of_a_run_compiles_its_modules_or_sees_a_real_cache() {
-    if !has_python() {
-        return;
-    }
+    needs!(native_engine, system_python);
     let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";
     let project = Project::new("compiled", keys);
     project.write("client.py", PYTHON_CLIENT);
@@ -90,9 +90,7 @@ fn no_client_of_a_run_compiles_its_modules_or_sees_a_real_cache() {
 
 #[test]
 fn a_capsule_knows_the_source_of_a_compiled_module() {
-    if !has_python() {
-        return;
-    }
+    needs!(native_engine, system_python);
     let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";
     let project = Project::new("compiled-capsule", keys);
     project.write("client.py", PYTHON_CLIENT);

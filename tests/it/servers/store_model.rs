@@ -1,6 +1,7 @@
 //! One model checks the keys, transactions, ranges, leases and watches of a store, and names each anomaly.
 
 use super::Project;
+use test_host::needs;
 
 const STALE: &str = "linearizability: not_linearizable stale_read";
 const LOST: &str = "linearizability: not_linearizable lost_write";
@@ -17,6 +18,7 @@ const ONE_CLIENT: &str = r#"{ "name": "story", "nodes": 3, "steps": [{ "sleep": 
 
 #[test]
 fn a_lost_update_among_many_clients_fails_and_the_correct_store_passes() {
+    needs!(native_engine);
     let project = Project::raft_store("model-many", "", "");
     for options in ["", "no_revisions"] {
         project.switch("", options);
@@ -28,6 +30,7 @@ fn a_lost_update_among_many_clients_fails_and_the_correct_store_passes() {
 
 #[test]
 fn a_watch_must_report_deletions_and_expiries() {
+    needs!(native_engine);
     for (bug, case, key) in
         [("watch_omits_deletes", "watches", "k"), ("watch_omits_expiry", "leases", "lease")]
     {
@@ -40,6 +43,7 @@ fn a_watch_must_report_deletions_and_expiries() {
 
 #[test]
 fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
+    needs!(native_engine);
     let project = Project::raft_store("model-expiry", "watch_omits_expiry", "");
     let work = r#""clients": 1, "operations": 1, "think": ["200ms", "200ms"], "server": { "lease": 1000 }"#;
     let fields = format!(r#""nodes": 3, "workload": {{ {work} }}, "steps": [{{ "sleep": "500ms" }}]"#);
@@ -49,6 +53,7 @@ fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
 
 #[test]
 fn a_lease_must_survive_the_last_restart() {
+    needs!(native_engine);
     let project = Project::raft_store("model-last-restart", "", "no_revisions");
     let work = r#""clients": 1, "operations": 1, "server": { "lease": 1000 }"#;
     let steps = r#"{ "await_clients": { "within": "5s" } }, { "kill": "all" }"#;
@@ -69,6 +74,7 @@ fn a_lease_must_survive_the_last_restart() {
 
 #[test]
 fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
+    needs!(native_engine);
     let cases = [
         ("watch_from_is_silent", "watches", "`WatchFrom` reported no event"),
         ("renew_denies_live_lease", "leases", "had ended while it had to be alive"),
@@ -88,6 +94,7 @@ fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
 
 #[test]
 fn the_revision_of_a_read_that_may_be_stale_need_not_be_current() {
+    needs!(native_engine);
     Project::raft_store("model-lag", "reads_lag", "stale_reads").ends(
         "run plain.json --seed 1",
         0,
@@ -97,6 +104,7 @@ fn the_revision_of_a_read_that_may_be_stale_need_not_be_current() {
 
 #[test]
 fn an_entry_hides_only_its_own_bug_and_an_old_one_still_matches() {
+    needs!(native_engine);
     // The options of the client, the entry, and the exit codes with a stale read and with lost writes.
     let cases = [
         ("no_revisions", STALE, [0, 1]),
@@ -125,6 +133,7 @@ fn an_entry_hides_only_its_own_bug_and_an_old_one_still_matches() {
 
 #[test]
 fn a_write_that_was_reported_as_refused_is_named() {
+    needs!(native_engine);
     for options in ["", "no_revisions"] {
         let project =
             Project::raft_store(&format!("model-refused-{options}"), "aborted_write_visible", options);

@@ -1,6 +1,7 @@
 //! `--strace` writes the system calls of nodes.
 
 use super::Project;
+use test_host::needs;
 
 fn log(project: &Project) -> String {
     let path = project.path().join("calls");
@@ -11,6 +12,7 @@ fn log(project: &Project) -> String {
 
 #[test]
 fn the_log_of_a_command_has_its_calls_at_their_virtual_times() {
+    needs!(native_engine);
     let project = Project::new("strace-exec", "");
     project.ends("exec --strace calls -- sleep 5", 0, &[]);
 
@@ -23,6 +25,7 @@ fn the_log_of_a_command_has_its_calls_at_their_virtual_times() {
 
 #[test]
 fn a_log_replaces_an_earlier_log_but_no_program() {
+    needs!(native_engine);
     let project = Project::new("strace-program", "");
     for program in ["#!/bin/sh\n", "\x7fELF"] {
         project.write("calls", program);
@@ -37,6 +40,7 @@ fn a_log_replaces_an_earlier_log_but_no_program() {
 
 #[test]
 fn a_failed_run_is_logged_once_and_keeps_its_digest() {
+    needs!(native_engine);
     let project = Project::new("strace-run", "arguments = ['serve', '/data', 'off']");
     project.write_scenario(
         r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }, { "sleep": "2s" },

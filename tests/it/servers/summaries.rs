@@ -3,6 +3,7 @@
 use super::Project;
 use crate::support::root;
 use serde_json::Value;
+use test_host::needs;
 
 /// Ends a server as some loggers do: the error is indented, and is not the last line.
 const DIE: &str = "{ echo '  [ERROR] store: I do not know who I am'; echo '  [INFO] store: bye'; exit 1; }";
@@ -55,6 +56,7 @@ impl Project {
 
 #[test]
 fn an_exit_has_its_fatal_line_and_the_entry_without_that_line_still_accepts_it() {
+    needs!(native_engine);
     let project = without_identity("fatal-line");
     let texts =
         ["exited with status 1: [ERROR] store: I do not know who I am", "fatal line: [ERROR] store: I"];
@@ -69,6 +71,7 @@ fn an_exit_has_its_fatal_line_and_the_entry_without_that_line_still_accepts_it()
 
 #[test]
 fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
+    needs!(native_engine);
     let project = without_identity("old-capsule");
     project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink --capsules found", 1, &[]);
     let capsule = std::fs::read_to_string(project.path().join(super::causes::capsule(&project))).unwrap();
@@ -83,6 +86,7 @@ fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
 
 #[test]
 fn the_same_death_with_another_fatal_line_is_still_the_failure_of_its_capsule() {
+    needs!(native_engine);
     let project = without_identity("other-line");
     project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink --capsules found", 1, &["fatal line"]);
 
@@ -93,6 +97,7 @@ fn the_same_death_with_another_fatal_line_is_still_the_failure_of_its_capsule() 
 
 #[test]
 fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
+    needs!(native_engine);
     for (name, first, later, expected) in [
         ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "does not find that file"]),
         (
@@ -124,6 +129,7 @@ fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
 
 #[test]
 fn two_runs_observe_the_same_and_a_trace_keeps_it() {
+    needs!(native_engine);
     for (project, observed, clue) in [
         (without_identity("observed"), r#""wants""#, "does not find that file"),
         (deposed_leader("claims"), r#""claim""#, "it claimed to be the leader"),
@@ -145,6 +151,7 @@ fn two_runs_observe_the_same_and_a_trace_keeps_it() {
 
 #[test]
 fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
+    needs!(native_engine);
     // The second start does the harm, and the third one dies of it.
     let project = after_power_loss("decisive", ":", "[ ! -e /again ] && : > /again");
     project.write_scenario(r#""steps": [{ "kill": 0 }, { "restart": 0 }, { "sleep": "1s" }, { "kill": 0 }]"#);
@@ -157,6 +164,7 @@ fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
 
 #[test]
 fn why_explains_the_read_of_a_deposed_leader_and_its_lane_shows_its_claim() {
+    needs!(native_engine);
     let project = deposed_leader("deposed");
     project.ends("run story.json --seed 1", 1, &["L leader"]);
 
@@ -170,6 +178,7 @@ fn why_explains_the_read_of_a_deposed_leader_and_its_lane_shows_its_claim() {
 
 #[test]
 fn threads_outside_the_code_of_the_server_are_counted() {
+    needs!(native_engine);
     let project = Project::new("idle-threads", "program = './idle'\nfolders = ['store']\narguments = []");
     let source = r#"#include <pthread.h>
         #include <stdlib.h>
@@ -192,6 +201,7 @@ fn threads_outside_the_code_of_the_server_are_counted() {
 
 #[test]
 fn an_explanation_names_the_first_crash_that_tore_the_same_file() {
+    needs!(native_engine);
     let project = without_identity("torn-twice");
     let lines = [
         "if [ $1 = True ]; then read a < /id; [ $(wc -c < /id) -lt 40000 ] || exit 1; fi",

@@ -1,8 +1,8 @@
 //! Errors in the table of a program: each has its position, its cause and its remedy.
 
 use super::{Project, STORE};
-use crate::support::{program, root, succeeds, text};
-use std::process::Command;
+use crate::support::{program, root, text};
+use test_host::{assert_compiles, c_compiler, needs};
 
 #[track_caller]
 fn refuses(project: &Project, errors: &[(&str, &str, &str)]) {
@@ -16,6 +16,7 @@ fn refuses(project: &Project, errors: &[(&str, &str, &str)]) {
 
 #[test]
 fn a_wrong_key_is_refused() {
+    needs!(native_engine);
     let errors = [
         ("server = '.'", "3:11", "a `server` or a `program`, not both"),
         ("go = '.'", "4:10", "a `go` or a `client`, not both"),
@@ -47,6 +48,7 @@ fn a_wrong_key_is_refused() {
 
 #[test]
 fn a_file_that_cannot_be_used_is_refused() {
+    needs!(native_engine);
     const MACHINE: usize = 18;
     const ARM: u8 = 183;
     const CRLF: &str = "windows.sh has Windows line ends";
@@ -92,6 +94,7 @@ fn a_file_that_cannot_be_used_is_refused() {
 
 #[test]
 fn the_tables_of_the_reference_are_valid() {
+    needs!(native_engine);
     let page = std::fs::read_to_string(root().join("docs/server-reference.md")).unwrap();
     let blocks = page.split("```").filter_map(|block| block.strip_prefix("toml\n"));
     let project = Project::new("guide", "");
@@ -105,11 +108,12 @@ fn the_tables_of_the_reference_are_valid() {
 
 #[test]
 fn a_missing_library_is_named_and_found_in_a_folder() {
+    needs!(native_engine);
     let project = Project::new("library", "");
     project.write("lib/own.c", "int own(void) { return 0; }");
     project.write("uses.c", "int own(void); int main(void) { return own(); }");
     for arguments in ["-shared -fPIC -o lib/libown.so lib/own.c", "-o uses uses.c -Llib -lown"] {
-        assert!(succeeds(Command::new("cc").args(arguments.split(' ')).current_dir(project.path())));
+        assert_compiles(c_compiler().args(arguments.split(' ')).current_dir(project.path()));
     }
 
     let before = "before = [['./uses'], ['store', 'format', '/']]\narguments = ['serve', '/', 'on']";
@@ -124,6 +128,7 @@ fn a_missing_library_is_named_and_found_in_a_folder() {
 
 #[test]
 fn a_client_that_does_not_describe_itself_is_refused_with_its_log() {
+    needs!(native_engine);
     let project = Project::new("clients", "");
     project.write("client.sh", "echo \"I am $0\" >&2; exit 7");
     let errors = [

@@ -1,8 +1,9 @@
 //! The trials that `fuzz` aims at the moments of a server.
 
 use super::Project;
-use crate::support::{bulk, root};
+use crate::support::root;
 use seaworthy_failure::campaign_results::CampaignResults;
+use test_host::{bulk, needs};
 
 /// Makes the store hold a lock file for a moment of each start, and assert that none is left. That comes
 /// after more file operations than a random crash counts.
@@ -33,6 +34,7 @@ pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
 
 #[test]
 fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
+    needs!(native_engine);
     let project = with_lock_file("aimed");
     let search = "fuzz --seed 2 --runs 8 --max-fail 1";
     project.ends(&format!("{search} --no-trials"), 0, &["PASS 8 runs on"]);
@@ -57,6 +59,7 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
 
 #[test]
 fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
+    needs!(native_engine);
     let project = with_lock_file("unfired");
     // The second kill waits for a write of the restart that follows the first.
     let replay = |path: &str| format!("replay 0x1 --trial restart+kill,0,1,0,0+kill,0,2,0,0,1,write,{path},");
@@ -68,6 +71,7 @@ fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
 
 #[test]
 fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
+    needs!(native_engine);
     let project = Project::new("wrong-trial", "");
     project.ends("replay 0x1 --trial restart+crash,0", 2, &["this is not a trial"]);
     for trial in
@@ -79,6 +83,7 @@ fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
 
 #[test]
 fn neither_jobs_nor_resuming_change_the_trials() {
+    needs!(native_engine);
     let project = with_lock_file("same-trials");
     let search = "fuzz --seed 2 --max-fail 999 --no-capsule --results";
     let output = project.ends(&format!("{search} one --runs 24 --jobs 1"), 1, &[]);
@@ -103,6 +108,7 @@ fn neither_jobs_nor_resuming_change_the_trials() {
 
 #[test]
 fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
+    needs!(native_engine);
     let project = Project::new("sharded-trials", "");
     let search = "fuzz --seed 1 --runs 8";
     project.ends(&format!("{search} --no-trials --results before"), 0, &[]);
@@ -124,6 +130,7 @@ fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
 
 #[test]
 fn a_correct_cluster_passes_its_trials_and_the_report_says_what_was_not_tried() {
+    needs!(native_engine);
     let project = Project::raft_store("trials", "", "members");
     let search = format!("fuzz --seed 1 --runs {} --html page.html", bulk(8, 200));
     project.ends(&search, 0, &[" trials on store", "file sites: ", "new moment"]);

@@ -1,11 +1,12 @@
 //! A run in which a check has given up is no pass.
 
 use super::Project;
-use crate::support::{play, scenario, skips_until_night};
+use crate::support::{play, scenario};
 use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
 use seaworthy::execute::{Caveat, CaveatFacts, Outcome};
 use seaworthy::fuzz::Tally;
 use serde_json::json;
+use test_host::{needs, skips_until_night};
 
 /// Returns a project whose `hard.json` loses a write after more concurrent ones than a search can order. Each
 /// value has two writers, so no read shows which it has seen. It takes many seconds to give up.
@@ -39,6 +40,7 @@ fn has_error_in_junit(project: &Project) -> bool {
 
 #[test]
 fn a_scenario_whose_check_gives_up_is_undecided_and_so_is_its_replay() {
+    needs!(native_engine);
     let project = project("run");
     let output = project.ends("run hard.json -q --junit out.xml", 6, &["UNDECIDED hard", "gave up"]);
     assert!(!output.contains("PASS") && has_error_in_junit(&project), "{output}");
@@ -57,6 +59,7 @@ fn a_scenario_whose_check_gives_up_is_undecided_and_so_is_its_replay() {
 
 #[test]
 fn a_list_and_a_search_count_undecided_runs() {
+    needs!(native_engine);
     if skips_until_night("undecided runs in a list and in a search") {
         return;
     }
@@ -68,6 +71,7 @@ fn a_list_and_a_search_count_undecided_runs() {
 
 #[test]
 fn an_undecided_run_does_not_show_a_fix() {
+    needs!(native_engine);
     if skips_until_night("an undecided run of a capsule") {
         return;
     }

@@ -1,8 +1,8 @@
 //! What makes the verdict on a native server reliable: replays, shared starts, and the hashes of real files.
 
 use super::Project;
-use crate::support::{program, root, skipped, skips_until_night, succeeds};
-use std::process::Command;
+use crate::support::{program, root};
+use test_host::{assert_compiles, c_compiler, needs, skipped, skips_until_night, succeeds};
 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -19,9 +19,9 @@ fn project(name: &str, options: &str) -> Project {
 }
 
 fn build(project: &Project, options: &str) {
-    let mut compiler = Command::new("cc");
+    let mut compiler = c_compiler();
     compiler.args(options.split(' ')).arg(root().join("tests/it/servers/start.c"));
-    assert!(succeeds(compiler.arg("-o").arg(project.path().join("start"))), "the program compiles");
+    assert_compiles(compiler.arg("-o").arg(project.path().join("start")));
 }
 
 /// Returns the rest of the line of an output that begins with `label`.
@@ -34,6 +34,7 @@ fn line_after<'a>(output: &'a str, label: &str) -> &'a str {
 
 #[test]
 fn a_server_that_branches_on_rdrand_gets_no_verdict() {
+    needs!(native_engine);
     if !is_x86_feature_detected!("rdrand") {
         return skipped("the processor has no `rdrand`");
     }
@@ -56,6 +57,7 @@ fn a_server_that_branches_on_rdrand_gets_no_verdict() {
 
 #[test]
 fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
+    needs!(native_engine);
     let project = project("copies", r#"-DSYNC="on" -DDELAY=1"#);
     let mut digest = sim_core::Digest::new();
     for seed in 4..6 {
@@ -70,6 +72,7 @@ fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
 
 #[test]
 fn a_new_build_does_not_look_like_a_fix() {
+    needs!(native_engine);
     let project = project("rebuilt", r#"-DSYNC="off" -DDELAY=1"#);
     let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &[REFUSED]);
     let capsule = line_after(&output, "capsule: ");
@@ -87,6 +90,7 @@ fn a_new_build_does_not_look_like_a_fix() {
 
 #[test]
 fn an_edited_script_and_a_new_file_in_a_listed_folder_are_named() {
+    needs!(native_engine);
     let keys = "program = 'sh'\narguments = ['/opt/app/start']\nfolders = ['app', 'store']";
     let project = Project::new("edited", keys);
     project.write_scenario(POWER_LOSS);
@@ -102,6 +106,7 @@ fn an_edited_script_and_a_new_file_in_a_listed_folder_are_named() {
 
 #[test]
 fn a_replay_line_that_passes_with_another_digest_tries_further_seeds() {
+    needs!(native_engine);
     if skips_until_night("the further seeds of a replay line") {
         return;
     }

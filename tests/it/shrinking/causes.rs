@@ -1,13 +1,14 @@
 //! Shrinking keeps the cause of a failure, reports its progress, and saves a scenario with the same verdict.
 
 use super::{first_failure, shrunk};
-use crate::support::{bulk, example_scenarios, program, scenario, text};
+use crate::support::{example_scenarios, program, scenario, text};
 use seaworthy::execute::Run;
 use seaworthy::fuzz::LIMITS;
 use seaworthy::scenario::{Scenario, Step};
 use seaworthy::shrink::{Progress, shrink_with_progress};
 use seaworthy::violation::Violation;
 use std::sync::mpsc;
+use test_host::bulk;
 
 fn violation(scenario: &Scenario, seed: u64) -> Option<Violation> {
     Run::new(scenario).seed(seed).run().expect("the build has the bug").violation().cloned()

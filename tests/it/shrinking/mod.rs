@@ -87,7 +87,7 @@ fn without_one_event(scenario: &Scenario) -> impl Iterator<Item = (Step, Scenari
 
 #[test]
 fn reproductions_fail_in_the_same_way_and_need_every_event() {
-    for bug in BUGS.into_iter().step_by(crate::support::bulk(3, 1)) {
+    for bug in BUGS.into_iter().step_by(test_host::bulk(3, 1)) {
         let (scenario, outcome) = first_failure(bug);
         let violation = outcome.violation().expect("it failed");
         let result = shrunk(&scenario, outcome.seed);

@@ -1,10 +1,11 @@
 //! Draws predicates and clusters: a predicate is true, false or an error, and the same in every step.
 
-use crate::support::{bulk, play, scenario};
+use crate::support::{play, scenario};
 use seaworthy::scenario::Predicate;
 use seaworthy::violation::RuleId;
 use sim_core::RandomStream;
 use std::collections::{BTreeMap, BTreeSet};
+use test_host::bulk;
 
 /// Each predicate without parts. `@` stands for a target, and `#` for a number from 1 to 3.
 const LEAVES: &[(&str, &str)] = &[

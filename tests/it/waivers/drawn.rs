@@ -1,6 +1,5 @@
 //! Random scenarios with faults outside the fault model, on the correct node.
 
-use crate::support::bulk;
 use proptest::prelude::*;
 use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
 use seaworthy::parallel::{Flow, in_order};
@@ -10,6 +9,7 @@ use seaworthy::violation::{RuleId, Violation};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
+use test_host::bulk;
 
 /// Faults of node `N`; `M` is another node. At each semicolon, the steps of the scenario go on.
 const FAULTS: [&str; 8] = [

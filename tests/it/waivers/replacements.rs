@@ -1,7 +1,8 @@
 //! A disk may be wiped without a waiver once the cluster no longer relies on it, and only then.
 
-use crate::support::{bulk, scenario};
+use crate::support::scenario;
 use seaworthy::{Outcome, Run, Verdict};
+use test_host::bulk;
 
 const REMOVE: &str = r#"{ "change": { "changes": "-f", "expect": "accepted" } }, { "sleep": "300ms" }"#;
 const LEARN: &str =

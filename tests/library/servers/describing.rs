@@ -3,6 +3,7 @@
 use super::{PROGRAM, client, server};
 use crate::support::{assert_has, failure, folder};
 use seaworthy::prelude::*;
+use test_host::needs;
 
 fn assert_serves(server: Server) {
     let mut cluster = Cluster::builder().server(server.arguments(["{{ index }}"]).sizes([1])).start();
@@ -11,6 +12,7 @@ fn assert_serves(server: Server) {
 
 #[test]
 fn a_program_may_have_any_name() {
+    needs!(native_engine);
     let folder = folder("server-n\u{e4}mes with spaces");
     for (file, name) in [("_my st\u{f6}re", "my_st_re"), ("\u{65e5}\u{672c}", "server")] {
         std::fs::hard_link(&*PROGRAM, folder.join(file)).unwrap();
@@ -30,11 +32,13 @@ fn r#async() {
 
 #[test]
 fn a_client_may_have_a_raw_name() {
+    needs!(native_engine);
     assert_serves(server().client(r#async));
 }
 
 #[test]
 fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
+    needs!(native_engine);
     let path = folder("server-tables").join("seaworthy.toml");
     let text = r"
         [node.empty]
@@ -56,6 +60,7 @@ fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
 
 #[test]
 fn a_setting_may_be_a_boolean_or_a_number() {
+    needs!(native_engine);
     let one_type =
         server().settings([("follows", [false, true])]).arguments(["{{ 1 if settings.follows else 0 }}"]);
     let two_types = server()
@@ -69,12 +74,14 @@ fn a_setting_may_be_a_boolean_or_a_number() {
 
 #[test]
 fn a_bug_that_no_template_reads_is_refused() {
+    needs!(native_engine);
     let builder = Cluster::builder().server(server().arguments(["0"])).bug("no_sync");
     assert_has(&failure(|| drop(builder.start())), &["the bug `no_sync` changes nothing"]);
 }
 
 #[test]
 fn a_test_sets_the_working_directory_and_files_with_a_mode() {
+    needs!(native_engine);
     let script = "test $(stat -c %a /app/key) = 600 && cat plain >> key";
     let key = ServerFile::new("key", "secret").mode(0o600).writable(true);
     let server = server().working_directory("/app").files([("plain", "text")]).file(key);
@@ -83,6 +90,7 @@ fn a_test_sets_the_working_directory_and_files_with_a_mode() {
 
 #[test]
 fn a_test_sets_the_roots_and_the_virtual_environment() {
+    needs!(native_engine);
     let empty = folder("server-empty-root");
     for (server, expected) in [
         (server().root(&empty).program("sh"), "the image has no program `sh`"),

@@ -4,6 +4,7 @@ use super::{PROGRAM, client, server};
 use crate::support::{assert_has, capsule, failure, folder, found, line, runner};
 use seaworthy::prelude::*;
 use seaworthy::testing::Finished;
+use test_host::needs;
 
 fn store() -> Builder {
     Cluster::builder().server(server())
@@ -24,6 +25,7 @@ fn writing(server: Server, key: &str) -> Finished {
 
 #[test]
 fn a_test_drives_a_server_and_gets_the_same_run_twice() {
+    needs!(native_engine);
     let run = || {
         let mut cluster = store().nodes(3).start();
         assert_eq!(cluster.wait_for_leader(), 0);
@@ -44,6 +46,7 @@ fn a_test_drives_a_server_and_gets_the_same_run_twice() {
 
 #[test]
 fn a_busy_wait_ends_in_the_same_way_in_a_driven_run_and_in_its_scenario() {
+    needs!(native_engine);
     let mut cluster = store().start();
     cluster.put("spin", "1").unwrap();
     lose_power(&mut cluster);
@@ -59,6 +62,7 @@ fn a_busy_wait_ends_in_the_same_way_in_a_driven_run_and_in_its_scenario() {
 
 #[test]
 fn a_leader_in_a_minority_is_not_the_one_that_a_test_waits_for() {
+    needs!(native_engine);
     let message = failure(|| {
         let mut cluster = store().nodes(3).start();
         cluster.set_timeout(secs(1));
@@ -70,6 +74,7 @@ fn a_leader_in_a_minority_is_not_the_one_that_a_test_waits_for() {
 
 #[test]
 fn a_lost_write_is_shrunk_and_shows_the_log_without_colours() {
+    needs!(native_engine);
     let message = failure(|| lose_power(&mut store().bug("no_sync").start()));
     assert_has(
         &message,
@@ -80,6 +85,7 @@ fn a_lost_write_is_shrunk_and_shows_the_log_without_colours() {
 
 #[test]
 fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
+    needs!(native_engine);
     runner(2).run(&store().search(), |scenario| check(&scenario)).unwrap();
 
     let message = found(store().bug("no_sync").search().faults([FaultKind::Crashes]).duration_max(secs(1)));
@@ -89,6 +95,7 @@ fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
 
 #[test]
 fn a_folder_runs_on_the_table_of_a_project_file_with_the_keys_of_the_test() {
+    needs!(native_engine);
     let folder = folder("server-project");
     let table = "[node.store]\nprogram = 'missing'\narguments = ['0', '{{ \"no_sync\" if bugs.lazy }}']\n\
         bugs = { lazy = 'It never syncs.' }\n";
@@ -108,12 +115,14 @@ fn a_folder_runs_on_the_table_of_a_project_file_with_the_keys_of_the_test() {
 
 #[test]
 fn an_invariant_asks_the_nodes_through_the_client() {
+    needs!(native_engine);
     let message = failure(|| drop(store().nodes(2).bug("all_lead").start()));
     assert_has(&message, &["one node leads", "node 0: true; node 1: true"]);
 }
 
 #[test]
 fn a_panic_that_ends_the_server_has_its_message_line_and_backtrace() {
+    needs!(native_engine);
     let message = failure(|| drop(writing(server(), "exit")));
     assert_has(
         &message,
@@ -123,6 +132,7 @@ fn a_panic_that_ends_the_server_has_its_message_line_and_backtrace() {
 
 #[test]
 fn the_test_says_whether_a_panic_that_the_server_survives_fails_the_run() {
+    needs!(native_engine);
     let caveats = format!("{:?}", writing(server(), "panic").outcome.caveats);
     assert_has(&caveats, &["panicked: the key is `panic`; at program.rs:", ", called from program.rs:"]);
 
@@ -132,6 +142,7 @@ fn the_test_says_whether_a_panic_that_the_server_survives_fails_the_run() {
 
 #[test]
 fn a_stuck_server_shows_where_its_threads_wait() {
+    needs!(native_engine);
     let message = failure(|| {
         let mut cluster = store().start();
         cluster.set_timeout(secs(1));

@@ -9,6 +9,7 @@ use seaworthy::scenario::Seed;
 use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use test_host::needs;
 
 const POWER_LOSS: &str = "servers::keeping::a_write_survives";
 const FOLDER: &str = "servers::keeping::the_kept_capsules_pass";
@@ -32,12 +33,14 @@ fn lose_power(cluster: &mut Cluster) {
 
 #[test]
 fn a_write_survives() {
+    needs!(native_engine);
     store(with_bugs()).run_seeds(0..if with_bugs() { 50 } else { 1 }, lose_power);
 }
 
 /// Checks the folder of `SEAWORTHY_FILE`, or else one scenario, and leaves the number of its runs there.
 #[test]
 fn the_kept_capsules_pass() {
+    needs!(native_engine);
     let empty = crate::support::folder(&format!("kept-{}", std::process::id()));
     fs::write(empty.join("calm.json"), r#"{ "name": "calm", "nodes": 1 }"#).unwrap();
     let store = store(with_bugs());
@@ -55,6 +58,7 @@ fn the_kept_capsules_pass() {
 
 #[test]
 fn a_failure_is_explained_and_debugged_and_after_the_fix_costs_few_runs() {
+    needs!(native_engine);
     let shell = Shell::new("server");
     let failed = shell.fail(POWER_LOSS);
     shell.assert_opens(&failed, &["The minimal reproduction", "linearizability"]);
@@ -77,6 +81,7 @@ fn a_failure_is_explained_and_debugged_and_after_the_fix_costs_few_runs() {
 
 #[test]
 fn a_nearby_failure_gets_a_report_and_a_new_capsule() {
+    needs!(native_engine);
     let shell = Shell::new("nearby");
     let first = shell.run(&format!("SEAWORTHY_SHRINK=0 cargo test {POWER_LOSS} -- --exact"), 101);
 

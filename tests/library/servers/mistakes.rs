@@ -4,6 +4,7 @@ use super::queue::{Command, Queue, queue};
 use super::{client, client_of_the_queue, server};
 use crate::support::{assert_has, failure, folder, found};
 use seaworthy::prelude::*;
+use test_host::needs;
 
 fn refusal(server: Server) -> String {
     failure(|| drop(Cluster::builder().server(server)))
@@ -11,6 +12,7 @@ fn refusal(server: Server) -> String {
 
 #[test]
 fn a_wrong_key_of_a_test_is_shown_with_its_value() {
+    needs!(native_engine);
     assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "sizes = [0]", "mistakes.rs:"]);
     assert_has(&refusal(server().sizes([])), &[", as a table:"]);
     assert_has(&refusal(Server::new("").client(client)), &["expected a path or a name"]);
@@ -47,6 +49,7 @@ fn a_server_needs_a_client() {
 
 #[test]
 fn a_client_must_be_a_test() {
+    needs!(native_engine);
     fn plain() {}
 
     assert_has(&failure(|| drop(server().client(|| {}))), &["expected the name of a function"]);
@@ -55,6 +58,7 @@ fn a_client_must_be_a_test() {
 
 #[test]
 fn a_client_must_serve() {
+    needs!(native_engine);
     assert_has(&refusal(server().client(serves_nothing)), &["serves_nothing` returns without serving"]);
     assert_has(&refusal(server().client(a_server_needs_a_client)), &["runs a server itself"]);
 }
@@ -65,6 +69,7 @@ fn serves_nothing() {}
 
 #[test]
 fn an_answer_of_another_type_than_that_of_the_model_is_named() {
+    needs!(native_engine);
     #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
     struct Yes;
 
@@ -94,6 +99,7 @@ fn an_answer_of_another_type_than_that_of_the_model_is_named() {
 
 #[test]
 fn what_a_server_or_its_client_lacks_is_named() {
+    needs!(native_engine);
     let store = || Cluster::builder().server(server());
     let keyless = || Cluster::builder().server(server().client(client_of_the_queue));
 
@@ -106,6 +112,7 @@ fn what_a_server_or_its_client_lacks_is_named() {
 
 #[test]
 fn a_client_that_comes_late_is_refused() {
+    needs!(native_engine);
     let message = failure(|| {
         let mut cluster = queue().start();
         cluster.advance(secs(1));
@@ -116,6 +123,7 @@ fn a_client_that_comes_late_is_refused() {
 
 #[test]
 fn a_server_that_cannot_start_has_no_verdict() {
+    needs!(native_engine);
     let message = failure(|| drop(Cluster::builder().server(server().arguments([""; 0])).start()));
     assert_has(&message, &["it ended before the cluster had served", "index out of bounds", "replay: "]);
     assert!(!message.contains("FAIL"), "{message}");

@@ -5,6 +5,7 @@ use crate::support::{assert_has, failure, folder};
 use seaworthy::client::{Client, Node, block_on, output, setting, time_left};
 use seaworthy::prelude::*;
 use std::sync::atomic::{AtomicU32, Ordering};
+use test_host::needs;
 
 /// Needs no server. Its setup always fails, and says what it has got.
 #[test]
@@ -29,6 +30,7 @@ fn assert_gets_token(server: Server) {
 
 #[test]
 fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
+    needs!(native_engine);
     let operator = ServerOperator::new()
         .after_start(ServerCommand::new(["echo", "{{ index }}"]).output("index").timeout(millis(500)))
         .setup(ServerCommand::new(["echo", "t{{ outputs.index }}"]).output("token"))
@@ -41,6 +43,7 @@ fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
 
 #[test]
 fn a_test_takes_the_operator_of_a_project() {
+    needs!(native_engine);
     let file = folder("server-operator").join("seaworthy.toml");
     let table = "[node.store.operator]\nsetup = [{ run = ['echo', 't0'], output = 'token' }]";
     std::fs::write(&file, table).unwrap();

@@ -6,6 +6,7 @@ use seaworthy::prelude::*;
 use seaworthy::scenario::Step;
 use serde::{Deserialize, Serialize};
 use std::collections::VecDeque;
+use test_host::needs;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Command {
@@ -48,6 +49,7 @@ fn search(builder: Builder<Service<Queue>>) -> Search<Service<Queue>> {
 
 #[test]
 fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
+    needs!(native_engine);
     let run = || {
         let mut cluster = queue().nodes(2).start();
         cluster.add_client("other");
@@ -65,6 +67,7 @@ fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
 
 #[test]
 fn a_command_with_an_unknown_outcome_may_take_effect_later() {
+    needs!(native_engine);
     let mut cluster = queue().start();
     cluster.query(()).unwrap();
     cluster.pause(0);
@@ -77,6 +80,7 @@ fn a_command_with_an_unknown_outcome_may_take_effect_later() {
 
 #[test]
 fn the_search_passes_a_queue_and_shrinks_the_failure_of_a_stack() {
+    needs!(native_engine);
     runner(3).run(&search(queue()), |scenario| check(&scenario)).unwrap();
 
     let message = found(search(queue().bug("stack")));
@@ -90,6 +94,7 @@ fn the_search_passes_a_queue_and_shrinks_the_failure_of_a_stack() {
 
 #[test]
 fn the_queries_at_the_end_show_a_lost_command() {
+    needs!(native_engine);
     let message = failure(|| {
         let mut cluster = queue().bug("no_sync").start();
         cluster.query(()).unwrap();
@@ -104,6 +109,7 @@ fn the_queries_at_the_end_show_a_lost_command() {
 
 #[test]
 fn commands_without_a_query_get_a_warning() {
+    needs!(native_engine);
     let mut cluster = queue().start();
     cluster.call(Command::Push(7)).unwrap();
     assert_has(
@@ -114,6 +120,7 @@ fn commands_without_a_query_get_a_warning() {
 
 #[test]
 fn a_search_needs_no_queries() {
+    needs!(native_engine);
     let search = queue().search().commands(Just(Command::Pop)).calls(5..=5);
     runner(2).run(&search, |scenario| check(&scenario)).unwrap();
 }
@@ -121,14 +128,19 @@ fn a_search_needs_no_queries() {
 /// Warnings bypass the harness, so only another process can count them.
 #[test]
 fn a_search_without_queries_warns_once() {
+    needs!(native_engine);
     let mut test = std::process::Command::new(std::env::current_exe().unwrap());
-    let output = test.args(["servers::queue::a_search_needs_no_queries", "--exact"]).output().unwrap();
+    let output = test
+        .args(["servers::queue::a_search_needs_no_queries", "--exact", "--include-ignored"])
+        .output()
+        .unwrap();
     let warnings = String::from_utf8(output.stderr).unwrap();
     assert_eq!(warnings.matches(" no query").count(), 1, "{warnings}");
 }
 
 #[test]
 fn a_panic_of_the_model_is_no_failure_of_the_server() {
+    needs!(native_engine);
     let message = failure(|| _ = queue().start().call(Command::Push(13)));
     assert_has(&message, &["the model cannot check the calls: the model is superstitious", "queue.rs:"]);
     assert!(!message.contains("capsule: "), "{message}");

@@ -4,11 +4,13 @@ use super::server;
 use crate::support::{assert_has, line, paste, runner};
 use seaworthy::prelude::*;
 use seaworthy::scenario::{Step, document};
+use test_host::needs;
 
 const SEARCH: &str = "servers::replaying::the_server_survives_a_loss_of_power";
 
 #[test]
 fn the_server_survives_a_loss_of_power() {
+    needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
     let steps: Vec<Step> = document(steps).unwrap();
     let mut builder = Cluster::builder().server(server()).configure(move |it| it.steps.clone_from(&steps));
@@ -26,12 +28,14 @@ fn the_server_survives_a_loss_of_power() {
 
 #[test]
 fn a_summary_counts_each_run_once() {
+    needs!(native_engine);
     assert_has(&paste(SEARCH, "").1, &["2 runs on store@local"]);
     assert_has(&paste(SEARCH, "SEAWORTHY_SEED=1").1, &["1 run on store@local", "does not show a fix"]);
 }
 
 #[test]
 fn the_line_of_a_fixed_server_tries_further_seeds() {
+    needs!(native_engine);
     let (_, failed) = paste(SEARCH, "WITH_BUGS=1");
     let (has_passed, printed) = paste(SEARCH, line(&failed, "replay: "));
     assert!(has_passed, "{printed}");

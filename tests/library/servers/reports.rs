@@ -8,11 +8,14 @@ use seaworthy::scenario::{Step, document};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use test_host::needs;
 
 /// Runs another test of this file, and returns what it prints past the harness.
 fn printed_by(test: &str, shrinks: &str) -> String {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", &format!("servers::reports::{test}")]).env("SEAWORTHY_SHRINK", shrinks);
+    command
+        .args(["--exact", "--include-ignored", &format!("servers::reports::{test}")])
+        .env("SEAWORTHY_SHRINK", shrinks);
     String::from_utf8(command.output().unwrap().stderr).unwrap()
 }
 
@@ -24,6 +27,7 @@ fn with_steps(steps: &str) -> Builder {
 
 #[test]
 fn a_search_on_a_server_that_is_down_passes() {
+    needs!(native_engine);
     // A call that is open at the end could reach the server after its restart.
     let steps = r#"[{ "kill": 0 }, { "sleep": "1s" }, { "stop_clients": {} }, { "sleep": "1s" }]"#;
     let search = with_steps(steps).search();
@@ -32,6 +36,7 @@ fn a_search_on_a_server_that_is_down_passes() {
 
 #[test]
 fn a_search_that_passes_prints_one_summary() {
+    needs!(native_engine);
     let printed = printed_by("a_search_on_a_server_that_is_down_passes", "");
     let facts =
         ["3 runs on store@local, no violation", "warning: only 0%", "3 runs served no call", "kill 3"];
@@ -41,6 +46,7 @@ fn a_search_that_passes_prints_one_summary() {
 
 #[test]
 fn a_failure_is_reported_without_shrinking_on_request() {
+    needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
     let message = found(with_steps(steps).bug("no_sync").shrink(false).search());
     assert_has(
@@ -52,6 +58,7 @@ fn a_failure_is_reported_without_shrinking_on_request() {
 
 #[test]
 fn a_failure_that_is_not_shrunk_is_made_twice() {
+    needs!(native_engine);
     let steps = r#"[{ "call": { "put": { "key": "a", "value": "1" } } },
         { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
     let runs = Arc::new(AtomicU64::new(0));
@@ -66,6 +73,7 @@ fn a_failure_that_is_not_shrunk_is_made_twice() {
 
 #[test]
 fn a_shrink_shows_its_bound_and_its_progress() {
+    needs!(native_engine);
     let test = "a_failure_is_reported_without_shrinking_on_request";
     assert_has(
         &printed_by(test, "1"),
@@ -85,19 +93,26 @@ fn survive_two_panics(seed: u64) {
 
 #[test]
 fn a_server_survives_panics_in_one_run() {
+    needs!(native_engine);
     survive_two_panics(0);
 }
 
 #[test]
 fn a_server_survives_panics_in_two_runs() {
+    needs!(native_engine);
     survive_two_panics(1);
     survive_two_panics(2);
 }
 
 #[test]
 fn passing_tests_print_a_panic_once_each_and_the_caveats_of_their_server_once_in_all() {
+    needs!(native_engine);
     let mut command = Command::new(std::env::current_exe().unwrap());
-    let output = command.arg("a_server_survives_panics").env("RUST_TEST_NOCAPTURE", "0").output().unwrap();
+    let output = command
+        .args(["a_server_survives_panics", "--include-ignored"])
+        .env("RUST_TEST_NOCAPTURE", "0")
+        .output()
+        .unwrap();
     let printed = String::from_utf8(output.stderr).unwrap();
 
     assert!(output.status.success() && !printed.contains("called from"), "{printed}");

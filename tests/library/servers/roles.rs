@@ -4,6 +4,7 @@ use super::{Connection, PROGRAM, client, server};
 use crate::support::{assert_has, failure, folder};
 use seaworthy::client::{Client, Node, block_on};
 use seaworthy::prelude::*;
+use test_host::needs;
 
 /// Asks the store, whichever node it is given. So it shows what it knows about that node.
 #[test]
@@ -21,6 +22,7 @@ fn client_behind_proxy() {
 
 #[test]
 fn a_test_describes_roles_and_names_them_in_faults() {
+    needs!(native_engine);
     let server = Server::new(&*PROGRAM)
         .arguments(["{{ index }}"])
         .role("store", ServerRole::new().votes(true))
@@ -38,6 +40,7 @@ fn a_test_describes_roles_and_names_them_in_faults() {
 
 #[test]
 fn a_test_replaces_single_keys_of_the_roles_of_a_project() {
+    needs!(native_engine);
     let file = folder("server-roles").join("seaworthy.toml");
     let table = "[node.store.roles]\n\
                  store = { program = 'missing', arguments = ['0'], votes = true, serves_clients = true }\n\
@@ -60,6 +63,7 @@ fn client_of_queue() {
 
 #[test]
 fn a_test_checks_a_queue() {
+    needs!(native_engine);
     let run = |builder: Builder| {
         let mut cluster = builder.server(server().client(client_of_queue)).start();
         cluster.put("queue", "a").unwrap();

@@ -6,6 +6,7 @@ use crate::support::{assert_has, failure, line, paste};
 use core::time::Duration;
 use seaworthy::prelude::*;
 use seaworthy::scenario::{Keep, Step};
+use test_host::needs;
 
 const SEARCH: &str = "servers::timed::a_queue_survives_the_search";
 
@@ -15,6 +16,7 @@ const LONG: Duration = Duration::from_secs(600);
 /// Its random runs have no faults, so only a trial can find the bug.
 #[test]
 fn a_queue_survives_the_search() {
+    needs!(native_engine);
     let builder = queue().bug_from_env("QUEUE_BUG").configure(|it| {
         it.steps.retain(|step| matches!(step, Step::Sleep(_) | Step::Call(_)));
         it.storage.crash = Keep::Lose;
@@ -27,6 +29,7 @@ fn a_queue_survives_the_search() {
 
 #[test]
 fn a_search_without_time_makes_one_run_and_says_what_it_has_not_tried() {
+    needs!(native_engine);
     let (has_passed, printed) = paste(SEARCH, "PROPTEST_RNG_SEED=1");
     assert!(has_passed, "{printed}");
     assert_has(&printed, &["1 run on store@local", "file sites: ", "no crash and no error: "]);
@@ -34,6 +37,7 @@ fn a_search_without_time_makes_one_run_and_says_what_it_has_not_tried() {
 
 #[test]
 fn a_trial_finds_the_same_failure_twice_and_its_lines_need_no_search() {
+    needs!(native_engine);
     let search = || paste(SEARCH, "PROPTEST_RNG_SEED=1 QUEUE_BUG=no_sync").1;
     let failed = search();
     let replay = line(&failed, "replay: ");
@@ -51,6 +55,7 @@ fn a_trial_finds_the_same_failure_twice_and_its_lines_need_no_search() {
 
 #[test]
 fn a_wrong_trial_fails_the_test() {
+    needs!(native_engine);
     for (variables, error) in [
         ("SEAWORTHY_TRIAL=restart", "needs the SEAWORTHY_SEED"),
         ("SEAWORTHY_SEED=1 SEAWORTHY_TRIAL=rest", "this is not a trial"),
@@ -63,6 +68,7 @@ fn a_wrong_trial_fails_the_test() {
 
 #[test]
 fn a_search_takes_steps_that_no_trial_could_cut() {
+    needs!(native_engine);
     let step = Step::from_json(r#"{ "repeat": { "times": 2, "steps": [{ "sleep": "10ms" }] } }"#).unwrap();
     let builder = Cluster::builder().server(server()).configure(move |it| it.steps = vec![step.clone()]);
     builder.search().run_for(Duration::ZERO);

@@ -5,6 +5,7 @@ use crate::support::{assert_has, failure, folder, runner};
 use core::cell::Cell;
 use seaworthy::prelude::*;
 use serde_json::Value;
+use test_host::needs;
 
 const UNDECIDED: [&str; 3] = ["UNDECIDED", "the search for an order gave up", "replay: "];
 
@@ -29,6 +30,7 @@ fn file_with(steps: &[Value]) -> String {
 
 #[test]
 fn a_driven_cluster_and_a_folder_fail() {
+    needs!(native_engine);
     let message = failure(|| {
         let mut cluster = stack().start();
         for step in hard_steps() {
@@ -55,6 +57,7 @@ fn search(cases: u32) {
 
 #[test]
 fn a_search_fails_if_more_than_a_tenth_of_its_runs_are_undecided() {
+    needs!(native_engine);
     search(10);
 
     let message = failure(|| search(2));

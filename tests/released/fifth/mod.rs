@@ -18,11 +18,11 @@ mod package;
 
 use crate::commands::assert_work;
 use crate::program::Version;
-use crate::tools::{lacks, skipped, succeeds};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
+use test_host::{lacks_native_engine, needs, succeeds};
 
 /// The store, next to the directories in which the commands run.
 static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
@@ -43,10 +43,10 @@ static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
     store
 });
 
-/// Returns the path of the store, unless this machine cannot compile it.
+/// Returns the path of the store, unless this machine cannot run it.
 #[track_caller]
 fn store() -> Option<&'static Path> {
-    if lacks("cc") { None } else { Some(&STORE) }
+    if lacks_native_engine() { None } else { Some(&STORE) }
 }
 
 #[test]
@@ -58,10 +58,7 @@ fn command_lines_work() {
 
 #[test]
 fn the_client_in_python_works() {
-    let is_new = "import sys; sys.exit(sys.version_info < (3, 10))";
-    if !succeeds(Command::new("/usr/bin/python3").args(["-c", is_new])) {
-        return skipped("the system has no Python 3.10");
-    }
+    needs!(system_python);
     if store().is_some() {
         assert_work(Version::Fifth, include_str!("python_commands.txt"), include_str!("output.json"));
     }

@@ -23,9 +23,7 @@ fn command_lines_work() {
 #[cfg(all(unix, feature = "mutations"))]
 #[test]
 fn a_program_for_node_protocol_1_works() {
-    if crate::tools::lacks("python3") {
-        return;
-    }
+    test_host::needs!("python3");
     assert_work(Version::Second, include_str!("python_commands.txt"), "{}");
 }
 

@@ -13,10 +13,7 @@ fn command_lines_work() {
 #[cfg(unix)]
 #[test]
 fn the_adapter_in_python_works() {
-    if crate::tools::lacks("python3") {
-        return;
-    }
-
+    test_host::needs!("python3");
     assert_work(Version::Third, include_str!("python_commands.txt"), "{}");
 }
 

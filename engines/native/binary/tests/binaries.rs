@@ -7,6 +7,7 @@ use sim_core::RandomStream;
 use std::path::Path;
 use std::process::Command;
 use tempfile::TempDir;
+use test_host::{lacks, skips_until_night};
 
 const CPUID: [u8; 2] = [0x0f, 0xa2];
 
@@ -123,11 +124,8 @@ fn the_own_code_of_a_rust_program_is_not_that_of_its_library() {
 
 #[test]
 fn a_stripped_go_program_has_its_lines() {
-    let has_go = Command::new("go").arg("version").output().is_ok();
-    if !has_go || std::env::var_os("SEAWORTHY_FULL_TESTS").is_none() {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = format!("SKIPPED: {}: only with Go and SEAWORTHY_FULL_TESTS=1\n", file!());
-        return std::io::Write::write_all(&mut std::io::stderr(), line.as_bytes()).unwrap();
+    if skips_until_night("a program in Go") || lacks("go") {
+        return;
     }
 
     for mode in ["-buildmode=exe", "-buildmode=pie"] {

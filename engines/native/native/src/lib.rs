@@ -19,7 +19,7 @@
 //! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
 //! | `assertions/` | the server's own assertions |
 //! | `refusals.rs` | the refused calls that a program has not worked around |
-//! | `trial.rs` | runs one program outside any run, also for `seaworthy exec` |
+//! | `trial.rs`, `printing.rs` | runs one program outside any run, also for `seaworthy exec`; its output |
 //! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |
 //! | `log.rs`, `deaths.rs` | what it prints; the words for its end |
 
@@ -34,6 +34,7 @@ mod engine;
 mod installation;
 mod log;
 mod node;
+mod printing;
 mod protocol;
 mod python;
 mod refusals;

@@ -1,6 +1,7 @@
 //! Runs one program in a small simulation of its own: to learn something about it before any run, or because
 //! the user wants to see what it does.
 
+use crate::printing::{OutputClosed, with_printer};
 use crate::running::{RunningKernel, State};
 use core::ops::ControlFlow;
 use seaworthy_checker::record::{Note, ProgramNote, Record};
@@ -42,9 +43,6 @@ pub(crate) struct Trial {
 struct Results {
     /// The standard output that the caller has not taken.
     output: Vec<u8>,
-    /// The bytes that it has printed at `printed_at`. Older ones are dropped, because only `exec` takes any.
-    printed: Vec<Printed>,
-    printed_at: Option<VirtualTime>,
     death: Option<Death>,
     shell_status: Option<u8>,
 }
@@ -59,8 +57,8 @@ impl Trial {
         let config = Arc::new(TrialConfig { setup: Arc::new(setup), input, disk: conditions.disk });
         let repeated = config.clone();
         let repeater: Repeater = Arc::new(move |prepare| {
-            Self::boot_with(repeated.clone(), conditions, prepare)
-                .run_to_end(&mut |_| ControlFlow::Continue(()));
+            let boot = || Self::boot_with(repeated.clone(), conditions, prepare);
+            Self::run_whole(boot, &mut |_| ControlFlow::Continue(()));
         });
         Self::boot_with(config, conditions, &|notebook| notebook.repeater = Some(repeater.clone()))
     }
@@ -75,8 +73,7 @@ impl Trial {
 
     /// Runs a command of the user to its end. It has no input, and no limit of events.
     pub(crate) fn run_command(setup: Setup, conditions: Conditions, print: Print<'_>) -> Finished {
-        let mut trial = Self::boot(setup, Vec::new(), conditions);
-        let ending = trial.run_to_end(print);
+        let (mut trial, ending) = Self::run_whole(|| Self::boot(setup, Vec::new(), conditions), print);
         let refused_calls = trial.sim.notebook_mut::<Notebook>().refused_calls.iter().cloned().collect();
         Finished { ending, refused_calls, digest: trial.sim.digest() }
     }
@@ -84,9 +81,9 @@ impl Trial {
     /// Runs a command without input to its end. Also returns its standard output, and the real files that it
     /// has used.
     pub(crate) fn output_of(setup: Setup) -> (Ending, Vec<u8>, LoadedFiles) {
-        let mut trial = Self::start(setup, Vec::new());
+        let boot = || Self::start(setup, Vec::new());
         let mut output = Vec::new();
-        let ending = trial.run_to_end(&mut |printed| {
+        let (trial, ending) = Self::run_whole(boot, &mut |printed| {
             if let Printed::Output(bytes) = printed {
                 output.extend(bytes);
             }
@@ -100,15 +97,25 @@ impl Trial {
         self.sim.notebook::<Notebook>().map(|notebook| notebook.files.clone()).unwrap_or_default()
     }
 
-    fn run_to_end(&mut self, print: Print<'_>) -> Ending {
+    /// Boots a machine and runs it to its end. The first step is a part of the boot, and may print too.
+    fn run_whole(boot: impl FnOnce() -> Self, print: Print<'_>) -> (Self, Ending) {
+        with_printer(print, || {
+            let mut trial = boot();
+            let ending = trial.run_to_end();
+            (trial, ending)
+        })
+    }
+
+    fn run_to_end(&mut self) -> Ending {
         loop {
             self.check_no_panic();
             self.sim.observer_mut().clear();
 
-            let results = self.sim.notebook_mut::<Notebook>().page_mut::<Results>();
-            if results.printed.drain(..).try_for_each(&mut *print).is_break() {
+            let notebook = self.sim.notebook_mut::<Notebook>();
+            if notebook.page::<OutputClosed>().is_some() {
                 return Ending::OutputClosed;
             }
+            let results = notebook.page_mut::<Results>();
             if let Some(death) = results.death.take() {
                 return results.shell_status.map_or(Ending::Unsupported(death), Ending::Status);
             }
@@ -194,14 +201,8 @@ impl TrialProcess {
     fn run(&mut self, input: &[u8], fx: Fx<'_, '_>) {
         self.0.machine.read_clock(fx);
         let (state, seen) = self.0.step(input, fx);
-        let now = fx.now();
         let results = page::<Results>(fx);
         results.output.extend(seen.output);
-        if results.printed_at != Some(now) {
-            results.printed.clear();
-            results.printed_at = Some(now);
-        }
-        results.printed.extend(seen.printed);
 
         match state {
             State::Waits(timer) => self.0.machine.set_wake(timer, fx),

@@ -5,14 +5,13 @@ use crate::audit::{Audit, Unrecorded};
 use crate::deaths::announces_panic;
 use crate::log::Log;
 use crate::refusals::{Change, Refusals};
-use crate::udp;
+use crate::{printing, udp};
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{BusyWaits, Report, Stream, World};
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
 use seaworthy_program::tracing::{self, SharedTracer};
 use seaworthy_program::{Death, Frame, Stalls};
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
-use seaworthy_server::exec::Printed;
 use seaworthy_server::{Machine, MachineHost, call_log, stalls};
 use sim_core::Span;
 
@@ -24,8 +23,6 @@ pub(crate) const EPOCH: u64 = 0;
 pub(crate) struct Seen {
     /// The standard output, unless that is part of the log.
     pub(crate) output: Vec<u8>,
-    /// The exact bytes of both streams, unless the machine is a client.
-    pub(crate) printed: Vec<Printed>,
     /// The calls that the kernel has refused, and those that the program has worked around.
     pub(crate) refusals: Vec<Change>,
     /// The calls that it has refused the operator's commands, each with the number of its command.
@@ -186,10 +183,7 @@ impl World for ProcessWorld<'_, '_> {
 
     fn take_output(&mut self, stream: Stream, bytes: &[u8]) {
         if !self.has_answers {
-            self.seen.printed.push(match stream {
-                Stream::Output => Printed::Output(bytes.into()),
-                Stream::Error => Printed::Error(bytes.into()),
-            });
+            printing::pass_on(stream, bytes, self.fx);
         }
     }
 

@@ -3,10 +3,10 @@
 //! `server/switches.h` lists the server's switches, and `client/client.c` the client's options.
 
 use super::Project;
-use crate::support::{directory_with, root, succeeds};
+use crate::support::{directory_with, root};
 use std::path::PathBuf;
-use std::process::Command;
 use std::sync::LazyLock;
+use test_host::{assert_compiles, c_compiler};
 
 const PROGRAMS: [&str; 2] = ["server", "client"];
 
@@ -18,9 +18,9 @@ const MEMBER_ARGUMENTS: &str =
 static BUILD: LazyLock<PathBuf> = LazyLock::new(|| {
     let build = directory_with("raft-store", &[]);
     for program in PROGRAMS {
-        let mut compiler = Command::new("cc");
+        let mut compiler = c_compiler();
         compiler.args(["-O1", "-g", "-o"]).arg(build.join(program)).args(files(program, "c"));
-        assert!(succeeds(&mut compiler), "the {program} compiles");
+        assert_compiles(&mut compiler);
     }
     build
 });

@@ -39,7 +39,7 @@ fn nodes_restarts_and_seeds_have_their_own_wall_clocks() {
 #[test]
 #[cfg(target_os = "linux")]
 fn little_address_space_gives_the_same_run_or_an_error_of_the_tool() {
-    if crate::support::skips_until_night("compiling a package for little address space") {
+    if test_host::skips_until_night("compiling a package for little address space") {
         return;
     }
 

@@ -1,8 +1,9 @@
 //! How the command line chooses, names and describes a Go package.
 
-use crate::support::{self, CommandOutput, Package, skips_until_night};
+use crate::support::{self, CommandOutput, Package};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use test_host::skips_until_night;
 
 /// A Raft that does nothing, unless its bug is switched on.
 const IDLE: &str = r#"//go:build seaworthy

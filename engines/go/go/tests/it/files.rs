@@ -1,7 +1,8 @@
 //! The package `os` on the simulated disk, the faults of that disk, and the user's stores for hashicorp/raft.
 
 use crate::linux::{command, on_one_node, printed};
-use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, go, program, root};
+use test_host::{bulk, skips_until_night};
 
 const STORES: &str = "examples/hashicorp/filestore";
 

@@ -1,11 +1,12 @@
 //! hashicorp/raft 1.7.3: its findings, our fixes for them, and a state machine of the user.
 
-use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, go, program, root};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
+use test_host::{bulk, skips_until_night};
 
 const EXAMPLE: &str = "examples/hashicorp";
 

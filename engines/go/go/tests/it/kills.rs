@@ -1,7 +1,8 @@
 //! What a kill keeps of a program's files, and Bolt under kills and power losses.
 
 use crate::linux::{PROGRAM, command, on_one_node, printed};
-use crate::support::{bulk, go, skips_until_night};
+use crate::support::go;
+use test_host::{bulk, skips_until_night};
 
 const RESTART: &str = r#"{ "restart": 0 }"#;
 const REBOOT: &str = r#"{ "reboot": 0 }"#;

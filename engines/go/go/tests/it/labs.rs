@@ -1,6 +1,7 @@
 //! The Raft lab in the layouts of its years. The solution is a wrapper around `examples/threaded`.
 
-use crate::support::{Package, bulk, go, root};
+use crate::support::{Package, go, root};
+use test_host::bulk;
 
 const MESSAGE: &str = "type ApplyMsg struct { CommandValid, SnapshotValid bool; Command \
                        interface{}; Snapshot []byte\n\

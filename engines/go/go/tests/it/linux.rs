@@ -47,7 +47,7 @@ fn each_case_gives_the_same_result_as_on_linux() {
     let expected = natively(&[]).ends(0, &["directory not empty", "EOF"]).stdout;
     let is_skipped = |line: &str| line.contains(r#": "skipped: "#);
     for line in expected.lines().filter(|line| is_skipped(line)) {
-        crate::support::skipped(line);
+        test_host::skipped(line);
     }
 
     let steps = format!(r#"{}, {{ "sleep": "60s" }}"#, command("cases"));
@@ -78,7 +78,7 @@ fn a_sync_of_a_range_leaves_an_earlier_page_unsynced_as_on_linux() {
         // Linux may write a page at any time, and Btrfs syncs whole files. Only a dirty page is evidence.
         #[cfg(target_os = "linux")]
         if natively(&[way]).ends(0, &[]).stdout != "true <nil>\n" {
-            crate::support::skipped(&format!("`cachestat` shows no dirty page on this machine after {way}"));
+            test_host::skipped(&format!("`cachestat` shows no dirty page on this machine after {way}"));
         }
     }
 }

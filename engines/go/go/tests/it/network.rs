@@ -1,8 +1,9 @@
 //! The package `net` between nodes, under faults, and Rafts on their own transports.
 
 use crate::linux::{PROGRAM, printed_in};
-use crate::support::{CommandOutput, Package, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, go, program, root};
 use std::fs;
+use test_host::skips_until_night;
 
 /// Runs steps on two nodes. A step such as `1 say x` is a command of `sockets_nodes.go`, and takes 50 ms.
 fn run(steps: &[&str]) -> (CommandOutput, Package) {

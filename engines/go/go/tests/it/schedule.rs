@@ -1,8 +1,9 @@
 //! Stalls as steps, in the schedules of capsules, and in minimal reproductions.
 
-use crate::support::{CommandOutput, go, skips_until_night};
+use crate::support::{CommandOutput, go};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
+use test_host::skips_until_night;
 
 /// Returns an empty directory for one test.
 fn directory(name: &str) -> PathBuf {

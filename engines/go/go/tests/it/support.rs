@@ -2,38 +2,12 @@
 
 use crate::package::PREFIX;
 pub(crate) use crate::package::Package;
-use std::io::Write;
-use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Returns the root of the repository.
 pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the repository")
-}
-
-/// Returns the size of a bulk test: the second one with `SEAWORTHY_FULL_TESTS`.
-pub(crate) fn bulk<T>(gate: T, night: T) -> T {
-    if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { night } else { gate }
-}
-
-/// Reports a part of a test as skipped.
-#[track_caller]
-pub(crate) fn skipped(why: &str) {
-    // The test harness would hide the output of `eprintln!`, because the test passes.
-    let line = format!("SKIPPED: {}: {why}\n", Location::caller());
-    std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
-}
-
-/// Returns whether `part` of a test must wait for the night, and then reports it as skipped.
-#[track_caller]
-pub(crate) fn skips_until_night(part: &str) -> bool {
-    let is_skipped = bulk(true, false);
-    if is_skipped {
-        skipped(&format!("only with SEAWORTHY_FULL_TESTS=1: {part}"));
-    }
-
-    is_skipped
 }
 
 /// Returns the cache that all tests share, so that each package is compiled once.

@@ -1,9 +1,10 @@
 //! The Raft in `examples/threaded` and its injected bugs, and that runs of both example programs can be
 //! reproduced.
 
-use crate::support::{CommandOutput, Package, bulk, go, program, root, skips_until_night};
+use crate::support::{CommandOutput, Package, go, program, root};
 use serde_json::Value;
 use std::path::Path;
+use test_host::{bulk, skips_until_night};
 
 const THREADED: &str = "examples/threaded";
 

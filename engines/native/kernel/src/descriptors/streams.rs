@@ -3,7 +3,7 @@
 use super::Resource;
 use super::buffers::Source;
 use super::pipes::PipeId;
-use crate::call::Result;
+use crate::call::{Incomplete, Result};
 use crate::world::{Report, Stream};
 use crate::{Current, Kernel};
 use seaworthy_program::tracing::ThreadEvent;
@@ -71,7 +71,13 @@ impl Current<'_> {
             return Ok(bytes.len() as u64);
         }
 
+        // The world stops the machine if its own output has been closed.
+        let was_running = !self.world.has_stopped();
         self.world.take_output(stream, &bytes);
+        if was_running && self.world.has_stopped() {
+            return Err(Incomplete::Leaves);
+        }
+
         let mut line = core::mem::take(&mut self.kernel.descriptors.streams.unfinished[stream as usize]);
 
         for piece in bytes.split_inclusive(|byte| *byte == b'\n') {

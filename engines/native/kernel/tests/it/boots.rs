@@ -3,6 +3,7 @@
 use crate::machine::Machine;
 use crate::programs::{FIRST, command, start};
 use sim_core::{Fault, ProcessId, Simulation, Span};
+use test_host::needs;
 
 const SCRIPT: &str = "read id < /proc/sys/kernel/random/boot_id; read time idle < /proc/uptime
     sleep 999 & echo $id; echo $$; echo $!; echo ${time%.*}; wait";
@@ -45,12 +46,14 @@ fn assert_unrelated(one: &Seen, other: &Seen) {
 
 #[test]
 fn each_machine_has_its_own_boot() {
+    needs!(native_engine);
     let mut sim = two_machines();
     assert_unrelated(&observe(&mut sim, FIRST), &observe(&mut sim, ProcessId(1)));
 }
 
 #[test]
 fn after_a_kill_the_ids_and_the_clock_go_on() {
+    needs!(native_engine);
     let mut sim = two_machines();
     let mut before = observe(&mut sim, FIRST);
     for _ in 0..2 {
@@ -64,6 +67,7 @@ fn after_a_kill_the_ids_and_the_clock_go_on() {
 
 #[test]
 fn a_loss_of_power_begins_a_new_boot_which_is_the_same_in_a_copy() {
+    needs!(native_engine);
     for faults in [&[CRASH][..], &[KILL, CRASH]] {
         let mut sim = two_machines();
         let before = observe(&mut sim, FIRST);

@@ -6,6 +6,7 @@ use seaworthy_kernel::{Library, Setup};
 use seaworthy_program::DeathKind;
 use sim_core::{ProcessId, Span};
 use std::sync::{Arc, LazyLock};
+use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("busy_waits", &[]));
 
@@ -33,12 +34,14 @@ fn run_twice(names: &[&str]) -> Log {
 
 #[test]
 fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
+    needs!(native_engine);
     let log = run_twice(&["count", "choose", "generate code", "count to limit"]);
     assert_eq!(log.repetitions, 4);
 }
 
 #[test]
 fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_twice() {
+    needs!(native_engine);
     let [first, second] = [(); 2].map(|()| run(later(&["overflow", "give up"], Arc::default()), 1));
 
     assert_eq!(first.output().len(), 2, "{:?}", first.death);
@@ -48,6 +51,7 @@ fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_tw
 
 #[test]
 fn such_a_wait_also_ends_through_the_signal_of_a_timer_and_on_a_machine_with_shared_memory() {
+    needs!(native_engine);
     let log = run(later(&["alarm", "shared memory"], Arc::default()), 1);
 
     assert_eq!(log.output().len(), 2, "{:?}", log.death);
@@ -56,6 +60,7 @@ fn such_a_wait_also_ends_through_the_signal_of_a_timer_and_on_a_machine_with_sha
 
 #[test]
 fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
+    needs!(native_engine);
     let first = impatient(&["count"], 100);
     let experienced = first.library.clone();
     run(first, 1);
@@ -71,22 +76,26 @@ fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
 
 #[test]
 fn a_crash_after_a_long_computation_keeps_its_verdict() {
+    needs!(native_engine);
     let log = finish(&mut start(vec![later(&["checksum"], Arc::default())], 1));
     assert_eq!((log.death.unwrap().kind, log.repetitions), (DeathKind::Panic, 0));
 }
 
 #[test]
 fn a_wait_with_a_rare_path_ends_in_the_same_way_twice() {
+    needs!(native_engine);
     run_twice(&["rare path"]);
 }
 
 #[test]
 fn a_wait_lets_go_of_a_lock_that_it_holds_at_its_head() {
+    needs!(native_engine);
     run_twice(&["hold lock in a cycle", "hold lock"]);
 }
 
 #[test]
 fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
+    needs!(native_engine);
     let mut sim = start(vec![impatient(&["count", "signals", "count"], 100); 2], 1);
     sim.run_until(sim.now().after(Span::from_secs(1)));
 
@@ -97,13 +106,17 @@ fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
 
 #[test]
 fn a_later_run_finds_the_same_wait_without_the_limit_and_has_the_same_digest() {
+    needs!(native_engine);
     let first = impatient(&["choose"], 100);
     let second = Setup { computation_max: Span::from_secs(1 << 20), ..first.clone() };
-    assert_eq!(run(first, 1).digest, run(second, 1).digest);
+    let logs = [first, second].map(|setup| run(setup, 1));
+    assert_eq!(logs[0].output(), logs[1].output());
+    assert_eq!(logs[0].digest, logs[1].digest);
 }
 
 #[test]
 fn a_long_computation_lets_no_other_thread_run_whatever_earlier_runs_have_found() {
+    needs!(native_engine);
     let first = impatient(&["wait in count_far"], 100);
     let library = first.library.clone();
     assert_eq!(run(first, 1).repetitions, 1);
@@ -115,6 +128,7 @@ fn a_long_computation_lets_no_other_thread_run_whatever_earlier_runs_have_found(
 
 #[test]
 fn a_computation_is_not_paused_in_a_loop_in_which_a_thread_has_waited() {
+    needs!(native_engine);
     let log = run(impatient(&["wait in count_down", "compute in count_down", "wait in count_down"], 100), 1);
     let flags = Vec::from_iter(log.output().iter().map(|line| line.contains("flag 1")));
     assert_eq!(flags, [true, false, true], "{:?}", log.output());
@@ -122,6 +136,7 @@ fn a_computation_is_not_paused_in_a_loop_in_which_a_thread_has_waited() {
 
 #[test]
 fn a_wait_that_no_thread_ends_gives_no_verdict_before_a_liveness_check_would_give_up() {
+    needs!(native_engine);
     let mut sim = start(vec![impatient(&["alone"], 100)], 1);
     let death = finish(&mut sim).death.unwrap();
 

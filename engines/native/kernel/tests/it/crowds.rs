@@ -4,14 +4,17 @@ use crate::files::settle;
 use crate::linux::compare;
 use crate::programs::{FIRST, Program, run, start};
 use sim_core::Fault;
+use test_host::needs;
 
 #[test]
 fn an_epoll_reports_many_counters_and_signal_readers_as_on_linux() {
+    needs!(native_engine);
     compare("crowds", 15);
 }
 
 #[test]
 fn a_file_in_memory_is_freed_with_its_last_name_and_descriptor_or_by_a_kill() {
+    needs!(native_engine);
     let program = Program::compile("crowds", &[]);
     let mut sim = start(vec![program.setup(&["memory"])], 1);
     for _ in 0..2 {
@@ -27,6 +30,7 @@ fn a_file_in_memory_is_freed_with_its_last_name_and_descriptor_or_by_a_kill() {
 
 #[test]
 fn removed_files_do_not_count_towards_the_limit_of_the_disk() {
+    needs!(native_engine);
     let log = run(Program::compile("crowds", &[]).setup(&["disk"]), 1);
     assert_eq!(log.output(), ["pread(kept, buffer, 9, 0) = 4"]);
 }

@@ -2,14 +2,17 @@
 
 use crate::linux::compare;
 use crate::programs::{Program, run};
+use test_host::needs;
 
 #[test]
 fn large_reads_fast_timers_change_times_and_invalid_flags_act_as_on_linux() {
+    needs!(native_engine);
     compare("edges", 36);
 }
 
 #[test]
 fn an_unknown_option_is_refused_by_name_and_the_program_goes_on() {
+    needs!(native_engine);
     const INVALID: &str = "Invalid argument";
     const NO_TERMINAL: &str = "Inappropriate ioctl for device";
 

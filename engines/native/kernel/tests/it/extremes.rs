@@ -11,6 +11,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::process::Command;
 use std::sync::Arc;
+use test_host::{bulk, needs};
 
 type Recorded = Simulation<Machine, Vec<(Stamp, Record<u64, ()>)>>;
 
@@ -112,6 +113,7 @@ fn check_reach(calls: &[Signature], lines: &[String]) {
 
 #[test]
 fn no_call_makes_the_kernel_panic_hang_or_exhaust_its_memory() {
+    needs!(native_engine);
     if let Some(range) = std::env::var_os(SEQUENCES) {
         let (start, end) = range.to_str().unwrap().split_once("..").expect("it is a range such as 7..8");
         return run_sequences(start.parse().unwrap()..end.parse().unwrap());
@@ -119,10 +121,10 @@ fn no_call_makes_the_kernel_panic_hang_or_exhaust_its_memory() {
 
     // Limits hold for a whole process, so each round gets its own.
     let count = Signature::all().len();
-    let rounds = if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() { FULL_ROUNDS } else { 1 };
+    let rounds = bulk(1, FULL_ROUNDS);
     for round in 0..rounds {
         let mut shell = Command::new("sh");
-        shell.arg("-c").arg(format!(r#"{LIMITS}; exec "$0" --nocapture extremes::"#));
+        shell.arg("-c").arg(format!(r#"{LIMITS}; exec "$0" --nocapture --include-ignored extremes::"#));
         shell.arg(std::env::current_exe().unwrap()).env_remove("SEAWORTHY_CALLS");
         let range = format!("{}..{}", round * count, (round + 1) * count);
         let output = shell.env(SEQUENCES, range).output().unwrap();

@@ -10,6 +10,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::sync::LazyLock;
 use tempfile::TempDir;
+use test_host::needs;
 
 static MAPPINGS: LazyLock<Program> = LazyLock::new(|| Program::compile("mappings", &[]));
 
@@ -57,16 +58,19 @@ fn durable_stores(mut sim: Simulation<Machine>) -> String {
 
 #[test]
 fn calls_for_files_return_what_they_do_on_linux() {
+    needs!(native_engine);
     compare("files", 130);
 }
 
 #[test]
 fn mappings_of_files_behave_as_on_linux() {
+    needs!(native_engine);
     compare("mappings", 40);
 }
 
 #[test]
 fn a_seed_gives_the_same_run_with_mappings_twice() {
+    needs!(native_engine);
     let logs = [4, 4].map(|seed| run(MAPPINGS.setup(&[]), seed));
     assert_eq!(logs[0].output(), logs[1].output());
     assert_eq!(logs[0].digest, logs[1].digest);
@@ -74,16 +78,22 @@ fn a_seed_gives_the_same_run_with_mappings_twice() {
 
 #[test]
 fn a_failed_sync_and_an_unaligned_direct_write_are_errors_of_their_calls() {
-    let script = "for options in conv=fsync conv=fsync 'oflag=direct bs=100' 'oflag=direct bs=512'; do
-            dd if=/dev/zero of=file count=1 $options 2> /dev/null; echo $?
-        done";
-    let mut sim = start(vec![shell(script)], 1);
+    needs!(native_engine);
+    let program = Program::compile("failed_writes", &[]);
+    let mut sim = start(vec![program.setup(&[])], 1);
     sim.inject(&Fault::FailSync { process: FIRST, nth: 1, unsynced: Unsynced::Gone }).unwrap();
-    assert_eq!(finish(&mut sim).output(), ["1", "0", "1", "0"]);
+    let expected = [
+        "fsync(file): Input/output error",
+        "fsync(file) = 0",
+        "write(direct, block, 100): Invalid argument",
+        "write(direct, block, 512) = 512",
+    ];
+    assert_eq!(finish(&mut sim).output(), expected);
 }
 
 #[test]
 fn a_crash_keeps_the_stores_that_were_synced_and_a_kill_keeps_all() {
+    needs!(native_engine);
     let mut crashed = with_stores();
     let mut killed = crashed.clone();
 
@@ -95,6 +105,7 @@ fn a_crash_keeps_the_stores_that_were_synced_and_a_kill_keeps_all() {
 
 #[test]
 fn a_sync_of_a_file_covers_its_stores_without_msync() {
+    needs!(native_engine);
     for way in ["fsync", "fdatasync"] {
         assert_eq!(durable_stores(start_storing(way)), "1 1 1", "{way}");
     }
@@ -102,6 +113,7 @@ fn a_sync_of_a_file_covers_its_stores_without_msync() {
 
 #[test]
 fn after_a_failed_sync_only_a_page_that_is_stored_again_becomes_durable() {
+    needs!(native_engine);
     let mut sim = start_storing("retry");
     sim.inject(&Fault::FailSync { process: FIRST, nth: 2, unsynced: Unsynced::Gone }).unwrap();
     assert_eq!(durable_stores(sim), "1 0 0");
@@ -109,6 +121,7 @@ fn after_a_failed_sync_only_a_page_that_is_stored_again_becomes_durable() {
 
 #[test]
 fn a_store_of_the_bytes_that_a_failed_sync_has_left_in_the_cache_becomes_durable_after_a_restart() {
+    needs!(native_engine);
     let mut sim = start_storing("same");
     sim.inject(&Fault::FailSync { process: FIRST, nth: 2, unsynced: Unsynced::Cached }).unwrap();
     settle(&mut sim);
@@ -119,6 +132,7 @@ fn a_store_of_the_bytes_that_a_failed_sync_has_left_in_the_cache_becomes_durable
 
 #[test]
 fn shared_memory_outlasts_a_kill_but_no_crash() {
+    needs!(native_engine);
     let script = "echo /dev/shm/* /tmp/*; : > /dev/shm/a; : > /tmp/b; sync; sleep 99";
     let mut sim = start(vec![shell(script)], 1);
     settle(&mut sim);
@@ -131,6 +145,7 @@ fn shared_memory_outlasts_a_kill_but_no_crash() {
 
 #[test]
 fn a_mapping_promises_no_more_than_the_disk_does_and_keeps_its_file_until_it_is_replaced() {
+    needs!(native_engine);
     let expected =
         ["MAP_SYNC: Operation not supported", "MADV_REMOVE: Operation not supported", "written = 33"];
     assert_eq!(run(MAPPINGS.setup(&["disk"]), 1).output(), expected);
@@ -138,6 +153,7 @@ fn a_mapping_promises_no_more_than_the_disk_does_and_keeps_its_file_until_it_is_
 
 #[test]
 fn a_kill_at_a_storage_operation_never_divides_stores() {
+    needs!(native_engine);
     for coming in 1..=4 {
         let mut sim = with_stores();
         sim.inject(&Fault::Kill { process: FIRST }).unwrap();
@@ -153,6 +169,7 @@ fn a_kill_at_a_storage_operation_never_divides_stores() {
 
 #[test]
 fn a_store_for_which_the_disk_has_no_room_is_a_sigbus() {
+    needs!(native_engine);
     let mut sim = start(vec![MAPPINGS.setup(&["store"])], 1);
     sim.inject(&Fault::LimitDisk { process: FIRST, bytes: Some(100) }).unwrap();
     let death = finish(&mut sim).death.unwrap();
@@ -162,6 +179,7 @@ fn a_store_for_which_the_disk_has_no_room_is_a_sigbus() {
 
 #[test]
 fn no_store_after_the_one_without_room_reaches_the_file() {
+    needs!(native_engine);
     for (offset, bytes, count) in [("5000", 100, "0"), ("13000", 100, "0"), ("13000", 99_000, "1")] {
         let mut sim = start(vec![MAPPINGS.setup(&["entry", offset])], 1);
         sim.inject(&Fault::LimitDisk { process: FIRST, bytes: Some(bytes) }).unwrap();
@@ -174,6 +192,7 @@ fn no_store_after_the_one_without_room_reaches_the_file() {
 
 #[test]
 fn a_store_to_a_page_that_has_data_needs_no_room() {
+    needs!(native_engine);
     let mut sim = start(vec![MAPPINGS.setup(&["entry", "3000"])], 1);
     sim.inject(&Fault::LimitDisk { process: FIRST, bytes: Some(100) }).unwrap();
     settle(&mut sim);
@@ -184,6 +203,7 @@ fn a_store_to_a_page_that_has_data_needs_no_room() {
 
 #[test]
 fn more_data_than_the_simulator_holds_is_no_verdict() {
+    needs!(native_engine);
     let death = run(shell("exec dd if=/dev/zero of=large bs=8M count=9"), 1).death.unwrap();
     assert_eq!(death.kind, DeathKind::Unsupported);
     assert!(death.message.contains("raise `disk`"), "{death:?}");
@@ -191,6 +211,7 @@ fn more_data_than_the_simulator_holds_is_no_verdict() {
 
 #[test]
 fn a_shell_runs_pipes_redirections_and_programs_on_the_disk() {
+    needs!(native_engine);
     let script = "mkdir -p data/logs && cd data
         printf 'b\\na\\n' | sort > logs/sorted; echo c >> logs/sorted
         while read -r line; do echo \"<$line>\"; done < logs/sorted 2> /dev/null
@@ -202,6 +223,7 @@ fn a_shell_runs_pipes_redirections_and_programs_on_the_disk() {
 
 #[test]
 fn a_file_of_the_setup_can_run_but_not_change_and_its_directory_is_on_the_disk() {
+    needs!(native_engine);
     let script = "#!/bin/sh
         exec 2> /dev/null
         echo x > /data/start || rm /data/start || mv /data /moved || echo refused
@@ -212,6 +234,7 @@ fn a_file_of_the_setup_can_run_but_not_change_and_its_directory_is_on_the_disk()
 
 #[test]
 fn a_program_cannot_write_to_a_mount_or_leave_it_by_a_link() {
+    needs!(native_engine);
     let outside = TempDir::new().unwrap();
     let secret = outside.path().join("secret");
     fs::write(&secret, "outside\n").unwrap();
@@ -231,6 +254,7 @@ fn a_program_cannot_write_to_a_mount_or_leave_it_by_a_link() {
 
 #[test]
 fn a_run_is_the_same_from_another_real_folder() {
+    needs!(native_engine);
     let logs = [["a", "b", "c"], ["c", "__pycache__", "b"]].map(|names| {
         let folder = TempDir::new().unwrap();
         for name in names.into_iter().chain(["a"]) {
@@ -246,6 +270,7 @@ fn a_run_is_the_same_from_another_real_folder() {
 
 #[test]
 fn a_real_file_that_is_missing_or_changes_is_no_verdict() {
+    needs!(native_engine);
     let folder = TempDir::new().unwrap();
     let setup = shell_with(&folder, "read line < /opt/app/file");
     fs::write(folder.path().join("file"), "old\n").unwrap();

@@ -1,9 +1,10 @@
 //! Programs print the same on a simulated machine as on Linux, where they use only loopback.
 
-use crate::programs::{Program, run, skipped};
+use crate::programs::{Program, run};
 use seaworthy_kernel::Setup;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
+use test_host::{needs, skipped, skips_until_night};
 
 /// The seeds with which each program runs. Its output must not depend on the order of threads.
 const SEEDS: u64 = 3;
@@ -24,6 +25,9 @@ fn on_linux(command: &mut Command, cases_min: usize) -> String {
     let output = String::from_utf8_lossy(&real.stdout).into_owned();
     assert!(real.status.success(), "on Linux: {}\n{output}", real.status);
     assert!(output.lines().count() >= cases_min, "{output}");
+    for line in output.lines().filter(|line| is_skipped(line)) {
+        skipped(line);
+    }
     output
 }
 
@@ -44,47 +48,45 @@ fn assert_prints(expected: &str, setup: Setup, seed: u64) {
 
 #[test]
 fn signals_timers_and_clocks_work_as_on_linux() {
+    needs!(native_engine);
     compare("signals", 55);
 }
 
 #[test]
 fn threads_processes_and_memory_work_as_on_linux() {
+    needs!(native_engine);
     compare("tasks", 50);
 }
 
 #[test]
 fn permissions_limits_and_priorities_work_as_on_linux() {
+    needs!(native_engine);
     compare("permissions", 70);
 }
 
 #[test]
 fn inotify_works_as_on_linux() {
+    needs!(native_engine);
     compare("watches", 50);
 }
 
 #[test]
 fn splice_descriptors_of_processes_and_returned_datagrams_work_as_on_linux() {
+    needs!(native_engine);
     compare("relays", 60);
 }
 
 #[test]
 fn the_cases_of_the_go_engine_work_as_on_linux() {
+    needs!(native_engine);
     const SLOW: &str = "random files,polling,runtime: sorts";
 
     let Some(program) = Program::of_go_engine() else { return skipped("there is no Go 1.26") };
-    let (omitted, cases_min) = if std::env::var_os("SEAWORTHY_FULL_TESTS").is_some() {
-        ("", 3_200)
-    } else {
-        skipped(&format!("only with SEAWORTHY_FULL_TESTS=1: {SLOW}"));
-        (SLOW, 230)
-    };
+    let (omitted, cases_min) = if skips_until_night(SLOW) { (SLOW, 230) } else { ("", 3_200) };
 
     let directory = TempDir::new().unwrap();
     let mut command = Command::new(program.path());
     let expected = on_linux(command.arg(directory.path()).env_clear().env("OMIT", omitted), cases_min);
-    for line in expected.lines().filter(|line| is_skipped(line)) {
-        skipped(line);
-    }
 
     let environment = vec![("OMIT".into(), omitted.into())];
     assert_prints(&expected, Setup { environment, ..program.setup(&["/tmp"]) }, 0);

@@ -2,6 +2,7 @@
 
 use crate::machine::{Log, Request};
 use crate::programs::{FIRST, Program, finish, run, start};
+use test_host::needs;
 
 fn run_with_log(program: &Program) -> Log {
     let mut sim = start(vec![program.setup(&[])], 0);
@@ -11,6 +12,7 @@ fn run_with_log(program: &Program) -> Log {
 
 #[test]
 fn a_line_has_the_decoded_arguments_and_the_result() {
+    needs!(native_engine);
     let lines = run_with_log(&Program::compile("log", &[])).call_lines;
     let id = lines.iter().find(|line| line.contains("set_tid_address")).unwrap().rsplit(' ').next().unwrap();
     let expected = [
@@ -39,6 +41,7 @@ fn a_line_has_the_decoded_arguments_and_the_result() {
 
 #[test]
 fn the_log_has_each_call_once_and_never_changes_a_run() {
+    needs!(native_engine);
     for name in ["tasks", "signals", "sockets", "mappings"] {
         let program = Program::compile(name, &[]);
         let plain = run(program.setup(&[]), 0);

@@ -3,9 +3,11 @@
 use crate::programs::{Program, run};
 use seaworthy_kernel::Setup;
 use sim_core::Span;
+use test_host::needs;
 
 #[test]
 fn only_the_short_waits_of_a_thread_that_does_nothing_else_grow_in_the_same_way_twice() {
+    needs!(native_engine);
     let usual = Program::compile("pollers", &[]);
     assert_eq!(run(usual.setup(&[]), 1).output(), ["2", "100", "100", "100", "2000"]);
 

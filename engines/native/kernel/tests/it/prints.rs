@@ -5,11 +5,13 @@ use crate::programs::{FIRST, Program, finish, run, start};
 use seaworthy_program::{DeathKind, PlannedStall, Stalls};
 use sim_core::Span;
 use std::sync::LazyLock;
+use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("prints", &[]));
 
 #[test]
 fn threads_have_the_same_order_times_and_draws_with_and_without_prints() {
+    needs!(native_engine);
     for seed in 0..8 {
         let [mute, loud] = ["mute", "loud"].map(|case| run(PROGRAM.setup(&[case]), seed));
         let (noise, events) = loud.output().split_at(240);
@@ -21,6 +23,7 @@ fn threads_have_the_same_order_times_and_draws_with_and_without_prints() {
 
 #[test]
 fn no_thread_stalls_at_a_print() {
+    needs!(native_engine);
     let mut stalls = Stalls::default();
     for call in ["write", "writev", "getrandom"] {
         let call = Some(call.into());
@@ -35,6 +38,7 @@ fn no_thread_stalls_at_a_print() {
 
 #[test]
 fn a_loop_that_only_prints_lets_others_run_and_time_pass() {
+    needs!(native_engine);
     let logs = [1, 1].map(|seed| run(PROGRAM.setup(&["wait"]), seed));
     assert!(logs[0].output().len() > 1_024);
     assert_eq!(logs[0].digest, logs[1].digest);
@@ -42,6 +46,7 @@ fn a_loop_that_only_prints_lets_others_run_and_time_pass() {
 
 #[test]
 fn an_endless_loop_of_prints_gives_no_verdict_after_30_seconds() {
+    needs!(native_engine);
     let mut sim = start(vec![PROGRAM.setup(&["hang"])], 1);
     let death = finish(&mut sim).death.unwrap();
     assert_eq!(death.kind, DeathKind::Unsupported, "{death:?}");

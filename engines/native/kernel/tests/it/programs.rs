@@ -4,12 +4,11 @@ use crate::machine::{Log, Machine, Notes};
 use seaworthy_kernel::{Library, Mount, Setup};
 use seaworthy_program::coverage::FunctionCoverage;
 use sim_core::{ProcessId, Settings, Simulation, Span};
-use std::io::Write;
-use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Arc, LazyLock};
 use tempfile::TempDir;
+use test_host::{assert_compiles, c_compiler, skipped};
 
 pub(crate) const FIRST: ProcessId = ProcessId(0);
 
@@ -28,14 +27,6 @@ static HAS_STATIC_LIBRARY: LazyLock<bool> = LazyLock::new(|| {
     exists
 });
 
-/// Reports a part of a test as skipped.
-#[track_caller]
-pub(crate) fn skipped(why: &str) {
-    // The test harness would hide the output of `eprintln!`, because the test passes.
-    let line = format!("SKIPPED: {}: {why}\n", Location::caller());
-    std::io::stderr().write_all(line.as_bytes()).expect("the standard error is open");
-}
-
 /// A compiled program. A machine sees it at `/opt/program`.
 pub(crate) struct Program(TempDir);
 
@@ -47,10 +38,9 @@ impl Program {
 
         let flags = flags.iter().filter(|flag| !flag.starts_with("-static") || *HAS_STATIC_LIBRARY);
 
-        let mut command = Command::new("cc");
-        command.args(["-O1", "-g", "-Wall", "-pthread", "-o"]).arg(program.path()).arg(source).args(flags);
-        let output = command.output().expect("`cc` is installed");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        let mut compiler = c_compiler();
+        compiler.args(["-O1", "-g", "-pthread", "-o"]).arg(program.path()).arg(source).args(flags);
+        assert_compiles(&mut compiler);
         program
     }
 
@@ -67,9 +57,7 @@ impl Program {
 
         // This fails if Go is too old for the module.
         go().args(["list", "-m"]).output().ok().filter(|output| output.status.success())?;
-        let output =
-            go().args(["build", "-o"]).arg(program.path()).arg("./native").output().expect("Go starts");
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        assert_compiles(go().args(["build", "-o"]).arg(program.path()).arg("./native"));
         Some(program)
     }
 

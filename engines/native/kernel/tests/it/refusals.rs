@@ -2,9 +2,11 @@
 
 use crate::programs::{Program, run};
 use std::collections::BTreeSet;
+use test_host::needs;
 
 #[test]
 fn each_refusal_has_the_error_of_linux_and_is_reported_by_its_name() {
+    needs!(native_engine);
     let log = run(Program::compile("refusals", &[]).setup(&[]), 1);
     let expected = [
         ("tuxcall", ": Function not implemented"),

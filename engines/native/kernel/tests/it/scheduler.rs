@@ -7,11 +7,13 @@ use seaworthy_program::DeathKind;
 use sim_core::Span;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
+use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("scheduler", &[]));
 
 #[test]
 fn a_seed_gives_the_same_run_twice_whether_the_program_is_static_or_dynamic() {
+    needs!(native_engine);
     for flags in [&["-static"][..], &["-static-pie"], &["-no-pie"], &[]] {
         let program = Program::compile("scheduler", flags);
         let logs = [1, 1, 2].map(|seed| run(program.setup(&["race", "chance"]), seed));
@@ -23,6 +25,7 @@ fn a_seed_gives_the_same_run_twice_whether_the_program_is_static_or_dynamic() {
 
 #[test]
 fn seeds_give_many_orders_of_threads() {
+    needs!(native_engine);
     let orders: BTreeSet<_> =
         (0..12).map(|seed| run(PROGRAM.setup(&["race"]), seed).output().to_vec()).collect();
     assert!(orders.len() >= 8, "{orders:?}");
@@ -30,6 +33,7 @@ fn seeds_give_many_orders_of_threads() {
 
 #[test]
 fn a_patched_cpuid_gives_the_same_run_as_a_trapped_one() {
+    needs!(native_engine);
     let logs = [true, false].map(|traps_cpuid| run(Setup { traps_cpuid, ..PROGRAM.setup(&["chance"]) }, 1));
     assert_eq!(logs[0].digest, logs[1].digest);
     assert_eq!(logs[1].output().last().unwrap(), "core 0, rdrand 0");
@@ -37,6 +41,7 @@ fn a_patched_cpuid_gives_the_same_run_as_a_trapped_one() {
 
 #[test]
 fn a_thread_that_spins_or_polls_the_clock_lets_time_pass_in_the_same_way_twice() {
+    needs!(native_engine);
     let logs = [3, 3].map(|seed| run(PROGRAM.setup(&["spin", "poll"]), seed));
     assert_eq!(logs[0].output(), logs[1].output());
     assert_eq!(logs[0].digest, logs[1].digest);
@@ -44,6 +49,7 @@ fn a_thread_that_spins_or_polls_the_clock_lets_time_pass_in_the_same_way_twice()
 
 #[test]
 fn a_loop_that_counts_in_memory_takes_no_time() {
+    needs!(native_engine);
     // The names have the same length, so the stacks are equal.
     let logs = ["count", "other"].map(|name| run(PROGRAM.setup(&[name, "chance"]), 1));
     let time = |log: &Log| log.output().iter().find(|line| line.starts_with("time")).unwrap().clone();
@@ -52,6 +58,7 @@ fn a_loop_that_counts_in_memory_takes_no_time() {
 
 #[test]
 fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
+    needs!(native_engine);
     let mut sim = start(vec![PROGRAM.setup(&["hang"])], 1);
     let death = finish(&mut sim).death.unwrap();
 
@@ -62,6 +69,7 @@ fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
 
 #[test]
 fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
+    needs!(native_engine);
     let program = Program::compile("scheduler", &[]);
     let mut original = start(vec![program.setup(&["catch", "sleep"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
@@ -76,6 +84,7 @@ fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
 
 #[test]
 fn a_frequent_call_gets_a_shortcut() {
+    needs!(native_engine);
     let program = Program::compile("scheduler", &[]);
     let mut sim = start(vec![program.setup(&["sleep", "many calls", "for ever"])], 1);
 
@@ -90,11 +99,13 @@ fn a_frequent_call_gets_a_shortcut() {
 
 #[test]
 fn the_return_from_a_signal_gets_no_shortcut() {
+    needs!(native_engine);
     assert_eq!(run(PROGRAM.setup(&["many signals"]), 1).output(), ["handled"]);
 }
 
 #[test]
 fn a_copy_of_a_running_machine_continues_like_the_original() {
+    needs!(native_engine);
     let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
     original.run_until(original.now().after(Span::from_secs(1)));
     let mut copy = original.clone();
@@ -108,6 +119,7 @@ fn a_copy_of_a_running_machine_continues_like_the_original() {
 
 #[test]
 fn each_end_of_a_program_has_its_kind_and_its_cause() {
+    needs!(native_engine);
     let cases = [
         ("fault", DeathKind::Fatal, "SIGSEGV"),
         ("abort", DeathKind::Panic, "SIGABRT"),
@@ -127,6 +139,7 @@ fn each_end_of_a_program_has_its_kind_and_its_cause() {
 
 #[test]
 fn sigterm_ends_a_program_that_does_not_catch_it() {
+    needs!(native_engine);
     let mut sim = start(vec![PROGRAM.setup(&["for ever"])], 1);
     sim.run_until(sim.now().after(Span::from_secs(1)));
     assert!(sim.request(FIRST, Request::Terminate));
@@ -135,6 +148,7 @@ fn sigterm_ends_a_program_that_does_not_catch_it() {
 
 #[test]
 fn a_refused_call_is_reported() {
+    needs!(native_engine);
     let log = run(PROGRAM.setup(&["refused"]), 1);
     assert!(log.output().is_empty());
     assert_eq!(Vec::from_iter(log.refused), ["io_uring_setup"]);

@@ -6,16 +6,19 @@ use crate::programs::{FIRST, Program, command, finish, run, start};
 use seaworthy_kernel::Setup;
 use sim_core::{CrashKeeps, CrashMode, Fault};
 use std::sync::LazyLock;
+use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("sharing", &[]));
 
 #[test]
 fn memory_is_shared_as_on_linux() {
+    needs!(native_engine);
     compare("sharing", 80);
 }
 
 #[test]
 fn a_copy_of_a_machine_has_its_own_shared_memory() {
+    needs!(native_engine);
     for path in ["/tmp/counter", "/dev/shm/counter"] {
         let mut original = start(vec![PROGRAM.setup(&["count", path])], 1);
         settle(&mut original);
@@ -32,6 +35,7 @@ fn a_copy_of_a_machine_has_its_own_shared_memory() {
 
 #[test]
 fn an_exchange_of_two_files_is_a_refused_call() {
+    needs!(native_engine);
     let log = run(PROGRAM.setup(&["exchange"]), 1);
     assert_eq!(log.output(), ["exchange: Invalid argument"]);
     assert!(log.refused.contains("renameat2(RENAME_EXCHANGE)"), "{:?}", log.refused);
@@ -39,6 +43,7 @@ fn an_exchange_of_two_files_is_a_refused_call() {
 
 #[test]
 fn the_memory_and_the_semaphores_of_system_v_work_as_on_linux() {
+    needs!(native_engine);
     compare("system_v", 40);
 }
 
@@ -61,12 +66,14 @@ fn after_faults(setup: Setup) -> [String; 3] {
 
 #[test]
 fn stores_to_memory_outlast_only_a_kill_and_make_no_write_durable() {
+    needs!(native_engine);
     let expected = ["vote 1, counter 1100", "vote 0, counter 0", "vote 0, counter 0"];
     assert_eq!(after_faults(PROGRAM.setup(&["busy"])), expected);
 }
 
 #[test]
 fn the_objects_of_system_v_outlast_only_a_kill() {
+    needs!(native_engine);
     let program = Program::compile("system_v", &[]);
     let new = "byte 0, attachments 1, value 0";
     assert_eq!(after_faults(program.setup(&["leave"])), ["byte 7, attachments 1, value 3", new, new]);
@@ -74,6 +81,7 @@ fn the_objects_of_system_v_outlast_only_a_kill() {
 
 #[test]
 fn a_full_disk_leaves_room_in_memory() {
+    needs!(native_engine);
     let script = "exec 2> /dev/null; echo a > /tmp/file || echo b > /dev/shm/file; cat /dev/shm/file";
     let mut sim = start(vec![command(&["/bin/sh", "-c", script])], 1);
     sim.inject(&Fault::LimitDisk { process: FIRST, bytes: Some(0) }).unwrap();

@@ -7,6 +7,7 @@ use seaworthy_program::coverage::FunctionCoverage;
 use seaworthy_program::{Frame, PlannedStall, RandomStalls, Site, Stall, StallKind, Stalls};
 use sim_core::{Ratio, Simulation, Span, VirtualTime};
 use std::sync::LazyLock;
+use test_host::needs;
 
 const SOURCE: &str = include_str!("../programs/stalls.c");
 const SPAN: Span = Span::from_millis(50);
@@ -78,6 +79,7 @@ fn wait(sim: &mut Simulation<Machine>, millis: u64) {
 
 #[test]
 fn a_fault_names_its_line_and_those_of_its_callers() {
+    needs!(native_engine);
     for program in [&*STATIC, &*DYNAMIC] {
         let callers = ["store", "fault", "main"].map(line);
         assert_eq!(last_stack(program, &["fault"]), callers);
@@ -88,6 +90,7 @@ fn a_fault_names_its_line_and_those_of_its_callers() {
 
 #[test]
 fn without_debug_information_a_stack_has_functions_and_a_stall_can_name_one() {
+    needs!(native_engine);
     let program = Program::compile("stalls", &["-static", "-g0"]);
     assert_eq!(last_stack(&program, &["handle", "fault"]), ["give_up", "fault", "main"]);
 
@@ -103,12 +106,14 @@ fn without_debug_information_a_stack_has_functions_and_a_stall_can_name_one() {
 
 #[test]
 fn a_stack_leads_through_functions_without_tables() {
+    needs!(native_engine);
     let program = Program::compile("stalls", &["-static", "-g0", "-fno-asynchronous-unwind-tables"]);
     assert_eq!(last_stack(&program, &["handle", "fault"]), ["give_up", "fault", "main"]);
 }
 
 #[test]
 fn a_stripped_program_has_sites_that_a_stall_can_name() {
+    needs!(native_engine);
     let program = Program::compile("stalls", &["-static", "-s"]);
     let before_write = |stall| PlannedStall { call: Some("write".into()), ..stall };
     let first = run_with(&program, &["tick"], plan([before_write(at(&[]))]));
@@ -121,6 +126,7 @@ fn a_stripped_program_has_sites_that_a_stall_can_name() {
 
 #[test]
 fn threads_say_where_they_wait() {
+    needs!(native_engine);
     for program in [&*STATIC, &*DYNAMIC] {
         let mut sim = start_with(program, &["deadlock"], Stalls::default());
         wait(&mut sim, 100);
@@ -132,6 +138,7 @@ fn threads_say_where_they_wait() {
 
 #[test]
 fn a_stall_at_a_line_exposes_a_lost_update_that_no_switch_at_calls_shows() {
+    needs!(native_engine);
     for seed in 0..20 {
         assert_eq!(run(STATIC.setup(&["race"]), seed).output(), ["counter 2"]);
     }
@@ -147,6 +154,7 @@ fn a_stall_at_a_line_exposes_a_lost_update_that_no_switch_at_calls_shows() {
 
 #[test]
 fn a_planned_stall_comes_before_or_after_the_call_that_it_names() {
+    needs!(native_engine);
     for (is_after, printed) in [(false, 1), (true, 2)] {
         let call = Some("write".into());
         let stall = PlannedStall { call, is_after: Some(is_after), nth: 2, ..at(&[&line("tick")]) };
@@ -162,6 +170,7 @@ fn a_planned_stall_comes_before_or_after_the_call_that_it_names() {
 
 #[test]
 fn a_breakpoint_on_an_emulated_instruction_causes_no_fault() {
+    needs!(native_engine);
     for instruction in ["rdtsc", "cpuid"] {
         let second = PlannedStall { nth: 2, ..at(&[&line(instruction)]) };
         let log = run_with(&STATIC, &["emulated", "emulated"], plan([second]));
@@ -172,6 +181,7 @@ fn a_breakpoint_on_an_emulated_instruction_causes_no_fault() {
 
 #[test]
 fn a_drag_comes_before_every_call_of_its_site() {
+    needs!(native_engine);
     let mut stalls = Stalls::default();
     stalls.add_drags(random(1, 100), vec![line("tick")]);
     let log = run_with(&STATIC, &["tick"], stalls);
@@ -182,6 +192,7 @@ fn a_drag_comes_before_every_call_of_its_site() {
 
 #[test]
 fn a_stall_ends_in_a_kill_unless_it_is_ended_first() {
+    needs!(native_engine);
     let stalled = || {
         let mut sim = start_with(&STATIC, &["tick"], plan([PlannedStall { kills: true, ..at(&["tick"]) }]));
         wait(&mut sim, 10);
@@ -201,6 +212,7 @@ fn a_stall_ends_in_a_kill_unless_it_is_ended_first() {
 
 #[test]
 fn random_stalls_give_the_same_run_twice() {
+    needs!(native_engine);
     let arguments = ["race", "spin", "tick", "child"];
     let logs = [1, 1, 2].map(|seed| run_with(&DYNAMIC, &arguments, randomly(seed, 60)));
     assert_eq!(logs[0].output(), logs[1].output());
@@ -214,6 +226,7 @@ fn random_stalls_give_the_same_run_twice() {
 
 #[test]
 fn random_stalls_replay_as_planned_ones() {
+    needs!(native_engine);
     let planned = |Stall { site, nth, span, .. }: &Stall| PlannedStall {
         call: Some(site.call.clone()),
         is_after: Some(site.is_after),
@@ -245,6 +258,7 @@ fn random_stalls_replay_as_planned_ones() {
 
 #[test]
 fn a_breakpoint_in_a_hot_loop_is_given_up_and_changes_nothing() {
+    needs!(native_engine);
     let arguments = ["count", "race"];
     let never = plan([at(&[&line("count"), "no_such_caller"])]);
     let logs = [Stalls::default(), never].map(|stalls| run_with(&STATIC, &arguments, stalls));
@@ -258,6 +272,7 @@ fn a_breakpoint_in_a_hot_loop_is_given_up_and_changes_nothing() {
 
 #[test]
 fn a_child_and_a_copy_keep_the_breakpoints_of_their_original() {
+    needs!(native_engine);
     let mut original = start_with(&DYNAMIC, &["sleep", "child", "race"], plan([at(&[&line("increment")])]));
     wait(&mut original, 500);
     let mut copy = original.clone();
@@ -272,6 +287,7 @@ fn a_child_and_a_copy_keep_the_breakpoints_of_their_original() {
 
 #[test]
 fn a_breakpoint_of_the_program_itself_is_a_signal() {
+    needs!(native_engine);
     assert_eq!(run_with(&STATIC, &["trap"], randomly(1, 100)).end(), "the program was ended by SIGTRAP");
 }
 
@@ -284,6 +300,7 @@ fn reached(coverage: &FunctionCoverage) -> String {
 
 #[test]
 fn counting_functions_changes_no_stall_and_no_stall_hides_a_function() {
+    needs!(native_engine);
     let arguments = ["child", "spin", "emulated", "fault"];
     let at_entries = plan(["race", "increment", "fault"].map(|function| at(&[function])));
     for (program, stalls) in [(&*STATIC, at_entries), (&*DYNAMIC, randomly(1, 100))] {
@@ -310,6 +327,7 @@ fn counting_functions_changes_no_stall_and_no_stall_hides_a_function() {
 
 #[test]
 fn the_copies_of_a_machine_count_functions_and_go_on_like_it() {
+    needs!(native_engine);
     let setup = DYNAMIC.setup(&["sleep", "race"]);
     let plain = run(setup.clone(), 1);
     let coverage = DYNAMIC.coverage();

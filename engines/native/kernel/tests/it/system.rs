@@ -3,6 +3,7 @@
 use crate::linux::compare;
 use crate::programs::{Program, command, run};
 use std::sync::LazyLock;
+use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("system", &[]));
 
@@ -19,11 +20,13 @@ fn misses(paths: &str) -> Vec<String> {
 
 #[test]
 fn system_files_and_controls_work_as_on_linux() {
+    needs!(native_engine);
     compare("system", 70);
 }
 
 #[test]
 fn refused_options_have_names_and_probes_are_silent() {
+    needs!(native_engine);
     assert_eq!(Vec::from_iter(run(PROGRAM.setup(&[]), 1).refused), [""; 0]);
 
     let log = run(PROGRAM.setup(&["refused"]), 1);
@@ -41,6 +44,7 @@ fn refused_options_have_names_and_probes_are_silent() {
 
 #[test]
 fn the_miss_of_a_path_that_linux_has_is_a_refused_call() {
+    needs!(native_engine);
     let paths = "/dev/ptmx /proc/locks /proc/net/arp /proc/sys/vm/page-cluster /sys/bus";
     assert_eq!(misses(paths).join(" "), paths);
     assert_eq!(misses("/proc/self/ns/pid /proc/thread-self/ns/net"), ["/proc/PID/ns"]);
@@ -50,6 +54,7 @@ fn the_miss_of_a_path_that_linux_has_is_a_refused_call() {
 
 #[test]
 fn the_miss_of_a_path_that_linux_may_lack_is_silent() {
+    needs!(native_engine);
     let paths = "/proc/99/stat /proc/01 /proc/self/fd/99 /proc/self/task/99 /proc/typo /dev/typo /dev/root \
         /dev/tty /sys/class/net/eth1 /sys/devices/system/cpu/cpu2 /sys/devices/system/node/node0 \
         /sys/fs/cgroup/cpu.max /sys/kernel/mm/transparent_hugepage/hpage_pmd_size /proc/sys/crypto \
@@ -60,6 +65,7 @@ fn the_miss_of_a_path_that_linux_may_lack_is_silent() {
 
 #[test]
 fn a_socket_of_ipv6_is_in_its_own_table() {
+    needs!(native_engine);
     // This is not compared with Linux, because many real machines lack IPv6.
     let log = run(PROGRAM.setup(&["ipv6"]), 1);
     assert_eq!(log.output(), [format!("{:032X}:1B58 {:032}:0000 0A", 1 << 24, 0), "none".into()]);
@@ -67,11 +73,13 @@ fn a_socket_of_ipv6_is_in_its_own_table() {
 
 #[test]
 fn the_mark_of_a_boot_adds_no_entry_to_the_root() {
+    needs!(native_engine);
     assert_eq!(run(command(&["/bin/sh", "-c", "echo /pro*"]), 1).output(), ["/proc"]);
 }
 
 #[test]
 fn every_system_file_can_be_read() {
+    needs!(native_engine);
     assert_eq!(
         refusals("find /sys /proc/1 /proc/[a-z]* -maxdepth 6 -type f -exec cat {} + > /dev/null"),
         [""; 0]

@@ -53,7 +53,7 @@ static void unsent_bytes_after_shutdown(void) {
     SHOW(fill(client));
     MUST(shutdown(client, SHUT_WR));
     SHOW(unsent(client) > 1);
-    drain(server);
+    drain((void *)(long)server);
     for (int round = 0; round < 10000 && unsent(client); round++) usleep(1000);
     SHOW(unsent(client));
 }

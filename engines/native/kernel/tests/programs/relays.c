@@ -96,7 +96,12 @@ static void processes(void) {
     SHOW(syscall(SYS_pidfd_open, 0, 0));
 
     struct clone_args arguments = {.flags = CLONE_PIDFD, .pidfd = (long)&fd, .exit_signal = SIGCHLD};
-    if (MUST(syscall(SYS_clone3, &arguments, sizeof arguments)) == 0) {
+    long clone = syscall(SYS_clone3, &arguments, sizeof arguments);
+    if (clone == -1 && (errno == ENOSYS || errno == EPERM)) {
+        dprintf(1, "clone3: \"skipped: this machine forbids the call, as Docker does by default\"\n");
+        return;
+    }
+    if (MUST(clone) == 0) {
         _exit(7);
     }
     SHOW(waitid(P_PIDFD, fd, &info, WEXITED) ?: info.si_status);

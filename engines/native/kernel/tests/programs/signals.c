@@ -247,6 +247,7 @@ static void note_thread(int number, siginfo_t *info, void *context) { handler_th
 static void *stand_by(void *unused) {
     bystanders_started++;
     for (;;) bystanders_woken += pause() == -1;
+    return NULL;
 }
 
 static void receivers(void) {

@@ -38,6 +38,7 @@ static void *add(void *amount) {
 
 static void *sleep_for_ever(void *unused) {
     for (;;) pause();
+    return NULL;
 }
 
 static void threads(void) {

@@ -2,6 +2,7 @@
 
 use super::{CODE, DATA, PAGE, READ_WRITE, SYSCALL, load, run, word};
 use crate::{Backing, Context, Process, Registers, SharedClock, Stop};
+use test_host::needs;
 
 const READ_EXECUTE: i32 = libc::PROT_READ | libc::PROT_EXEC;
 const SLOTS: u64 = 0x60_0000;
@@ -27,6 +28,7 @@ fn has_stopped_by_signal(process: &Process) -> bool {
 
 #[test]
 fn a_shortcut_stops_a_thread_with_the_same_registers_as_a_signal_also_in_a_copy() {
+    needs!(native_engine);
     // pcmpeqd xmm3, xmm3; jmp back to the start
     let after = b"\x66\x0f\x76\xdb\xeb\xf3";
     let [slow, fast] = [false, true].map(|has_shortcut| {
@@ -51,6 +53,7 @@ fn a_shortcut_stops_a_thread_with_the_same_registers_as_a_signal_also_in_a_copy(
 
 #[test]
 fn reads_faults_and_single_steps_show_the_original_code() {
+    needs!(native_engine);
     let (mut process, mut context) = around_call(&LOAD, &[], true);
     assert_eq!(word(&process, CODE + 1).to_le_bytes()[..4], LOAD[1..]);
 
@@ -70,6 +73,7 @@ fn reads_faults_and_single_steps_show_the_original_code() {
 
 #[test]
 fn a_thread_can_resume_between_the_instructions_of_a_shortcut() {
+    needs!(native_engine);
     // mov rsi, rcx; mov rdi, rbx
     let (mut process, mut context) = around_call(b"\x48\x89\xce\x48\x89\xdf", &[], true);
     context.registers = Registers { rip: CODE + 3, rcx: 1, rbx: 2, ..context.registers };
@@ -81,6 +85,7 @@ fn a_thread_can_resume_between_the_instructions_of_a_shortcut() {
 
 #[test]
 fn a_guest_that_overwrites_its_clock_cannot_change_the_time() {
+    needs!(native_engine);
     // mov [rax], rbx
     let (mut process, mut context) = load(&[&b"\x48\x89\x18"[..], &SYSCALL].concat());
     context.registers.rax = crate::control::ADDRESS + crate::control::offset::NOW as u64;
@@ -92,6 +97,7 @@ fn a_guest_that_overwrites_its_clock_cannot_change_the_time() {
 
 #[test]
 fn a_shortcut_gives_way_to_a_mapping_or_a_change_of_its_code() {
+    needs!(native_engine);
     let (mut process, mut context) = around_call(&LOAD, &[], true);
     process.map(SLOTS..SLOTS + PAGE, READ_WRITE, Backing::Zeros).unwrap();
     assert_eq!(run(&mut process, &mut context), Stop::Call);
@@ -105,6 +111,7 @@ fn a_shortcut_gives_way_to_a_mapping_or_a_change_of_its_code() {
 
 #[test]
 fn ticks_in_the_stub_or_in_a_slot_disturb_no_call() {
+    needs!(native_engine);
     // inc rbx; mov eax, 39; syscall; jmp back to the start
     let (mut process, mut context) = around_call(b"\x48\xff\xc3\xb8\x27\0\0\0", b"\xeb\xf4", true);
     let guest = process.child.id();
@@ -130,6 +137,7 @@ fn ticks_in_the_stub_or_in_a_slot_disturb_no_call() {
 
 #[test]
 fn windows_and_later_writes_show_the_memory_as_a_system_call_would() {
+    needs!(native_engine);
     // syscall; mov rdi, [rsp]; inc qword [rsp]; syscall
     let (mut process, mut context) = load(b"\x0f\x05\x48\x8b\x3c\x24\x48\xff\x04\x24\x0f\x05");
     let own = |process: &Process, address| {
@@ -157,6 +165,7 @@ fn windows_and_later_writes_show_the_memory_as_a_system_call_would() {
 
 #[test]
 fn a_jump_to_an_impossible_address_is_a_fault_of_the_guest() {
+    needs!(native_engine);
     let (mut process, mut context) = load(&SYSCALL);
     context.registers.rip = 1 << 62;
     assert!(matches!(run(&mut process, &mut context), Stop::Signal { number: libc::SIGSEGV, .. }));
@@ -167,6 +176,7 @@ fn a_jump_to_an_impossible_address_is_a_fault_of_the_guest() {
 
 #[test]
 fn the_owner_and_its_new_threads_can_execute_cpuid_between_turns() {
+    needs!(native_engine);
     #[allow(unused_unsafe, reason = "the function is unsafe in Rust 1.88")]
     // SAFETY: Each x86-64 processor has this instruction and its leaf 0.
     let maker = || unsafe { std::arch::x86_64::__cpuid(0).ebx };

@@ -8,6 +8,7 @@ use crate::{Backing, Context, GUEST_END, Process, Registers, SharedClock, Shared
 use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 use std::time::Duration;
+use test_host::needs;
 
 const CODE: u64 = 0x40_0000;
 const DATA: u64 = 0x50_0000;
@@ -45,6 +46,7 @@ fn word(process: &Process, address: u64) -> u64 {
 
 #[test]
 fn a_system_call_stops_the_thread_and_does_not_happen() {
+    needs!(native_engine);
     let (mut process, mut context) = load(&[SYSCALL, SYSCALL].concat());
     for (number, rip) in [(libc::SYS_exit_group, CODE + 2), (libc::SYS_futex, CODE + 4)] {
         context.registers.rax = number as u64;
@@ -56,6 +58,7 @@ fn a_system_call_stops_the_thread_and_does_not_happen() {
 
 #[test]
 fn each_thread_keeps_its_vector_registers_and_its_local_storage() {
+    needs!(native_engine);
     // movq xmm3, rbx; syscall; movq rdi, xmm3; mov rsi, fs:[0]; syscall
     let code = b"\x66\x48\x0f\x6e\xdb\x0f\x05\x66\x48\x0f\x7e\xdf\x64\x48\x8b\x34\x25\0\0\0\0\x0f\x05";
     let (mut process, context) = load(code);
@@ -74,6 +77,7 @@ fn each_thread_keeps_its_vector_registers_and_its_local_storage() {
 
 #[test]
 fn faults_single_steps_and_rdtsc_stop_the_thread() {
+    needs!(native_engine);
     // nop; mov rax, [rbx]; rdtsc
     let (mut process, mut context) = load(b"\x90\x48\x8b\x03\x0f\x31");
     context.registers.flags |= Registers::SINGLE_STEP;
@@ -92,6 +96,7 @@ fn faults_single_steps_and_rdtsc_stop_the_thread() {
 
 #[test]
 fn an_endless_loop_ticks() {
+    needs!(native_engine);
     let (mut process, mut context) = load(&ENDLESS_LOOP);
     assert_eq!(process.run(&mut context, &mut SharedClock::default()), Ok(Stop::Tick));
     assert_eq!(process.fork().unwrap().run(&mut context, &mut SharedClock::default()), Ok(Stop::Tick));
@@ -99,6 +104,7 @@ fn an_endless_loop_ticks() {
 
 #[test]
 fn a_copy_has_its_own_memory_and_outlives_the_original_and_its_thread() {
+    needs!(native_engine);
     // inc qword [rbx]; syscall
     let (mut copy, mut context) = std::thread::scope(|scope| {
         let make_copy = || {
@@ -117,6 +123,7 @@ fn a_copy_has_its_own_memory_and_outlives_the_original_and_its_thread() {
 
 #[test]
 fn shared_memory_shows_in_all_its_mappings_but_not_in_its_copy_or_its_successor() {
+    needs!(native_engine);
     let offset = SharedMemory::SIZE - PAGE;
     let mapped = |memory: &SharedMemory| {
         let mut process = Process::new().unwrap();
@@ -139,6 +146,7 @@ fn shared_memory_shows_in_all_its_mappings_but_not_in_its_copy_or_its_successor(
 #[test]
 #[should_panic(expected = "the range lies in the shared memory")]
 fn no_mapping_reaches_beyond_its_shared_memory() {
+    needs!(native_engine);
     let memory = &SharedMemory::new().unwrap();
     let backing = Backing::Memory { memory, offset: SharedMemory::SIZE - PAGE, is_shared: true };
     let _ = Process::new().unwrap().map(DATA..DATA + 2 * PAGE, READ_WRITE, backing);
@@ -146,6 +154,7 @@ fn no_mapping_reaches_beyond_its_shared_memory() {
 
 #[test]
 fn a_transfer_ends_at_the_first_page_that_the_guest_may_not_use() {
+    needs!(native_engine);
     let (mut process, _) = load(&[]);
     assert_eq!(process.read(DATA + PAGE - 3, &mut [0; 8]), 3);
     assert_eq!(process.read(GUEST_END, &mut [0; 8]), 0);
@@ -156,6 +165,7 @@ fn a_transfer_ends_at_the_first_page_that_the_guest_may_not_use() {
 
 #[test]
 fn the_shared_clock_answers_until_its_reads_are_used_up() {
+    needs!(native_engine);
     let (mut process, start) = load(clock_code().bytes);
     let exit = CODE + PAGE - 2;
     assert_eq!(process.write(exit, &SYSCALL), 2);
@@ -184,6 +194,7 @@ fn the_shared_clock_answers_until_its_reads_are_used_up() {
 
 #[test]
 fn not_even_the_stub_can_create_a_socket_or_write_a_file() {
+    needs!(native_engine);
     let path = std::env::temp_dir().join(format!("seaworthy-trap-{}", std::process::id()));
     let creates = (libc::O_WRONLY | libc::O_CREAT) as u64;
     let calls = [
@@ -204,6 +215,7 @@ fn not_even_the_stub_can_create_a_socket_or_write_a_file() {
 
 #[test]
 fn a_copy_that_cannot_map_its_control_area_ends() {
+    needs!(native_engine);
     let mut original = Process::new().unwrap();
     let area = ControlArea::new().unwrap();
     // Linux maps only from the start of a page.
@@ -229,6 +241,7 @@ fn own_an_endless_loop() {
 
 #[test]
 fn no_process_outlives_a_killed_owner() {
+    needs!(native_engine);
     if std::env::var_os(IS_OWNER).is_some() {
         return own_an_endless_loop();
     }

@@ -1,7 +1,8 @@
 //! `check-node` and `--previous`, with right and wrong tables.
 
 use super::{HTTPSTORE, httpstore};
-use crate::support::{Package, go, root, skips_until_night};
+use crate::support::{Package, go, root};
+use test_host::skips_until_night;
 
 /// Returns a project whose node `store` is the example with one node and these arguments.
 fn project(arguments: &str, more: &str) -> Package {

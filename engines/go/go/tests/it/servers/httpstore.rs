@@ -1,7 +1,8 @@
 //! The example and its injected bugs.
 
 use super::{httpstore, with_scenario};
-use crate::support::{bulk, go, root};
+use crate::support::{go, root};
+use test_host::bulk;
 
 /// Each bug, and what finds it.
 const BUGS: [(&str, &str); 8] = [

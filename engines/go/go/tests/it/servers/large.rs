@@ -1,6 +1,7 @@
 //! etcd and NATS, which take minutes to compile.
 
-use crate::support::{go, skips_until_night};
+use crate::support::go;
+use test_host::skips_until_night;
 
 const ETCD: &str = "examples/etcd-server";
 const NATS: &str = "examples/nats-server";

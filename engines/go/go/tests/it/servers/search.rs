@@ -1,9 +1,10 @@
 //! Campaigns, stalls and shrinking on a server.
 
 use super::{HTTPSTORE, httpstore, with_scenario};
-use crate::support::{CommandOutput, Package, program, skips_until_night};
+use crate::support::{CommandOutput, Package, program};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
+use test_host::skips_until_night;
 
 /// Only the kill at the end of a stall leaves the lock file behind.
 const KILLED_IN_A_STALL: &str = r#"{ "name": "killed", "nodes": 1, "mutation": "stale_lock_file",

@@ -4,6 +4,7 @@ use super::*;
 use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
+use test_host::lacks;
 
 fn path(below_crate: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(below_crate)
@@ -12,10 +13,7 @@ fn path(below_crate: &str) -> PathBuf {
 /// Returns the command for Python, or says that the test is skipped.
 #[track_caller]
 fn python() -> Option<Command> {
-    if !Command::new("python3").arg("--version").output().is_ok_and(|output| output.status.success()) {
-        // The test harness would hide the output of `eprintln!`, because the test passes.
-        let line = format!("SKIPPED: {}: there is no python3\n", std::panic::Location::caller());
-        std::io::stderr().write_all(line.as_bytes()).unwrap();
+    if lacks("python3") {
         return None;
     }
 
