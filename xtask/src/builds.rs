@@ -1,7 +1,8 @@
 //! The builds that tasks share. The first task that needs one makes it, and the others wait.
 //!
 //! All builds for this machine are in one target directory and have the same features, so Cargo compiles each
-//! of our crates once for a profile. The gate has only the profile `dev`.
+//! of our crates once for a profile. The README's commands have the profile `dev`, and the other tasks of
+//! the gate have the profile `gate`.
 
 use crate::artifacts::Artifacts;
 use crate::job::{Job, output, read, root};
@@ -64,11 +65,14 @@ pub(crate) fn side_target(directory: &str) -> PathBuf {
     target().join("tasks").join(directory)
 }
 
-/// Returns what Cargo knows about the published members of the workspace.
+/// Returns what Cargo knows about the workspace.
+pub(crate) fn metadata(job: &Job) -> Result<Value> {
+    Ok(serde_json::from_str(&output(&mut job.command("cargo", "metadata --no-deps --format-version 1"))?)?)
+}
+
+/// Returns the published members of the workspace.
 pub(crate) fn members(job: &Job) -> Result<Vec<Value>> {
-    let metadata = output(&mut job.command("cargo", "metadata --no-deps --format-version 1"))?;
-    let mut metadata: Value = serde_json::from_str(&metadata)?;
-    let mut members: Vec<Value> = serde_json::from_value(metadata["packages"].take())?;
+    let mut members: Vec<Value> = serde_json::from_value(metadata(job)?["packages"].take())?;
     members.retain(|member| member["publish"].is_null());
     Ok(members)
 }
@@ -99,10 +103,10 @@ pub(crate) fn build(job: &Job, arguments: &str) -> Result<Artifacts> {
     Ok(Artifacts::parse(&output(&mut job.command("cargo", &arguments))?))
 }
 
-/// Builds what the README's test command runs.
-pub(crate) fn tests(job: &Job) -> Result<&'static Artifacts> {
+/// Builds the programs of the slow tier.
+pub(crate) fn slow_tier(job: &Job) -> Result<&'static Artifacts> {
     static BUILD: Shared<Artifacts> = Shared::new();
-    BUILD.get(|| build(job, &format!("{} --no-run", readme_command("test")?)))
+    BUILD.get(|| build(job, "gate --tests --no-run"))
 }
 
 /// Builds the program with a profile.
@@ -110,25 +114,25 @@ fn program(job: &Job, profile: &str) -> Result<PathBuf> {
     build(job, &format!("build --profile {profile} --bin seaworthy"))?.program("seaworthy")
 }
 
-/// Returns the program of the README's commands.
-pub(crate) fn debug(job: &Job) -> Result<&'static PathBuf> {
+/// Returns the program of the profile `gate`.
+pub(crate) fn gate(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
-    BUILD.get(|| program(job, "dev"))
+    BUILD.get(|| program(job, "gate"))
 }
 
-/// Returns the program for the job's size, with the profile `dev`, `release` or `campaign`.
+/// Returns the program for the job's size, with the profile `gate`, `release` or `campaign`.
 pub(crate) fn sized(job: &Job) -> Result<&'static PathBuf> {
     static BUILD: Shared<PathBuf> = Shared::new();
     match job.size {
-        Size::Gate => debug(job),
+        Size::Gate => gate(job),
         Size::Night => BUILD.get(|| program(job, "release")),
         Size::Full => BUILD.get(|| program(job, "campaign")),
     }
 }
 
-/// Returns Cargo's options for packages outside the default members, at the job's size.
+/// Returns Cargo's options for some packages, at the job's size.
 pub(crate) fn selecting(job: &Job, packages: &[&str]) -> String {
-    let profile = job.size.pick(["dev", "release", "release"]);
+    let profile = job.size.pick(["gate", "release", "release"]);
     format!("--profile {profile} -p seaworthy-features -p {}", packages.join(" -p "))
 }
 
@@ -196,7 +200,7 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
 
     let toolchain = tools::wasm_toolchain(job)?;
     BUILD.get(|| {
-        let profile = job.size.pick(["playground-dev", "playground", "playground"]);
+        let profile = job.size.pick(["dev", "playground", "playground"]);
         let arguments = format!(
             "build --quiet --locked --profile {profile} --target {} -p seaworthy-module",
             tools::WASM
@@ -207,10 +211,11 @@ pub(crate) fn wasm_module(job: &Job) -> Result<&'static PathBuf> {
         };
         if job.size == Size::Gate {
             // No other build of the gate has the library without its default features.
-            command.env("RUSTFLAGS", "-Dwarnings");
+            command.env("RUSTFLAGS", "-Dwarnings -Cstrip=symbols");
         }
 
         job.run(command.env("CARGO_TARGET_DIR", side_target("wasm")))?;
-        Ok(side_target("wasm").join(tools::WASM).join(profile).join("seaworthy_module.wasm"))
+        let directory = if profile == "dev" { "debug" } else { profile };
+        Ok(side_target("wasm").join(tools::WASM).join(directory).join("seaworthy_module.wasm"))
     })
 }

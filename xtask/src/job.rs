@@ -9,6 +9,9 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use tempfile::TempDir;
 
+/// The start of a line of the log that the summary repeats.
+pub(crate) const NOTE: &str = "NOTE: ";
+
 /// Returns the root of the repository.
 pub(crate) fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("xtask is in the repository")
@@ -76,6 +79,11 @@ impl<'a> Job<'a> {
     /// Notes, for the summary, that this machine cannot run a part of the task.
     pub(crate) fn skip(&self, reason: &str) {
         self.say(format!("SKIPPED: {reason}"));
+    }
+
+    /// Adds a line to the summary.
+    pub(crate) fn note(&self, line: &str) {
+        self.say(format!("{NOTE}{line}"));
     }
 
     pub(crate) fn into_log(self) -> Vec<String> {

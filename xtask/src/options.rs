@@ -26,7 +26,7 @@ Options:
 /// How much a check does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Size {
-    /// For every change: minutes, with the debug build.
+    /// For every change: minutes, with the profile `gate`.
     Gate,
     /// For every night: more than two hours on two cores, with the release build.
     Night,

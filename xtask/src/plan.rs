@@ -1,4 +1,4 @@
-//! The table of tasks, and which of them `ci` and `nightly` run.
+//! The table of tasks, and which of them `check`, `ci` and `nightly` run.
 
 use crate::examples;
 use crate::job::Job;
@@ -6,12 +6,14 @@ use crate::options::{Options, Size};
 use crate::tasks::{
     book, campaign, dist, go, install, lints, native, one_build, package, pages, playground, scenarios,
 };
-use crate::tasks::{scorecard, search, slurm, tests};
+use crate::tasks::{changed, first_build, scorecard, search, slurm, systems, tests};
 use anyhow::{Context, Result};
 
 /// When a task runs.
 #[derive(Clone, Copy, PartialEq)]
 enum When {
+    /// Only in the check before a commit.
+    Commit,
     Gate,
     /// In the gate, and larger at night.
     Both,
@@ -56,7 +58,10 @@ impl Task {
 /// The tasks in the order in which they start. Those that need no build of the program come early, and run
 /// while it is built.
 static TASKS: &[Task] = &[
-    task("tests", When::Both, tests::run, "the README's test command")
+    task("tests", When::Both, tests::run, "the README's test command, and the slow tier")
+        .with(Priority::High)
+        .with_native_runs(),
+    task("changed", When::Commit, changed::run, "the tests of what differs from the last commit")
         .with(Priority::High)
         .with_native_runs(),
     task("format", When::Gate, lints::format, "rustfmt"),
@@ -77,7 +82,7 @@ static TASKS: &[Task] = &[
     task("noraft", When::Both, examples::noraft::check, "the example with the noraft crate"),
     task("small-raft", When::Both, examples::small_raft::check, "the example of docs/your-raft.md"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
-    task("one-build", When::Gate, one_build::run, "the README's commands and the gate share one build"),
+    task("one-build", When::Gate, one_build::run, "the README's three jobs work, and share one build"),
     task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere")
         .with_native_runs(),
     task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs")
@@ -105,6 +110,11 @@ static TASKS: &[Task] = &[
         lints::oldest_rust,
         "the default members compile with their `rust-version`",
     ),
+    task("cross", When::Night, systems::cross, "the code compiles for macOS, Windows, ARM and musl"),
+    task("arm", When::Night, systems::arm, "the committed digests hold on ARM, under qemu"),
+    task("wine", When::Night, systems::wine, "the committed digests hold on Windows, under Wine"),
+    task("minimal-root", When::Night, systems::minimal_root, "the quick tests pass in a minimal Debian 13")
+        .with(Priority::High),
     task("features", When::Night, lints::features, "clippy without the default features"),
     task("fuzz-targets", When::Night, lints::fuzz_targets, "tests/fuzz compiles"),
     task("peers", When::Night, lints::peers, "the tests and lints of benches/peers"),
@@ -114,11 +124,40 @@ static TASKS: &[Task] = &[
     task("dist", When::Night, dist::run, "write the release archive for this machine to target/dist"),
     task("slurm", When::Night, slurm::run, "docs/campaigns.md on a private Slurm").with(Priority::Alone),
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
+    task("first-build", When::Night, first_build::run, "the cost of the README's commands from cold")
+        .with(Priority::Alone),
     task("picture", When::ByName, pages::picture, "write docs/report.png, which the README shows"),
     task("playground", When::ByName, playground::run, "write playground.html"),
     task("scorecard", When::ByName, scorecard::run, "measure the scorecards of the manual again"),
     task("figures", When::ByName, examples::figures::run, "measure the results of the examples again"),
 ];
+
+/// The tasks of the check before a commit. Each runs if the path of a changed file begins or ends with one of
+/// its texts, or always if it has none.
+const BEFORE_COMMIT: &[(&str, &[&str])] = &[
+    ("changed", &[]),
+    ("format", &[]),
+    ("clippy", &[]),
+    ("scripts", &[".py", ".js", ".mjs"]),
+    ("book", &["docs/"]),
+    ("xtask", &["xtask/", ".ci/", "CONTRIBUTING.md"]),
+    ("go", &["engines/go/go/", "crates/wasm/", ".go"]),
+    ("pages", &["crates/view/src/page/", "crates/playground/", "tests/browser/"]),
+    (
+        "example-tests",
+        &["examples/noraft/", "examples/openraft/", "examples/raft-rs/", "examples/small-raft/"],
+    ),
+];
+
+/// Returns the tasks that must pass before these files are committed. An example has the task of its name.
+fn before_commit(files: &[String]) -> Vec<&'static Task> {
+    let is_changed = |text: &str| files.iter().any(|file| file.starts_with(text) || file.ends_with(text));
+    let is_due = |task: &&Task| match BEFORE_COMMIT.iter().find(|(name, _)| *name == task.name) {
+        Some((_, texts)) => texts.is_empty() || texts.iter().any(|text| is_changed(text)),
+        None => task.when == When::Both && is_changed(&format!("examples/{}/", task.name)),
+    };
+    TASKS.iter().filter(is_due).collect()
+}
 
 /// The tasks of one command. They have one size, so that they share their builds.
 pub(crate) struct Plan {
@@ -133,6 +172,7 @@ pub(crate) fn select(options: &Options) -> Result<Plan> {
     let mut tasks: Vec<&Task> = Vec::new();
     for name in &options.tasks {
         match name.as_str() {
+            "check" => tasks.extend(before_commit(&changed::files()?)),
             "ci" => tasks.extend(all(When::Gate)),
             "nightly" => tasks.extend(all(When::Night)),
             _ => {
@@ -152,10 +192,13 @@ pub(crate) fn select(options: &Options) -> Result<Plan> {
 /// Returns the list of tasks for the help.
 pub(crate) fn list() -> String {
     let mut text = String::from("Tasks:\n");
+    text +=
+        "  check                     before a commit: the format, the lints, and the tests of the changes\n";
     text += "  ci                        what every change needs\n";
     text += "  nightly                   the long checks that have not passed on this tree\n\n";
     for task in TASKS {
         let when = match task.when {
+            When::Commit => "check",
             When::Gate => "ci",
             When::Both => "both",
             When::Night => "nightly",
@@ -188,6 +231,15 @@ mod unit_tests {
         assert_eq!(plan(&["etcd", "search"]).unwrap().1, Size::Night);
         assert_eq!(plan(&["nightly", "--size", "full"]).unwrap().1, Size::Full);
         assert!(plan(&["test"]).is_err());
+    }
+
+    #[test]
+    fn the_check_before_a_commit_adds_the_tasks_of_the_changed_files() {
+        let tasks = |file: &str| Vec::from_iter(before_commit(&[file.into()]).iter().map(|task| task.name));
+        assert_eq!(tasks("crates/runner/src/run.rs"), ["changed", "format", "clippy"]);
+        assert_eq!(tasks("examples/python/raft.py")[3..], ["scripts", "python"]);
+        assert_eq!(tasks("examples/native/etcd/seaworthy.toml").len(), 3);
+        assert!(BEFORE_COMMIT.iter().all(|(name, _)| TASKS.iter().any(|task| task.name == *name)));
     }
 
     #[test]

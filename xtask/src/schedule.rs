@@ -1,7 +1,7 @@
 //! Runs tasks side by side, goes on after a failure, and prints the summary.
 
 use crate::builds;
-use crate::job::{Job, root};
+use crate::job::{Job, NOTE, root};
 use crate::options::{Options, Size};
 use crate::passes::{Pass, Passes};
 use crate::plan::{Plan, Priority, Task};
@@ -21,6 +21,8 @@ struct Outcome {
     result: Result<()>,
     /// The parts of the task that this machine cannot run.
     skipped: Vec<String>,
+    /// What the task has measured.
+    notes: Vec<String>,
     /// Whether this is the outcome of an earlier command.
     is_earlier: bool,
 }
@@ -68,7 +70,14 @@ fn run_or_recall(task: &Task, plan: &Plan, options: &Options, passes: &Passes) -
     if plan.resumes
         && let Some(Pass { seconds, skipped }) = passes.find(task.name)
     {
-        return Outcome { name: task.name, seconds, result: Ok(()), skipped, is_earlier: true };
+        return Outcome {
+            name: task.name,
+            seconds,
+            result: Ok(()),
+            skipped,
+            notes: Vec::new(),
+            is_earlier: true,
+        };
     }
 
     let outcome = run_one(task, plan, options);
@@ -105,7 +114,8 @@ fn run_one(task: &Task, plan: &Plan, options: &Options) -> Outcome {
     } else {
         print!("\n== {} ({seconds} s)\n{}\n{error}", task.name, log.join("\n"));
     }
-    Outcome { name: task.name, seconds, result, skipped: skipped(&log), is_earlier: false }
+    let notes = log.iter().filter_map(|line| line.strip_prefix(NOTE)).map(String::from).collect();
+    Outcome { name: task.name, seconds, result, skipped: skipped(&log), notes, is_earlier: false }
 }
 
 /// Returns the reasons that follow `SKIPPED: ` in the output of a task or its tests.
@@ -121,7 +131,7 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
     let mut missing = 0;
     let mut parts = 0;
 
-    for Outcome { name, seconds, result, skipped, is_earlier } in outcomes {
+    for Outcome { name, seconds, result, skipped, notes, is_earlier } in outcomes {
         let (word, count) = match result {
             Ok(()) => ("ok", &mut passed),
             Err(error) if error.is::<Missing>() => ("SKIPPED", &mut missing),
@@ -136,6 +146,9 @@ fn summary(outcomes: &[Outcome], allow_missing: bool) -> (String, bool) {
         };
         let line = format!("{word:<8}{name:<15}{seconds:>5} s  {}", why.lines().next().unwrap_or_default());
         text += &format!("{}\n", line.trim_end());
+        for note in notes {
+            text += &format!("          {note}\n");
+        }
         for reason in skipped {
             text += &format!("SKIPPED   a part: {reason}\n");
             parts += 1;
@@ -154,7 +167,14 @@ mod tests {
     use super::*;
 
     fn outcome(result: Result<()>) -> Outcome {
-        Outcome { name: "pages", seconds: 3, result, skipped: Vec::new(), is_earlier: false }
+        Outcome {
+            name: "pages",
+            seconds: 3,
+            result,
+            skipped: Vec::new(),
+            notes: Vec::new(),
+            is_earlier: false,
+        }
     }
 
     #[test]

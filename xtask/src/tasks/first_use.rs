@@ -39,31 +39,26 @@ fn property_test(job: &Job, package: &Path) -> Result<()> {
     // The same versions of other crates, so that they are compiled once.
     write(package.join("Cargo.lock"), read("Cargo.lock")?)?;
 
-    // A line of a shell, which not every system has: variables, and then a command of Cargo.
-    let cargo = |line: &str| {
-        let (variables, arguments) = line.split_once("cargo ").unwrap_or_default();
-        let mut command = job.command("cargo", arguments);
-        command.envs(variables.split_whitespace().filter_map(|variable| variable.split_once('=')));
-        without_optimisation(&mut command).current_dir(package).env("PWD", package);
-        command
+    let paste = |line: &str| {
+        let mut shell = if cfg!(windows) { job.command("pwsh", "-Command") } else { job.command("sh", "-c") };
+        without_optimisation(shell.arg(line)).current_dir(package).env("PWD", package);
+        shell
     };
-    output(&mut cargo("PROPTEST_CASES=20 cargo test"))?;
-    let found = failure(&mut cargo("BUG=vote_not_persisted cargo test"))?;
-    // The filter at the end of the line needs a shell. The task `package` runs it.
-    let (command, _) = replay_line(&found)?.split_once(" | ").context("the replay line has no filter")?;
-    let replayed = failure(&mut cargo(command))?;
+    output(paste("cargo test").env("PROPTEST_CASES", "20"))?;
+    let found = failure(paste("cargo test").env("BUG", "vote_not_persisted"))?;
+    let replayed = failure(&mut paste(replay_line(&found)?))?;
     same(replay_line(&found)?, replay_line(&replayed)?)
 }
 
 /// Runs a command that must report a violation, and returns its standard output.
-fn failure(command: &mut Command) -> Result<String> {
+pub(super) fn failure(command: &mut Command) -> Result<String> {
     let result = command.output()?;
     let [printed, errors] = [&result.stdout, &result.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     ensure!(!result.status.success() && printed.contains("FAIL "), "expected a failure:\n{printed}{errors}");
     Ok(printed.into_owned())
 }
 
-fn replay_line(printed: &str) -> Result<&str> {
+pub(super) fn replay_line(printed: &str) -> Result<&str> {
     let line = printed.lines().find_map(|line| line.strip_prefix("replay: "));
     line.with_context(|| format!("there is no replay line:\n{printed}"))
 }

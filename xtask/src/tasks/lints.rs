@@ -31,10 +31,8 @@ pub(super) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
 }
 
 pub(crate) fn clippy(job: &Job) -> Result<()> {
-    // Cargo locks its target directory, and more tasks wait for the build than for the lints.
-    builds::tests(job)?;
     tools::program(job, "protoc")?;
-    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --workspace"))?;
+    deny_warnings(job, job.command("cargo", "clippy --quiet --locked --profile gate --workspace"))?;
 
     // The store of the guide is one file without a package.
     let store = "--edition 2024 examples/tiny-store/store.rs";
@@ -51,8 +49,7 @@ pub(crate) fn features(job: &Job) -> Result<()> {
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {
-    builds::tests(job)?;
-    let mut command = job.command("cargo", "doc --quiet --locked --no-deps");
+    let mut command = job.command("cargo", "doc --quiet --locked --profile gate --no-deps");
     job.run(command.env("RUSTDOCFLAGS", "-D warnings")).map(drop)
 }
 

@@ -2,7 +2,9 @@
 
 pub(crate) mod book;
 pub(crate) mod campaign;
+pub(crate) mod changed;
 pub(crate) mod dist;
+pub(crate) mod first_build;
 mod first_use;
 pub(crate) mod go;
 pub(crate) mod install;
@@ -17,4 +19,5 @@ pub(crate) mod scenarios;
 pub(crate) mod scorecard;
 pub(crate) mod search;
 pub(crate) mod slurm;
+pub(crate) mod systems;
 pub(crate) mod tests;

@@ -13,14 +13,14 @@ pub(crate) fn many_seeds(job: &Job) -> Result<()> {
     Ok(())
 }
 
-/// The tests compare the debug build with the committed digests, so these hold for the optimised build too.
+/// The tests compare the gate's build with the committed digests, so these hold for the release too.
 pub(crate) fn determinism(job: &Job) -> Result<()> {
     let program = Program::new(job, builds::sized(job)?);
     let arguments = format!("run scenarios --seeds 0..{}", job.size.pick([1, 30, 100]));
     let optimised = program.repeats(&arguments)?;
-    let debug = Program::new(job, builds::debug(job)?).passes(&format!("{arguments} -v"))?;
-    same(&optimised.stdout, &debug.stdout).context("the debug build gives other digests")?;
-    job.say("the debug build gives the same digests");
+    let gate = Program::new(job, builds::gate(job)?).passes(&format!("{arguments} -v"))?;
+    same(&optimised.stdout, &gate.stdout).context("the gate's build gives other digests")?;
+    job.say("the gate's build gives the same digests");
     let runs = job.size.pick([100, 10_000, 100_000]);
     let campaign = program.repeats(&format!("fuzz --seed 2 --runs {runs} --format json"))?;
     campaign.check(campaign.code == Some(0), "the correct node fails")

@@ -8,7 +8,7 @@ use anyhow::{Result, ensure};
 use std::sync::Mutex;
 
 pub(crate) fn run(job: &Job) -> Result<()> {
-    let programs = [builds::sized(job)?, builds::debug(job)?].map(|path| Program::new(job, path));
+    let programs = [builds::sized(job)?, builds::gate(job)?].map(|path| Program::new(job, path));
     let listed = programs[0].passes("mutations")?;
     let bugs: Vec<&str> =
         listed.stdout.lines().filter_map(|line| Some(line.split_once(" breaks ")?.0.trim())).collect();

@@ -1,11 +1,18 @@
-//! The README's test command. It includes the digests of the example scenarios, and the programs and files of
-//! released versions. At night, it runs the bulk tests on the release build.
+//! The README's test command, and then the slow tier. At night, both tiers run on the release build, with
+//! the bulk tests at their full size.
 
 use crate::builds;
 use crate::job::Job;
 use crate::options::Size;
 use crate::tools;
 use anyhow::Result;
+use std::process::Command;
+
+/// The command of the slow tier, as CONTRIBUTING.md has it.
+const SLOW_TIER: &str = "gate --tests -- --ignored";
+
+/// The variable with which a test fails if it would skip the native engine, or if its C has a warning.
+pub(super) const STRICT: &str = "SEAWORTHY_STRICT_TESTS";
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     // Tests skip themselves without these.
@@ -14,16 +21,19 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     if cfg!(all(target_os = "linux", target_arch = "x86_64")) {
         tools::program(job, "gdb")?;
         tools::program(job, "tshark")?;
+    } else {
+        job.skip("the native engine needs Linux on x86-64");
     }
 
-    let mut command = job.command("cargo", &builds::readme_command("test")?);
     if job.size == Size::Gate {
-        // Other tasks wait for this build, but not for the tests.
-        builds::tests(job)?;
-    } else {
-        // A second run is long, so the first should show all failures.
-        command.args(["--release", "--no-fail-fast"]).env("SEAWORTHY_FULL_TESTS", "1");
+        job.run(&mut cargo(job, &builds::readme_command("test")?))?;
+        builds::slow_tier(job)?;
+        return job.run(&mut cargo(job, SLOW_TIER)).map(drop);
     }
+
+    // A second run is long, so the first should show all failures.
+    let mut command = cargo(job, "test --release --no-fail-fast -- --include-ignored");
+    command.env("SEAWORTHY_FULL_TESTS", "1");
     if job.size == Size::Full {
         command
             .env("SEAWORTHY_KILLS", "100")
@@ -31,4 +41,19 @@ pub(crate) fn run(job: &Job) -> Result<()> {
             .env("SEAWORTHY_EXPORTED_RUNS", "10000");
     }
     job.run(&mut command).map(drop)
+}
+
+fn cargo(job: &Job, arguments: &str) -> Command {
+    let mut command = job.command("cargo", arguments);
+    command.env(STRICT, "1");
+    command
+}
+
+#[cfg(test)]
+mod unit_tests {
+    #[test]
+    fn the_gate_runs_the_documented_command_of_the_slow_tier() {
+        let guide = crate::job::read("CONTRIBUTING.md").unwrap();
+        assert!(guide.contains(&format!("\ncargo {} ", super::SLOW_TIER)));
+    }
 }

@@ -61,7 +61,7 @@ pub(crate) fn apt_get(job: &Job, action: &str) -> Result<()> {
     output(&mut job.command(program, &arguments)).map(drop)
 }
 
-fn is_root(job: &Job) -> Result<bool> {
+pub(crate) fn is_root(job: &Job) -> Result<bool> {
     Ok(output(&mut job.command("id", "-u"))?.trim() == "0")
 }
 
