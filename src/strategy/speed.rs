@@ -12,7 +12,7 @@ const CASES_OF_LONG_SEARCH: u32 = 1_000;
 /// A run of a whole server takes about as long as this number of other cases.
 const CASES_PER_SERVER_RUN: u32 = 20;
 
-const ADVICE: &str = "this is a debug build of the simulator; add --release to make it many times faster";
+const ADVICE: &str = "this is a debug build of the simulator; `cargo test --release` is many times faster";
 
 thread_local! {
     /// The cases of the running test.

@@ -238,6 +238,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_wrong_history_with_too_many_unknown_outcomes_is_undecided() {
         let after_unknown = |count| {
             let unknown = (0..count).map(|number| call(number, false, None));

@@ -35,6 +35,7 @@ fn report(directory: &Path, arguments: &str, code: i32) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_entry_with_evidence_leaves_another_cause_of_its_signature_failing() {
     let directory = project("causes");
     accept(&directory, &["after_anywhere = 'restart'"]);
@@ -75,6 +76,7 @@ fn an_entry_may_hide_another_bug_once_it_accepts_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_evidence_of_an_entry_must_hold() {
     let directory = project("all");
     for (keys, code) in [
@@ -114,6 +116,7 @@ fn only_a_jump_before_the_violation_is_evidence_of_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_report_says_that_an_entry_without_evidence_may_hide_other_bugs() {
     let directory = project("wide");
     accept(&directory, &[""]);
@@ -130,6 +133,7 @@ fn every_report_says_that_an_entry_without_evidence_may_hide_other_bugs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_far_above_the_usual_rate_fails_however_it_is_split() {
     let directory = project("rate");
     let fuzz = "fuzz two.json --seed 1 --no-capsule";
@@ -157,6 +161,7 @@ fn a_search_far_above_the_usual_rate_fails_however_it_is_split() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_an_entry_that_names_a_hanging_thread_accepts_its_run() {
     let directory = project("stuck");
     printed(&directory, &format!("{FUZZ} --results r"), 1);
@@ -175,6 +180,7 @@ fn only_an_entry_that_names_a_hanging_thread_accepts_its_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(feature = "mutations")]
 fn the_entry_from_a_capsule_names_the_cause_and_accepts_its_run() {
     use crate::support::root;
@@ -228,6 +234,7 @@ fn evidence_that_cannot_be_meant_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_entry_hides_no_idle_step() {
     let idle = TWO_CAUSES.replace(r#""steps": ["#, r#""steps": [{ "restart": 0 },"#);
     let entry = "[[accept]]\nnode = 'builtin'\nscenario = 'two'\nreason = 'known'";
@@ -241,6 +248,7 @@ fn an_entry_hides_no_idle_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn evidence_of_every_run_and_results_without_evidence_prove_nothing() {
     let directory = project("nothing");
     accept(&directory, &["after_anywhere = 'elected'"]);

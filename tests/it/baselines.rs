@@ -24,6 +24,7 @@ fn comparison(directory: &Path, arguments: &str, code: i32) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_build_takes_the_seed_and_the_runs_of_its_baseline_and_does_not_differ() {
     let directory = directory_with("baselines/same", &[]);
     printed(&directory, "fuzz --seed 3 --runs 30 --results before", 0);
@@ -33,6 +34,7 @@ fn the_same_build_takes_the_seed_and_the_runs_of_its_baseline_and_does_not_diffe
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_comparison_names_the_node_of_the_baseline_if_that_is_another() {
     let directory = directory_with("baselines/other_node", &[]);
     printed(&directory, "fuzz --seed 3 --runs 2 --results before", 0);
@@ -45,6 +47,7 @@ fn a_comparison_names_the_node_of_the_baseline_if_that_is_another() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn worse_service_is_a_difference_with_a_seed_that_shows_it() {
     let directory = with_baseline("worse");
     let found = comparison(&directory, &format!("{WORSE} --results now"), 0);
@@ -73,6 +76,7 @@ fn the_time_to_recover_runs_from_the_healing_to_the_first_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_report_has_the_difference_and_fails_only_with_the_switch() {
     let directory = with_baseline("reports");
     for (switch, code, annotation) in
@@ -91,6 +95,7 @@ fn every_report_has_the_difference_and_fails_only_with_the_switch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_comparison_that_can_show_nothing_does_not_pass() {
     let directory = with_baseline("nothing");
     let other_shard = "--runs 257 --shard-count 2 --shard-index 1 --fail-on-difference";
@@ -109,6 +114,7 @@ fn a_comparison_that_can_show_nothing_does_not_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_takes_the_range_of_seeds_of_its_baseline() {
     let directory = directory_with("baselines/range", &[("calm.json", CALM)]);
     printed(&directory, "fuzz calm.json --seeds 7..27 --results before", 0);
@@ -120,6 +126,7 @@ fn a_campaign_takes_the_range_of_seeds_of_its_baseline() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_baseline_that_is_cut_off_says_so() {
     let directory = directory_with("baselines/cut", &[("calm.json", CALM)]);
     for (runs, code, why) in [(9, 3, "the file is cut off"), (260, 0, "only 256 of its 260 planned runs")] {

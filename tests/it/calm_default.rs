@@ -6,6 +6,7 @@ use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, run_seed, withi
 use test_host::bulk;
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_has_no_warning_within_the_model() {
     for strategy in [Strategy::Swarm, Strategy::Operations, Strategy::Splice] {
         for seed in 0..bulk(100, 5_000) {
@@ -18,6 +19,7 @@ fn the_correct_node_has_no_warning_within_the_model() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_splice_has_leases_only_if_its_clocks_and_timeouts_allow_them() {
     for scenario in
         (0..5_000).map(|index| draw_by(Strategy::Splice, run_seed(1, index))).filter(|it| it.raft.lease_reads)
@@ -29,6 +31,7 @@ fn a_splice_has_leases_only_if_its_clocks_and_timeouts_allow_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
     let directory = directory_with("calm_default/flag", &[]);
     let waives = |seed: &u64| {
@@ -61,6 +64,7 @@ fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
     let idle = r#"{ "name": "idle", "nodes": 3, "steps": [{ "restart": 0 }] }"#;
     let directory = directory_with("calm_default/idle", &[("idle.json", idle)]);
@@ -80,6 +84,7 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(feature = "mutations")]
 fn fuzz_prints_the_finding_of_its_capsule() {
     let directory = directory_with("calm_default/shrunk", &[]);

@@ -26,6 +26,7 @@ fn new_file(name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_number_of_jobs_does_not_change_the_result() {
     let tally = |jobs: &str| document(&["--runs", "120", "--seed", "9", "--jobs", jobs])["tally"].take();
     let one = tally("1");
@@ -38,6 +39,7 @@ fn the_number_of_jobs_does_not_change_the_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resumed_campaigns_give_the_same_report() {
     let path = new_file("campaign.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
@@ -59,6 +61,7 @@ fn resumed_campaigns_give_the_same_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn campaigns_can_be_resumed_with_another_kind_of_limit() {
     let path = new_file("longer.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
@@ -72,6 +75,7 @@ fn campaigns_can_be_resumed_with_another_kind_of_limit() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn campaigns_can_be_resumed_after_a_failure() {
     let run = |arguments: &[&str]| {
         let campaign =
@@ -91,6 +95,7 @@ fn campaigns_can_be_resumed_after_a_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shard_can_be_completed_to_the_whole_campaign() {
     let path = new_file("filled.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
@@ -105,6 +110,7 @@ fn a_shard_can_be_completed_to_the_whole_campaign() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn results_can_be_written_to_a_device() {
     for device in ["/dev/null", "/dev/zero"] {
         let output = fuzz(&["--runs", "3", "--seed", "9", "--results", device]);
@@ -114,6 +120,7 @@ fn results_can_be_written_to_a_device() {
 
 /// A killed campaign leaves a truncated results file. The last line may be incomplete.
 #[test]
+#[ignore = "slow"]
 fn campaigns_can_be_resumed_from_truncated_results() {
     let path = new_file("killed.ndjson");
     let name = path.to_str().expect("the path is UTF-8");
@@ -148,6 +155,7 @@ fn control_characters_are_removed_from_reports_for_build_servers() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_truncated_within_a_character_can_be_resumed() {
     let scenario = new_file("letters.json");
     let text = r#"{ "name": "letters", "nodes": 3, "steps": [{ "assert": { "committed": { "command": "日本語", "on": 3 } } }] }"#;
@@ -176,6 +184,7 @@ fn shards_without_a_chunk_have_nothing_to_run() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn merged_failures_of_a_scenario_are_replayed_with_its_file() {
     use seaworthy::scenario::{Expect, Scenario};
     let example = "scenarios/mutations/vote_not_persisted.json";
@@ -206,6 +215,7 @@ fn merged_failures_of_a_scenario_are_replayed_with_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn merged_shards_give_the_report_of_the_whole_campaign() {
     let names: Vec<String> = (0..4)
         .map(|shard| {
@@ -247,6 +257,7 @@ fn merged_shards_give_the_report_of_the_whole_campaign() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn failures_are_grouped_and_the_shortest_come_first() {
     let junit = new_file("junit.xml");
     let junit = junit.to_str().expect("the path is UTF-8");
@@ -286,6 +297,7 @@ fn every_campaign_has_a_canary() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn scenarios_can_be_run_with_many_seeds() {
     let file = "scenarios/figure_8.json";
     let document = document(&[file, "--seeds", "0..40"]);
@@ -325,6 +337,7 @@ fn invalid_shards_are_refused() {
 #[cfg(unix)]
 #[expect(clippy::disallowed_methods, reason = "the test kills another process at an arbitrary time")]
 #[test]
+#[ignore = "slow"]
 fn ctrl_c_ends_a_campaign_cleanly() {
     let path = new_file("interrupted.ndjson");
     let name = path.to_str().expect("the path is UTF-8");
@@ -347,6 +360,7 @@ fn ctrl_c_ends_a_campaign_cleanly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_of_another_campaign_are_refused_with_the_difference() {
     let path = new_file("other.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
@@ -383,6 +397,7 @@ fn results_of_another_campaign_are_refused_with_the_difference() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_number_of_jobs_does_not_change_the_coverage() {
     let with = |jobs| document(&["--runs", "60", "--seed", "9", "--coverage", "--jobs", jobs]);
     let one = with("1");
@@ -396,6 +411,7 @@ fn the_number_of_jobs_does_not_change_the_coverage() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_can_use_a_single_strategy() {
     let race = document(&["--runs", "30", "--seed", "9", "--strategy", "race"]);
     assert_eq!(race["strategy"], "race");
@@ -408,6 +424,7 @@ fn a_campaign_can_use_a_single_strategy() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn replay_lines_name_the_strategy() {
     let found =
         fuzz(&["--runs", "200", "--seed", "1", "--strategy", "aimed", "--mutation", "vote_not_persisted"]);

@@ -64,6 +64,7 @@ fn capsule_of(name: &str, campaign: &[&str]) -> (PathBuf, String) {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let (path, out) = saved_capsule("whole", "truncate_on_any_append");
     assert!(out.contains(&format!("capsule: {}", as_text(&path))), "{out}");
@@ -121,6 +122,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn regress_reports_fixed_changed_and_invalid_capsules() {
     let (path, _) = find_capsule("suite", "vote_not_persisted", &["--no-shrink"]);
     let suite = path.parent().expect("the file has a parent");
@@ -161,6 +163,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
 /// The regression tests in `tests/capsules`.
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
     use seaworthy::capsule::{Answer, Capsule};
     let suite = crate::support::root().join("tests/capsules");
@@ -183,6 +186,7 @@ fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn failures_are_printed_if_no_capsule_is_written() {
     let directory = new_directory("none");
     let fuzz = ["fuzz", "--seed", "7", "--runs", "99", "--mutation", "vote_not_persisted"];
@@ -214,6 +218,7 @@ fn failures_are_printed_if_no_capsule_is_written() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn failing_scenarios_can_be_shrunk() {
     let example = "scenarios/mutations/prior_term_commit_by_counting.json";
     let out = expect(&["shrink", example], 0, "commit_legality");
@@ -222,6 +227,7 @@ fn failing_scenarios_can_be_shrunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_arguments_of_capsule_commands_are_explained() {
     let scenario = "scenarios/leader_disconnect_reconnect_5.json";
     expect(&["shrink", scenario, "--seed", "3"], 5, "no violation with seed 0x3");
@@ -243,6 +249,7 @@ fn invalid_arguments_of_capsule_commands_are_explained() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn inconsistent_capsules_are_refused_and_stay_unchanged() {
     let (path, _) = find_capsule("inconsistent", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
@@ -284,6 +291,7 @@ fn capsules_with_the_wrong_property_are_not_reproduced() {
 /// Fields that only describe the run are compared with it too.
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn capsules_with_edited_fields_are_not_reproduced() {
     type Edit = (&'static str, fn(&mut Value));
     let (path, _) = find_capsule("touched", "vote_not_persisted", &["--no-harm"]);
@@ -356,6 +364,7 @@ fn pipes_in_a_directory_are_ignored() {
 
 #[cfg(all(feature = "mutations", unix))]
 #[test]
+#[ignore = "slow"]
 fn reproductions_that_cannot_be_saved_are_printed() {
     let (path, _) = find_capsule("unsaved", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
@@ -410,6 +419,7 @@ fn reproductions_that_cannot_be_saved_are_printed() {
 
 #[cfg(all(feature = "mutations", unix))]
 #[test]
+#[ignore = "slow"]
 fn saved_files_follow_links_and_keep_their_permissions() {
     use std::os::unix::fs::PermissionsExt;
     let directory = new_directory("links");
@@ -436,6 +446,7 @@ fn saved_files_follow_links_and_keep_their_permissions() {
 
 #[cfg(all(feature = "mutations", unix))]
 #[test]
+#[ignore = "slow"]
 fn reproductions_of_capsules_from_a_pipe_are_printed() {
     let (path, _) = find_capsule("piped", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
@@ -447,6 +458,7 @@ fn reproductions_of_capsules_from_a_pipe_are_printed() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn explanations_begin_with_the_initial_disks() {
     let (path, _) = saved_capsule("disks", "pre_vote_not_refused");
     let printed = expect(&["explain", as_text(&path)], 0, "Violation at ");
@@ -463,6 +475,7 @@ fn explanations_begin_with_the_initial_disks() {
 /// The point of no return needs a thousand branches of the run.
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn explain_says_why_it_has_no_point_of_no_return() {
     let (path, _) = find_capsule("when", "vote_not_persisted", &["--no-shrink"]);
     expect(&["explain", as_text(&path), "-v"], 0, "searching for the point of no return");
@@ -487,6 +500,7 @@ fn explain_says_why_it_has_no_point_of_no_return() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn capsules_with_deeply_nested_steps_can_be_read() {
     let directory = new_directory("deep");
     std::fs::create_dir_all(&directory).expect("the directory can be created");

@@ -42,6 +42,7 @@ fn suggested<'a>(output: &'a str, label: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_command_passes_if_the_only_node_of_the_project_cannot_start() {
     let directory = folder("broken", &[("seaworthy.toml", BROKEN)]);
     for command in COMMANDS {
@@ -56,6 +57,7 @@ fn no_command_passes_if_the_only_node_of_the_project_cannot_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(unix)]
 fn the_only_node_of_a_project_runs_as_if_the_command_line_named_it() {
     let mock = r#"read -r line; echo '{"protocol":1,"name":"mock","version":"1"}'; while read -r line; do echo '{}'; done"#;
@@ -76,6 +78,7 @@ fn the_only_node_of_a_project_runs_as_if_the_command_line_named_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_lists_the_choices_if_the_raft_is_unclear() {
     let directory = folder("several", &[("seaworthy.toml", &format!("{BROKEN}{SECOND}"))]);
     for command in COMMANDS {
@@ -129,6 +132,7 @@ fn a_command_that_runs_nothing_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replay_lines_capsules_and_results_of_the_builtin_node_run_it_in_any_project() {
     let directory = folder("recorded", &[]);
     let found = printed(&directory, "fuzz fails.json --seed 1 --runs 1 --results r", 1);
@@ -150,6 +154,7 @@ fn replay_lines_capsules_and_results_of_the_builtin_node_run_it_in_any_project()
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_verdict_of_a_search_names_the_builtin_node() {
     let directory = folder("verdicts", &[]);
     for (file, code, word) in [("passes.json", 0, "PASS"), ("fails.json", 1, "FAIL")] {

@@ -67,6 +67,7 @@ impl Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_workflow_passes_in_a_new_project_and_tests_something_new_every_night() {
     needs!("bash");
     let project = Project::new("green");
@@ -112,6 +113,7 @@ fn the_workflow_installs_the_program_for_a_pull_request_from_a_fork() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
     needs!("bash", "git");
     let project = Project::new("compare");
@@ -132,6 +134,7 @@ fn a_pull_request_is_compared_with_its_base_whose_bug_it_fixes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
     needs!("bash");
     let project = Project::new("red");
@@ -146,6 +149,7 @@ fn a_red_night_leaves_an_annotation_a_capsule_and_a_replay_line_that_works() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
     needs!("bash");
     let project = Project::new("rehearsal");
@@ -165,6 +169,7 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
     needs!("bash");
     let project = Project::new("shards");

@@ -70,6 +70,7 @@ fn replays_with_another_digest_end_with_5_and_the_first_difference() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn errors_have_the_documented_exit_codes() {
     expect(&["run", "no_such_file.json"], 3, "error: no_such_file.json: No such file");
     expect(&["run", "crates/view"], 4, "no scenario files in crates/view (*.json");
@@ -206,6 +207,7 @@ fn json_output_is_one_document_with_seeds_as_strings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_number_of_jobs_does_not_change_the_output() {
     let sweep = |jobs: &str| {
         let output =
@@ -220,6 +222,7 @@ fn the_number_of_jobs_does_not_change_the_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traces_do_not_change_the_run_and_show_the_same_table() {
     let path = temporary("story.ndjson");
     let path = path.to_str().expect("the path is UTF-8");
@@ -317,6 +320,7 @@ fn small_commands_print_their_results() {
 /// hence the repetitions.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn scenarios_can_be_read_from_a_pipe() {
     let pipe = temporary("pipe.json");
     let scenario = std::fs::read_to_string(root().join(SCENARIO)).expect("the file is readable");

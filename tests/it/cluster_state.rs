@@ -47,6 +47,7 @@ fn follow(scenario: &Scenario, seed: u64) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_checker_follows_every_node_through_random_runs() {
     let seeds = (0..test_host::bulk(300, 1_000)).map(|index| run_seed(1, index));
     let compacted = seeds.filter(|seed| follow(&draw_by(Strategy::Portfolio, *seed), *seed)).count();

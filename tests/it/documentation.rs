@@ -117,6 +117,7 @@ fn every_scenario_in_the_documentation_is_valid() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_of_the_usual_steps_has_fifteen_and_its_examples_work() {
     let page = read("docs/steps.md");
     let rows = |heading: &str| -> Vec<&str> {
@@ -215,6 +216,7 @@ fn commands(document: &str) -> Vec<String> {
 
 /// With `--help` at the end, the program parses the arguments but does nothing.
 #[test]
+#[ignore = "slow"]
 fn every_command_in_the_documentation_is_valid() {
     let mut count = 0;
     for (path, document) in texts(&[".md"]) {

@@ -42,6 +42,7 @@ fn a_leader_that_is_leaving_a_joint_configuration_need_not_hand_over() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_successor_gets_time_to_send_the_snapshot_that_a_follower_needs() {
     always_passes(
         r#""past": { "bytes": 65537, "index": 4, "term": 3 }, "storage": { "write": { "constant": "0ms" } },

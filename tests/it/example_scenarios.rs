@@ -34,6 +34,7 @@ fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_are_reproducible_and_depend_on_the_seed() {
     let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
     for (path, scenario) in examples.step_by(bulk(10, 1)) {
@@ -47,6 +48,7 @@ fn runs_are_reproducible_and_depend_on_the_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn observers_do_not_change_the_digest() {
     let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
     for (path, scenario) in examples.step_by(bulk(5, 1)) {

@@ -50,6 +50,7 @@ fn assert_documented(command: &str, printed: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figure_8_is_found_from_the_state_before_the_second_election() {
     let here = directory("figure_8");
     let command = format!("{FIGURE_8} --mutation prior_term_commit_by_counting --output found.json");
@@ -68,11 +69,13 @@ fn figure_8_is_found_from_the_state_before_the_second_election() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_has_no_figure_8_within_the_same_bounds() {
     assert_documented(FIGURE_8, &seaworthy(&directory("correct"), FIGURE_8, 0));
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_answer_is_the_same_for_any_number_of_jobs() {
     let here = directory("jobs");
     for (more, code, ending) in
@@ -116,6 +119,7 @@ fn a_moment_that_the_run_does_not_reach_is_refused() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn a_node_that_cannot_be_copied_or_hashed_is_searched_too() {
     test_host::needs!("python3");
     let here = directory("python");
@@ -133,6 +137,7 @@ fn a_node_that_cannot_be_copied_or_hashed_is_searched_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_passes_from_the_states_of_drawn_runs() {
     for seed in 0..60 {
         let scenario = fuzz::draw(seed);

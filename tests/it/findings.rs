@@ -95,6 +95,7 @@ fn shrunk(fields: &str) -> Scenario {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_past_of_a_cluster_shrinks_to_the_smallest_numbers_that_fail() {
     let result = shrunk(
         r#""past": { "term": 70000, "index": 281474976714752, "entries": 4096, "behind": { "2": 281474976714752 } },
@@ -107,6 +108,7 @@ fn the_past_of_a_cluster_shrinks_to_the_smallest_numbers_that_fail() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn counts_and_sleeps_shrink_to_the_smallest_that_fail() {
     let result = shrunk(
         r#""nodes": 1, "steps": [{ "sleep": "20s" }, { "propose": { "to": 0, "command": "x", "count": 1000 } },

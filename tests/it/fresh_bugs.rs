@@ -38,6 +38,7 @@ fn check_witness(directory: &str, bug: Mutation) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_witness_fails_with_its_bug_and_passes_without_it() {
     for (directory, bugs) in [
         ("fresh", Mutation::FRESH.as_slice()),

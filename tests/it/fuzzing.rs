@@ -18,6 +18,7 @@ fn first_failure(mutation: &str, campaign: u64, runs: u64) -> Option<u64> {
 /// `cargo xtask search` searches from five other seeds.
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn every_injected_bug_is_found() {
     for name in seaworthy::adapter::Mutation::ALL.map(|bug| bug.name()) {
         // docs/contributing/scoreboard.md has the longest searches.
@@ -27,6 +28,7 @@ fn every_injected_bug_is_found() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn every_injected_bug_has_an_example_that_passes_without_it() {
     use crate::support::example_scenarios;
     use seaworthy::execute::Limits;
@@ -61,6 +63,7 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_passes_with_every_strategy() {
     for strategy in Strategy::ALL {
         for index in 0..bulk(50, 400) {

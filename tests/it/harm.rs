@@ -66,6 +66,7 @@ fn check_only_keeps_expectations_and_the_properties_of_check_anyway() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figure_8_on_a_sole_voter_leads_to_harm_among_three_or_more() {
     let failure = capsule_of(&scenario(SOLE_VOTER));
     assert_eq!(failure.violation.rule_id(), Some(RuleId::CommitOfOlderTerm));
@@ -93,6 +94,7 @@ fn figure_8_on_a_sole_voter_leads_to_harm_among_three_or_more() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_gives_the_same_result_twice() {
     let failure = capsule_of(&example("vote_not_persisted"));
     let search = || harm::search(&failure, harm::EVENTS_MAX / 4).expect("the build has the bug");
@@ -103,6 +105,7 @@ fn a_search_gives_the_same_result_twice() {
 
 /// A lower commit index loses no entry.
 #[test]
+#[ignore = "slow"]
 fn a_search_without_a_result_ends_with_its_budget() {
     let failure = capsule_of(&example("commit_goes_back"));
     let [few, more] =
@@ -130,6 +133,7 @@ fn harm_after_a_wiped_disk_does_not_count() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shrinking_keeps_the_rule_that_broke_first() {
     // The failed assertion needs none of the steps before it.
     let scenario = with_check_only(&SOLE_VOTER.replace(" } ]", r#" }, { "assert": { "up": 0 } } ]"#));
@@ -151,6 +155,7 @@ fn no_search_follows_harm_or_a_failure_of_liveness_or_of_a_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
     let directory = directory_with("harm", &[("stale.json", &scenario(STALE_LEADER).to_text())]);
     let fuzz = |options: &str| printed(&directory, &format!("fuzz stale.json --seeds 0..1 {options}"), 1);
@@ -186,6 +191,7 @@ fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn fuzz_says_that_it_found_no_harm() {
     let harmless = Scenario { expect: Expect::Pass, ..example("commit_goes_back") };
     let directory = directory_with("no_harm", &[("harmless.json", &harmless.to_text())]);

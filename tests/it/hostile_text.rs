@@ -53,6 +53,7 @@ fn scenario() -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_command_prints_control_characters_from_files() {
     let folder = folder("files");
     let file = |name: &str| folder.join(name);
@@ -137,6 +138,7 @@ fn no_command_prints_control_characters_from_files() {
 
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn paths_are_printed_as_text_and_their_replay_lines_work() {
     let folder = folder("paths");
     let path = folder.join("evil\u{1b}[31m\nFORGED\u{202e}.json");

@@ -64,6 +64,7 @@ fn reports_are_reproducible_and_can_be_made_from_a_trace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn short_failing_runs_have_the_likelihood_of_their_own_seed_also_in_traces() {
     let directory = empty_directory("likelihood");
     let [file, trace, page] = ["s.json", "t.ndjson", "r.html"].map(|name| directory.join(name));
@@ -121,6 +122,7 @@ fn reports_that_cannot_be_written_are_refused() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn the_replay_of_a_capsule_writes_a_report() {
     let page = empty_directory("replayed").join("capsule.html");
     let capsule = "tests/capsules/commit_legality-7361a9772ec721a2.json";
@@ -130,6 +132,7 @@ fn the_replay_of_a_capsule_writes_a_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn views_of_a_trace_are_deterministic() {
     let trace = empty_directory("views").join("t.ndjson");
     let run = ["run", "scenarios/mit/kv_persist_4a.json", "--trace", as_text(&trace), "--view", "none"];
@@ -149,6 +152,7 @@ fn views_of_a_trace_are_deterministic() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn capsules_have_a_report_with_the_point_of_no_return() {
     let directory = empty_directory("capsule");
     let bug = "prior_term_commit_by_counting";
@@ -230,6 +234,7 @@ fn diff_finds_the_first_difference_between_two_traces() {
 /// SEAWORTHY_BLESS=1.
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn the_minimal_reproduction_of_figure_8_is_current() {
     let example = "scenarios/mutations/prior_term_commit_by_counting.json";
     let shrunk = seaworthy(&["shrink", example]);

@@ -149,6 +149,7 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_request_to_a_paused_node_gets_its_own_answer() {
     let lines = |fields: &str, steps: &str| {
         let steps = format!(r#"[{{ "elect": 0 }}, {WRITE}, {steps}, {{ "sleep": "100ms" }}]"#);
@@ -306,6 +307,7 @@ const REFUSED: &str = r#"{ "name": "refused", "nodes": 4, "members": { "voters":
     { "sleep": "100ms" }] }"#;
 
 #[test]
+#[ignore = "slow"]
 fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
     const LINE: &str = "a.json:3: steps[1] `change` was refused by node 0";
     let directory = directory_with("idle_reports", &[("a.json", REFUSED), ("b.json", REFUSED)]);

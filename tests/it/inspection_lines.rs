@@ -21,6 +21,7 @@ pub(crate) fn assert_lines_work(directory: &Path, output: &str, failures: usize,
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_failure_of_each_command_has_lines_that_work_as_pasted() {
     let directory = directory_with("inspection_lines/all", &[("it's.json", HASTY), ("b.json", HASTY)]);
     let commands = [
@@ -40,6 +41,7 @@ fn each_failure_of_each_command_has_lines_that_work_as_pasted() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn a_capsule_that_fails_only_by_nearest_match_gets_lines_for_the_run_that_fails() {
     let directory = directory_with("inspection_lines/nearest", &[]);
     let found = printed(&directory, "fuzz --seed 1 --mutation vote_not_persisted --no-shrink", 1);

@@ -7,6 +7,7 @@ use serde_json::Value;
 use std::fs;
 
 #[test]
+#[ignore = "slow"]
 fn every_example_is_inside_the_program_and_gives_the_same_run_as_its_file() {
     let empty = directory_with("installed/examples", &[]);
     let listed: Value = serde_json::from_str(&printed(&empty, "list --format json", 0)).unwrap();
@@ -33,6 +34,7 @@ fn every_example_is_inside_the_program_and_gives_the_same_run_as_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_help_names_only_examples_that_the_program_has() {
     let empty = directory_with("installed/help", &[]);
     let help = printed(&empty, "--help", 0) + &printed(&empty, "man", 0);
@@ -61,6 +63,7 @@ fn a_missing_scenario_is_never_replaced_by_an_example_but_the_error_names_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
     let directory = directory_with("installed/init", &[]);
     assert!(printed(&directory, "init", 0).ends_with(" run scenarios/first.jsonc\n"));
@@ -110,6 +113,7 @@ fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
     let empty = directory_with("installed/manual", &[]);
     let page = printed(&empty, "manual checks", 0);

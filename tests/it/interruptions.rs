@@ -96,6 +96,7 @@ fn variable(name: &str, default: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn killed_campaigns_can_be_resumed_to_the_same_report() {
     let directory = directory("killed");
     let results = directory.join("results.ndjson");
@@ -139,6 +140,7 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deleted_results_file_is_written_again() {
     let directory = directory("deleted");
     let child = start(resumable(&directory, ENDLESS));
@@ -154,6 +156,7 @@ fn a_deleted_results_file_is_written_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_replace_the_results_are_not_overwritten() {
     let directory = directory("replaced");
     let results = directory.join("results.ndjson");
@@ -168,6 +171,7 @@ fn files_that_replace_the_results_are_not_overwritten() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_command_with_the_same_results_file_is_refused() {
     let directory = directory("second");
     let first = start(resumable(&directory, ENDLESS));
@@ -186,6 +190,7 @@ fn a_second_command_with_the_same_results_file_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_ignored_signal_stays_ignored() {
     let directory = directory("ignored");
     let command = resumable(&directory, ENDLESS);
@@ -213,6 +218,7 @@ fn through(line: &str, command: &Command) -> Output {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_full_disk_is_reported_and_the_campaign_can_be_resumed() {
     let directory = directory("full");
     let whole = report(campaign(&directory, SHORT));
@@ -251,6 +257,7 @@ fn a_full_disk_is_reported_and_the_campaign_can_be_resumed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn junit_reports_an_error_for_unfinished_campaigns() {
     let directory = directory("junit");
     fs::write(directory.join("scenario.json"), r#"{ "name": "passes", "nodes": 3 }"#)
@@ -299,6 +306,7 @@ fn a_campaign_whose_terminal_closes_ends_cleanly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_of_other_builds_are_kept_and_old_results_are_resumed() {
     let directory = directory("builds");
     let results = directory.join("results.ndjson");

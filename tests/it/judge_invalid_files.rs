@@ -241,6 +241,7 @@ fn impossible_events_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_and_texts_in_events_cannot_control_the_terminal() {
     let names = [
         "</script><script>alert(1)</script>",

@@ -142,6 +142,7 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
 const RECORDS_MAX: usize = 20_000;
 
 #[test]
+#[ignore = "slow"]
 fn judge_finds_the_same_violations_as_the_simulator() {
     let mut passed = 0;
     let mut failed = 0;

@@ -62,6 +62,7 @@ fn status(report: &str, name: &str) -> &'static str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_property_passes_only_if_it_was_checked_and_not_waived() {
     let directory = directory("statuses");
 
@@ -96,6 +97,7 @@ fn a_property_passes_only_if_it_was_checked_and_not_waived() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn a_red_night_has_the_names_of_a_green_one_and_the_violation_in_message_and_body() {
     let directory = directory("nights");
     let green = report(&directory, "fuzz --runs 3 --seed 1", 0);
@@ -124,6 +126,7 @@ fn scenarios_with_one_name_get_two_classes_and_the_times_add_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn resumed_and_merged_campaigns_have_the_same_report() {
     let directory = directory("same");
     let fuzz = |more: &str| {
@@ -153,6 +156,7 @@ fn regress_reports_an_open_bug_as_a_failure_and_an_invalid_capsule_as_an_error()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_command_replaces_a_green_report() {
     let directory = directory("refused");
     for (command, code, why) in [

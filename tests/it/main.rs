@@ -16,6 +16,8 @@ mod cluster_state;
 mod debugger;
 mod documentation;
 mod drills;
+#[cfg(feature = "mutations")]
+mod every_command;
 mod example_scenarios;
 #[cfg(feature = "mutations")]
 mod explaining;

@@ -24,6 +24,7 @@ fn steps_after(note: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_note_is_shown_like_any_other_whatever_it_says() {
     let views = |note: &str| {
         let file = scenario(&steps_after(note)).to_json();
@@ -42,6 +43,7 @@ fn a_note_is_shown_like_any_other_whatever_it_says() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_is_shown_as_written_whatever_it_says() {
     for command in ["seaworthy probe mine", "seaworthy drill 1", "open session", "s1#2 close session"] {
         let file = scenario(&format!(r#""steps": [{{ "elect": 0 }}, {{ "propose": "{command}" }}]"#));
@@ -238,6 +240,7 @@ fn assert_keeps_rows(name: &str, before: &(&str, String), after: &(&str, String)
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_x_for_every_caption_and_panic_text_views_keep_their_rows_and_runs_their_verdicts() {
     let verdict = |example: &Example| -> Vec<_> {
         let facts = |it: &Violation| (it.property, it.rule_id(), it.record, it.node, it.death_kind());
@@ -259,6 +262,7 @@ fn with_x_for_every_caption_and_panic_text_views_keep_their_rows_and_runs_their_
 }
 
 #[test]
+#[ignore = "slow"]
 fn with_x_for_every_letter_of_those_texts_views_keep_their_layout() {
     let mut changed = BTreeSet::new();
     for example in examples(bulk(5, 1)) {

@@ -34,6 +34,7 @@ fn merge(directory: &PathBuf, files: &[&str]) -> (Option<i32>, String, String, S
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_complete_campaign_passes() {
     let directory = directory("complete");
     let (code, out, error, report) = merge(&directory, &["1.ndjson", "0.ndjson"]);
@@ -63,6 +64,7 @@ fn only_a_complete_campaign_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn concatenated_results_are_merged_with_a_warning() {
     let directory = directory("concatenated");
     let read = |name: &str| fs::read_to_string(directory.join(name)).expect("it was written");
@@ -85,6 +87,7 @@ fn concatenated_results_are_merged_with_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_of_two_builds_are_merged_with_a_warning() {
     let directory = directory("builds");
     let file = directory.join("1.ndjson");

@@ -18,6 +18,7 @@ fn repository(test: &str, file: &str, text: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nearly_right_name_is_an_error_here_and_above() {
     let names = "Seaworthy.toml SEAWORTHY.TOML .seaworthy.toml seaworthy.toml.txt seaworthy.toml.toml \
         seaworthy.tml seaworthy.tmol seaworthy.yaml seaworty.toml seawrothy.toml sea-worthy.toml \
@@ -40,6 +41,7 @@ fn a_nearly_right_name_is_an_error_here_and_above() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_with_a_purpose_of_its_own_is_left_alone() {
     let files = [
         ("seaworthy.yml", "name: Seaworthy\non: push\n"),

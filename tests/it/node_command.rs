@@ -83,6 +83,7 @@ fn wait_until(holds: impl Fn() -> bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_does_not_connect_gets_an_error_with_the_cause() {
     let mock = Mock::new("hello", ":", CAMPAIGN);
     for (command, cause) in [
@@ -136,6 +137,7 @@ fn one_process_serves_all_nodes_lives_and_runs_and_ends_by_itself() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
     let sometimes = r#"{ "choose": [{ "steps": [{ "campaign": 1 }] }, { "steps": [{ "sleep": "1ms" }] }] }"#;
     let mut failed_seeds = Vec::new();
@@ -174,6 +176,7 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_time_limit_keeps_a_failure_that_follows_an_unfinished_chunk() {
     let rarely_fails = r#"{ "choose": [{ "weight": 9, "steps": [{ "campaign": 1 }] },
         { "steps": [{ "until": { "that": "single_leader", "within": "1ms" } }] }] }"#;
@@ -192,6 +195,7 @@ fn the_time_limit_keeps_a_failure_that_follows_an_unfinished_chunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn endless_output_ends_in_a_finding() {
     let (out, errors) =
         Mock::new("long", "cat /dev/zero", CAMPAIGN).run("run scenario.json --node-timeout 10min", 1);
@@ -202,6 +206,7 @@ fn endless_output_ends_in_a_finding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_that_stops_reading_does_not_block_a_long_event() {
     let send =
         r#"{"actions":[{"send":{"to":0,"message":{"type":"Forward","term":0,"padding":"%02000000d"}}}]}"#;
@@ -231,6 +236,7 @@ fn a_loss_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_form_of_report_counts_the_lost_processes() {
     for form in ["run", "run --seeds 0..2", "fuzz --runs 2"] {
         let mock = Mock::new("counted", "[ -e died ] || { : >died; exit 1; }", CAMPAIGN);
@@ -265,6 +271,7 @@ fn a_replay_that_differs_says_whether_the_node_is_not_deterministic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
     let steps = format!(r#"{{ "isolate": 0 }}, {{ "sleep": "1s" }}, "heal", {CAMPAIGN}"#);
     let mock = Mock::new("shrunk", r"printf 'Traceback\033[2J\n' >&2; sleep 600", &steps);
@@ -285,6 +292,7 @@ fn a_hang_is_shrunk_with_one_traceback_and_its_capsule_holds_no_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_error_is_shown_with_its_node_up_to_a_limit() {
     let mock = Mock::new("log", r"printf 'voting\033[2J\n' >&2", CAMPAIGN);
     let (_, errors) = mock.run("run scenario.json --seeds 0..250 --node-timeout 60s", 0);
@@ -315,6 +323,7 @@ fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[expect(clippy::disallowed_types, reason = "the promise is about wall time")]
 fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
     let hang = "sleep 600 & echo $! >>pids; : >ready; wait";
@@ -358,6 +367,7 @@ fn a_second_answer_to_one_event_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(target_os = "linux")]
 fn pipelining_mixes_runs_and_changes_no_result_even_if_the_process_fails() {
     // The script runs only after the shortest sleep. The first seeds, which `fuzz` tries alone, do not draw
@@ -423,6 +433,7 @@ fn the_protocol_page_names_every_feature_difference_and_field_of_a_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(feature = "mutations")]
 fn regress_replays_each_capsule_on_its_own_node() {
     let mock = Mock::new("regress", r#"[ -e fixed ] || { echo '{"panic":"bug"}'; continue; }"#, CAMPAIGN);

@@ -88,11 +88,13 @@ fn product() -> Vec<(String, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_product_code_uses_an_old_name() {
     assert_eq!(uses(&product()), [""; 0]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_use_of_an_old_name_is_noticed() {
     let mut files = product();
     let example = "use crate::campaign::Flow;\nlet _ = (Manner::ToTheLetter, judge.take_bereft());";

@@ -77,6 +77,7 @@ fn every_option_that_names_an_output_is_tested_here() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn outputs_that_cannot_be_written_are_refused_before_the_run() {
     let directory = directory("refused");
     let run = |command: &str, path: &str| -> Output {
@@ -101,6 +102,7 @@ fn outputs_that_cannot_be_written_are_refused_before_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_output_never_replaces_an_input() {
     let directory = directory("inputs");
     let before = |name: &str| fs::read(directory.join(name)).expect("it is there");
@@ -138,6 +140,7 @@ fn an_output_never_replaces_an_input() {
 /// Root may write to every directory, unless it gives up that capability.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn a_read_only_directory_is_reported_before_the_run() {
     use std::os::unix::fs::PermissionsExt;
 

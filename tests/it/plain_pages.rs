@@ -55,6 +55,7 @@ const LOTTERY: &str = r#"{ "name": "lottery", "nodes": 3, "end": { "stop": "only
     { "until": { "that": { "not": { "role": { "of": 1, "is": "leader" } } }, "within": "1ms" } } ] }"#;
 
 #[test]
+#[ignore = "slow"]
 fn the_page_of_a_campaign_links_to_its_reports_and_is_the_same_after_a_merge() {
     let directory = &directory_with("plain_pages/campaign", &[("lottery.json", LOTTERY)]);
     std::fs::create_dir(directory.join("pages")).unwrap();

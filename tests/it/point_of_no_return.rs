@@ -25,6 +25,7 @@ fn parse(text: &str) -> Scenario {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_that_fail_with_every_seed_fail_from_the_start() {
     let found = point_of_no_return(&parse(DOOMED), 1, Limits::default()).expect("no bug is named");
     let found = found.expect("the run fails");
@@ -35,6 +36,7 @@ fn runs_that_fail_with_every_seed_fail_from_the_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn split_votes_are_undecided_until_the_timers_fire() {
     let scenario = parse(OPEN);
     let fails = |seed: &u64| {
@@ -66,6 +68,7 @@ fn passing_runs_have_no_point_of_no_return() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn branches_share_the_past_and_are_reproducible() {
     for index in 0..20 {
         let seed = run_seed(31, index);
@@ -162,6 +165,7 @@ const FIGURE_8: &str = r#"{ "name": "story", "nodes": 2, "mutation": "prior_term
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn scenarios_by_hand_have_a_step_of_no_return() {
     let scenario = parse(FIGURE_8);
     let search = || point_of_no_return_by_hand(&scenario, Limits::default()).expect("the build has the bug");

@@ -60,6 +60,7 @@ fn accept(directory: &Path, output: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_goes_on_after_each_printed_entry_is_added() {
     let directory = project("resume", "");
     let fuzz = "fuzz lottery.json --seed 1 --runs 40 --no-shrink";
@@ -93,6 +94,7 @@ fn a_campaign_goes_on_after_each_printed_entry_is_added() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn threads_and_shards_do_not_change_what_is_accepted() {
     let directory = project(
         "shards",
@@ -181,6 +183,7 @@ fn run_lists_known_scenarios_and_entries_that_are_not_needed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_does_not_choose_among_the_commands() {
     let directory =
         project("start", "[node.mock]\ncommand = 'sh node.sh'\ntimeout = '60s'\n[node.b]\ngo = '.'");

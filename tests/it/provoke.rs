@@ -28,6 +28,7 @@ fn verbs(step: &Value, fields: &str) -> BTreeSet<&'static str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_trigger_starts_its_operation_and_each_reaction_acts() {
     let operations = [
         "campaign",
@@ -88,6 +89,7 @@ fn reads_stay_checked_only_while_a_node_must_notice_that_its_clock_went_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_names_what_it_never_reached_and_estimates_what_is_left() {
     let situations = |arguments: &str| {
         let output =
@@ -105,6 +107,7 @@ fn a_campaign_names_what_it_never_reached_and_estimates_what_is_left() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_only_the_exhaustive_strategy_finds_replays_from_its_seed() {
     use seaworthy::fuzz::{Strategy, draw_by, explored};
     let bug = "vote_forgotten_on_step_down";

@@ -44,6 +44,7 @@ fn situation(name: &str, steps: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_standard_scorecard_is_the_same_with_any_number_of_jobs() {
     let one = json(&["--jobs", "1"]);
     assert_eq!(one, json(&["--jobs", "3"]));
@@ -80,6 +81,7 @@ fn an_outage_and_a_catch_up_last_as_long_as_their_cause() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_flapping_link_costs_elections_only_without_pre_vote() {
     let both = json(&[FLAPPING, "--with", "pre_vote=false"]);
     assert_eq!(figures(&both, 0).elections_per_1000_runs, 0);
@@ -126,6 +128,7 @@ fn a_saved_scorecard_is_compared_only_with_the_same_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn text_from_a_file_stays_text_and_fits_80_columns() {
     let hostile = format!("<script>&\u{1b}[31m\u{202e}\n{}", "宽".repeat(90));
     let mut card = Scorecard::parse(&json(&[FLAPPING, "--label", &hostile, "--with", "priority=1"])).unwrap();

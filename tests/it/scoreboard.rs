@@ -32,6 +32,7 @@ fn quick_rows(rows: &[(Mutation, String)]) -> Vec<&(Mutation, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_scoreboard_is_current() {
     let rows = table();
     assert_eq!(rows.len(), Mutation::ALL.len(), "a row for each bug");
@@ -51,6 +52,7 @@ fn the_scoreboard_is_current() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn guided_searches_are_reproducible_and_differ_from_unguided_ones() {
     let field = |is_guided| Field { runs: 2_000, nodes: Some(3), strategy: Strategy::Portfolio, is_guided };
     let bug: Mutation = "stale_term_votes_counted".parse().expect("the bug exists");

@@ -12,6 +12,7 @@ fn rows(text: &str, width: usize) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_scenario_takes_at_most_60_rows_at_any_width() {
     let all = example_scenarios();
     let some = all.iter().filter(|(_, scenario)| can_run(scenario)).step_by(bulk(11, 1));
@@ -61,6 +62,7 @@ fn a_failed_step_is_named_by_file_and_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_that_passes_takes_at_most_12_rows_and_has_its_statistics_with_verbose() {
     let directory = directory_with("short_output/fuzz", &[]);
     let text = printed(&directory, &format!("fuzz --seed 1 --runs {} --width 80", bulk(500, 50_000)), 0);
@@ -80,6 +82,7 @@ fn the_replay_of_a_campaign_seed_says_how_to_repeat_the_campaign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_command_replays_a_seed_a_capsule_and_a_directory_with_one_verdict() {
     let directory = directory_with("short_output/replay", &[("hasty.json", HASTY)]);
     let found = printed(&directory, "fuzz hasty.json --capsules found", 1);

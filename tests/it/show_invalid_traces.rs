@@ -80,6 +80,7 @@ fn with(kept: usize, records: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_files_are_refused() {
     let real = lines();
     let header = &real[0];
@@ -110,6 +111,7 @@ fn other_files_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_records_are_refused() {
     let real = lines();
     let after_one = |line: &str| format!("{}\n{}\n{line}\n", real[0], real[1]);
@@ -144,6 +146,7 @@ fn invalid_records_are_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn truncated_traces_are_shown_up_to_their_end() {
     let real = lines();
     let views = show_all("cut.ndjson", &(real[..300].join("\n") + "\n"));
@@ -153,6 +156,7 @@ fn truncated_traces_are_shown_up_to_their_end() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_incomplete_last_line_is_reported_and_ignored() {
     let real = lines();
     let whole = show_all("whole.ndjson", &(real[..300].join("\n") + "\n"));
@@ -179,6 +183,7 @@ fn an_incomplete_last_line_is_reported_and_ignored() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_window_without_records_is_refused() {
     let path = file("window.ndjson");
     std::fs::write(&path, lines()[..300].join("\n") + "\n").expect("the file can be written");

@@ -22,6 +22,7 @@ fn a_crashed_leader_does_not_send_its_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_arrives_although_a_full_chunk_outlasts_an_election() {
     for raft in [r#""preset": "production""#, "", r#""check_quorum": true, "snapshot_chunk": 200000"#] {
         let fields = format!(

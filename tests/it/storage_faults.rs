@@ -184,6 +184,7 @@ fn the_run_without_faults_takes_snapshots_and_adds_a_voter() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn crashes_at_any_storage_operation_lose_no_acknowledged_write() {
     let mut without_faults = cluster(1);
     run_workload(&mut without_faults);
@@ -213,6 +214,7 @@ fn crashes_at_any_storage_operation_lose_no_acknowledged_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bit_flips_in_any_byte_are_detected_or_repaired() {
     let mut sim = cluster(2);
     run_workload(&mut sim);

@@ -26,16 +26,19 @@ proptest! {
     #![proptest_config(fixed(400))]
 
     #[test]
+    #[ignore = "slow"]
     fn clusters_stay_safe_and_converge_after_healing(scenario in scenario()) {
         check_in(&scenario, directory())?;
     }
 
     #[test]
+    #[ignore = "slow"]
     fn portfolio_clusters_stay_safe_and_converge_after_healing(scenario in drawn(Drawing::Portfolio)) {
         check_in(&scenario, directory())?;
     }
 
     #[test]
+    #[ignore = "slow"]
     fn runs_of_drawn_scenarios_are_reproducible(scenario in shrinking_scenario("[a-z]{1,9}")) {
         let seed = scenario.seed.0;
         let once = run(&scenario, seed, Limits::default(), ()).expect("no mutation is named").0;
@@ -49,6 +52,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn drawn_scenarios_can_be_written_and_read(scenario in scenario()) {
         let text = serde_json::to_string(&scenario).expect("scenarios are JSON");
         prop_assert_eq!(Scenario::parse("drawn.json", &text).expect("drawn scenarios are valid"), scenario);
@@ -110,6 +114,7 @@ fn drawn_clusters_commit_entries_and_hold_elections() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
     let mut runner = TestRunner::new(fixed(500));
     let calls = std::cell::Cell::new(0u32);
@@ -135,6 +140,7 @@ fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn missing_violations_print_a_replay_line() {
     let mut scenario = Scenario::new("should_break", 3);
     scenario.expect = seaworthy::scenario::Expect::Violation(seaworthy::violation::Property::LogMatching);

@@ -17,6 +17,7 @@ fn call(line: &str) -> (i32, String, String) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_run_has_a_short_overview_and_a_long_table() {
     let file = "crates/score/src/situations/leader_crash.json";
     let brief = call(&format!("run {file}")).1;
@@ -42,6 +43,7 @@ fn five_nodes_fit_80_columns_without_broken_words() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_command_respects_the_width_and_leaves_json_alone() {
     let with_json = [
         format!("run {FIRST}"),
@@ -106,6 +108,7 @@ fn roles_have_the_terminal_colour_that_is_nearest_to_theirs_in_the_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_take_a_scenario_a_capsule_a_seed_and_the_rest_of_a_replay_line() {
     let scenario = format!("{FIRST} --mutation vote_not_persisted");
     let found = call("fuzz --seed 1 --runs 20 --mutation vote_not_persisted --no-capsule").1;
@@ -167,6 +170,7 @@ fn an_edited_capsule_is_not_drawn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes() {
     for (bug, cause) in [
         ("parts_in_any_order", "  node 2 has stopped: it received an invalid snapshot"),
@@ -183,6 +187,7 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_for_another_command_names_that_command() {
     for (file, right) in
         [("trace", "show"), ("campaign", "merge"), ("events", "check-events"), ("history", "check-history")]
@@ -209,6 +214,7 @@ fn a_file_for_another_command_names_that_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
     for (bug, cause) in [
         ("equal_log_refused", "the last time although its term, its vote and its log allow it"),

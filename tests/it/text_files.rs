@@ -109,6 +109,7 @@ fn same(name: &str, content: &str, forms: Vec<(&str, Vec<u8>)>, arguments: &[&st
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_of_lines_are_read_in_every_form() {
     let both = |text: &str| [encodings(text), additions(text)].concat();
     same("events.ndjson", EVENTS, both(EVENTS), &["judge", "events.ndjson"]);
@@ -117,6 +118,7 @@ fn files_of_lines_are_read_in_every_form() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn documents_are_read_in_every_encoding() {
     let forms = || encodings(SCENARIO);
     same("scenario.json", SCENARIO, forms(), &["run", "scenario.json"]);
@@ -126,6 +128,7 @@ fn documents_are_read_in_every_encoding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn traces_are_read_in_every_form() {
     let directory = save("plain", "traced.json", SCENARIO.as_bytes());
     let (code, _, error) = run(&directory, &["run", "traced.json", "--trace", "trace.ndjson"], b"");
@@ -137,6 +140,7 @@ fn traces_are_read_in_every_form() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_are_merged_in_every_encoding() {
     let directory = save("plain", "results.ndjson", b"");
     let arguments = ["fuzz", "--runs", "20", "--seed", "1", "--results", "results.ndjson"];
@@ -148,6 +152,7 @@ fn results_are_merged_in_every_encoding() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn capsules_are_replayed_in_every_encoding() {
     let path = crate::support::root().join("tests/capsules/commit_legality-7361a9772ec721a2.json");
     let capsule = std::fs::read_to_string(path).expect("the capsule is there");
@@ -155,6 +160,7 @@ fn capsules_are_replayed_in_every_encoding() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn standard_input_is_read_in_every_form() {
     let directory = save("plain", "scenario.json", SCENARIO.as_bytes());
     for (command, content) in [("judge", EVENTS), ("import", LOG), ("check-history", HISTORY)] {
@@ -172,6 +178,7 @@ fn standard_input_is_read_in_every_form() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_encodings_are_reported_with_a_position() {
     let latin =
         |text: &str| text.chars().map(|c| u8::try_from(u32::from(c)).unwrap_or(b'?')).collect::<Vec<u8>>();

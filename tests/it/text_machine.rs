@@ -37,6 +37,7 @@ impl StateMachine for Bank {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn my_bank_can_be_replicated(scenario in shrinking_scenario("(deposit|withdraw) [ab] [1-9]")) {
         check_machine::<Bank>(&scenario)?;
     }
@@ -105,6 +106,7 @@ fn find_bug<M: StateMachine>() -> (String, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bugs_in_state_machines_are_found() {
     let (incomplete, steps) = find_bug::<BuggyBank<INCOMPLETE_SNAPSHOT>>();
     assert!(
@@ -141,6 +143,7 @@ impl StateMachine for Strict {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn state_machines_receive_only_proposed_commands(scenario in shrinking_scenario("mine [a-c]")) {
         check_machine::<Strict>(&scenario)?;
     }

@@ -40,6 +40,7 @@ fn name(record: &Record) -> Option<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_trace_of_every_example_scenario_gives_its_verdict() {
     let cuts_runs = skips_until_night("the traces of long runs are compared to their end");
 

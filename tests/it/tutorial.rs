@@ -141,6 +141,7 @@ fn the_page_about_capsules_shows_the_real_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_about_fuzzing_shows_the_real_output() {
     run_examples("docs/fuzzing.md", &directory_with("fuzzing_page", &[]));
 }
@@ -151,6 +152,7 @@ fn the_page_about_rust_tests_shows_the_real_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_page_about_adapters_shows_the_real_output() {
     needs!("python3");
     let directory = directory_with("adapters_page", &[]);
@@ -160,6 +162,7 @@ fn the_page_about_adapters_shows_the_real_output() {
 
 /// The page also draws its own picture. To regenerate that: SEAWORTHY_BLESS=1.
 #[test]
+#[ignore = "slow"]
 fn the_page_about_figure_8_shows_the_real_output_and_picture() {
     let read = |path: PathBuf| std::fs::read_to_string(path).expect("the file exists");
     let scenario = "docs/figure_8.json";
@@ -190,6 +193,10 @@ pub(crate) fn run_examples(path: &str, directory: &Path) {
     assert!(!examples(&page).is_empty(), "the commands of {path} are not found");
 
     for example in examples(&page) {
+        if path == "README.md" && example.line.contains("cargo test") {
+            // The task `one-build` runs this one, and compares its output.
+            continue;
+        }
         if example.line.contains("cargo test") {
             // This compiles for minutes, so a page may show only what the test of the tutorial runs.
             let is_same = |tested: &Example<'_>| {

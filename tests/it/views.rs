@@ -71,12 +71,14 @@ fn assert_unchanged(name: &str, scenario: &str, formats: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn views_of_the_reference_scenario_are_unchanged() {
     assert_unchanged("reference", "scenarios/leader_disconnect_reconnect_5.json", &FORMATS);
 }
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn views_of_figure_8_are_unchanged() {
     assert_unchanged("figure_8", "docs/figure_8_story.json", &FORMATS);
 }

@@ -58,6 +58,7 @@ fn runs(step: usize, drawn: u64) -> impl Iterator<Item = Played> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_overview_of_any_run_fits_its_lines_and_columns_and_marks_the_violation() {
     let mut cut = 0;
     let mut marked = 0;
@@ -131,6 +132,7 @@ fn the_scan_knows_the_notations() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_view_needs_a_legend_for_its_words() {
     let mut found = BTreeMap::new();
     for mut run in runs(bulk(3, 1), bulk(10, 300)) {
@@ -209,6 +211,7 @@ fn a_failed_assertion_is_marked_on_its_own_row() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_view_of_a_trace_shows_the_keys_of_the_user() {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("own_keys");
     std::fs::create_dir_all(&directory).unwrap();

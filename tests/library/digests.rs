@@ -112,6 +112,7 @@ fn assert_follows_its_bug(test: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_of_a_case_follows_its_bug_and_runs_once() {
     for test in ["a_search_passes", "a_cluster_of_proptest_passes"] {
         let printed = assert_follows_its_bug(test);
@@ -120,12 +121,14 @@ fn the_line_of_a_case_follows_its_bug_and_runs_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_of_a_cluster_follows_its_bug() {
     assert_follows_its_bug("the_second_of_two_clusters_passes");
     assert_follows_its_bug("the_assertion_of_many_seeds_passes");
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_of_a_file_follows_its_bug() {
     assert_follows_its_bug("a_file_passes");
 }

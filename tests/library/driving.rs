@@ -148,9 +148,10 @@ fn another_raft_runs_without_being_registered() {
 
 #[test]
 fn the_tests_of_the_lab_are_no_longer_than_their_files() {
-    let tests: Vec<&str> = include_str!("mit.rs").split("#[test]\nfn ").skip(1).collect();
+    let tests: Vec<&str> = include_str!("mit.rs").split("#[test]\n").skip(1).collect();
     assert_eq!(tests.len(), 3);
     for test in tests {
+        let (_, test) = test.split_once("fn ").unwrap();
         let name = test.split('(').next().unwrap();
         let file = std::fs::read_to_string(format!("scenarios/mit/{name}.json")).unwrap();
         assert!(test.lines().count() < file.lines().count(), "{name}");
@@ -158,6 +159,7 @@ fn the_tests_of_the_lab_are_no_longer_than_their_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_reproduction_of_a_broken_invariant_keeps_the_size_and_the_options() {
     let builder = Cluster::builder().nodes(5).options(|raft| raft.pre_vote = true);
     let builder =

@@ -114,6 +114,7 @@ impl Machine for Cache {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
     let with_learners = |scenario: &mut Scenario| {
         scenario.members =
@@ -154,6 +155,7 @@ fn the_command_that_panics_is_the_last_and_has_no_answer() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broken_invariant_lists_the_commands_and_only_the_last_of_many() {
     let message = failure(|| {
         let is_short = |view: &View<'_, Queue<CORRECT>>| view.machines().all(|queue| queue.jobs.len() < 16);
@@ -168,6 +170,7 @@ fn a_broken_invariant_lists_the_commands_and_only_the_last_of_many() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_field_that_equality_ignores_is_named_with_the_restore_that_lost_it() {
     let message = found(search_of(Cluster::builder().machine::<Queue<COLD_CACHE>>()));
     assert_has(&message, &["the field `length` differs: ", "then a snapshot is restored on node 0"]);

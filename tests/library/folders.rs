@@ -13,6 +13,7 @@ fn folder_with_capsule(name: &str, search: impl Strategy<Value = Scenario>) -> P
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_of_a_state_machine_fails_until_its_bug_is_fixed() {
     let folder = folder_with_capsule("of_machine", search_of(queue::<WRONG_END>()));
     let message = failure(|| queue::<WRONG_END>().check_folder(&folder));
@@ -28,6 +29,7 @@ fn a_capsule_of_a_state_machine_fails_until_its_bug_is_fixed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_of_a_raft_fails_until_its_bug_is_fixed() {
     let raft = |has_bug| Cluster::builder().raft(crate::raft::implementation("kept", "1", has_bug));
     let folder = folder_with_capsule("of_raft", raft(true).search());

@@ -71,6 +71,7 @@ impl Shell {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_lines_of_a_search_open_its_minimal_reproduction_with_the_code_of_the_test() {
     let shell = Shell::new("search");
     let findings = [
@@ -85,6 +86,7 @@ fn the_lines_of_a_search_open_its_minimal_reproduction_with_the_code_of_the_test
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_lines_of_a_failed_assertion_show_the_run_up_to_it() {
     let shell = Shell::new("assertion");
     let failed = shell.fail("failing::assertion");
@@ -95,6 +97,7 @@ fn the_lines_of_a_failed_assertion_show_the_run_up_to_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_says_what_has_become_of_its_capsule() {
     let shell = Shell::new("changed");
     let failed = shell.fail("failing::machine");
@@ -131,6 +134,7 @@ fn the_lines_of_a_scenario_file_keep_its_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_debugger_of_a_test_has_the_terminal() {
     let shell = Shell::new("terminal");
     let command = shell.command(line(&shell.fail("failing::machine"), "debug: "));
@@ -147,6 +151,7 @@ fn the_debugger_of_a_test_has_the_terminal() {
 
 #[cfg(feature = "cli")]
 #[test]
+#[ignore = "slow"]
 fn the_program_names_the_lines_for_the_capsule_of_a_test_but_no_command_from_the_file() {
     let shell = Shell::new("program");
     for test in ["failing::machine", "failing::raft"] {

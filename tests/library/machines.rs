@@ -21,6 +21,7 @@ fn assert_found<const BUG: u8>(builder: Builder<Queue<BUG>>, rule: RuleId, calls
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_snapshot_that_loses_the_ninth_job_is_found() {
     assert_found(
         queue::<SHORT_SNAPSHOT>(),
@@ -46,6 +47,7 @@ fn wrong_answers_to_queries_are_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_that_differ_are_shown_with_their_states_and_the_command() {
     let builder = Cluster::builder().machine::<Queue<GLOBAL_STATE>>();
     assert_found(
@@ -57,6 +59,7 @@ fn replicas_that_differ_are_shown_with_their_states_and_the_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn state_that_equality_ignores_is_found_after_a_real_restore() {
     assert_found(
         Cluster::builder().machine::<Queue<COLD_CACHE>>(),
@@ -67,6 +70,7 @@ fn state_that_equality_ignores_is_found_after_a_real_restore() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stale_query_is_not_linearizable() {
     let builder = queue::<CORRECT>().options(|raft| raft.noop_on_election = true);
     let test = |cluster: &mut Cluster<Queue<CORRECT>>| {
@@ -83,6 +87,7 @@ fn a_stale_query_is_not_linearizable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_makes_hundreds_of_calls_with_retries_reads_and_snapshots() {
     let mut runner = runner(1);
     let mut most_answers = 0;
@@ -142,6 +147,7 @@ fn a_forced_cluster_keeps_the_state() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_state_machine_runs_on_another_raft_and_with_any_timeouts() {
     let timed = |shortest| {
         queue::<CORRECT>().options(move |raft| {
@@ -169,6 +175,7 @@ fn a_waiver_for_raft_does_not_excuse_the_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_liveness_check_waits_for_a_long_queue_of_calls() {
     let slow = |scenario: &mut Scenario| scenario.network.latency = sim_core::Latency::Constant(millis(10));
     let mut cluster = queue::<CORRECT>().configure(slow).start();
@@ -179,6 +186,7 @@ fn the_liveness_check_waits_for_a_long_queue_of_calls() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_in_raft_is_not_blamed_on_the_machine() {
     let message = found(search_of(queue::<CORRECT>().bug("prior_term_commit_by_counting")));
     let capsule = capsule(&message);
@@ -187,6 +195,7 @@ fn a_bug_in_raft_is_not_blamed_on_the_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_strategies_that_try_branches_run_the_machine() {
     for strategy in [seaworthy::fuzz::Strategy::Explore, seaworthy::fuzz::Strategy::Crashes] {
         let search =

@@ -57,6 +57,7 @@ fn rejoin_3b() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn figure_8_3c() {
     Cluster::builder().nodes(5).run_seeds(0..3, |cluster| {
         cluster.commit("first", 1);

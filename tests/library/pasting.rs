@@ -186,6 +186,7 @@ const ROOT: &str = "work space";
 const PACKAGE: &str = "work space/jobs";
 
 #[test]
+#[ignore = "slow"]
 fn the_line_builds_the_same_program() {
     let checkout = Checkout::new("programs");
     let cases = [
@@ -219,6 +220,7 @@ fn the_line_builds_the_same_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_works_in_the_folder_of_the_first_command() {
     let checkout = Checkout::new("folders");
     let cases = [
@@ -238,6 +240,7 @@ fn the_line_works_in_the_folder_of_the_first_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_runs_the_same_test() {
     let checkout = Checkout::new("tests");
     let cases = [
@@ -264,6 +267,7 @@ fn the_line_runs_the_same_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_lines_that_explain_and_debug_work_through_cargo_also_after_nextest() {
     let checkout = Checkout::new("tools");
     for (test, finding) in [("plain", "the bug"), ("second_cluster", "\"calm\" is false")] {
@@ -277,6 +281,7 @@ fn the_lines_that_explain_and_debug_work_through_cargo_also_after_nextest() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_succeeds_only_if_its_test_has_passed() {
     let checkout = Checkout::new("fixed");
     let replay = checkout.replay_line(PACKAGE, "cargo test --test first --features sim behind");

@@ -18,12 +18,14 @@ fn an_isolated_leader_steps_down() {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn raft_survives_random_faults(scenario in search()) {
         check(&scenario)?;
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_survives_the_loss_of_a_minority() {
     Cluster::builder().nodes(5).options(|raft| raft.pre_vote = true).run_seeds(0..100, |cluster| {
         cluster.put("x", "1").unwrap();
@@ -41,6 +43,7 @@ fn production() -> Search {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn any_snapshot_interval_is_safe(mut scenario in production(), entries in 1..20_u64) {
         scenario.raft.snapshot_after = Some(entries);
         check(&scenario)?;

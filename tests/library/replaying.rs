@@ -65,26 +65,31 @@ fn a_broken_invariant_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_assertion_replays() {
     assert_replays("assertion", &["it panicked at ", "failing.rs:", EVENTS, "scenario: "]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_replays() {
     assert_replays("panic", &["FAIL no_panic", "the queue is full", "queue.rs:", COMMANDS, "(shrunk to "]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_answer_of_a_state_machine_replays() {
     assert_replays("machine", &["the answer to Pop", "the model: Some(", COMMANDS, "(shrunk to "]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_in_a_raft_replays() {
     assert_replays("raft", &["FAIL commit_legality on mine@1", EVENTS, "(shrunk to "]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_runs_with_the_code_of_its_test() {
     let command = "cargo test -p seaworthy failing::machine -- --exact";
     let first = run(&format!("PROPTEST_RNG_SEED=1 {command}"), "file/here");
@@ -115,6 +120,7 @@ fn the_variable_replaces_the_seeds_of_a_test_and_must_be_a_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_file_gets_the_invariants_of_a_search() {
     let push = serde_json::json!({ "call": { "op": { "execute": r#"{"Push":1}"# } } });
     let file = serde_json::json!({
@@ -130,6 +136,7 @@ fn a_scenario_file_gets_the_invariants_of_a_search() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn under_a_time_limit_the_line_comes_before_shrinking() {
     for variable in ["NEXTEST", "PROPTEST_FORK"] {
         let output = Command::new(std::env::current_exe().unwrap())

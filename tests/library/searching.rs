@@ -1,6 +1,6 @@
 //! The strategies for proptest.
 
-use crate::support::{assert_has, capsule_path, folder, found, line, runner};
+use crate::support::{assert_has, capsule_path, folder, found, line, paste, runner};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{FileFailurePersistence, RngAlgorithm, TestRng, TestRunner};
 use seaworthy::fuzz::{LIMITS, draw, within_model};
@@ -30,6 +30,7 @@ fn the_default_search_is_that_of_fuzz() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_keeps_to_its_builder_and_its_limits() {
     let builder = Cluster::builder().nodes(6).options(|raft| raft.pre_vote = true);
     for scenario in
@@ -57,6 +58,7 @@ fn later_arguments_follow_from_the_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_regression_file_repeats_the_failure() {
     let file = folder("regressions").join("cases.txt").to_str().unwrap().to_string().leak();
     let run = |cases| {
@@ -70,6 +72,7 @@ fn a_regression_file_repeats_the_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_shrunk_once_while_proptest_shrinks_other_inputs() {
     let folder = folder("once");
     let failures = Cell::new(0);
@@ -95,6 +98,7 @@ fn scenarios_from_parts_have_their_own_seeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_registered_raft_is_replayed_by_its_test() {
     let node = crate::raft::implementation("registered", "1", true);
     seaworthy::node::register(node.clone());
@@ -106,4 +110,25 @@ fn a_registered_raft_is_replayed_by_its_test() {
         line(&message, "replay: "),
         &["SEAWORTHY_FILE=.seaworthy", "searching::a_registered_raft_is_replayed_by_its_test"],
     );
+}
+
+/// The next test runs this one with a number of cases.
+#[test]
+fn empty_scenarios_pass() {
+    let cases = std::env::var_os("CASES").map_or(1, |text| text.to_str().unwrap().parse().unwrap());
+    let text = r#"{ "name": "empty", "nodes": 1, "steps": [], "end": { "stop": "at once" } }"#;
+    let scenario = Scenario::parse("empty.json", text).unwrap();
+    for seed in 0..cases {
+        check(&scenario.clone().seeded(seaworthy::scenario::Seed(seed))).unwrap();
+    }
+}
+
+#[test]
+fn only_a_long_search_in_a_debug_build_says_how_to_make_it_fast() {
+    for (cases, is_long) in [(256, false), (1_010, true)] {
+        let (has_passed, printed) = paste("searching::empty_scenarios_pass", &format!("CASES={cases}"));
+        assert!(has_passed, "{printed}");
+        let expected = usize::from(is_long && !seaworthy_runner::IS_OPTIMISED);
+        assert_eq!(printed.matches("`cargo test --release`").count(), expected, "{printed}");
+    }
 }

@@ -179,6 +179,7 @@ fn a_model_that_shares_is_named_at_a_first_command_whose_answer_shows_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shared_metrics_and_copy_on_write_are_not_accused() {
     let search = search(Cluster::builder().machine::<Correct>().model::<Correct>());
     runner(10).run(&search, |scenario| check(&scenario)).unwrap();

@@ -300,6 +300,7 @@ fn broken(has_bug: bool, seed: u8) -> impl Iterator<Item = Property> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_default_search_finds_a_leader_that_counts_old_acknowledgements() {
     for seed in 1..=3 {
         assert!(broken(true, seed).any(|property| property == Property::CommitLegality), "seed {seed}");

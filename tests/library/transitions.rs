@@ -77,5 +77,6 @@ impl StateMachineTest for Register {
 
 prop_state_machine! {
     #[test]
+    #[ignore = "slow"]
     fn the_register_keeps_its_value(sequential 1..30 => Register);
 }

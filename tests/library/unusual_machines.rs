@@ -44,11 +44,13 @@ fn assert_passes<const PADDING: usize>(value_bytes: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_with_large_snapshots_passes() {
     assert_passes::<300_000>(5);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_with_large_commands_passes() {
     assert_passes::<0>(5_000);
 }

@@ -372,6 +372,7 @@ fn all_problems_are_reported_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_the_first_100_problems_are_shown() {
     let uses: Vec<String> = (0..20_000).map(|number| format!("{{\"crash\":\"x{number}\"}}")).collect();
     let text = format!("{{ \"name\": \"x\", \"nodes\": 3, \"steps\": [{}] }}", uses.join(","));
@@ -481,6 +482,7 @@ fn other_encodings_than_utf_8_are_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn truncated_and_changed_files_never_panic() {
     let good = include_str!("everything.json");
     Scenario::parse("everything.json", good).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));

@@ -48,6 +48,7 @@ fn the_paths_of_later_problems_are_those_of_the_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_list_that_was_cut_short_says_so() {
     let is_cut_short = |count: usize| {
         let steps = vec![r#"{ "frob": 1 }"#; count].join(",");

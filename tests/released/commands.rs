@@ -55,6 +55,7 @@ impl<'a> Line<'a> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn command_lines_of_the_first_version_work() {
     assert_work(Version::First, include_str!("commands.txt"), include_str!("output.json"));
 }

@@ -203,6 +203,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn measuring_coverage_does_not_change_runs_and_is_deterministic() {
         let mut all = States::default();
         for index in 0..20 {

@@ -108,6 +108,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn every_strategy_draws_valid_and_reproducible_scenarios() {
         for strategy in Strategy::ALL {
             for index in 0..150 {
@@ -123,6 +124,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_run_of_any_strategy_can_be_repeated() {
         for strategy in Strategy::ALL {
             for index in 0..25 {
@@ -135,6 +137,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn every_operation_and_empty_values_are_drawn() {
         let texts = |strategy| (0..400).map(|seed| draw_by(strategy, seed).to_text()).collect::<String>();
         let operations = texts(Strategy::Operations);

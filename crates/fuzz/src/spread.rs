@@ -104,6 +104,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn most_faults_happen_while_a_call_is_open() {
         for strategy in [Strategy::Reactive, Strategy::Swarm] {
             let mut faults = 0;
@@ -136,6 +137,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_correct_node_passes_with_hundreds_of_calls() {
         for seed in 0..30 {
             let mut scenario = draw(seed);

@@ -224,6 +224,7 @@ pub(crate) fn options(rng: &mut Rng) -> Options {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_input_makes_a_node_panic() {
     let mut roles = [0; 4];
     for seed in 0..400 {

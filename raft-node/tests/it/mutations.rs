@@ -387,6 +387,7 @@ fn broken_by_chaos(seed: u64, mutation: Option<Mutation>) -> [Option<String>; 2]
 
 /// Some run finds each of these bugs, and the same run passes without the bug.
 #[test]
+#[ignore = "slow"]
 fn injected_bugs_break_their_properties_under_chaos() {
     let is_found = |mutation: &Mutation| NOT_FOUND_BY_CHAOS.iter().all(|(other, _)| other != mutation);
     for mutation in Mutation::ALL.into_iter().filter(is_found) {

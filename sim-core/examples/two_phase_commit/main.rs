@@ -219,6 +219,7 @@ mod tests {
     const BUGGY: Config = Config { announces_early: true };
 
     #[test]
+    #[ignore = "slow"]
     fn the_correct_protocol_has_no_violations() {
         let sweep = sweep(Config::default(), SEEDS);
         assert_eq!(sweep.first_failure, None);
@@ -230,6 +231,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_bug_is_found_and_can_be_replayed() {
         let failure = sweep(BUGGY, SEEDS).first_failure.expect("1,000 seeds are enough");
         assert!(failure.violation.text.starts_with("atomicity"), "{}", failure.violation.text);

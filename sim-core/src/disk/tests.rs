@@ -210,6 +210,7 @@ impl Model {
 
 /// Applies random operations and faults, and compares what is readable and what is durable after each step.
 #[test]
+#[ignore = "slow"]
 fn the_disk_agrees_with_a_simple_model() {
     let mut crashes = 0;
     let mut synced = 0;

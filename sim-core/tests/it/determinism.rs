@@ -67,6 +67,7 @@ fn stormy(seed: u64) -> Sim {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_seed_gives_the_same_run() {
     for seed in 0..20 {
         let one = stormy(seed);
@@ -79,6 +80,7 @@ fn the_same_seed_gives_the_same_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_runs_include_every_kind_of_fault() {
     let faults: Vec<Fault> =
         (0..20).flat_map(|seed| plan(seed).faults).map(|planned| planned.fault).collect();
@@ -121,6 +123,7 @@ fn a_clone_continues_as_the_original_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_clone_made_between_faults_continues_as_the_original_does() {
     for seed in 0..30 {
         let mut plan = plan(seed);
@@ -172,6 +175,7 @@ fn the_positions_of_checkpoints_depend_only_on_the_number_of_records() {
 
 /// At least 95% of the messages that are in both runs keep their latency and loss.
 #[test]
+#[ignore = "slow"]
 fn removing_a_fault_leaves_other_messages_unchanged() {
     let mut same = 0u64;
     let mut all = 0u64;

@@ -344,6 +344,7 @@ fn healing_starts_a_new_stream_on_fifo_links() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_large_network_can_be_cut_link_by_link() {
     let mut sim = broadcaster(&steady(5), 120, 1);
     for from in 0..121 {

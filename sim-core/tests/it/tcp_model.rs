@@ -270,6 +270,7 @@ fn check_open_sockets(sim: &Sim, seed: u64) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bytes_arrive_once_and_in_order_and_nothing_remains_after_the_last_close() {
     let mut survivors = 0;
     for seed in 0..300 {

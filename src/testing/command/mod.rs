@@ -1,7 +1,7 @@
 //! The shell command that runs the current test again.
 //!
 //! Pasted in the folder where the tests were started, it builds the same test program and runs the same test.
-//! Except on Windows, whose shells have no common filter, a replay succeeds only if a test has run and passed.
+//! A replay succeeds only if a test has run and passed, except on Windows, whose shells cannot check that.
 
 mod build;
 mod harness;

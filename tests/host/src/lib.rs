@@ -77,7 +77,7 @@ fn probe_system_calls() -> Result<(), String> {
     let probe = tests.with_file_name(format!("probe-{}", std::process::id()));
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/probe.c");
     if !succeeds(c_compiler().arg(source).arg("-o").arg(&probe)) {
-        return Err("`cc` cannot compile a program for Linux".to_string());
+        return Err("`cc` cannot compile a C program with glibc".to_string());
     }
 
     let output = Command::new(&probe).output().expect("the probe starts");

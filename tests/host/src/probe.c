@@ -16,6 +16,11 @@ enum { CLOSE_RANGE = 436, SET_USER_DISPATCH = 59, SECCOMP_HAS_ACTION = 2, SECCOM
     dprintf(1, "%s\n", name);   \
     if ((call) == -1) return 1
 
+// The C programs of the tests use extensions of glibc, and expect its messages.
+#ifndef __GLIBC__
+#error "this is not glibc"
+#endif
+
 int main(void) {
     int ends[2];
     char byte = 0;

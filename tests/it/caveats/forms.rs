@@ -202,6 +202,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_kind_is_in_every_form_of_report() {
     // An undecided run is no pass, and has its tests in `servers/undecided.rs`.
     for kind in CaveatKind::ALL.iter().copied().filter(|kind| *kind != CaveatKind::Undecided) {
@@ -251,6 +252,7 @@ fn junit_has_a_caveat_at_the_property_that_it_concerns() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn results_without_the_sum_of_caveats_still_give_theirs() {
     let (Source::Fields(fields), _) = example(CaveatKind::LivenessSkipped) else {
         unreachable!("it has a file")

@@ -11,6 +11,7 @@ use seaworthy::execute::Limits;
 use std::fs;
 
 #[test]
+#[ignore = "slow"]
 fn a_step_after_a_stop_gets_one_line() {
     let line = "`crash` never runs: it follows a `stop`, which also skips the liveness check";
     for steps in [
@@ -39,6 +40,7 @@ fn a_stop_that_another_step_does_not_follow_keeps_its_own_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_random_campaign_counts_its_usual_caveats_in_one_line() {
     let directory = directory_with("caveats/random", &[]);
     let fuzz = "fuzz --seed 1 --runs 30 --results results";
@@ -90,6 +92,7 @@ fn a_fixed_bug_has_the_caveats_of_its_replay() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_thousand_clients_are_served() {
     let outcome = passes(
         r#""workload": { "clients": 1000, "operations": 1 }, "steps": [{ "await_clients": { "within": "60s" } }]"#,

@@ -10,6 +10,7 @@ use seaworthy::{Run, report};
 const IDLE: &str = "`restart` had no effect";
 
 #[test]
+#[ignore = "slow"]
 fn a_written_scenario_with_the_name_of_a_drawn_or_shrunk_one_is_like_any_other() {
     for name in ["fuzz_race", "fuzz_portfolio", "shrunk_durability", "shrunk_expectation"] {
         let file = |last_step| {

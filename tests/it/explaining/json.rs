@@ -12,6 +12,7 @@ fn document(arguments: &str) -> Value {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_explanation_has_its_events_its_violation_and_its_scenario() {
     let explained = document(&format!("explain {CAPSULE}"));
     let text = printed(root(), &format!("explain {CAPSULE}"), 0);

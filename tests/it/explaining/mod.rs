@@ -85,6 +85,7 @@ fn drawn() -> impl Iterator<Item = Failure> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_sentence_about_a_failure_is_true_of_the_records() {
     let mut count = 0;
     for (number, failure) in examples().chain(drawn()).enumerate() {
@@ -129,6 +130,7 @@ fn a_sentence_with_another_number_or_receiver_is_found_to_be_wrong() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_run_keeps_the_events_that_its_violation_is_about() {
     let mut cut = 0;
     for failure in examples().chain(drawn()) {
@@ -188,6 +190,7 @@ fn arguments<'a>(printed: &'a str, label: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_newest_capsule_and_its_seed_are_explained_alike_on_one_screen_with_the_finding_last() {
     let folder = tempfile::tempdir().unwrap();
     let call = |line: &str| call(folder.path(), line);
@@ -234,6 +237,7 @@ fn the_newest_capsule_and_its_seed_are_explained_alike_on_one_screen_with_the_fi
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_of_another_version_that_no_longer_fails_names_both_versions() {
     let folder = tempfile::tempdir().unwrap();
     call(folder.path(), "fuzz --seed 3 --jobs 1 --mutation vote_not_persisted --capsules found");

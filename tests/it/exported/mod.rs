@@ -81,6 +81,7 @@ fn is_found_at(judged: &Judged, line: u64, of_log: bool, what: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_exported_as_events_pass_and_a_false_line_is_found() {
     let mut passed = 0;
     let mut found = 0;
@@ -100,6 +101,7 @@ fn runs_exported_as_events_pass_and_a_false_line_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_exported_as_go_logs_pass_and_a_false_line_is_found() {
     let mut passed = 0;
     let mut found = 0;

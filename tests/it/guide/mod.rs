@@ -23,6 +23,8 @@ fn code_in_the_guides_is_tested() {
         ("docs/server-tests.md", of_example.join("\n") + &read("templates/server/test.rs"), 3),
         ("docs/your-raft.md", small.map(read).join("\n"), 3),
     ] {
+        let lines = programs.split_inclusive('\n');
+        let programs = String::from_iter(lines.filter(|line| line.trim() != r#"#[ignore = "slow"]"#));
         let guide = read(page);
         let blocks: Vec<&str> =
             guide.split("```rust\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();

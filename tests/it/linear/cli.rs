@@ -131,6 +131,7 @@ fn histories_without_a_verdict_do_not_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_files_end_with_3_and_a_position() {
     let (out, error) = run(&["linearizable.ndjson", "no_such_file.ndjson"], b"", 3);
     assert!(

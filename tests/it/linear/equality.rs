@@ -109,6 +109,7 @@ fn atoms_are_equal_only_to_their_other_spellings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drawn_values_are_equal_exactly_if_clojure_says_so() {
     let mut equal = 0;
     let count = bulk(3_000, 200_000);

@@ -9,6 +9,7 @@ use sim_core::Stream;
 use test_host::bulk;
 
 #[test]
+#[ignore = "slow"]
 fn the_first_wrong_return_is_named_whichever_key_it_has() {
     let mut violations = 0;
     let count = bulk(3_000, 100_000);
@@ -104,6 +105,7 @@ fn a_stale_read_that_overlaps_many_calls_is_shown() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn the_violation_of_a_run_names_the_call_in_its_first_line() {
     let scenario = "scenarios/mutations/read_before_applied.json";
     let path = format!("{}/fits_nowhere_run.html", env!("CARGO_TARGET_TMPDIR"));

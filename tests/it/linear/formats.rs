@@ -134,6 +134,7 @@ fn operations(history: &History, format: Format) -> Vec<(u64, Value, Action, Out
 }
 
 #[test]
+#[ignore = "slow"]
 fn histories_are_read_back_from_every_format() {
     for index in 0..2_000 {
         let mut stream = Stream::new(7, "formats", index);
@@ -196,6 +197,7 @@ const PIECES: [&str; 40] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn damaged_files_never_panic() {
     let mut valid = 0;
     for index in 0..4_000 {

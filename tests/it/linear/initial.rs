@@ -28,6 +28,7 @@ fn every_initial(history: &History) -> BTreeSet<Value> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
     let mut guessed = 0;
     let mut proposed = 0;

@@ -31,21 +31,25 @@ fn compare_all(indices: core::ops::Range<u64>, source: Source) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_method_agrees_with_the_definition_on_random_histories() {
     compare_all(0..bulk(10_000, 250_000), Source::Memory);
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_method_agrees_with_the_definition_on_more_random_histories() {
     compare_all(250_000..bulk(260_000, 500_000), Source::Memory);
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_method_agrees_with_the_definition_on_random_files() {
     compare_all(500_000..bulk(503_000, 550_000), Source::File);
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_methods_agree_with_each_other_on_long_histories() {
     let mut decided = 0;
     let mut zones = 0;

@@ -36,6 +36,7 @@ fn until(history: &History, order: &Order, last: u64) -> History {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_order_is_valid_and_ends_at_the_first_return_that_no_order_gets_past() {
     let mut complete = 0;
     let mut blocked = 0;

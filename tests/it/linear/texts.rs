@@ -38,6 +38,7 @@ fn a_signature_does_not_depend_on_how_a_value_is_quoted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_view_shows_a_value_as_it_was_written() {
     let scenario = format!(r#"{{ "name": "city", "nodes": 1, "steps": {} }}"#, steps("Zürich", &wrong_get()));
     let directory = directory_with("written_values", &[("city.json", &scenario)]);

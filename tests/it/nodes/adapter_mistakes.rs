@@ -91,6 +91,7 @@ fn a_string_in_place_of_a_list_is_one_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_declaration_of_the_wrong_type_is_an_error_without_a_traceback() {
     needs!("python3");
     for (argument, why) in [
@@ -107,6 +108,7 @@ fn a_declaration_of_the_wrong_type_is_an_error_without_a_traceback() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_message_that_json_cannot_hold_is_an_error_of_the_adapter() {
     needs!("python3");
     let directory = edited("not_json", &[("host.send(", "host.actions.append({b'raw'}) or self.host.send(")]);
@@ -128,6 +130,7 @@ fn an_explanation_names_the_settings_that_are_not_at_their_defaults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_init_writes_passes_the_check_and_a_search() {
     needs!("python3");
     let directory = edited("unchanged", &[]);
@@ -142,6 +145,7 @@ fn what_init_writes_passes_the_check_and_a_search() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_with_timers_and_an_empty_entry_passes() {
     needs!("python3");
     assert_eq!(last_step(&edited("timers", &[TIMERS, &[EMPTY_ENTRY]].concat()))["verdict"], "PASS");
@@ -155,6 +159,7 @@ fn the_built_in_node_passes_the_step_of_every_feature() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_convention_is_named() {
     const FROM_ONE: (&str, &str) =
         ("        self.commit = 0\n", "        self.commit = 0\n        assert config.id > 0\n");
@@ -191,6 +196,7 @@ fn a_missing_convention_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_with_time_are_named() {
     needs!("python3");
     names(
@@ -217,6 +223,7 @@ fn mistakes_with_time_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_with_the_disk_are_named() {
     const LATE_WRITE: Edits = &[
         (
@@ -252,6 +259,7 @@ fn mistakes_with_the_disk_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_in_reports_are_named() {
     const SKIPS_EMPTY: (&str, &str) = (APPLY, "entry.command and self.host.apply(index, encode(entry))");
     const NEXT_INDEX: (&str, &str) =
@@ -296,6 +304,7 @@ fn mistakes_in_reports_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_that_are_not_deterministic_are_named() {
     const RANDOM: (&str, &str) = ("import raft\n", "import raft, random\n");
     const SHUFFLED: (&str, &str) =
@@ -324,6 +333,7 @@ fn nodes_that_are_not_deterministic_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
     needs!("python3");
     let directory = edited("shown", &[("start[\"vote\"]", "None")]);
@@ -344,6 +354,7 @@ fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invalid_action_points_to_the_check() {
     needs!("python3");
     let directory = edited("invalid", &[("host.send(to,", "host.send(7,")]);

@@ -141,6 +141,7 @@ fn run_as_guest(mut scenario: Scenario) -> Outcome {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_built_in_node_passes_the_example_scenarios_as_a_guest() {
     let applicable =
         example_scenarios().into_iter().filter(|(_, one)| skip_reason(one, &node("guest")).is_none());

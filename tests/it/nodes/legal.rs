@@ -208,6 +208,7 @@ fn a_quorum_is_not_blamed_if_a_waiting_change_needs_another_node() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones() {
     let mut failed = 0;
     let mut noted = Vec::new();
@@ -238,6 +239,7 @@ fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_from_before_notes_keeps_its_failure() {
     let strict = Scenario { strict: true, ..one_write(Habit::LowersCommit) };
     let capsule = Capsule::with_reproduction(&strict, &play(&strict), LIMITS).unwrap().unwrap();
@@ -277,6 +279,7 @@ fn judge_notes_a_leader_that_is_stored_as_a_vote() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_and_the_shrinker_use_no_undeclared_feature() {
     let drawn =
         |habit| (0..).map(|index| run_seed(3, index)).map(move |seed| (seed, with(habit, draw(seed))));

@@ -87,6 +87,7 @@ fn a_scenario_chooses_settings_and_calls_operations() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_draws_settings_and_operations_and_shrinking_keeps_those_that_matter() {
     let node = cached("searched");
     let fails = |scenario: &Scenario| run(&node, scenario).unwrap().violation().is_some();

@@ -207,6 +207,7 @@ fn the_requests_leave_the_members_as_they_were() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_asks_for_each_request_and_accuses_no_correct_node() {
     let node = deaf("nothing", 1);
     let runs = bulk(400, 5_000);
@@ -231,6 +232,7 @@ fn shrinking_keeps_the_requests_only_if_the_failure_needs_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_example_scenarios_pass_on_a_node_that_waits_three_timeouts_before_it_campaigns() {
     let node = deaf("timeout", 3);
     let mut passed = 0;

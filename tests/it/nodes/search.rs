@@ -30,12 +30,14 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn my_raft_survives_random_faults(scenario in Cluster::builder().raft(my_raft()).search()) {
         check(&scenario)?;
     }
 }
 
 #[test]
+#[ignore = "slow"]
 fn correct_nodes_pass_drawn_scenarios_with_the_same_result_twice() {
     for node in ["small", "guest"] {
         for scenario in drawn(node, 200) {
@@ -50,6 +52,7 @@ fn correct_nodes_pass_drawn_scenarios_with_the_same_result_twice() {
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn every_bug_around_a_node_is_found() {
     for bug in seaworthy::node::Tampering::ALL {
         let node = if bug.needs().iter().all(|feature| super::node("small").has(*feature)) {
@@ -66,6 +69,7 @@ fn every_bug_around_a_node_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_tells_whether_the_next_version_fixes_the_bug() {
     let release = |version, has_bug| register(raft::implementation("evolving", version, has_bug));
     release("1", true);

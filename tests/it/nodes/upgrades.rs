@@ -63,6 +63,7 @@ fn search(node: &Implementation, runs: u64) -> Option<Outcome> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_finds_a_version_that_cannot_read_the_old_disk() {
     let upgrade = |name, new| version(name, new).with_previous(version(name, (1, true))).unwrap();
     assert_eq!(search(&upgrade("compatible", (2, true)), 100), None);

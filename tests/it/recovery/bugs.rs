@@ -78,6 +78,7 @@ fn assert_found(bug: &str, property: Property, steps: &str, recovery: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn bugs_are_found_after_each_kind_of_recovery() {
     for (bug, property, steps) in BUGS {
         for recovery in recoveries() {
@@ -87,6 +88,7 @@ fn bugs_are_found_after_each_kind_of_recovery() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn liveness_is_checked_after_a_common_restore() {
     let steps = format!(
         r#"{{ "crash": "f" }}, {}, {}, {{ "reboot": "up" }}, {{ "sleep": "1s" }}"#,

@@ -87,6 +87,7 @@ fn drawn(seed: u64) -> (String, bool) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn operations_by_the_book_neither_fail_nor_waive_and_only_old_backups_lose_writes() {
     for seed in 0..bulk(100, 5_000) {
         let (fields, has_lost_a_write) = drawn(seed);

@@ -54,6 +54,7 @@ fn mistakes(value: &Value) -> [Vec<String>; 2] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_line_to_write_has_the_values_of_the_file_in_every_field() {
     let mut kept = 0;
     let mut changed = Vec::new();

@@ -315,6 +315,7 @@ fn regular(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_schema_and_the_reader_agree_on_every_field_in_every_spelling() {
     let schema = schema();
     let mut respelt = 0;

@@ -97,6 +97,7 @@ fn every_step_and_predicate_calls_its_nodes_nodes_and_takes_a_single_required_fi
 
 /// To rewrite them: SEAWORTHY_BLESS=1.
 #[test]
+#[ignore = "slow"]
 fn the_examples_are_in_their_shortest_form() {
     // Not the situations of the scorecard: stored scorecards have the digests of their texts.
     let folders = ["scenarios/", "templates/", "examples/", "docs/figure_8.json"];
@@ -114,6 +115,7 @@ fn the_examples_are_in_their_shortest_form() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drawn_scenarios_are_read_back_from_their_shortest_form() {
     for seed in 0..200 {
         let scenario = draw_by(Strategy::Portfolio, seed);

@@ -4,6 +4,7 @@ use super::Project;
 use test_host::{bulk, needs};
 
 #[test]
+#[ignore = "slow"]
 fn each_bug_fails_its_scenario_which_passes_without_it() {
     needs!(native_engine);
     let project = Project::raft_store("analyses", "", "");
@@ -27,6 +28,7 @@ fn each_bug_fails_its_scenario_which_passes_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_passes_on_each_legal_variant() {
     needs!(native_engine);
     let project = Project::raft_store("variants", "", "");

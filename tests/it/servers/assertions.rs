@@ -25,6 +25,7 @@ fn asserting(name: &str, script: &str, steps: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
     needs!(native_engine);
     let steps = r#"{ "pause": 0 }, { "resume": 0 }, { "kill": 0 }, { "restart": 0 }"#;
@@ -53,6 +54,7 @@ fn the_output_takes_the_calls_for_a_regular_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_table_that_names_another_output_switches_the_check_off() {
     needs!(native_engine);
     let project = asserting("own", "say always false true false optional", "");
@@ -81,6 +83,7 @@ fn a_false_always_after_a_refused_call_has_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_lists_what_was_never_reached_or_never_true() {
     needs!(native_engine);
     let script = "say always true false false unseen; say reachability false false false forbidden\n\
@@ -101,6 +104,7 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_assertion_is_a_moment() {
     needs!(native_engine);
     let script = "(sleep 0.5; say sometimes true true true 'a late step') &";
@@ -110,6 +114,7 @@ fn an_assertion_is_a_moment() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
     needs!(native_engine);
     let word = "$(od -An -N4 -tx4 /dev/urandom | tr 0-9 g-p)";

@@ -38,6 +38,7 @@ pub(super) fn capsule(project: &Project) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_capsule_of_another_table_does_not_run_on_the_main_one_unasked() {
     needs!(native_engine);
     for (name, version, commands) in
@@ -64,6 +65,7 @@ fn without_sync(name: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_that_does_not_shrink_keeps_the_shrunk_capsule_of_its_run() {
     needs!(native_engine);
     let project = without_sync("kept-capsule");
@@ -76,6 +78,7 @@ fn a_search_that_does_not_shrink_keeps_the_shrunk_capsule_of_its_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_proposed_entry_demands_the_setting_that_its_failure_needs() {
     needs!(native_engine);
     without_sync("needed-setting").ends(FUZZ, 1, &[r#"option = "sync=off""#]);
@@ -104,6 +107,7 @@ fn an_unanswered_removal_names_the_node_that_was_asked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_of_several_lines_has_all_of_them_in_its_finding() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";

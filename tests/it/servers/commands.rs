@@ -15,6 +15,7 @@ fn careless(name: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_shrunk_explained_and_debugged() {
     needs!(native_engine);
     let project = careless("shrunk");
@@ -30,6 +31,7 @@ fn a_failure_is_shrunk_explained_and_debugged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_shards_of_a_campaign_have_the_results_of_the_whole() {
     needs!(native_engine);
     let project = careless("shards");

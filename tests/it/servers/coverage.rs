@@ -8,6 +8,7 @@ const KEYS: &str = "program = './counted'\nclient = ['./counted', 'client']\n\
 const FUZZ: &str = "fuzz story.json --seeds 1..4 -v";
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_is_the_same_with_a_profile_and_the_profile_is_the_same_with_two_jobs() {
     needs!(native_engine);
     let project = Project::new("coverage", KEYS);

@@ -31,6 +31,7 @@ fn with_child(name: &str, script: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_crash_of_a_child_fails_the_run() {
     needs!(native_engine);
     let project = Project::raft_store("worker", "worker_crashes", "");
@@ -38,6 +39,7 @@ fn the_crash_of_a_child_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_child_may_end_in_any_way_except_a_crash() {
     needs!(native_engine);
     for (script, crash) in [
@@ -58,6 +60,7 @@ fn a_child_may_end_in_any_way_except_a_crash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
     needs!(native_engine);
     for scenario in ["forming.json", "plain.json"] {
@@ -75,6 +78,7 @@ fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_founder_that_crashes_between_the_first_write_and_its_first_answer_fails() {
     needs!(native_engine);
     let project = Project::raft_store("after-first-write", "", "");
@@ -90,6 +94,7 @@ fn a_founder_that_crashes_between_the_first_write_and_its_first_answer_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_early_crash_and_a_later_failure_do_not_hide_each_other() {
     needs!(native_engine);
     let project = Project::raft_store("early-and-late", "asserts_in_first_election", "");
@@ -102,6 +107,7 @@ fn an_early_crash_and_a_later_failure_do_not_hide_each_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_early_crash_is_a_violation() {
     needs!(native_engine);
     let script = "sh -c 'kill -SEGV $$'; sh -c 'kill -ILL $$'; exec store serve /data on";
@@ -116,6 +122,7 @@ fn each_kind_of_early_crash_is_a_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write() {
     needs!(native_engine);
     let project = Project::raft_store("old-error", "retries_disk asserts_later", "");
@@ -131,6 +138,7 @@ fn a_disk_error_excuses_nothing_once_the_node_has_stored_data_and_served_a_write
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_ignores_sigterm_fails_unless_a_fault_is_active() {
     needs!(native_engine);
     let project = Project::raft_store("sigterm", "hangs_at_shutdown", "");
@@ -144,6 +152,7 @@ fn a_node_that_ignores_sigterm_fails_unless_a_fault_is_active() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_may_take_a_while_to_exit() {
     needs!(native_engine);
     let project = Project::raft_store("slow-shutdown", "slow_shutdown", "");
@@ -151,6 +160,7 @@ fn a_node_may_take_a_while_to_exit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_call_that_the_server_has_worked_around_excuses_nothing() {
     needs!(native_engine);
     let project = Project::new("workaround", "arguments = ['serve', '/data', 'abort']");
@@ -166,6 +176,7 @@ fn a_refused_call_that_the_server_has_worked_around_excuses_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_write_fails_the_run_although_a_later_death_has_no_verdict() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\

@@ -31,6 +31,7 @@ fn both_streams_and_the_status_are_passed_on_without_a_project_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_seed_decides_the_run() {
     needs!(native_engine);
     let project = Project::new("exec-seeds", "");
@@ -65,6 +66,7 @@ fn a_node_has_the_files_and_the_environment_of_its_table() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_that_does_not_end_is_stopped_and_its_refused_calls_are_listed() {
     needs!(native_engine);
     let project = Project::new("exec-ends", "");

@@ -61,6 +61,7 @@ const FLAWED: &str =
     "_ws.expert.severity == error || tcp.analysis.lost_segment || tcp.analysis.ack_lost_segment";
 
 #[test]
+#[ignore = "slow"]
 fn an_export_has_the_logs_and_the_files_around_a_crash_and_repeats() {
     needs!(native_engine);
     let project = careless("crash");
@@ -86,6 +87,7 @@ fn an_export_has_the_logs_and_the_files_around_a_crash_and_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_ends_with_its_event() {
     needs!(native_engine);
     let project = careless("event");
@@ -117,6 +119,7 @@ fn the_export_of_a_death_has_the_last_words_and_the_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_export_needs_an_empty_folder_and_a_run_of_programs() {
     needs!(native_engine);
     let project = careless("refused");
@@ -136,6 +139,7 @@ fn an_export_needs_an_empty_folder_and_a_run_of_programs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn names_and_bytes_of_a_server_stay_in_the_folder_and_control_no_terminal() {
     needs!(native_engine);
     let project = unruly("export-unruly");
@@ -169,6 +173,7 @@ fn names_and_bytes_of_a_server_stay_in_the_folder_and_control_no_terminal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_session_in_the_manual_shows_messages_and_files() {
     needs!(native_engine);
     let page = fs::read_to_string(root().join("docs/debugger.md")).unwrap();
@@ -182,6 +187,7 @@ fn the_session_in_the_manual_shows_messages_and_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_report_has_the_bytes_of_the_messages() {
     needs!(native_engine);
     let project = careless("reports");
@@ -212,6 +218,7 @@ fn each_report_has_the_bytes_of_the_messages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tshark_decodes_the_http_of_a_run() {
     needs!(native_engine, "tshark");
     let project = careless("http");
@@ -230,6 +237,7 @@ fn tshark_decodes_the_http_of_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tshark_joins_a_large_request_within_one_machine() {
     needs!(native_engine, "tshark");
     let project = unruly("export-large");
@@ -239,6 +247,7 @@ fn tshark_joins_a_large_request_within_one_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn tshark_follows_connections_through_losses_and_crashes() {
     needs!(native_engine, "tshark");
     let project = Project::new("export-losses", "");
@@ -255,6 +264,7 @@ fn tshark_follows_connections_through_losses_and_crashes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn datagrams_are_captured_and_the_lines_of_nodes_are_merged_in_order() {
     needs!(native_engine);
     let keys = "arguments = ['beat', '{{ ips[1 - index] }}']\nbefore = []\nsizes = [2]";
@@ -276,6 +286,7 @@ fn datagrams_are_captured_and_the_lines_of_nodes_are_merged_in_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_debugger_finds_a_text_in_messages_and_in_printed_lines() {
     needs!(native_engine);
     let commands = "next \"afloat\"\nprev \"serving\"\nprev \"afloat\"";

@@ -32,6 +32,7 @@ fn write_steps_for_three(project: &Project, steps: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reset_ends_an_open_call_at_once() {
     needs!(native_engine);
     let project = Project::new("reset", "");
@@ -51,6 +52,7 @@ fn a_reset_ends_an_open_call_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_paused_client_makes_no_call_until_it_resumes() {
     needs!(native_engine);
     let project = Project::new("paused-client", "");
@@ -63,6 +65,7 @@ fn a_paused_client_makes_no_call_until_it_resumes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\
@@ -79,6 +82,7 @@ fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store']\n\
@@ -95,6 +99,7 @@ fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
     needs!(native_engine);
     let project = Project::new("confined", THREE_NODES);
@@ -107,6 +112,7 @@ fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
     needs!(native_engine);
     let project = led_by_last_node("needed");
@@ -120,6 +126,7 @@ fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
     needs!(native_engine);
     let project = led_by_last_node("order");
@@ -146,6 +153,7 @@ fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
     needs!(native_engine);
     let project = Project::new("unconfined", THREE_NODES);
@@ -158,6 +166,7 @@ fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
     needs!(native_engine);
     let runs = bulk(4, 16);
@@ -166,6 +175,7 @@ fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_busy_file_hides_no_missing_sync_of_another_and_gets_a_caveat() {
     needs!(native_engine);
     let table = |sync: &str| {

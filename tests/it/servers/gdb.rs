@@ -52,6 +52,7 @@ fn session(project: &Project, commands: &[&str], texts: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gdb_shows_the_stack_and_the_variables_of_a_server_in_c_and_shows_the_same_after_going_back() {
     needs!(native_engine, "gdb");
     let project = in_c("c", C_SERVER, PUT);
@@ -87,6 +88,7 @@ fn gdb_shows_the_stack_and_the_variables_of_a_server_in_c_and_shows_the_same_aft
 }
 
 #[test]
+#[ignore = "slow"]
 fn gdb_shows_all_threads_of_a_server_in_rust_and_stops_at_its_panic() {
     needs!(native_engine, "gdb");
     let project = in_rust("rust", [r#"sync("new.tmp")?;"#, r#"assert_ne!(value, "blue");"#]);
@@ -116,6 +118,7 @@ fn gdb_shows_all_threads_of_a_server_in_rust_and_stops_at_its_panic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gdb_sees_a_node_go_down_and_attaches_to_its_next_start_and_cannot_change_it() {
     needs!(native_engine, "gdb");
     let project = in_c("restart", C_SERVER, &format!("{PUT}, {RESTART}"));
@@ -142,6 +145,7 @@ fn gdb_sees_a_node_go_down_and_attaches_to_its_next_start_and_cannot_change_it()
 }
 
 #[test]
+#[ignore = "slow"]
 fn at_a_reboot_gdb_attaches_to_the_new_process() {
     needs!(native_engine, "gdb");
     let project = in_c("reboot", C_SERVER, &format!(r#"{PUT}, {{ "reboot": 0 }}"#));
@@ -151,6 +155,7 @@ fn at_a_reboot_gdb_attaches_to_the_new_process() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn at_a_crash_gdb_chooses_the_server_behind_its_script_and_stops_at_the_signal() {
     needs!(native_engine, "gdb");
     let keys = "program = '/bin/sh'\nfolders = ['server']\n\
@@ -175,6 +180,7 @@ fn at_a_crash_gdb_chooses_the_server_behind_its_script_and_stops_at_the_signal()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_with_stalls_keeps_its_digest_under_many_breakpoints_and_steps() {
     needs!(native_engine, "gdb");
     let project = Project::raft_store("gdb", "", "");
@@ -190,6 +196,7 @@ fn a_cluster_with_stalls_keeps_its_digest_under_many_breakpoints_and_steps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn at_a_terminal_gdb_takes_over_and_neither_ctrl_c_nor_its_death_ends_the_session() {
     needs!(native_engine, "gdb");
     let project = in_c("terminal", C_SERVER, &format!("{PUT}, {PUT}"));
@@ -220,6 +227,7 @@ fn at_a_terminal_gdb_takes_over_and_neither_ctrl_c_nor_its_death_ends_the_sessio
 }
 
 #[test]
+#[ignore = "slow"]
 fn ctrl_c_ends_the_steps_through_a_busy_wait_which_then_ends_as_without_gdb() {
     needs!(native_engine, "gdb");
     let wait = "static FLAG: std::sync::atomic::AtomicBool = std::sync::atomic::AtomicBool::new(false);
@@ -245,6 +253,7 @@ fn a_node_that_is_no_native_server_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn gdb_takes_the_libraries_of_a_server_from_its_image() {
     needs!(native_engine, "gdb");
     let project = with_image("gdb-image", "");

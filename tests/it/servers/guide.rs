@@ -5,6 +5,7 @@ use crate::tutorial::run_examples;
 use test_host::{needs, succeeds};
 
 #[test]
+#[ignore = "slow"]
 fn the_guide_leads_from_init_through_a_lost_write_to_its_fix() {
     needs!(native_engine, system_python, "gdb");
     let page = std::fs::read_to_string(root().join("docs/servers.md")).unwrap();

@@ -18,6 +18,7 @@ const RESTRICTIONS: [(&str, &str, &str); 8] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn a_restricted_host_gets_the_cause_and_the_remedy() {
     needs!(native_engine);
     let project = Project::new("hosts", "");

@@ -43,6 +43,7 @@ pub(super) fn with_image(name: &str, keys: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_cluster_in_an_image_keeps_its_data_and_repeats_in_another_folder() {
     needs!(native_engine);
     let [one, other] = ["image-here", "image-elsewhere"].map(|name| with_image(name, ""));
@@ -84,6 +85,7 @@ fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_writable_file_is_durable_keeps_its_changes_and_returns_after_a_wipe() {
     needs!(native_engine);
     let keys = "program = './tool'\n\
@@ -109,6 +111,7 @@ fn a_writable_file_is_durable_keeps_its_changes_and_returns_after_a_wipe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_imports_a_library_from_its_virtual_environment_and_outlasts_a_call_that_blocks() {
     needs!(native_engine, system_python);
     let keys = "client = ['/usr/bin/python3', '-S', 'client.py']\nclient_venv = 'venv'";

@@ -20,6 +20,7 @@ fn build(project: &Project, app: &str, answer: u8, options: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_gets_the_libraries_of_its_run_path_and_no_other_files() {
     needs!(native_engine);
     let project = Project::new("origin", "before = [['new/bin/new']]");

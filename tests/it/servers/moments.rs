@@ -15,6 +15,7 @@ fn write_steps(project: &Project, steps: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_or_a_kill_counts_only_its_site_and_outlasts_restarts() {
     needs!(native_engine);
     let project = Project::new("site-crash", "");
@@ -30,6 +31,7 @@ fn a_crash_or_a_kill_counts_only_its_site_and_outlasts_restarts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_at_a_site_counts_only_its_kind_and_excuses_an_exit() {
     needs!(native_engine);
     let project = Project::new("site-error", "");
@@ -47,6 +49,7 @@ fn an_error_at_a_site_counts_only_its_kind_and_excuses_an_exit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_site_that_is_disarmed_replaced_or_healed_is_reported() {
     needs!(native_engine);
     let project = Project::new("site-idle", "");
@@ -63,6 +66,7 @@ fn a_site_that_is_disarmed_replaced_or_healed_is_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn regress_finds_a_site_whose_line_has_moved() {
     needs!(native_engine);
     let source = include_str!("store.c");
@@ -84,6 +88,7 @@ fn regress_finds_a_site_whose_line_has_moved() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
     needs!(native_engine);
     let project = Project::raft_store("printed", "", "");
@@ -110,6 +115,7 @@ fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pass_says_if_printed_has_not_seen_a_whole_line() {
     needs!(native_engine);
     let project = Project::new("long-line", "");

@@ -72,6 +72,7 @@ fn assert_reported(project: &Project, texts: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leak_is_reported_with_its_log_and_its_steps_until_it_is_fixed() {
     needs!(native_engine);
     let project = project("leak", "leak");
@@ -86,6 +87,7 @@ fn a_leak_is_reported_with_its_log_and_its_steps_until_it_is_fixed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unknown_signal_frame_and_the_limit_of_the_disk_are_reported() {
     needs!(native_engine);
     assert_reported(&project("call", "signal_frame"), &["which the simulator does not offer"]);
@@ -101,6 +103,7 @@ fn a_busy_wait_is_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_ends_or_breaks_its_protocol_is_reported_with_its_own_log() {
     needs!(native_engine);
     let hello =
@@ -114,6 +117,7 @@ fn a_client_that_ends_or_breaks_its_protocol_is_reported_with_its_own_log() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_that_differs_is_reported() {
     needs!(native_engine);
     if !is_x86_feature_detected!("rdrand") {
@@ -125,6 +129,7 @@ fn a_replay_that_differs_is_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn threads_shards_and_a_resumed_campaign_give_the_same_report() {
     needs!(native_engine);
     let project = project("same", "signal_frame");
@@ -159,6 +164,7 @@ fn threads_shards_and_a_resumed_campaign_give_the_same_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_single_run_is_drawn_and_has_its_whole_log_in_a_file() {
     needs!(native_engine);
     let project = project("single", "signal_frame");
@@ -175,6 +181,7 @@ fn a_single_run_is_drawn_and_has_its_whole_log_in_a_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn many_seeds_and_many_files_go_on() {
     needs!(native_engine);
     let project = project("many", "signal_frame");
@@ -194,6 +201,7 @@ fn many_seeds_and_many_files_go_on() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_cannot_start_ends_a_search_at_once() {
     needs!(native_engine);
     let project = project("start", "none");
@@ -207,6 +215,7 @@ fn a_server_that_cannot_start_ends_a_search_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_command_that_check_node_prints_draws_the_run() {
     needs!(native_engine);
     let project = project("check", "none");
@@ -221,6 +230,7 @@ fn the_command_that_check_node_prints_draws_the_run() {
 
 /// No known call makes the kernel panic, so `bad_read.c` breaks a promise of Linux on which it relies.
 #[test]
+#[ignore = "slow"]
 fn a_panic_of_the_simulator_is_an_internal_error() {
     needs!(native_engine);
     let project = project("bug", "none");

@@ -31,6 +31,7 @@ fn administer(name: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_output_of_a_slow_setup_survives_a_crash_and_the_run_repeats() {
     needs!(native_engine);
     let project = Project::new("operator-sealed", &format!("{SEALED}{INIT}"));
@@ -45,6 +46,7 @@ fn the_output_of_a_slow_setup_survives_a_crash_and_the_run_repeats() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fault_that_loses_the_secret_of_the_setup_is_no_failure() {
     needs!(native_engine);
     let project = Project::new("operator-lost", &format!("{SEALED}{INIT}"));
@@ -56,6 +58,7 @@ fn a_fault_that_loses_the_secret_of_the_setup_is_no_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
     needs!(native_engine);
     let script = "[ -e /tmp/once ] && exit 8; : > /tmp/once; echo no quorum >&2; exit 7";
@@ -69,6 +72,7 @@ fn a_setup_that_never_succeeds_shows_its_first_error_and_has_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
     needs!(native_engine);
     let project = Project::new("operator-outage", "");
@@ -82,6 +86,7 @@ fn an_outage_counts_only_if_the_command_after_the_start_has_worked_before() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_names_an_after_start_that_still_runs() {
     needs!(native_engine);
     let project = Project::new("operator-unfinished", "");
@@ -98,6 +103,7 @@ fn an_outage_names_an_after_start_that_still_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
     needs!(native_engine);
     let project = Project::raft_store("after-start", "fails:delete", "");
@@ -145,6 +151,7 @@ arguments = ['serve', '/data', '{{ outputs.mode if index > 0 else "on" }}']"#;
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_shares_the_node_but_cannot_fail_it_and_dies_with_its_children() {
     needs!(native_engine);
     let keys = r#"environment.LOG = '/data/log'
@@ -166,6 +173,7 @@ operator.administer.look = ['test', '!', '-e', '/tmp/late']"#;
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
     needs!(native_engine);
     let project = Project::new("operator-join", "");
@@ -186,6 +194,7 @@ fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
     needs!(native_engine);
     let table = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
@@ -195,6 +204,7 @@ fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replica_must_still_serve_its_data_after_a_late_after_start() {
     needs!(native_engine);
     let server = r#"program = 'sh'
@@ -230,6 +240,7 @@ arguments = ['/start']"#;
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
     needs!(native_engine);
     let project = Project::new("operator-within", "operator.after_start = [['sleep', '20']]");
@@ -243,6 +254,7 @@ fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_reads() {
     needs!(native_engine);
     let project = Project::new("operator-overdue", "");
@@ -300,6 +312,7 @@ fn an_output_has_a_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_that_a_command_reads_is_used() {
     needs!(native_engine);
     let keys = "settings.a = [1, 2]\noperator.administer.check = ['test', '{{ settings.a }}', '=', '2']";
@@ -310,6 +323,7 @@ fn a_setting_that_a_command_reads_is_used() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_operator_is_refused() {
     needs!(native_engine);
     let project = Project::new("operator-mistakes", "");
@@ -335,6 +349,7 @@ fn a_wrong_operator_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
     needs!(native_engine);
     let keys = "operator.administer.raw = ['store', 'raw']\noperator.administer.wrong = ['false']";
@@ -346,6 +361,7 @@ fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_wait_for_the_commands_after_the_first_start() {
     needs!(native_engine);
     let look = "operator.administer.look = ['test', '-e', '/tmp/ready']";

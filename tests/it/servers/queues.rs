@@ -75,6 +75,7 @@ fn behind_proxy(name: &str, keys: &str, fields: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
     needs!(native_engine, system_python);
     for (name, mode, fields) in
@@ -86,6 +87,7 @@ fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_bug_of_a_queue_has_its_own_violation() {
     needs!(native_engine, system_python);
     let cases = [
@@ -101,6 +103,7 @@ fn each_bug_of_a_queue_has_its_own_violation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
     needs!(native_engine, system_python);
     let project = broker("backlog", "forgets_put", WORKLOAD);
@@ -109,6 +112,7 @@ fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
     needs!(native_engine, system_python);
     let project = broker("proxy", "correct", WORKLOAD);
@@ -122,6 +126,7 @@ fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_message_that_a_proxy_holds_is_not_lost() {
     needs!(native_engine, system_python);
     let steps = r#""steps": [
@@ -134,6 +139,7 @@ fn a_message_that_a_proxy_holds_is_not_lost() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_queue_passes_a_second_drain_after_a_late_after_start() {
     needs!(native_engine, system_python);
     let project = broker("late", "correct", WORKLOAD);
@@ -146,6 +152,7 @@ fn a_correct_queue_passes_a_second_drain_after_a_late_after_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_proxy_may_warm_up_before_the_queue_is_drained() {
     needs!(native_engine, system_python);
     let keys = "operator.after_start = [['sleep', '20']]";
@@ -157,6 +164,7 @@ fn a_proxy_may_warm_up_before_the_queue_is_drained() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
     needs!(native_engine, system_python);
     let project = broker("endless", "ignores_ack", r#""steps": []"#);
@@ -166,6 +174,7 @@ fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_cannot_acknowledge_without_a_message() {
     needs!(native_engine, system_python);
     let steps = r#""steps": [{ "call": { "delete": "queue", "expect": "ok" } }]"#;

@@ -8,7 +8,8 @@ fn with_macro(name: &str, keys: &str, definition: &str) -> Project {
     let project = Project::new(name, keys);
     let store = include_str!("store.c");
     let source = format!("#define _GNU_SOURCE\n#include <sys/socket.h>\n#define {definition}\n{store}");
-    project.compile(&source, "-o changed");
+    // The macro may ignore an argument.
+    project.compile(&source, "-Wno-unused-variable -o changed");
     project.write_scenario(r#""steps": []"#);
     project
 }

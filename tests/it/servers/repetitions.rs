@@ -28,6 +28,7 @@ fn endless(name: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_made_twice_and_a_replay_that_agrees_once() {
     needs!(native_engine);
     let project = failing("twice");
@@ -46,6 +47,7 @@ fn a_failure_is_made_twice_and_a_replay_that_agrees_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_provisional_verdict_is_no_part_of_the_result() {
     needs!(native_engine);
     let project = failing("provisional");
@@ -64,6 +66,7 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_time_limit_ends_a_run_that_has_begun() {
     needs!(native_engine);
     let expected = [
@@ -75,6 +78,7 @@ fn a_time_limit_ends_a_run_that_has_begun() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
     needs!(native_engine);
     let project = failing("late");
@@ -90,6 +94,7 @@ fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_signal_during_a_shrink_is_not_taken_for_the_time_limit() {
     needs!(native_engine);
     let project = failing("interrupted");

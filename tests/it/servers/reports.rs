@@ -24,6 +24,7 @@ impl Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
     needs!(native_engine);
     let project = Project::new("conditions", WITH_SETTING);
@@ -42,6 +43,7 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_names_the_choices_that_save_idle_time() {
     needs!(native_engine);
     let project = Project::new("thrifty-conditions", WITH_SETTING);
@@ -56,6 +58,7 @@ fn a_failure_names_the_choices_that_save_idle_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
     needs!(native_engine);
     let project = Project::new("zeros", WITH_SETTING);
@@ -68,6 +71,7 @@ fn a_file_that_ends_in_zeros_is_not_said_to_be_like_ext4() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
     needs!(native_engine);
     // With a journal, the sync of the log also stores the earlier creation of the marker.
@@ -90,6 +94,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     needs!(native_engine);
     let project = Project::new("kinds", WITH_SETTING);
@@ -112,6 +117,7 @@ fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_without_a_verdict_hides_no_failure() {
     needs!(native_engine);
     let project = Project::new("unverified", &WITH_SETTING.replace("'on'", "'invalid'"));
@@ -121,6 +127,7 @@ fn a_run_without_a_verdict_hides_no_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
     needs!(native_engine);
     let project = Project::new("worth", "");

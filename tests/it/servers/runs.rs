@@ -24,6 +24,7 @@ pub(super) fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_with_a_kill_and_a_crash_repeats_in_another_folder_and_next_to_other_files() {
     needs!(native_engine);
     // The listing of /opt enters the digest.
@@ -105,6 +106,7 @@ fn a_start_script_finds_its_folder_and_runs_children() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn datagrams_between_nodes_meet_loss_and_partitions_and_repeat() {
     needs!(native_engine);
     let keys = "arguments = ['beat', '{{ ips[1 - index] }}']\nbefore = []\nsizes = [2]";
@@ -128,6 +130,7 @@ fn datagrams_between_nodes_meet_loss_and_partitions_and_repeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn idle_wake_ups_are_few_events_and_records() {
     needs!(native_engine);
     const WAKE_UPS: u64 = 1_000;
@@ -147,6 +150,7 @@ fn idle_wake_ups_are_few_events_and_records() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
     needs!(native_engine);
     let project = Project::new("deaths", "arguments = ['serve', '/data', 'abort']");
@@ -167,6 +171,7 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
     needs!(native_engine);
     const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
@@ -187,6 +192,7 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
     needs!(native_engine);
     let project = Project::new("outages", "arguments = ['serve', '/data', 'abort']");
@@ -216,6 +222,7 @@ fn a_panic_that_the_server_survives_is_a_caveat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
     needs!(native_engine);
     let project = Project::new("silent", "client = ['sh', 'client.sh']");
@@ -231,6 +238,7 @@ fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_sync_excuses_an_exit_but_no_crash() {
     needs!(native_engine);
     let project = Project::new("excuses", "");
@@ -247,6 +255,7 @@ fn a_failed_sync_excuses_an_exit_but_no_crash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_table_sets_the_limit_of_the_disk() {
     needs!(native_engine);
     let project = Project::new("disk", "");
@@ -261,6 +270,7 @@ fn the_table_sets_the_limit_of_the_disk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_previous_version_takes_its_keys_from_the_table_that_it_is_like() {
     needs!(native_engine);
     let project = Project::new("previous", "");

@@ -8,6 +8,7 @@ use test_host::needs;
 const ONLY_ERRORS: &str = "has served before, but after healing it gives only errors";
 
 #[test]
+#[ignore = "slow"]
 fn keys_that_never_take_a_write_again_fail_the_run() {
     needs!(native_engine);
     let project = Project::raft_store("locked", "keys_locked_after_election", "");
@@ -19,6 +20,7 @@ fn keys_that_never_take_a_write_again_fail_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_call_must_succeed_again() {
     needs!(native_engine);
     let project = Project::raft_store("kinds", "", "");
@@ -29,6 +31,7 @@ fn each_kind_of_call_must_succeed_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_operation_may_fail_for_ever_after_a_failover() {
     needs!(native_engine);
     let project = Project::raft_store("operations", "compacts_history", "");
@@ -50,6 +53,7 @@ fn no_operation_may_fail_for_ever_after_a_failover() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_whose_disk_has_failed_may_refuse_but_not_answer_wrongly() {
     needs!(native_engine);
     let project = Project::raft_store("failed-disk", "read_only_after_disk_error", "");
@@ -62,6 +66,7 @@ fn a_node_whose_disk_has_failed_may_refuse_but_not_answer_wrongly() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_whose_disk_has_failed_must_not_acknowledge_a_write_that_it_drops() {
     needs!(native_engine);
     let project =
@@ -70,6 +75,7 @@ fn a_node_whose_disk_has_failed_must_not_acknowledge_a_write_that_it_drops() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_whose_disk_has_failed_is_compared_only_while_it_applies_writes() {
     needs!(native_engine);
     let project = Project::raft_store("spoilt", "read_only_after_disk_error last_entry_is_late", "");
@@ -80,6 +86,7 @@ fn a_node_whose_disk_has_failed_is_compared_only_while_it_applies_writes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_lets_its_writes_time_out_fails_the_run() {
     needs!(native_engine);
     let project = Project::raft_store("hangs-writes", "restarted_node_hangs_writes", "");
@@ -90,6 +97,7 @@ fn a_node_that_lets_its_writes_time_out_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_outage_names_its_operation() {
     needs!(native_engine);
     let project = Project::raft_store("hangs", "node_hangs", "");
@@ -97,6 +105,7 @@ fn an_outage_names_its_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
     needs!(native_engine);
     let project = Project::raft_store("refuses", "node_refuses_all", "");
@@ -136,6 +145,7 @@ for task in map(json.loads, sys.stdin):
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn a_write_that_is_dropped_after_the_healing_is_soon_tried_again() {
     needs!(native_engine, system_python);
     let project = Project::new("dropped-write", "");

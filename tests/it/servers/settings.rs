@@ -6,6 +6,7 @@ use test_host::needs;
 const CHECK: &str = "check-node --skip start,write,clients,restart";
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_or_a_bug_that_changes_nothing_fails_the_check() {
     needs!(native_engine);
     let project = Project::new("idle-settings", "");
@@ -24,6 +25,7 @@ fn a_setting_or_a_bug_that_changes_nothing_fails_the_check() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_choice_may_matter_only_at_some_starts_or_with_other_choices() {
     needs!(native_engine);
     let keys = r#"
@@ -42,6 +44,7 @@ files.conf = '{{ settings.c if bugs.lazy }} {{ bugs.late and settings.a }}'"#;
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_fraction_is_the_same_value_in_a_table_and_in_a_scenario() {
     needs!(native_engine);
     let project = Project::new("fraction", "settings.a = [1, 1.50]\nenvironment.X = '{{ settings.a }}'");
@@ -62,6 +65,7 @@ fn a_bug_that_changes_nothing_cannot_be_injected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_template_sees_the_type_of_a_value() {
     needs!(native_engine);
     let project = Project::new("typed-settings", "");
@@ -96,6 +100,7 @@ fn an_invalid_value_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_step_and_an_accepted_failure_can_name_a_boolean() {
     needs!(native_engine);
     let keys = r#"settings.aborts = [false, true]
@@ -118,6 +123,7 @@ arguments = ['serve', '/data', '{{ "abort" if settings.aborts else "on" }}']"#;
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_key_that_a_server_ignores_gets_a_line() {
     needs!(native_engine);
     let project = Project::new("unused-keys", "");

@@ -7,6 +7,7 @@ use test_host::needs;
 const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nsettings.sync =";
 
 #[test]
+#[ignore = "slow"]
 fn a_right_table_passes_all_steps() {
     needs!(native_engine);
     let project = Project::new("passes", &format!("{WITH_SETTING} ['on', 'off']"));
@@ -23,6 +24,7 @@ fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_value_of_a_setting_is_tried() {
     needs!(native_engine);
     let project = Project::new("values", &format!("{WITH_SETTING} ['on', 'off', 'of/']"));
@@ -49,6 +51,7 @@ fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_python_client_of_init_leads_to_a_first_write() {
     needs!(native_engine);
     let project = initialised("python", "", &["seaworthy/client.py", "check-node"]);

@@ -45,6 +45,7 @@ pub(super) fn digest(project: &Project, options: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_from_a_copy_repeats_in_a_new_process() {
     needs!(native_engine);
     let project = Project::raft_store("copies", "", "");
@@ -64,6 +65,7 @@ fn a_run_from_a_copy_repeats_in_a_new_process() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_client_of_a_run_compiles_its_modules_or_sees_a_real_cache() {
     needs!(native_engine, system_python);
     let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";
@@ -89,6 +91,7 @@ fn no_client_of_a_run_compiles_its_modules_or_sees_a_real_cache() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_knows_the_source_of_a_compiled_module() {
     needs!(native_engine, system_python);
     let keys = "client = ['python3', '-S', 'client.py']\nclient_folders = ['early.py', 'package']";

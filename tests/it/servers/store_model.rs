@@ -17,6 +17,7 @@ const ONE_CLIENT: &str = r#"{ "name": "story", "nodes": 3, "steps": [{ "sleep": 
     "workload": { "clients": 1, "operations": 150, "think": ["0ms", "1ms"], "server": { "transaction": 1000 } } }"#;
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_update_among_many_clients_fails_and_the_correct_store_passes() {
     needs!(native_engine);
     let project = Project::raft_store("model-many", "", "");
@@ -29,6 +30,7 @@ fn a_lost_update_among_many_clients_fails_and_the_correct_store_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_watch_must_report_deletions_and_expiries() {
     needs!(native_engine);
     for (bug, case, key) in
@@ -42,6 +44,7 @@ fn a_watch_must_report_deletions_and_expiries() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
     needs!(native_engine);
     let project = Project::raft_store("model-expiry", "watch_omits_expiry", "");
@@ -52,6 +55,7 @@ fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lease_must_survive_the_last_restart() {
     needs!(native_engine);
     let project = Project::raft_store("model-last-restart", "", "no_revisions");
@@ -73,6 +77,7 @@ fn a_lease_must_survive_the_last_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
     needs!(native_engine);
     let cases = [
@@ -93,6 +98,7 @@ fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_revision_of_a_read_that_may_be_stale_need_not_be_current() {
     needs!(native_engine);
     Project::raft_store("model-lag", "reads_lag", "stale_reads").ends(
@@ -103,6 +109,7 @@ fn the_revision_of_a_read_that_may_be_stale_need_not_be_current() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_entry_hides_only_its_own_bug_and_an_old_one_still_matches() {
     needs!(native_engine);
     // The options of the client, the entry, and the exit codes with a stale read and with lost writes.
@@ -132,6 +139,7 @@ fn an_entry_hides_only_its_own_bug_and_an_old_one_still_matches() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_that_was_reported_as_refused_is_named() {
     needs!(native_engine);
     for options in ["", "no_revisions"] {

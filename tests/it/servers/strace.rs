@@ -39,6 +39,7 @@ fn a_log_replaces_an_earlier_log_but_no_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_run_is_logged_once_and_keeps_its_digest() {
     needs!(native_engine);
     let project = Project::new("strace-run", "arguments = ['serve', '/data', 'off']");

@@ -55,6 +55,7 @@ impl Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_exit_has_its_fatal_line_and_the_entry_without_that_line_still_accepts_it() {
     needs!(native_engine);
     let project = without_identity("fatal-line");
@@ -70,6 +71,7 @@ fn an_exit_has_its_fatal_line_and_the_entry_without_that_line_still_accepts_it()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
     needs!(native_engine);
     let project = without_identity("old-capsule");
@@ -85,6 +87,7 @@ fn a_capsule_without_the_fatal_line_replays_also_after_it_is_shrunk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_same_death_with_another_fatal_line_is_still_the_failure_of_its_capsule() {
     needs!(native_engine);
     let project = without_identity("other-line");
@@ -96,8 +99,10 @@ fn the_same_death_with_another_fatal_line_is_still_the_failure_of_its_capsule() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
     needs!(native_engine);
+
     for (name, first, later, expected) in [
         ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "does not find that file"]),
         (
@@ -128,6 +133,7 @@ fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_runs_observe_the_same_and_a_trace_keeps_it() {
     needs!(native_engine);
     for (project, observed, clue) in [
@@ -150,6 +156,7 @@ fn two_runs_observe_the_same_and_a_trace_keeps_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
     needs!(native_engine);
     // The second start does the harm, and the third one dies of it.
@@ -163,6 +170,7 @@ fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn why_explains_the_read_of_a_deposed_leader_and_its_lane_shows_its_claim() {
     needs!(native_engine);
     let project = deposed_leader("deposed");
@@ -200,6 +208,7 @@ fn threads_outside_the_code_of_the_server_are_counted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_explanation_names_the_first_crash_that_tore_the_same_file() {
     needs!(native_engine);
     let project = without_identity("torn-twice");

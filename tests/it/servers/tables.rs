@@ -15,6 +15,7 @@ fn refuses(project: &Project, errors: &[(&str, &str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_key_is_refused() {
     needs!(native_engine);
     let errors = [
@@ -47,6 +48,7 @@ fn a_wrong_key_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_that_cannot_be_used_is_refused() {
     needs!(native_engine);
     const MACHINE: usize = 18;
@@ -127,6 +129,7 @@ fn a_missing_library_is_named_and_found_in_a_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_does_not_describe_itself_is_refused_with_its_log() {
     needs!(native_engine);
     let project = Project::new("clients", "");

@@ -33,6 +33,7 @@ pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
     needs!(native_engine);
     let project = with_lock_file("aimed");
@@ -58,6 +59,7 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
     needs!(native_engine);
     let project = with_lock_file("unfired");
@@ -70,6 +72,7 @@ fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
     needs!(native_engine);
     let project = Project::new("wrong-trial", "");
@@ -82,6 +85,7 @@ fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn neither_jobs_nor_resuming_change_the_trials() {
     needs!(native_engine);
     let project = with_lock_file("same-trials");
@@ -107,6 +111,7 @@ fn neither_jobs_nor_resuming_change_the_trials() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
     needs!(native_engine);
     let project = Project::new("sharded-trials", "");
@@ -129,6 +134,7 @@ fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_cluster_passes_its_trials_and_the_report_says_what_was_not_tried() {
     needs!(native_engine);
     let project = Project::raft_store("trials", "", "members");

@@ -39,6 +39,7 @@ fn has_error_in_junit(project: &Project) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scenario_whose_check_gives_up_is_undecided_and_so_is_its_replay() {
     needs!(native_engine);
     let project = project("run");

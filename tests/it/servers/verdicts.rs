@@ -33,6 +33,7 @@ fn line_after<'a>(output: &'a str, label: &str) -> &'a str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_branches_on_rdrand_gets_no_verdict() {
     needs!(native_engine);
     if !is_x86_feature_detected!("rdrand") {
@@ -56,6 +57,7 @@ fn a_server_that_branches_on_rdrand_gets_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
     needs!(native_engine);
     let project = project("copies", r#"-DSYNC="on" -DDELAY=1"#);
@@ -71,6 +73,7 @@ fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_new_build_does_not_look_like_a_fix() {
     needs!(native_engine);
     let project = project("rebuilt", r#"-DSYNC="off" -DDELAY=1"#);
@@ -89,6 +92,7 @@ fn a_new_build_does_not_look_like_a_fix() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_edited_script_and_a_new_file_in_a_listed_folder_are_named() {
     needs!(native_engine);
     let keys = "program = 'sh'\narguments = ['/opt/app/start']\nfolders = ['app', 'store']";

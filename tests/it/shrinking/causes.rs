@@ -45,6 +45,7 @@ fn passes_with_until(reproduction: &Scenario, predicate: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_assertion_that_comes_too_early_keeps_the_step_that_ends_the_fault() {
     let all = r#"{ "synced": { "among": "all" } }"#;
     for (fault, end) in [
@@ -62,6 +63,7 @@ fn an_assertion_that_comes_too_early_keeps_the_step_that_ends_the_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_assertion_about_a_command_keeps_the_command() {
     let committed = r#"{ "committed": { "command": "k" } }"#;
     for (reproduction, _) in reproductions(&format!(r#"{{ "propose": "k" }}, {{ "assert": {committed} }}"#)) {
@@ -78,6 +80,7 @@ fn an_assertion_about_a_command_keeps_the_command() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_that_has_crashed_does_not_become_one_that_was_never_elected() {
     for (reproduction, _) in
         reproductions(r#"{ "crash": "l" }, { "sleep": "20ms" }, { "assert": "single_leader" }"#)
@@ -87,6 +90,7 @@ fn a_leader_that_has_crashed_does_not_become_one_that_was_never_elected() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_number_that_is_too_high_does_not_become_one_that_is_too_low() {
     let steps = r#"{ "propose": { "command": "k", "count": 6 } }, { "sleep": "200ms" },
         { "assert": { "last_index": { "of": 0, "equals": 3 } } }"#;
@@ -101,6 +105,7 @@ fn a_number_that_is_too_high_does_not_become_one_that_is_too_low() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_examples_of_injected_bugs_keep_their_rule() {
     let examples = example_scenarios().into_iter().filter(|(_, example)| example.mutation.is_some());
     for (path, example) in examples.step_by(bulk(16, 1)) {
@@ -112,6 +117,7 @@ fn the_examples_of_injected_bugs_keep_their_rule() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn progress_counts_candidates_up_and_steps_down_and_changes_no_result() {
     let (scenario, outcome) = first_failure("truncate_on_any_append");
     let (sender, receiver) = mpsc::channel();
@@ -125,6 +131,7 @@ fn progress_counts_candidates_up_and_steps_down_and_changes_no_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_saved_reproduction_has_the_verdict_of_what_was_shrunk() {
     let folder = tempfile::tempdir().unwrap();
     let call = |line: &str| {

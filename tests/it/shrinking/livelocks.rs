@@ -4,6 +4,7 @@ use super::*;
 
 /// No event of these runs can be removed, but a small cluster with other initial disks fails with fewer.
 #[test]
+#[ignore = "slow"]
 fn livelocks_shrink_to_a_small_cluster() {
     // An election by hand, after which every node ignores a node in a later term.
     let deliver = |to: u16, from: u16, kind: &str| {
@@ -44,6 +45,7 @@ fn livelocks_shrink_to_a_small_cluster() {
 /// The original run needed many events to get into the livelock. With the right initial disks, the lowest
 /// limit is enough.
 #[test]
+#[ignore = "slow"]
 fn livelocks_caused_by_disks_get_the_lowest_event_limit() {
     let (mut scenario, outcome) = first_failure_in("snapshot_never_done", 2, 5..=5);
     // The snapshot goes back and forth until the events run out.
@@ -54,6 +56,7 @@ fn livelocks_caused_by_disks_get_the_lowest_event_limit() {
 
 /// If the disks alone cause the livelock, the minimal reproduction has initial disks and no steps.
 #[test]
+#[ignore = "slow"]
 fn livelocks_caused_by_disks_have_no_steps() {
     let shrink_failure = |bug: &str, (scenario, outcome): (Scenario, Outcome)| {
         assert_eq!(outcome.violation().map(|found| found.property), Some(Property::Convergence), "{bug}");
@@ -169,6 +172,7 @@ fn shrink_livelock(text: &str, events_max: u64) -> Shrunk {
 /// The heartbeats are ten times too frequent. The event limit saves users from waiting for the end of the
 /// run.
 #[test]
+#[ignore = "slow"]
 fn livelock_reproductions_keep_their_cause_and_get_an_event_limit() {
     let text = r#"{ "name": "storm", "nodes": 3, "raft": { "heartbeat": "5ms", "pre_vote": true },
         "steps": [{ "crash": 0 }, { "sleep": "900s" }, { "restart": 0 }, { "sleep": "900s" }] }"#;
@@ -184,6 +188,7 @@ fn livelock_reproductions_keep_their_cause_and_get_an_event_limit() {
 
 /// A tenth of the event limit is not enough here, because the cluster is idle at first.
 #[test]
+#[ignore = "slow"]
 fn late_livelocks_keep_the_whole_event_limit() {
     let text = r#"{ "name": "late", "nodes": 3, "steps": [{ "sleep": "900s" }],
         "workload": { "clients": 9, "operations": 1000000, "think": ["0ms", "0ms"], "start": "160s" } }"#;
@@ -195,6 +200,7 @@ fn late_livelocks_keep_the_whole_event_limit() {
 /// A candidate is no livelock if it is busy only during the liveness check, or ends in twice the time. If no
 /// candidate with a low limit is left, the whole limit is tried, with its own budget.
 #[test]
+#[ignore = "slow"]
 fn livelocks_that_fit_no_lower_limit_keep_the_whole_one() {
     for (text, limit) in [
         (

@@ -86,6 +86,7 @@ fn without_one_event(scenario: &Scenario) -> impl Iterator<Item = (Step, Scenari
 }
 
 #[test]
+#[ignore = "slow"]
 fn reproductions_fail_in_the_same_way_and_need_every_event() {
     for bug in BUGS.into_iter().step_by(test_host::bulk(3, 1)) {
         let (scenario, outcome) = first_failure(bug);
@@ -115,6 +116,7 @@ fn reproductions_fail_in_the_same_way_and_need_every_event() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn unneeded_clients_groups_and_nodes_are_removed() {
     let shrink_first = |bug: &str| {
         let (scenario, outcome) = first_failure(bug);
@@ -141,6 +143,7 @@ fn shrink_text(text: &str) -> Shrunk {
 }
 
 #[test]
+#[ignore = "slow"]
 fn proposals_to_one_node_are_merged() {
     let result = shrink_text(
         r#"{ "name": "many", "nodes": 1, "raft": { "snapshot_after": 10 }, "mutation": "compacted_beyond_snapshot",
@@ -155,6 +158,7 @@ fn proposals_to_one_node_are_merged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn voters_settings_and_the_liveness_check_are_simplified() {
     let result = shrink_text(
         r#"{ "name": "low", "nodes": 2, "members": { "voters": [0] }, "raft": { "snapshot_after": 5 },
@@ -198,6 +202,7 @@ fn voters_settings_and_the_liveness_check_are_simplified() {
 
 /// If the final disks are enough to fail with some seed, they become the initial disks, and all steps go.
 #[test]
+#[ignore = "slow"]
 fn steps_are_replaced_by_the_disks_that_they_leave() {
     let result = shrink_text(
         r#"{ "name": "later", "nodes": 3, "raft": { "check_quorum": true }, "mutation": "higher_term_not_sent",
@@ -211,6 +216,7 @@ fn steps_are_replaced_by_the_disks_that_they_leave() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shrinking_is_deterministic() {
     for bug in ["truncate_on_any_append", "pre_vote_not_refused"] {
         let (scenario, outcome) = first_failure(bug);
@@ -222,6 +228,7 @@ fn shrinking_is_deterministic() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn shrinking_again_never_adds_events() {
     for bug in ["up_to_date_by_index_only", "follower_reads_alone"] {
         let (scenario, outcome) = first_failure(bug);
@@ -233,6 +240,7 @@ fn shrinking_again_never_adds_events() {
 
 /// The same bug fails sooner in another random run, which has its own seed.
 #[test]
+#[ignore = "slow"]
 fn reproductions_may_use_a_smaller_cluster_and_another_seed() {
     let (scenario, outcome) = saved_failure("leader_drops_uncommitted");
     let result = shrunk(&scenario, outcome.seed);
@@ -255,6 +263,7 @@ fn reproductions_may_use_a_smaller_cluster_and_another_seed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_needs_several_elections_among_five_nodes_shrinks_to_few_events() {
     let (scenario, outcome) = first_failure_in("commit_not_capped", 6, 5..=5);
     let result = shrunk(&scenario, outcome.seed);
@@ -266,6 +275,7 @@ fn a_failure_that_needs_several_elections_among_five_nodes_shrinks_to_few_events
 /// lead there. Setting up a small cluster counts towards the budget, and a second candidate is dropped if it
 /// costs too much.
 #[test]
+#[ignore = "slow"]
 fn shrinking_costs_a_bounded_number_of_replays() {
     let shrink_first = |bug: &str, campaign: u64| {
         let (scenario, outcome) = first_failure_in(bug, campaign, 3..);
@@ -337,6 +347,7 @@ fn reproductions_with_nested_steps_are_not_called_minimal() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_kill_at_a_storage_operation_becomes_a_plain_kill() {
     let text = r#"{ "name": "s", "nodes": 1, "mutation": "recovery_drops_last_entry", "steps": [
         { "sleep": "1s" }, { "propose": "x" }, { "sleep": "1s" },

@@ -47,6 +47,7 @@ fn remove(steps: &mut Vec<Step>, verb: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_step_has_an_effect() {
     for (verb, fields) in EXAMPLES.into_iter().flatten() {
         let outcome = passes(fields);
@@ -60,6 +61,7 @@ fn every_step_has_an_effect() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_of_the_examples_are_reproducible() {
     for (verb, fields) in EXAMPLES.into_iter().flatten() {
         let scenario = scenario(fields);

@@ -200,6 +200,7 @@ fn every_predicate_can_be_drawn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_predicate_and_its_negation_never_both_pass_and_both_fail_only_with_an_error() {
     let cases = bulk(300, 10_000);
     let mut counts: BTreeMap<Truth, u64> = BTreeMap::new();

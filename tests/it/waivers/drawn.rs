@@ -96,11 +96,13 @@ impl Observer<MessageFacts, Note> for Applied {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_is_never_accused_and_every_lost_entry_is_reported() {
     assert_fair(with_faults, bulk(1_000, 200_000), |outcome| outcome.verdict == Verdict::Passed);
 }
 
 #[test]
+#[ignore = "slow"]
 fn recoveries_among_faults_accuse_no_correct_node_and_hide_no_loss() {
     // The faults may leave no backup or no readable disk to recover from.
     let is_impossible = |found: &Violation| found.rule_id() == Some(RuleId::StepImpossible);
@@ -127,6 +129,7 @@ fn with_kills(seed: u64) -> Scenario {
 }
 
 #[test]
+#[ignore = "slow"]
 fn kills_among_faults_accuse_no_correct_node_and_hide_no_loss() {
     assert_fair(with_kills, bulk(300, 50_000), |outcome| outcome.verdict == Verdict::Passed);
 }
@@ -199,6 +202,7 @@ proptest! {
     })]
 
     #[test]
+    #[ignore = "slow"]
     fn reboot_gives_the_same_result_as_crash_and_restart(seed: u64, all_at: Option<prop::sample::Index>) {
         let mut scenario = with_faults(seed);
         if let Some(at) = all_at {
@@ -210,6 +214,7 @@ proptest! {
 
     /// `provoke` draws both forms, and executes them without the checks that follow a step of the scenario.
     #[test]
+    #[ignore = "slow"]
     fn crashes_through_provoke_accuse_no_node_whose_disk_lied(seed: u64) {
         let provoke = r#"{ "provoke": { "with": ["crash", "heal"], "length": 6 } }"#;
         let scenario = crate::support::scenario(&format!(

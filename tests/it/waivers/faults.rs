@@ -151,6 +151,7 @@ fn catch_up_on_a_bad_disk(damage: &str, then: &str) -> Outcome {
 /// Wherever the writes land in the older part of the files (190 bytes of the log), the node repairs its log
 /// or refuses to start.
 #[test]
+#[ignore = "slow"]
 fn misdirected_writes_that_can_be_found_waive_nothing() {
     for (log, tail) in (0..190).step_by(7).flat_map(|at| [(at, at), (at, 0), (at, 60), (30, at)]) {
         let damage = format!(

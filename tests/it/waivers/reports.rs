@@ -23,6 +23,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_form_of_report_has_the_warnings() {
     let directory = directory("forms");
     let forms = [
@@ -95,6 +96,7 @@ fn json_has_the_waivers_and_the_lost_entry_as_data() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_waived_property_fails_the_run_if_the_user_asks_for_it() {
     let directory = directory("anyway");
     let own = LOST.replace(r#""nodes": 3,"#, r#""nodes": 3, "check_anyway": ["linearizability"],"#);

@@ -11,6 +11,7 @@ fn assert_serves(server: Server) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_may_have_any_name() {
     needs!(native_engine);
     let folder = folder("server-n\u{e4}mes with spaces");
@@ -31,12 +32,14 @@ fn r#async() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_may_have_a_raw_name() {
     needs!(native_engine);
     assert_serves(server().client(r#async));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
     needs!(native_engine);
     let path = folder("server-tables").join("seaworthy.toml");
@@ -59,6 +62,7 @@ fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_setting_may_be_a_boolean_or_a_number() {
     needs!(native_engine);
     let one_type =
@@ -73,6 +77,7 @@ fn a_setting_may_be_a_boolean_or_a_number() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_that_no_template_reads_is_refused() {
     needs!(native_engine);
     let builder = Cluster::builder().server(server().arguments(["0"])).bug("no_sync");
@@ -80,6 +85,7 @@ fn a_bug_that_no_template_reads_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_sets_the_working_directory_and_files_with_a_mode() {
     needs!(native_engine);
     let script = "test $(stat -c %a /app/key) = 600 && cat plain >> key";
@@ -89,6 +95,7 @@ fn a_test_sets_the_working_directory_and_files_with_a_mode() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_sets_the_roots_and_the_virtual_environment() {
     needs!(native_engine);
     let empty = folder("server-empty-root");

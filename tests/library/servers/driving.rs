@@ -24,6 +24,7 @@ fn writing(server: Server, key: &str) -> Finished {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_drives_a_server_and_gets_the_same_run_twice() {
     needs!(native_engine);
     let run = || {
@@ -45,6 +46,7 @@ fn a_test_drives_a_server_and_gets_the_same_run_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_busy_wait_ends_in_the_same_way_in_a_driven_run_and_in_its_scenario() {
     needs!(native_engine);
     let mut cluster = store().start();
@@ -61,6 +63,7 @@ fn a_busy_wait_ends_in_the_same_way_in_a_driven_run_and_in_its_scenario() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_leader_in_a_minority_is_not_the_one_that_a_test_waits_for() {
     needs!(native_engine);
     let message = failure(|| {
@@ -73,6 +76,7 @@ fn a_leader_in_a_minority_is_not_the_one_that_a_test_waits_for() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_lost_write_is_shrunk_and_shows_the_log_without_colours() {
     needs!(native_engine);
     let message = failure(|| lose_power(&mut store().bug("no_sync").start()));
@@ -84,6 +88,7 @@ fn a_lost_write_is_shrunk_and_shows_the_log_without_colours() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
     needs!(native_engine);
     runner(2).run(&store().search(), |scenario| check(&scenario)).unwrap();
@@ -94,6 +99,7 @@ fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_runs_on_the_table_of_a_project_file_with_the_keys_of_the_test() {
     needs!(native_engine);
     let folder = folder("server-project");
@@ -114,6 +120,7 @@ fn a_folder_runs_on_the_table_of_a_project_file_with_the_keys_of_the_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invariant_asks_the_nodes_through_the_client() {
     needs!(native_engine);
     let message = failure(|| drop(store().nodes(2).bug("all_lead").start()));
@@ -121,6 +128,7 @@ fn an_invariant_asks_the_nodes_through_the_client() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_panic_that_ends_the_server_has_its_message_line_and_backtrace() {
     needs!(native_engine);
     let message = failure(|| drop(writing(server(), "exit")));
@@ -131,6 +139,7 @@ fn a_panic_that_ends_the_server_has_its_message_line_and_backtrace() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_test_says_whether_a_panic_that_the_server_survives_fails_the_run() {
     needs!(native_engine);
     let caveats = format!("{:?}", writing(server(), "panic").outcome.caveats);

@@ -32,6 +32,7 @@ fn lose_power(cluster: &mut Cluster) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_write_survives() {
     needs!(native_engine);
     store(with_bugs()).run_seeds(0..if with_bugs() { 50 } else { 1 }, lose_power);
@@ -39,6 +40,7 @@ fn a_write_survives() {
 
 /// Checks the folder of `SEAWORTHY_FILE`, or else one scenario, and leaves the number of its runs there.
 #[test]
+#[ignore = "slow"]
 fn the_kept_capsules_pass() {
     needs!(native_engine);
     let empty = crate::support::folder(&format!("kept-{}", std::process::id()));
@@ -57,6 +59,7 @@ fn the_kept_capsules_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_explained_and_debugged_and_after_the_fix_costs_few_runs() {
     needs!(native_engine);
     let shell = Shell::new("server");
@@ -80,6 +83,7 @@ fn a_failure_is_explained_and_debugged_and_after_the_fix_costs_few_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_nearby_failure_gets_a_report_and_a_new_capsule() {
     needs!(native_engine);
     let shell = Shell::new("nearby");

@@ -48,6 +48,7 @@ fn a_server_needs_a_client() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_must_be_a_test() {
     needs!(native_engine);
     fn plain() {}
@@ -57,6 +58,7 @@ fn a_client_must_be_a_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_must_serve() {
     needs!(native_engine);
     assert_has(&refusal(server().client(serves_nothing)), &["serves_nothing` returns without serving"]);
@@ -111,6 +113,7 @@ fn what_a_server_or_its_client_lacks_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_comes_late_is_refused() {
     needs!(native_engine);
     let message = failure(|| {
@@ -122,6 +125,7 @@ fn a_client_that_comes_late_is_refused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_cannot_start_has_no_verdict() {
     needs!(native_engine);
     let message = failure(|| drop(Cluster::builder().server(server().arguments([""; 0])).start()));

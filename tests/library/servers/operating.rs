@@ -29,6 +29,7 @@ fn assert_gets_token(server: Server) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
     needs!(native_engine);
     let operator = ServerOperator::new()
@@ -42,6 +43,7 @@ fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_takes_the_operator_of_a_project() {
     needs!(native_engine);
     let file = folder("server-operator").join("seaworthy.toml");

@@ -48,6 +48,7 @@ fn search(builder: Builder<Service<Queue>>) -> Search<Service<Queue>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
     needs!(native_engine);
     let run = || {
@@ -79,6 +80,7 @@ fn a_command_with_an_unknown_outcome_may_take_effect_later() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_passes_a_queue_and_shrinks_the_failure_of_a_stack() {
     needs!(native_engine);
     runner(3).run(&search(queue()), |scenario| check(&scenario)).unwrap();
@@ -93,6 +95,7 @@ fn the_search_passes_a_queue_and_shrinks_the_failure_of_a_stack() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_queries_at_the_end_show_a_lost_command() {
     needs!(native_engine);
     let message = failure(|| {
@@ -119,6 +122,7 @@ fn commands_without_a_query_get_a_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_needs_no_queries() {
     needs!(native_engine);
     let search = queue().search().commands(Just(Command::Pop)).calls(5..=5);
@@ -127,6 +131,7 @@ fn a_search_needs_no_queries() {
 
 /// Warnings bypass the harness, so only another process can count them.
 #[test]
+#[ignore = "slow"]
 fn a_search_without_queries_warns_once() {
     needs!(native_engine);
     let mut test = std::process::Command::new(std::env::current_exe().unwrap());

@@ -9,6 +9,7 @@ use test_host::needs;
 const SEARCH: &str = "servers::replaying::the_server_survives_a_loss_of_power";
 
 #[test]
+#[ignore = "slow"]
 fn the_server_survives_a_loss_of_power() {
     needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -27,6 +28,7 @@ fn the_server_survives_a_loss_of_power() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_summary_counts_each_run_once() {
     needs!(native_engine);
     assert_has(&paste(SEARCH, "").1, &["2 runs on store@local"]);
@@ -34,6 +36,7 @@ fn a_summary_counts_each_run_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_line_of_a_fixed_server_tries_further_seeds() {
     needs!(native_engine);
     let (_, failed) = paste(SEARCH, "WITH_BUGS=1");

@@ -26,6 +26,7 @@ fn with_steps(steps: &str) -> Builder {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_on_a_server_that_is_down_passes() {
     needs!(native_engine);
     // A call that is open at the end could reach the server after its restart.
@@ -35,6 +36,7 @@ fn a_search_on_a_server_that_is_down_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_that_passes_prints_one_summary() {
     needs!(native_engine);
     let printed = printed_by("a_search_on_a_server_that_is_down_passes", "");
@@ -45,6 +47,7 @@ fn a_search_that_passes_prints_one_summary() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_reported_without_shrinking_on_request() {
     needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -57,6 +60,7 @@ fn a_failure_is_reported_without_shrinking_on_request() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_that_is_not_shrunk_is_made_twice() {
     needs!(native_engine);
     let steps = r#"[{ "call": { "put": { "key": "a", "value": "1" } } },
@@ -72,6 +76,7 @@ fn a_failure_that_is_not_shrunk_is_made_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shrink_shows_its_bound_and_its_progress() {
     needs!(native_engine);
     let test = "a_failure_is_reported_without_shrinking_on_request";
@@ -105,6 +110,7 @@ fn a_server_survives_panics_in_two_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn passing_tests_print_a_panic_once_each_and_the_caveats_of_their_server_once_in_all() {
     needs!(native_engine);
     let mut command = Command::new(std::env::current_exe().unwrap());

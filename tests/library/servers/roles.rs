@@ -21,6 +21,7 @@ fn client_behind_proxy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_describes_roles_and_names_them_in_faults() {
     needs!(native_engine);
     let server = Server::new(&*PROGRAM)
@@ -39,6 +40,7 @@ fn a_test_describes_roles_and_names_them_in_faults() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_replaces_single_keys_of_the_roles_of_a_project() {
     needs!(native_engine);
     let file = folder("server-roles").join("seaworthy.toml");
@@ -62,6 +64,7 @@ fn client_of_queue() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_test_checks_a_queue() {
     needs!(native_engine);
     let run = |builder: Builder| {

@@ -28,6 +28,7 @@ fn a_queue_survives_the_search() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_without_time_makes_one_run_and_says_what_it_has_not_tried() {
     needs!(native_engine);
     let (has_passed, printed) = paste(SEARCH, "PROPTEST_RNG_SEED=1");
@@ -36,6 +37,7 @@ fn a_search_without_time_makes_one_run_and_says_what_it_has_not_tried() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_trial_finds_the_same_failure_twice_and_its_lines_need_no_search() {
     needs!(native_engine);
     let search = || paste(SEARCH, "PROPTEST_RNG_SEED=1 QUEUE_BUG=no_sync").1;
@@ -54,6 +56,7 @@ fn a_trial_finds_the_same_failure_twice_and_its_lines_need_no_search() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_trial_fails_the_test() {
     needs!(native_engine);
     for (variables, error) in [

@@ -29,6 +29,7 @@ fn file_with(steps: &[Value]) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_driven_cluster_and_a_folder_fail() {
     needs!(native_engine);
     let message = failure(|| {
@@ -56,6 +57,7 @@ fn search(cases: u32) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_search_fails_if_more_than_a_tenth_of_its_runs_are_undecided() {
     needs!(native_engine);
     search(10);

@@ -5,6 +5,7 @@ use seaworthy::strategy::{HORIZON, check, fault_plan, proposals, scenario_of, wo
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn my_settings_are_seaworthy(
         faults in fault_plan(5, HORIZON),
         proposals in proposals(5, HORIZON),

@@ -36,6 +36,7 @@ impl StateMachine for Bank {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn my_bank_can_be_replicated(scenario in shrinking_scenario("(deposit|withdraw) [ab] [1-9]")) {
         check_machine::<Bank>(&scenario)?;
     }

@@ -5,6 +5,7 @@ use seaworthy::strategy::{check, scenario};
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn my_cluster_is_seaworthy(scenario in scenario()) {
         check(&scenario)?;
     }

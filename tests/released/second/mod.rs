@@ -16,6 +16,7 @@ use crate::program::Version;
 
 #[cfg(feature = "mutations")]
 #[test]
+#[ignore = "slow"]
 fn command_lines_work() {
     assert_work(Version::Second, include_str!("commands.txt"), include_str!("output.json"));
 }

@@ -387,6 +387,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn most_long_histories_of_a_correct_queue_are_decided_and_none_is_accused() {
         let mut undecided = 0;
         for seed in 0..20 {

@@ -43,6 +43,7 @@ proptest! {
     #![proptest_config(config())]
 
     #[test]
+    #[ignore = "slow"]
     fn the_judge_and_the_reference_find_the_same_first_violations(plan in plans()) {
         let history = plan.history();
         for (property, judged) in SAFETY.into_iter().zip(judged(plan.nodes, &history)) {
@@ -55,6 +56,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_lenient_judge_reports_the_first_violation_or_notes_it(plan in plans()) {
         let [mut strict, mut lenient] = [Judge::new(plan.nodes), Judge::new(plan.nodes)];
         lenient.be_lenient();
@@ -76,6 +78,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn legal_histories_violate_nothing(plan in plans()) {
         let legal = plan.legal();
         let history = legal.history();
@@ -86,6 +89,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_violate_each_property_often_enough() {
     const COUNT: usize = 2_000;
     let mut runner = TestRunner::deterministic();

@@ -382,9 +382,7 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
         output.info(&format!("resuming after {}", counted(earlier_runs, "run")));
     }
     if !IS_OPTIMISED {
-        output.info(
-            "this is a debug build of the simulator; build with --release to make it many times faster",
-        );
+        output.info("this is a debug build; `cargo run --release` is many times faster");
     }
 }
 

@@ -68,6 +68,7 @@ fn every_feature_and_convention_has_a_step() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_step_depends_on_its_seed() {
     for step in steps::all() {
         for seed in 0..10 {

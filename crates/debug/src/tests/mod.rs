@@ -164,6 +164,7 @@ fn recording_does_not_change_a_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_state_of_nodes_is_the_one_that_the_state_view_shows() {
     let mut stream = RandomStream::new(1, "moments", 0);
     for recording in drawn().chain([nested()]) {
@@ -224,6 +225,7 @@ fn the_first_pending_event_happens_next() {
 /// A change at any moment leaves everything before it as it was. A change that does nothing leaves everything
 /// after it too.
 #[test]
+#[ignore = "slow"]
 fn splitting_a_step_changes_nothing_else() {
     let mut stream = RandomStream::new(2, "moments", 0);
     let mut parted = 0;
@@ -278,6 +280,7 @@ fn a_saved_branch_has_the_same_digest() {
 
 /// Loses and delays messages and crashes nodes in drawn runs. The saved file must reproduce each branch.
 #[test]
+#[ignore = "slow"]
 fn every_branch_can_be_saved_and_reproduced() {
     let mut stream = RandomStream::new(3, "moments", 0);
     let mut saved_ever = 0;

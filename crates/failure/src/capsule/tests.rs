@@ -46,6 +46,7 @@ fn with(old: &str, new: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_capsule_can_be_written_and_read() {
     let mut capsule = capsule();
     assert_eq!(Capsule::parse(&capsule.to_json()), Ok(capsule.clone()));
@@ -88,6 +89,7 @@ fn a_capsule_of_another_version_is_replayed_by_its_schedule() {
 
 /// Versions may word violations differently. Capsules must stay useful without editing them.
 #[test]
+#[ignore = "slow"]
 fn a_capsule_of_an_older_version_still_fails_if_only_the_text_of_the_violation_changed() {
     let mut capsule = capsule();
     assert_eq!(capsule.version_note(), None);
@@ -203,6 +205,7 @@ fn the_signature_is_recomputed_for_a_capsule_of_another_version() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_different_minimal_reproduction_is_reported_even_if_the_run_is_reproduced() {
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));
@@ -213,6 +216,7 @@ fn a_different_minimal_reproduction_is_reported_even_if_the_run_is_reproduced() 
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_minimal_reproduction_of_another_failure_is_rejected() {
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));

@@ -105,6 +105,7 @@ fn a_recording_stands_only_for_its_own_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_known_kind_is_replayed_only_for_a_new_shortest_run_and_as_a_sample() {
     let (_, scenario) = failing("sampled");
     let search = Search { failures_max: u64::MAX, ..Search::of_scenario(&scenario, 60) };

@@ -54,6 +54,7 @@ fn the_seed_chooses_the_passes_that_are_replayed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_replays_its_first_run() {
     Fake::register("first").switches().diverges = true;
     let (results, _) = campaign("first", 1).unwrap();

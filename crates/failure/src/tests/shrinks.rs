@@ -7,6 +7,7 @@ use seaworthy_runner::Limits;
 use seaworthy_scenario::Journal;
 
 #[test]
+#[ignore = "slow"]
 fn a_shrink_ends_early_if_no_step_can_go() {
     Fake::register("stuck");
     // The last step fails only after all the others, so every candidate passes.

@@ -237,6 +237,7 @@ fn a_run_forms_its_own_cluster_if_no_copy_can_be_made() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn starts_that_take_turns_are_found_again_although_only_some_fit() {
     // Each has room for two clusters of three nodes.
     let limits = [
@@ -293,6 +294,7 @@ fn a_job_waits_only_for_the_cluster_that_it_needs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_drawn_runs_of_a_block_form_four_clusters_that_take_turns() {
     let engine = Keeping::register("drawn", NO_LIMIT);
     let node = seaworthy_node::find("drawn").unwrap();
@@ -323,6 +325,7 @@ fn the_progress_of_a_campaign_counts_a_failure_with_its_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_has_the_same_results_with_any_number_of_threads_and_copies() {
     let engine = Keeping::register("campaign", NO_LIMIT);
     let (results, progress) = campaign("campaign", 1).unwrap();

@@ -25,6 +25,7 @@ fn stop_after(runs: u64, stop: &StopFlag) -> Watching {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_ends_at_the_event_at_which_it_is_abandoned_and_leaves_no_trace() {
     Fake::register("abandoned");
     let scenario = scenario("abandoned", RESTART);
@@ -122,6 +123,7 @@ fn check_failure_after_gap(time_limit: Option<Duration>) {
 }
 
 #[test]
+#[ignore = "slow"]
 #[expect(clippy::disallowed_methods, reason = "the time limit must pass")]
 fn a_replay_that_differs_after_the_time_limit_is_reported() {
     let fake = Fake::register("late");

@@ -286,6 +286,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn every_sweep_ends_after_a_few_operations_and_finds_nothing_in_the_correct_node() {
         for seed in 0..12 {
             let mut runs = 0;

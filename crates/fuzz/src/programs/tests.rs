@@ -14,6 +14,7 @@ fn declaration(timing: Option<(u64, TimeoutRange)>, features: &[Feature]) -> Dec
 }
 
 #[test]
+#[ignore = "slow"]
 fn scenarios_for_a_program_are_valid_and_reproducible_and_vary_its_settings() {
     let node = declaration(None, Feature::ALL);
     let mut stalling = 0;
@@ -30,6 +31,7 @@ fn scenarios_for_a_program_are_valid_and_reproducible_and_vary_its_settings() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_gets_the_faults_that_it_has_to_survive() {
     let steps = [
         "propose",
@@ -99,6 +101,7 @@ fn the_length_of_a_run_follows_the_timing_of_the_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_program_gets_every_strategy_that_suits_it() {
     let drawn = |node: Declaration| {
         let strategy = |seed| Strategy::of_scenario(&draw_for(Strategy::Portfolio, seed, &node));

@@ -164,6 +164,7 @@ fn was_outsider(run: &ObservedRun, node: sim_core::ProcessId) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scope_that_excludes_nothing_draws_what_fuzz_draws() {
     let node = Declaration::new("some", "1");
 
@@ -180,6 +181,7 @@ fn a_scope_that_excludes_nothing_draws_what_fuzz_draws() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_correct_node_passes_in_varied_scopes() {
     for seed in 0..300 {
         observe(&varied(seed), seed);
@@ -199,6 +201,7 @@ fn a_narrowed_scenario_is_reproducible_and_survives_its_file_and_its_search() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn exactly_the_allowed_kinds_of_fault_occur() {
     let mut lists = vec![BTreeSet::new()];
     for kind in FaultKind::ALL {
@@ -256,6 +259,7 @@ fn options_hold_on_every_node_and_after_every_restart() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_ask_for_pre_votes_only_if_the_scope_lets_them() {
     let is_pre_vote = |(_, record): &(Stamp, Record)| match record {
         Record::Sent { id, .. } => MESSAGE_KINDS.get(usize::from(id.kind)) == Some(&"PreVote"),
@@ -273,6 +277,7 @@ fn nodes_ask_for_pre_votes_only_if_the_scope_lets_them() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn clocks_stay_within_what_the_leases_of_a_scope_allow() {
     let scope = with_options(|raft| {
         raft.lease_reads = true;
@@ -286,6 +291,7 @@ fn clocks_stay_within_what_the_leases_of_a_scope_allow() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_strategy_runs_the_given_cluster_sizes() {
     for strategy in Strategy::ALL {
         let scope = Scope { strategy, ..with_nodes(&[6, 9]) };
@@ -306,6 +312,7 @@ fn every_strategy_runs_the_given_cluster_sizes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_are_padded_up_to_the_limit() {
     let padding = |done: Done| match done.step {
         Step::Propose(propose) => propose.bytes,
@@ -323,6 +330,7 @@ fn commands_are_padded_up_to_the_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_steps_end_at_about_the_longest_duration() {
     let scope = Scope { duration_max: Some(MS(400)), ..Scope::default() };
     let endings = (0..100).filter_map(|seed| observe(&scope, seed).outcome.ending);

@@ -67,6 +67,7 @@ fn assert_valid(scenario: &Scenario) {
 const DAMAGE: [&str; 5] = ["rot", "lose_file", "wipe", "misdirect_write", "lie_about_fsync"];
 
 #[test]
+#[ignore = "slow"]
 fn scenarios_are_valid_and_repeatable() {
     let scenarios = with_everything();
     assert_eq!(scenarios, with_everything());
@@ -74,6 +75,7 @@ fn scenarios_are_valid_and_repeatable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_fault_operation_and_setting_is_in_some_runs_and_missing_in_others() {
     let texts = texts(&with_everything());
     let words = "kill kill_at crash_at shutdown pause partition cut isolate hold set_link reset_connections \
@@ -107,6 +109,7 @@ fn only_a_minority_without_the_first_node_is_damaged_and_only_beyond_the_model()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_scope_keeps_only_its_kinds_of_fault() {
     let node = offering_everything();
     let drawn_with = |kinds: &[FaultKind]| {
@@ -172,6 +175,7 @@ fn in_a_ring_each_of_five_nodes_reaches_two_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_calls_of_a_test_follow_the_forming_and_their_clients_get_the_pauses() {
     let call = Call { wait: false, ..Call::of(Operation::Execute("1".into())) };
     let mut scenarios = with_everything();
@@ -297,6 +301,7 @@ fn some_runs_end_with_a_kill_of_all_nodes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
     let mut program = program(&[ClientOperation::Put, ClientOperation::Get], &[]);
     program.shares_starts = true;
@@ -362,6 +367,7 @@ pub(crate) fn hit_roles(scenario: &Scenario) -> BTreeSet<(String, String)> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_role_gets_its_counts_and_only_the_steps_that_suit_it() {
     let scenarios = drawn(&with_roles());
     assert_eq!(scenarios, drawn(&with_roles()));

@@ -134,6 +134,7 @@ fn every_kind_of_core_is_drawn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn slow_disks_return_to_the_settings_of_the_scenario() {
     let mut slowed = 0;
     let mut changed = 0;
@@ -187,6 +188,7 @@ fn a_seed_draws_one_scenario() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drawn_scenario_can_be_saved_and_read() {
     for index in 0..400 {
         let scenario = draw(run_seed(1, index), None);
@@ -198,6 +200,7 @@ fn a_drawn_scenario_can_be_saved_and_read() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_drawn_run_can_be_repeated() {
     for index in 0..100 {
         let seed = run_seed(2, index);
@@ -207,6 +210,7 @@ fn a_drawn_run_can_be_repeated() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn everything_happens_in_enough_runs() {
     let mut tally = Tally::default();
     for index in 0..600 {

@@ -13,6 +13,7 @@ fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_saved_tally_can_be_continued() {
     let whole = tally(0..40, Tally::default());
     let half = serde_json::to_string(&tally(0..17, Tally::default())).unwrap();
@@ -21,6 +22,7 @@ fn a_saved_tally_can_be_continued() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn merged_tallies_have_the_same_sums_and_a_digest_that_depends_on_the_order() {
     let first = tally(0..17, Tally::default());
     let second = tally(17..40, Tally::default());

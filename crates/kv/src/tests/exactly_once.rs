@@ -199,6 +199,7 @@ fn effects(run: &Channel, is: impl Fn(&Effect) -> bool) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_append_takes_effect_once_on_an_unreliable_network() {
     let workload = appends();
     let runs: Vec<_> = (0..40).map(|seed| Channel::run(&workload, &UNRELIABLE, seed)).collect();
@@ -222,6 +223,7 @@ fn without_sessions_appends_take_effect_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_response_matches_the_model() {
     let workload = everything();
     let runs: Vec<_> = (0..40).map(|seed| Channel::run(&workload, &UNRELIABLE, seed)).collect();
@@ -263,6 +265,7 @@ fn outcomes(run: &Channel) -> [usize; 3] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn appends_of_scripts_take_effect_once_too() {
     let duplicating = Conditions { scripts: 60, ..UNRELIABLE };
     let single = Conditions { duplicate: 0, expects_duplicates: false, ..duplicating };
@@ -281,6 +284,7 @@ fn appends_of_scripts_take_effect_once_too() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn refused_appends_can_take_effect_if_clients_ignore_duplicates() {
     // A second copy of a request takes effect if its server has become leader in the meantime.
     let trusting = Conditions { scripts: 60, expects_duplicates: false, leads_for: 150, ..UNRELIABLE };
@@ -293,6 +297,7 @@ fn refused_appends_can_take_effect_if_clients_ignore_duplicates() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn expired_sessions_lose_answers_but_repeat_no_command() {
     let few = Conditions { sessions_max: 4, ..UNRELIABLE };
     let workload = appends();

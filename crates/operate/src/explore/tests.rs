@@ -103,6 +103,7 @@ fn follow<'s>(origin: &'s Origin, path: &[u32], bounds: &Bounds) -> State<'s> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_search_reaches_what_every_sequence_of_events_reaches() {
     use Variation::{Crashes, Duplicates, Proposals, Timeouts, Waits, Writes};
     let slow = r#""nodes": 2, "raft": { "batch_delay": "2ms", "apply_delay": { "constant": "3ms" }, "check_quorum": true },

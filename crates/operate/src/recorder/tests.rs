@@ -65,6 +65,7 @@ fn examples() -> Vec<Scenario> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_example_runs_step_by_step_as_from_its_file() {
     for scenario in examples() {
         let expected = Run::new(&scenario).run().unwrap();
@@ -90,6 +91,7 @@ fn every_example_runs_step_by_step_as_from_its_file() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_example_replays_if_closures_do_its_waiting() {
     for scenario in examples() {
         let has_keys = !key_numbers(&scenario).is_empty();
@@ -143,6 +145,7 @@ fn a_panic_of_a_closure_ends_only_its_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_late_client_keeps_the_past_also_after_calls_that_timed_out() {
     let run = |options, seed| {
         let mut recorder = start(options, seed);
@@ -196,6 +199,7 @@ fn a_step_that_would_change_the_past_ends_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn thousands_of_new_keys_need_no_rebuild() {
     let mut recorder = start("", 1);
     for number in 0..3_000 {

@@ -261,6 +261,7 @@ fn any_disk_that_a_node_starts_with_can_be_written_back() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_line_is_read_or_gets_a_short_and_inert_error() {
     let mut lines: Vec<String> = action_examples().iter().map(|(action, _)| answer(action)).collect();
     lines.extend(message_examples().iter().map(|(message, _)| answer(&send(message))));

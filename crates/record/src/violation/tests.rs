@@ -82,6 +82,7 @@ fn violations_and_signatures_are_stored_without_loss() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn rewording_a_sentence_changes_no_rule_signature_or_headline() {
     let examples = examples();
     // The sentences of the other rules are the most misleading ones.

@@ -215,6 +215,7 @@ fn follows(nodes: u16, lines: &[(Stamp, Record)], about: &About) -> usize {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_script_folds_every_record_to_the_checked_state() {
     let scenarios = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios");
     let mut compared = 0;

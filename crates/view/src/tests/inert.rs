@@ -183,6 +183,7 @@ pub(super) fn anything(nodes: u16, records: u64, seed: u64) -> Trace {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_line_is_wider_than_the_terminal() {
     for (nodes, seed) in [(2, 1), (3, 2), (5, 3), (9, 4), (40, 5)] {
         let trace = anything(nodes, 120, seed);

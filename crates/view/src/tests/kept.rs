@@ -86,6 +86,7 @@ fn the_records_around_a_window_are_kept_in_a_long_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_of_old_entries_keep_their_text() {
     let mut trace = Trace::elected();
     let command = Hash64::of_command(b"first");

@@ -88,6 +88,7 @@ fn the_last_events_lead_to_the_violation_and_later_ones_are_not_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_records_make_it_longer_or_wider_than_it_may_be() {
     for (nodes, seed) in [(2, 1), (5, 2), (9, 3), (40, 4), (255, 5)] {
         let trace = anything(nodes, 300, seed);

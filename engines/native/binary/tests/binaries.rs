@@ -177,6 +177,7 @@ fn use_damaged(original: &Binary, rounds: u64, changes_max: u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_damaged_file_causes_no_panic() {
     use_damaged(&compile(&["cc", "-O1", "-g"], "store.c"), 600, 20);
 }

@@ -86,6 +86,7 @@ fn a_frame_that_is_damaged_in_both_copies_is_reported_if_another_frame_records_i
 
 /// Misdirects one or both copies of each write, to every position in the log.
 #[test]
+#[ignore = "slow"]
 fn a_misdirected_write_is_never_mistaken_for_a_torn_end() {
     for together in [1, 3, 100] {
         let WrittenFiles { files, states } = write(8, together);

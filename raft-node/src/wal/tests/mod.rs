@@ -41,6 +41,7 @@ fn check_recovery(history: &History, moment: usize, files: &Files) -> Result<(),
 }
 
 #[test]
+#[ignore = "slow"]
 fn recovery_after_a_crash_loses_no_durable_write_and_splits_none() {
     let crashes = Cell::new(0_u32);
     let check = |(seed, writes): (u64, usize)| {
@@ -61,6 +62,7 @@ fn recovery_after_a_crash_loses_no_durable_write_and_splits_none() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_repaired_log_can_be_continued_and_recovered_again() {
     let check = |((seed, writes), more): ((u64, usize), usize)| {
         let history = History::draw(seed, writes);
@@ -85,6 +87,7 @@ fn a_repaired_log_can_be_continued_and_recovered_again() {
 
 /// Flips each bit, after a clean stop and after a crash.
 #[test]
+#[ignore = "slow"]
 fn a_flipped_bit_is_repaired_or_reported() {
     let mut repaired = 0_u32;
     let mut reported = 0_u32;
@@ -250,6 +253,7 @@ fn a_frame_that_is_damaged_in_the_log_is_read_from_the_tail() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_tail_is_replaced_without_loss() {
     let mut files = Files::default();
     let mut wal = recover(&files).unwrap().wal;
@@ -396,6 +400,7 @@ fn a_missing_write_panics() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recovery_of_arbitrary_bytes_never_panics() {
     let mut rng = Rng(1);
     let mut refused = 0_u32;

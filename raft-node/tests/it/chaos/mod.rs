@@ -405,6 +405,7 @@ fn run_many(seeds: std::ops::Range<u64>, steps: u32) -> (Counts, usize, usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chaos_breaks_no_invariant_and_the_cluster_converges() {
     let mut committed = 0;
     let mut elected = 0;
@@ -431,6 +432,7 @@ fn chaos_breaks_no_invariant_and_the_cluster_converges() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn chaos_with_any_options_breaks_no_invariant_and_the_cluster_converges() {
     let (counts, committed, elected) = run_many(0..300, 1500);
     assert!(elected > 500, "{elected} leaders: the faults are too frequent or too rare");

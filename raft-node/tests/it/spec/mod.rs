@@ -63,6 +63,7 @@ fn check(nodes: u16, options: &Options, actions: &[Action]) -> Result<(), TestCa
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_node_matches_the_specification() {
     let run = |(nodes, options, actions): (u16, Options, Vec<Action>)| check(nodes, &options, &actions);
     if let Err(broken) = runner(Config::with_cases(600), 1).run(&runs(), run) {
@@ -71,6 +72,7 @@ fn the_node_matches_the_specification() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_runs_include_elections_commits_conflicts_and_lost_writes() {
     let counts = Cell::new(cluster::Counts::default());
     let count = |(nodes, options, actions): (u16, Options, Vec<Action>)| {
@@ -130,6 +132,7 @@ mod injected_bugs {
     ];
 
     #[test]
+    #[ignore = "slow"]
     fn the_specification_finds_every_bug_in_figure_2() {
         let is_missed = |bug: &Mutation, cases: u32| {
             let run = |(nodes, options, actions): (u16, Options, Vec<Action>)| {

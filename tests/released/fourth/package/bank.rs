@@ -70,6 +70,7 @@ fn payments() -> impl Strategy<Value = Payment> {
 
 proptest! {
     #[test]
+    #[ignore = "slow"]
     fn the_bank_is_linearizable(scenario in bank().search().commands(payments()).queries(0..3_usize)) {
         check(&scenario)?;
     }

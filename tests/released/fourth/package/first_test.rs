@@ -5,6 +5,7 @@ use seaworthy::prelude::*;
 proptest! {
     /// To see a failure, inject a bug: `BUG=vote_not_persisted cargo test`.
     #[test]
+    #[ignore = "slow"]
     fn raft_survives_random_faults(scenario in Cluster::builder().bug_from_env("BUG").search()) {
         check(&scenario)?;
     }

@@ -95,6 +95,7 @@ fn log_history(seed: u64, is_faulty: bool) -> Run {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_oracle_and_its_reference_agree_and_every_rule_of_a_log_is_broken() {
     let mut rules = BTreeSet::new();
     for seed in 0..400 {

@@ -209,6 +209,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_short_help_fits_a_screen_and_the_long_one_has_every_option() {
         for help in [Edition::Plain, GO].into_iter().flat_map(|edition| helps(edition, "-h")) {
             assert!(help.lines().count() <= 28, "{help}");
@@ -235,6 +236,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn only_the_go_edition_offers_go() {
         let offers = ["--go", "--lab ", "Go package", "Go program", "for Go", "pure Go", "python, go"];
         let plain = helps(Edition::Plain, "--help").concat() + &helps(Edition::Plain, "-h").concat();

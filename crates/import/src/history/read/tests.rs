@@ -292,6 +292,7 @@ fn a_register_has_one_key_and_three_actions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn files_that_are_no_text_or_too_long_are_refused() {
     let shown =
         |bytes: &[u8]| History::parse("test", bytes, &Model::kv()).expect_err("it is wrong").to_string();

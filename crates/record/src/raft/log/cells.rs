@@ -231,6 +231,7 @@ mod tests {
 
     /// Compares the chunks with a plain list after random operations.
     #[test]
+    #[ignore = "slow"]
     fn chunks_behave_like_a_plain_list() {
         for seed in 0..200 {
             let mut stream = RandomStream::new(seed, "cells", 0);

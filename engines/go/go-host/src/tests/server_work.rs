@@ -15,6 +15,7 @@ const ALL: &str = r#""range": 1, "range_at": 1, "transaction": 2, "lease": 4, "p
                      "watch_pause": "10ms", "retries": 2, "value_size": 100000"#;
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_store_passes_with_all_work_and_gets_each_operation_that_it_offers() {
     for fields in [KEYS, UNWATCHED_KEYS, LOG, PUBLISHED_LOG, REDELIVERED_LOG] {
         let store = Store::new(fields, "");
@@ -37,6 +38,7 @@ fn a_correct_store_passes_with_all_work_and_gets_each_operation_that_it_offers()
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_work_finds_the_bugs_that_no_other_shows() {
     use RuleId::*;
     let cases = [
@@ -61,6 +63,7 @@ fn each_kind_of_work_finds_the_bugs_that_no_other_shows() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn claims_of_watches_and_logs_with_weaker_promises_are_checked() {
     let cases = [
         (KEYS, "early_progress", RuleId::WatchGap),

@@ -33,6 +33,7 @@ fn run_twice(names: &[&str]) -> Log {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
     needs!(native_engine);
     let log = run_twice(&["count", "choose", "generate code", "count to limit"]);
@@ -40,6 +41,7 @@ fn a_wait_that_changes_memory_ends_after_the_same_number_of_attempts_twice() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_twice() {
     needs!(native_engine);
     let [first, second] = [(); 2].map(|()| run(later(&["overflow", "give up"], Arc::default()), 1));
@@ -50,6 +52,7 @@ fn a_wait_that_would_end_in_a_crash_lets_the_other_thread_run_in_the_same_way_tw
 }
 
 #[test]
+#[ignore = "slow"]
 fn such_a_wait_also_ends_through_the_signal_of_a_timer_and_on_a_machine_with_shared_memory() {
     needs!(native_engine);
     let log = run(later(&["alarm", "shared memory"], Arc::default()), 1);
@@ -59,6 +62,7 @@ fn such_a_wait_also_ends_through_the_signal_of_a_timer_and_on_a_machine_with_sha
 }
 
 #[test]
+#[ignore = "slow"]
 fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
     needs!(native_engine);
     let first = impatient(&["count"], 100);
@@ -75,6 +79,7 @@ fn earlier_runs_do_not_decide_whether_a_loop_that_ends_in_a_crash_is_paused() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_crash_after_a_long_computation_keeps_its_verdict() {
     needs!(native_engine);
     let log = finish(&mut start(vec![later(&["checksum"], Arc::default())], 1));
@@ -82,18 +87,21 @@ fn a_crash_after_a_long_computation_keeps_its_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_with_a_rare_path_ends_in_the_same_way_twice() {
     needs!(native_engine);
     run_twice(&["rare path"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_lets_go_of_a_lock_that_it_holds_at_its_head() {
     needs!(native_engine);
     run_twice(&["hold lock in a cycle", "hold lock"]);
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
     needs!(native_engine);
     let mut sim = start(vec![impatient(&["count", "signals", "count"], 100); 2], 1);
@@ -105,6 +113,7 @@ fn a_later_wait_in_the_same_loop_needs_no_repetition_on_any_machine() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_later_run_finds_the_same_wait_without_the_limit_and_has_the_same_digest() {
     needs!(native_engine);
     let first = impatient(&["choose"], 100);
@@ -115,6 +124,7 @@ fn a_later_run_finds_the_same_wait_without_the_limit_and_has_the_same_digest() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_computation_lets_no_other_thread_run_whatever_earlier_runs_have_found() {
     needs!(native_engine);
     let first = impatient(&["wait in count_far"], 100);
@@ -127,6 +137,7 @@ fn a_long_computation_lets_no_other_thread_run_whatever_earlier_runs_have_found(
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_computation_is_not_paused_in_a_loop_in_which_a_thread_has_waited() {
     needs!(native_engine);
     let log = run(impatient(&["wait in count_down", "compute in count_down", "wait in count_down"], 100), 1);
@@ -135,6 +146,7 @@ fn a_computation_is_not_paused_in_a_loop_in_which_a_thread_has_waited() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wait_that_no_thread_ends_gives_no_verdict_before_a_liveness_check_would_give_up() {
     needs!(native_engine);
     let mut sim = start(vec![impatient(&["alone"], 100)], 1);

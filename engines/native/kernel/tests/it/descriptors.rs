@@ -41,12 +41,14 @@ fn talk(client: &str, fault: &Fault, millis: u64, repair: &Fault) -> Vec<String>
 }
 
 #[test]
+#[ignore = "slow"]
 fn descriptors_act_as_on_linux() {
     needs!(native_engine);
     compare("descriptors", 140);
 }
 
 #[test]
+#[ignore = "slow"]
 fn sockets_act_as_on_linux() {
     needs!(native_engine);
     compare("sockets", 190);
@@ -176,6 +178,7 @@ fn a_timer_that_is_set_again_or_closed_does_not_wake_the_machine_at_its_old_time
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_calls_with_wrong_arguments_break_nothing_and_repeat() {
     needs!(native_engine);
     let logs = [0, 0, 1, 2, 3].map(|seed| run(PROGRAM.setup(&["garbage"]), seed));

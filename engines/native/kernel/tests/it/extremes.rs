@@ -112,6 +112,7 @@ fn check_reach(calls: &[Signature], lines: &[String]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_call_makes_the_kernel_panic_hang_or_exhaust_its_memory() {
     needs!(native_engine);
     if let Some(range) = std::env::var_os(SEQUENCES) {

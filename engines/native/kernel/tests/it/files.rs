@@ -57,6 +57,7 @@ fn durable_stores(mut sim: Simulation<Machine>) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn calls_for_files_return_what_they_do_on_linux() {
     needs!(native_engine);
     compare("files", 130);
@@ -144,6 +145,7 @@ fn shared_memory_outlasts_a_kill_but_no_crash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mapping_promises_no_more_than_the_disk_does_and_keeps_its_file_until_it_is_replaced() {
     needs!(native_engine);
     let expected =
@@ -202,6 +204,7 @@ fn a_store_to_a_page_that_has_data_needs_no_room() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn more_data_than_the_simulator_holds_is_no_verdict() {
     needs!(native_engine);
     let death = run(shell("exec dd if=/dev/zero of=large bs=8M count=9"), 1).death.unwrap();

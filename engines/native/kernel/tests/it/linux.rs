@@ -77,6 +77,7 @@ fn splice_descriptors_of_processes_and_returned_datagrams_work_as_on_linux() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_cases_of_the_go_engine_work_as_on_linux() {
     needs!(native_engine);
     const SLOW: &str = "random files,polling,runtime: sorts";

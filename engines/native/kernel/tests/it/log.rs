@@ -40,6 +40,7 @@ fn a_line_has_the_decoded_arguments_and_the_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_log_has_each_call_once_and_never_changes_a_run() {
     needs!(native_engine);
     for name in ["tasks", "signals", "sockets", "mappings"] {

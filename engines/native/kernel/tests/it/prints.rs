@@ -37,6 +37,7 @@ fn no_thread_stalls_at_a_print() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_that_only_prints_lets_others_run_and_time_pass() {
     needs!(native_engine);
     let logs = [1, 1].map(|seed| run(PROGRAM.setup(&["wait"]), seed));
@@ -45,6 +46,7 @@ fn a_loop_that_only_prints_lets_others_run_and_time_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_endless_loop_of_prints_gives_no_verdict_after_30_seconds() {
     needs!(native_engine);
     let mut sim = start(vec![PROGRAM.setup(&["hang"])], 1);

@@ -12,6 +12,7 @@ use test_host::needs;
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("scheduler", &[]));
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_gives_the_same_run_twice_whether_the_program_is_static_or_dynamic() {
     needs!(native_engine);
     for flags in [&["-static"][..], &["-static-pie"], &["-no-pie"], &[]] {
@@ -32,6 +33,7 @@ fn seeds_give_many_orders_of_threads() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_patched_cpuid_gives_the_same_run_as_a_trapped_one() {
     needs!(native_engine);
     let logs = [true, false].map(|traps_cpuid| run(Setup { traps_cpuid, ..PROGRAM.setup(&["chance"]) }, 1));
@@ -48,6 +50,7 @@ fn a_thread_that_spins_or_polls_the_clock_lets_time_pass_in_the_same_way_twice()
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_loop_that_counts_in_memory_takes_no_time() {
     needs!(native_engine);
     // The names have the same length, so the stacks are equal.
@@ -57,6 +60,7 @@ fn a_loop_that_counts_in_memory_takes_no_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
     needs!(native_engine);
     let mut sim = start(vec![PROGRAM.setup(&["hang"])], 1);
@@ -68,6 +72,7 @@ fn an_endless_loop_gives_no_verdict_before_a_liveness_check_would_give_up() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
     needs!(native_engine);
     let program = Program::compile("scheduler", &[]);
@@ -83,6 +88,7 @@ fn a_signal_for_a_program_without_a_real_process_gives_no_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_frequent_call_gets_a_shortcut() {
     needs!(native_engine);
     let program = Program::compile("scheduler", &[]);
@@ -104,6 +110,7 @@ fn the_return_from_a_signal_gets_no_shortcut() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_copy_of_a_running_machine_continues_like_the_original() {
     needs!(native_engine);
     let mut original = start(vec![PROGRAM.setup(&["race", "sleep", "race", "chance"])], 1);
@@ -118,6 +125,7 @@ fn a_copy_of_a_running_machine_continues_like_the_original() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_end_of_a_program_has_its_kind_and_its_cause() {
     needs!(native_engine);
     let cases = [

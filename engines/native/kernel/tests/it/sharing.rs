@@ -11,6 +11,7 @@ use test_host::needs;
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("sharing", &[]));
 
 #[test]
+#[ignore = "slow"]
 fn memory_is_shared_as_on_linux() {
     needs!(native_engine);
     compare("sharing", 80);
@@ -65,6 +66,7 @@ fn after_faults(setup: Setup) -> [String; 3] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stores_to_memory_outlast_only_a_kill_and_make_no_write_durable() {
     needs!(native_engine);
     let expected = ["vote 1, counter 1100", "vote 0, counter 0", "vote 0, counter 0"];

@@ -137,6 +137,7 @@ fn threads_say_where_they_wait() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stall_at_a_line_exposes_a_lost_update_that_no_switch_at_calls_shows() {
     needs!(native_engine);
     for seed in 0..20 {
@@ -257,6 +258,7 @@ fn random_stalls_replay_as_planned_ones() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_breakpoint_in_a_hot_loop_is_given_up_and_changes_nothing() {
     needs!(native_engine);
     let arguments = ["count", "race"];

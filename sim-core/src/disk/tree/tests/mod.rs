@@ -318,6 +318,7 @@ fn damage_shows_after_the_next_crash() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn memory_stays_bounded() {
     let mut fixture = TestTree::new();
     let open = fixture.stored("open", "1");

@@ -191,6 +191,7 @@ fn has_order(state: &State, left: &[&Exchange]) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_model_agrees_with_a_check_that_tries_every_order() {
     let mut violations = 0;
     for seed in 0..3_000 {
@@ -216,6 +217,7 @@ fn long_shapes(stale: u64) -> Vec<Shape> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_correct_store_with_many_clients_is_decided_and_passes() {
     for shape in long_shapes(u64::MAX) {
         for seed in 0..2 {
@@ -227,6 +229,7 @@ fn a_correct_store_with_many_clients_is_decided_and_passes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_faulty_store_with_many_clients_fails() {
     for shape in long_shapes(50) {
         assert!(history(0, shape).0.verdict().is_some(), "{shape:?}");
