@@ -19,7 +19,7 @@ jobs:
   nightly:
     runs-on: ubuntu-latest
     container:
-      image: rust:1-bookworm
+      image: rust:1.95.0-bookworm
       # Slurm runs in namespaces of its own.
       options: --privileged
     timeout-minutes: 360

@@ -7,6 +7,9 @@ on:
 permissions:
   contents: read
 
+env:
+  RUSTUP_TOOLCHAIN: 1.95.0
+
 jobs:
   gate:
     uses: ./.github/workflows/ci.yml
@@ -15,20 +18,18 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A program for Linux may need the C library that it was built with: glibc 2.39. Older systems build from source.
-        os: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
+        # A program for Linux may need the C library that it was built with: glibc 2.35, which is older than that of Debian 12.
+        os: [ubuntu-22.04, ubuntu-22.04-arm, macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     steps:
-      # The same scenario files in every archive.
-      - run: git config --global core.autocrlf false
       - uses: actions/checkout@v7
       # The task tries seaworthy-go on a package.
       - uses: actions/setup-go@v7
         with:
           go-version: "1.26"
           cache: false
-      # seaworthy-go needs a recent Rust, and `--install` adds the target for the playground.
-      - run: rustup toolchain install stable --profile minimal --no-self-update
+      # `--install` adds the target for the playground.
+      - run: rustup toolchain install 1.95.0 --profile minimal --no-self-update
       - run: cargo xtask dist --install --size full --output dist
       - uses: actions/upload-artifact@v7
         with:
@@ -39,6 +40,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v7
+      - run: rustup toolchain install 1.95.0 --profile minimal --no-self-update
       - run: cargo xtask playground --install
       - uses: actions/upload-artifact@v7
         with:
