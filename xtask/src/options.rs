@@ -16,7 +16,7 @@ Options:
   --only NODE      a node of `figures`, a server of `native` or `stores`, or a package of `go-tests`;
                    repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
-  --again          let `nightly` also run the tasks that have passed on this tree
+  --again          also run the nightly tasks and the longest tests that have passed on the same files
   --install        install missing tools with apt-get, rustup or micromamba, and download servers
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing

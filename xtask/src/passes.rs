@@ -17,6 +17,7 @@ pub(crate) struct Pass {
     pub(crate) seconds: u64,
     /// The parts of the task that this machine cannot run.
     pub(crate) skipped: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 /// The passes on the files of a repository as they are now.
@@ -45,7 +46,8 @@ impl Passes {
 
         let last = lines.rev().find(is_ours)?;
         let skipped = serde_json::from_value(last["skipped"].clone()).ok()?;
-        Some(Pass { seconds: last["seconds"].as_u64()?, skipped })
+        let notes = serde_json::from_value(last["notes"].clone()).ok()?;
+        Some(Pass { seconds: last["seconds"].as_u64()?, skipped, notes })
     }
 
     /// Records the end of a task: its pass, or `None` for a failure. Records nothing if a file has changed
@@ -60,6 +62,7 @@ impl Passes {
         if let Some(pass) = pass {
             line["seconds"] = pass.seconds.into();
             line["skipped"] = pass.skipped.clone().into();
+            line["notes"] = pass.notes.clone().into();
         }
 
         fs::create_dir_all(self.file.parent().context("the file is in a directory")?)?;
@@ -126,7 +129,7 @@ mod tests {
     }
 
     fn pass() -> Pass {
-        Pass { seconds: 7, skipped: vec!["no terminal".into()] }
+        Pass { seconds: 7, skipped: vec!["no terminal".into()], notes: vec!["9 seconds".into()] }
     }
 
     #[test]

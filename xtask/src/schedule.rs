@@ -68,20 +68,14 @@ fn passes(plan: &Plan, options: &Options) -> Result<Option<Passes>> {
 /// Returns the earlier pass of a task if the plan resumes. Otherwise runs the task, and records its end.
 fn run_or_recall(task: &Task, plan: &Plan, options: &Options, passes: &Passes) -> Outcome {
     if plan.resumes
-        && let Some(Pass { seconds, skipped }) = passes.find(task.name)
+        && let Some(Pass { seconds, skipped, notes }) = passes.find(task.name)
     {
-        return Outcome {
-            name: task.name,
-            seconds,
-            result: Ok(()),
-            skipped,
-            notes: Vec::new(),
-            is_earlier: true,
-        };
+        return Outcome { name: task.name, seconds, result: Ok(()), skipped, notes, is_earlier: true };
     }
 
     let outcome = run_one(task, plan, options);
-    let pass = Pass { seconds: outcome.seconds, skipped: outcome.skipped.clone() };
+    let pass =
+        Pass { seconds: outcome.seconds, skipped: outcome.skipped.clone(), notes: outcome.notes.clone() };
     if let Err(error) = passes.record(task.name, outcome.result.is_ok().then_some(&pass)) {
         println!("warning: the end of {} is not recorded: {error:#}", task.name);
     }

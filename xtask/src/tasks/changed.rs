@@ -1,10 +1,11 @@
 //! Runs the tests of what differs from the last commit.
 //!
 //! A changed package gets both tiers, and each package that depends on it gets the quick tier. The root
-//! package has most slow tests, so only those in changed files run.
+//! package has most slow tests, so only those of changed files and pages run.
 
 use crate::builds;
 use crate::job::{Job, output, root};
+use crate::tasks::tests::strict_cargo;
 use anyhow::{Context, Result};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -38,7 +39,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         (!chosen.is_empty()).then(|| builds::selecting(job, &chosen))
     };
     let test = |names: &BTreeSet<&str>, options: &str| match selecting(names) {
-        Some(packages) => job.cargo(&format!("test --quiet --locked {packages} {options}")),
+        Some(packages) => {
+            job.run(&mut strict_cargo(job, &format!("test --quiet --locked {packages} {options}"))).map(drop)
+        }
         None => Ok(()),
     };
 
@@ -46,11 +49,11 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     test(&affected, "")?;
     test(&(&changed - &root_package), "--tests -- --ignored")?;
 
-    let modules = Vec::from_iter(files.iter().filter_map(|file| module_of_tests(file)));
-    if modules.is_empty() {
+    let filters = Vec::from_iter(files.iter().filter_map(|file| filters_for(file)));
+    if filters.is_empty() {
         return Ok(());
     }
-    test(&root_package, &format!("--tests -- --ignored {}", modules.join(" ")))
+    test(&root_package, &format!("--tests -- --ignored {}", filters.join(" ")))
 }
 
 /// A member of the workspace.
@@ -107,9 +110,17 @@ fn with_dependents<'a>(
     affected
 }
 
-/// Returns the filter for the root package's tests in a file, such as `servers::exec::`.
-fn module_of_tests(file: &str) -> Option<String> {
-    let (_, path) = file.strip_prefix("tests/")?.strip_suffix(".rs")?.split_once('/')?;
+/// Returns the filters for the root package's tests of a file, such as `servers::exec::`.
+fn filters_for(file: &str) -> Option<String> {
+    if file.ends_with(".md") {
+        return Some("documentation:: tutorial::".to_string());
+    }
+
+    let path = match file.strip_suffix(".rs")?.split_once('/')? {
+        ("src", path) => path,
+        ("tests", with_program) => with_program.split_once('/')?.1,
+        _ => return None,
+    };
     Some(format!("{}::", path.trim_end_matches("/mod").replace('/', "::")))
 }
 
@@ -137,8 +148,9 @@ mod tests {
 
     #[test]
     fn a_file_of_tests_gives_the_filter_for_its_module() {
-        assert_eq!(module_of_tests("tests/it/servers/exec.rs").unwrap(), "servers::exec::");
-        assert_eq!(module_of_tests("tests/it/linear/mod.rs").unwrap(), "linear::");
-        assert_eq!(module_of_tests("src/testing/mod.rs"), None);
+        assert_eq!(filters_for("tests/it/servers/exec.rs").unwrap(), "servers::exec::");
+        assert_eq!(filters_for("tests/it/linear/mod.rs").unwrap(), "linear::");
+        assert_eq!(filters_for("src/testing/mod.rs").unwrap(), "testing::");
+        assert_eq!(filters_for("crates/kv/src/lib.rs"), None);
     }
 }

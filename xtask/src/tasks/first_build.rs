@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 
 /// The time from which a quick test is listed. It allows for a slow machine, and for the first test that
 /// compiles a program for the others.
-const SLOW: Duration = Duration::from_secs(3);
+const SLOW: Duration = Duration::from_secs(2);
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     job.cargo("fetch --quiet --locked")?;

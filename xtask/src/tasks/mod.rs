@@ -10,6 +10,7 @@ pub(crate) mod go;
 pub(crate) mod install;
 mod licenses;
 pub(crate) mod lints;
+mod longest_tests;
 pub(crate) mod native;
 pub(crate) mod one_build;
 pub(crate) mod package;

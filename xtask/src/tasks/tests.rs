@@ -4,6 +4,7 @@
 use crate::builds;
 use crate::job::Job;
 use crate::options::Size;
+use crate::tasks::longest_tests::PartHashes;
 use crate::tools;
 use anyhow::Result;
 use std::process::Command;
@@ -26,13 +27,15 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     }
 
     if job.size == Size::Gate {
-        job.run(&mut cargo(job, &builds::readme_command("test")?))?;
+        let parts = PartHashes::of_this_tree(job);
+        job.run(&mut strict_cargo(job, &builds::readme_command("test")?))?;
         builds::slow_tier(job)?;
-        return job.run(&mut cargo(job, SLOW_TIER)).map(drop);
+        job.run(strict_cargo(job, SLOW_TIER).args(parts.skip_options(job)))?;
+        return parts.record_pass();
     }
 
     // A second run is long, so the first should show all failures.
-    let mut command = cargo(job, "test --release --no-fail-fast -- --include-ignored");
+    let mut command = strict_cargo(job, "test --release --no-fail-fast -- --include-ignored");
     command.env("SEAWORTHY_FULL_TESTS", "1");
     if job.size == Size::Full {
         command
@@ -43,7 +46,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(&mut command).map(drop)
 }
 
-fn cargo(job: &Job, arguments: &str) -> Command {
+/// Returns a Cargo command whose tests are [strict](STRICT).
+pub(super) fn strict_cargo(job: &Job, arguments: &str) -> Command {
     let mut command = job.command("cargo", arguments);
     command.env(STRICT, "1");
     command
