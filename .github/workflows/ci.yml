@@ -32,6 +32,9 @@ jobs:
           key: gate-1.95.0-${{ github.sha }}
           restore-keys: gate-1.95.0-
       - run: .ci/run
+        env:
+          # With incremental state, the cache would exceed the quota of a repository.
+          CARGO_INCREMENTAL: 0
 
   systems:
     strategy:

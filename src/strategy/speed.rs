@@ -6,7 +6,7 @@ use core::cell::Cell;
 use seaworthy_runner::IS_OPTIMISED;
 use std::sync::Once;
 
-/// The cases after which a search is long. The template's 256 cases end sooner than an optimised build.
+/// The cases after which a search is long. The template's 256 cases take only seconds.
 const CASES_OF_LONG_SEARCH: u32 = 1_000;
 
 /// A run of a whole server takes about as long as this number of other cases.

@@ -112,7 +112,11 @@ fn a_project_file_above_is_used_or_named() {
     fs::write(outside.path().join("seaworthy.toml"), BROKEN).unwrap();
 
     if !below.ancestors().any(|directory| directory.join(".git").exists()) {
-        assert!(printed(&below, "fuzz --runs 1", 2).contains("--project ../seaworthy.toml"));
+        assert!(
+            printed(&below, "fuzz --runs 1", 2)
+                .replace(std::path::MAIN_SEPARATOR, "/")
+                .contains("--project ../seaworthy.toml")
+        );
     }
     printed(&below, "fuzz --runs 1 --project ../seaworthy.toml", 3);
 }

@@ -5,6 +5,7 @@ use crate::support::{directory_with, printed};
 const FILES: &[(&str, &str)] = &[
     ("calm.json", r#"{ "name": "calm", "nodes": 3, "steps": [{ "until": "single_leader" }] }"#),
     ("hasty.json", r#"{ "name": "hasty", "nodes": 3, "steps": [{ "assert": "single_leader" }] }"#),
+    ("served.json", include_str!("../released/second/files/scenarios/leader_crash.json")),
     ("history.ndjson", include_str!("../histories/stale_read.ndjson")),
     ("go.txt", include_str!("logs/leader-disconnect-reconnect-5.txt")),
 ];
@@ -25,7 +26,7 @@ const JOBS: &[(&str, i32, &str)] = &[
     ("shrink hasty.json", 0, "shrunk_expectation"),
     ("debug calm.json", 0, "no violation"),
     ("explore calm.json --at-step 1 --depth 1", 0, "No violation"),
-    ("score example:leader_crash --seeds 0..1", 0, "leader_crash"),
+    ("score served.json --seeds 0..1", 0, "leader_crash"),
     ("check-history history.ndjson", 1, "not linearizable"),
     ("import go.txt --out events.ndjson", 0, "events"),
     ("check-events events.ndjson", 0, "PASS"),

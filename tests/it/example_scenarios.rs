@@ -84,7 +84,7 @@ fn the_table_of_scenarios_is_current() {
             Expect::Pass => "passes".to_string(),
             Expect::Violation(property) => format!("violates {property}"),
         };
-        let path = path.display();
+        let path = path.to_string_lossy().replace('\\', "/");
         expected.push_str(&format!("| [{path}]({path}) | {} | {verdict} |\n", scenario.shows));
     }
     let readme = std::fs::read_to_string(root().join("scenarios/README.md")).expect("the file is readable");

@@ -2,7 +2,7 @@
 
 #[cfg(feature = "mutations")]
 use crate::support::assert_current;
-use crate::support::{program, text};
+use crate::support::{not_found, program, text};
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -227,7 +227,7 @@ fn diff_finds_the_first_difference_between_two_traces() {
     assert_eq!(read(&page), written);
     let nowhere = seaworthy(&["diff", as_text(&one), "nowhere.ndjson"]);
     assert_eq!(nowhere.status.code(), Some(3));
-    assert!(text(&nowhere.stderr).contains("nowhere.ndjson: No such file"), "{}", text(&nowhere.stderr));
+    assert!(text(&nowhere.stderr).contains(&not_found("nowhere.ndjson")), "{}", text(&nowhere.stderr));
 }
 
 /// The page about the debugger uses the shrunk example scenario for this bug. To regenerate it:

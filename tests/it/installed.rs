@@ -6,6 +6,9 @@ use crate::tidy::texts;
 use serde_json::Value;
 use std::fs;
 
+/// What stands between two commands that `init` offers.
+const THEN: &str = if cfg!(windows) { "\nnext: " } else { " && " };
+
 #[test]
 #[ignore = "slow"]
 fn every_example_is_inside_the_program_and_gives_the_same_run_as_its_file() {
@@ -88,7 +91,7 @@ fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
 fn init_hides_failures_from_git_and_keeps_the_settings_of_the_user() {
     let directory = directory_with("installed/proptest", &[(".gitignore", "mine\n")]);
     let wrote = printed(&directory, "init --proptest -- -new", 0);
-    assert!(wrote.ends_with("next: cd ./-new && cargo test\n"), "{wrote}");
+    assert!(wrote.ends_with(&format!("next: cd ./-new{THEN}cargo test\n")), "{wrote}");
     assert_eq!(fs::read_to_string(directory.join("-new/.gitignore")).unwrap(), "/target/\n.seaworthy/\n");
 
     printed(&directory, "init --proptest .", 0);
@@ -100,7 +103,10 @@ fn init_hides_failures_from_git_and_keeps_the_settings_of_the_user() {
 fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {
     let directory = directory_with("installed/adapter", &[]);
     let wrote = printed(&directory, "init --adapter rust", 0);
-    assert!(wrote.ends_with("next: cd my-raft && cargo run --release -- check-node\n"), "{wrote}");
+    assert!(
+        wrote.ends_with(&format!("next: cd my-raft{THEN}cargo run --release -- check-node\n")),
+        "{wrote}"
+    );
     let mut cargo = std::process::Command::new(env!("CARGO"));
     let read =
         cargo.args(["metadata", "--no-deps", "--format-version=1"]).current_dir(directory.join("my-raft"));

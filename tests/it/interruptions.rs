@@ -9,7 +9,7 @@ use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use test_host::{bulk, needs, skipped};
+use test_host::{bulk, skipped};
 
 /// Creates an empty directory with a scenario that fails with some seeds: no leader is elected within 200 ms.
 fn directory(name: &str) -> PathBuf {
@@ -284,7 +284,7 @@ fn junit_reports_an_error_for_unfinished_campaigns() {
 #[test]
 fn a_campaign_whose_terminal_closes_ends_cleanly() {
     // Only the `script` of util-linux has `--version`, and the options below.
-    needs!("script");
+    test_host::needs!("script");
     let directory = directory("terminal");
     let mut command = resumable(&directory, ENDLESS);
     command.args(["--junit", "report.xml"]);

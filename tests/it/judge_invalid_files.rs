@@ -1,6 +1,6 @@
 //! Invalid event files: `judge` refuses each with a short, clear error.
 
-use crate::support::{program, text};
+use crate::support::{not_found, program, text};
 use std::io::Write;
 use std::process::{Output, Stdio};
 
@@ -284,7 +284,7 @@ fn files_with_nothing_to_check_are_undecided() {
 #[test]
 fn missing_files_and_directories_are_reported() {
     for (path, expected) in [
-        ("no/such/file", "error: no/such/file: No such file"),
+        ("no/such/file", not_found("no/such/file").as_str()),
         ("src", "this is a directory, expected a file"),
     ] {
         let output = program().args(["judge", path]).output().expect("the program starts");

@@ -26,7 +26,7 @@ fn liveness_check(records: &[(Stamp, Record)]) -> (Vec<u16>, &[(Stamp, Record)])
         .find_map(|(place, (_, record))| begins(record).map(|text| (place, text)))
         .expect("the beginning of the liveness check is recorded");
     let (names, _) = text.split_once(" over ").expect("it names the links");
-    (names.split([',', ' ']).filter_map(|name| name.parse().ok()).collect(), &records[place..])
+    (names.split([',', ' ']).filter_map(|name| name.parse::<u16>().ok()).collect(), &records[place..])
 }
 
 /// Returns the links between nodes that delivered messages.

@@ -4,7 +4,6 @@ use crate::support::{program, text};
 use std::fs;
 use std::path::PathBuf;
 use std::process::Output;
-use test_host::skipped;
 
 /// Creates an empty directory with a scenario, a trace of it, and results.
 fn directory(name: &str) -> PathBuf {
@@ -109,6 +108,7 @@ fn an_output_never_replaces_an_input() {
     for command in OUTPUTS.into_iter().chain([MORE[0]]) {
         let input = command.split(' ').find(|word| word.contains('.') || *word == "log").expect("it has one");
         let bytes = before(input);
+        #[cfg_attr(not(unix), expect(unused_mut, reason = "only Unix adds links"))]
         let mut names = vec![input.to_string(), format!("./folder/../{input}")];
         #[cfg(unix)]
         {
@@ -157,7 +157,7 @@ fn a_read_only_directory_is_reported_before_the_run() {
         .is_ok_and(|status| status.success())
     {
         if fs::write(folder.join("x"), "").is_ok() {
-            skipped("this user may write to read-only directories");
+            test_host::skipped("this user may write to read-only directories");
             return;
         }
         prefix = vec!["env"];

@@ -39,7 +39,7 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
         printed(&directory, "run a.json c.json", 0),
         format!("PASS calm\nPASS calm\n\n2 scenarios passed on builtin\n{caveat}\n")
     );
-    let text = printed(&directory, "run .", 1);
+    let text = printed(&directory, "run .", 1).replace(std::path::MAIN_SEPARATOR, "/");
     assert!(
         text.starts_with("PASS calm\nFAIL hasty  expectation\nPASS calm\n\nFAIL expectation  in hasty"),
         "{text}"

@@ -2,7 +2,6 @@
 
 use crate::support::{passes, scenario};
 use seaworthy::Scenario;
-use test_host::skips_until_night;
 
 /// Returns the error about a scenario with these fields.
 #[track_caller]
@@ -112,7 +111,7 @@ fn a_limit_that_another_field_sets_names_that_field() {
 fn a_run_near_the_limit_needs_less_than_five_times_what_it_stores() {
     use crate::support::{directory_with, shell, text};
 
-    if skips_until_night("a run that needs 1.3 GiB of memory") {
+    if test_host::skips_until_night("a run that needs 1.3 GiB of memory") {
         return;
     }
     let scenario = r#"{ "name": "large", "nodes": 7, "steps": [{ "until": "single_leader" },

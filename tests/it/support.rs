@@ -178,6 +178,11 @@ fn cleaned(mut command: Command) -> Command {
     command
 }
 
+/// Returns the error about a missing file, in the words of this system.
+pub(crate) fn not_found(path: &str) -> String {
+    format!("error: {path}: {}", std::fs::File::open(path).expect_err("the file is missing"))
+}
+
 pub(crate) fn text(bytes: &[u8]) -> String {
     String::from_utf8(bytes.to_vec()).expect("the output is UTF-8")
 }

@@ -96,8 +96,12 @@ impl<const BUG: u8> StateMachine for BuggyBank<BUG> {
 }
 
 /// Returns the error that the checks report, and the number of steps of the shrunk scenario.
-fn find_bug<M: StateMachine>() -> (String, usize) {
-    let mut runner = TestRunner::new(crate::strategy::fixed(300));
+fn find_bug<M: StateMachine>(shrinks: bool) -> (String, usize) {
+    let mut config = crate::strategy::fixed(300);
+    if !shrinks {
+        config.max_shrink_iters = 0;
+    }
+    let mut runner = TestRunner::new(config);
     let strategy = shrinking_scenario("(deposit|withdraw) [ab] [1-9]");
     match runner.run(&strategy, |scenario| check_machine::<M>(&scenario)) {
         Err(TestError::Fail(reason, scenario)) => (reason.to_string(), scenario.steps.len()),
@@ -108,16 +112,16 @@ fn find_bug<M: StateMachine>() -> (String, usize) {
 #[test]
 #[ignore = "slow"]
 fn bugs_in_state_machines_are_found() {
-    let (incomplete, steps) = find_bug::<BuggyBank<INCOMPLETE_SNAPSHOT>>();
+    let (incomplete, steps) = find_bug::<BuggyBank<INCOMPLETE_SNAPSHOT>>(true);
     assert!(
         incomplete.contains("restores another state") && incomplete.contains("refused: 1"),
         "{incomplete}"
     );
     // proptest has removed the faults, because the commands are enough.
     assert!(steps <= 12, "{steps} steps are left");
-    let (unreadable, _) = find_bug::<BuggyBank<UNREADABLE_SNAPSHOT>>();
+    let (unreadable, _) = find_bug::<BuggyBank<UNREADABLE_SNAPSHOT>>(false);
     assert!(unreadable.contains("cannot restore the snapshot that it took at index"), "{unreadable}");
-    let (differs, _) = find_bug::<BuggyBank<NOT_DETERMINISTIC>>();
+    let (differs, _) = find_bug::<BuggyBank<NOT_DETERMINISTIC>>(false);
     assert!(differs.contains("differ:"), "{differs}");
 }
 
@@ -174,7 +178,8 @@ fn the_ninth_command_is_reached_and_its_failure_has_a_report_and_a_replay_line()
     let result =
         runner.run(&shrinking_scenario("x").no_shrink(), |scenario| check_machine::<Forgetful>(&scenario));
     let Err(TestError::Fail(message, _)) = result else { panic!("no bug was found") };
-    for part in ["restored: Forgetful(8)", "\nreport: ", "\nreplay: SEAWORTHY_SEED=0x"] {
+    let seed = if cfg!(windows) { "env.SEAWORTHY_SEED='0x" } else { "\nreplay: SEAWORTHY_SEED=0x" };
+    for part in ["restored: Forgetful(8)", "\nreport: ", seed] {
         assert!(message.message().contains(part), "{message}");
     }
 }

@@ -28,7 +28,8 @@ pub(crate) fn texts(endings: &'static [&'static str]) -> Vec<(String, String)> {
     let read = |path: PathBuf| {
         let text =
             std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        (path.strip_prefix(root()).expect("the file is in the repository").display().to_string(), text)
+        let relative = path.strip_prefix(root()).expect("the file is in the repository");
+        (relative.to_string_lossy().replace('\\', "/"), text)
     };
     found.into_iter().map(read).collect()
 }

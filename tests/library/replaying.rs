@@ -1,6 +1,6 @@
 //! Runs the tests of `failing.rs` in a process of their own, and then their replay lines.
 
-use crate::support::{assert_has, folder, line};
+use crate::support::{assert_has, folder, in_posix_form, line};
 use std::path::Path;
 use std::process::Command;
 
@@ -28,7 +28,7 @@ fn run(command: &str, directory: &str) -> String {
 
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_has(&printed, &["0 passed; 1 failed"]);
-    printed.split("failures:\n").nth(1).unwrap().trim().to_string()
+    in_posix_form(printed.split("failures:\n").nth(1).unwrap().trim().to_string())
 }
 
 /// Returns the part from the finding to the replay line.
@@ -47,7 +47,12 @@ fn assert_replays(test: &str, parts: &[&str]) {
     assert!(first.lines().count() <= 40, "{first}");
 
     let report = Path::new(line(&first, "report: "));
-    let (command, _) = line(&first, "replay: ").split_once(" | ").unwrap();
+    // The report escapes the quotes of a command for Windows.
+    let command = if cfg!(windows) {
+        "cargo test --config "
+    } else {
+        line(&first, "replay: ").split_once(" | ").unwrap().0
+    };
     assert_has(&std::fs::read_to_string(report).unwrap(), &[command]);
     assert_eq!(
         report.parent().unwrap().read_dir().unwrap().count(),

@@ -8,7 +8,18 @@ use std::path::{Path, PathBuf};
 /// Runs a test that must panic, and returns its message.
 #[track_caller]
 pub(crate) fn failure(test: impl FnOnce()) -> String {
-    sim_core::catch_panic(test).expect_err("the test must fail").message
+    in_posix_form(sim_core::catch_panic(test).expect_err("the test must fail").message)
+}
+
+/// Moves the variables of each command for Windows to its start, where the other systems print them.
+pub(crate) fn in_posix_form(mut message: String) -> String {
+    if cfg!(windows) {
+        let setting = regex::Regex::new(r#"cargo test --config "env\.(\w+)(?:\.value)?='([^']*)'""#).unwrap();
+        while setting.is_match(&message) {
+            message = setting.replace(&message, "$1=$2 cargo test").into_owned();
+        }
+    }
+    message
 }
 
 /// Returns a runner with a fixed seed, and without a regression file.
@@ -26,7 +37,7 @@ pub(crate) fn runner(cases: u32) -> TestRunner {
 pub(crate) fn found(search: impl Strategy<Value = Scenario>) -> String {
     let (TestError::Fail(message, _) | TestError::Abort(message)) =
         runner(256).run(&search, |scenario| check(&scenario)).expect_err("the search must fail");
-    message.to_string()
+    in_posix_form(message.to_string())
 }
 
 /// Returns the rest of the last line that begins with a label.

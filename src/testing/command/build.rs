@@ -114,7 +114,7 @@ impl Unit {
         let name = format!("{}-{}.d", library.replace('-', "_"), self.hash);
         let rules = self.outputs.iter().find_map(|directory| read_to_string(directory.join(&name)).ok());
         let sources = rules.as_deref().and_then(|rules| rules.split_once(".d: "));
-        sources.is_some_and(|(_, sources)| Path::new(sources).is_relative())
+        sources.is_some_and(|(_, sources)| !Path::new(sources).has_root())
     }
 }
 

@@ -7,17 +7,15 @@ mod build;
 mod harness;
 mod manifest;
 mod usual_features;
-mod variables;
 
 pub(super) use harness::is_only_test;
 
 use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
-use crate::report::{Shell, Tool, argument, quoted};
+use crate::report::{Shell, Tool, Variables, argument, quoted};
 use crate::scenario::{Scenario, Seed};
 use build::Build;
 use harness::Selection;
 use std::path::Path;
-use variables::{RUSTFLAGS, Variables};
 
 /// The command that runs the current test again.
 #[derive(Clone, Debug, Default)]
@@ -95,8 +93,8 @@ impl TestCommand {
     fn cargo(&self, subcommand: &str, arguments: &[String]) -> String {
         let mut variables = self.variables.clone();
         // A test may be behind a `cfg` that is no feature.
-        if let Some(flags) = variable(RUSTFLAGS).filter(|flags| flags.contains("--cfg")) {
-            variables.append(RUSTFLAGS, flags);
+        if let Some(flags) = variable("RUSTFLAGS").filter(|flags| flags.contains("--cfg")) {
+            variables.append("RUSTFLAGS", flags);
         }
 
         let build = Build::of_this_program();

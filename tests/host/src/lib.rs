@@ -49,7 +49,7 @@ pub fn lacks(program: &str) -> bool {
     !works
 }
 
-/// Does the same for a Python that a simulated machine can see, and that can run the client of `init`.
+/// Returns whether simulated machines lack a Python for the client of `init`, and then reports a skip.
 #[track_caller]
 pub fn lacks_system_python() -> bool {
     let check = "import sys; sys.exit(sys.version_info < (3, 10))";
@@ -60,7 +60,7 @@ pub fn lacks_system_python() -> bool {
     !works
 }
 
-/// Does the same for the system calls of the native engine, and for the C compiler that its tests use.
+/// Returns whether this machine cannot run the native engine or compile its tests, and then reports a skip.
 #[track_caller]
 pub fn lacks_native_engine() -> bool {
     static PROBE: LazyLock<Result<(), String>> = LazyLock::new(probe_system_calls);

@@ -212,7 +212,8 @@ fn a_text_that_is_read_for_a_number_is_a_violation() {
     let (out, document) = reports(&[], overlapping, 1);
     let call = &document["violation"]["fits_nowhere"];
     assert!(call["answer"] == "7" && call["edn"]["answer"] == "\"7\"", "{call}");
-    assert!(out.contains("with --initial '\"7\"', no violation"), "{out}");
+    let value = if cfg!(windows) { r#""""7""""# } else { r#"'"7"'"# };
+    assert!(out.contains(&format!("with --initial {value}, no violation")), "{out}");
     reports(&["--initial", "7"], overlapping, 1);
     reports(&["--initial", "\"7\""], overlapping, 0);
 

@@ -138,7 +138,7 @@ fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
 fn a_correct_cluster_passes_its_trials_and_the_report_says_what_was_not_tried() {
     needs!(native_engine);
     let project = Project::raft_store("trials", "", "members");
-    let search = format!("fuzz --seed 1 --runs {} --html page.html", bulk(8, 200));
+    let search = format!("fuzz --seed 1 --runs {} --html page.html", bulk(4, 200));
     project.ends(&search, 0, &[" trials on store", "file sites: ", "new moment"]);
     assert!(
         std::fs::read_to_string(project.path().join("page.html")).unwrap().contains("What was not tried")

@@ -3,7 +3,7 @@
 use super::Nodes;
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Capsule, RustTest};
-use seaworthy_failure::report::{Tool, argument, quoted};
+use seaworthy_failure::report::{Shell, Tool, Variables, argument, quoted};
 use seaworthy_failure::words::shown;
 use std::path::Path;
 
@@ -33,9 +33,15 @@ fn advice(path: &Path, test: &RustTest) -> String {
         Some(words) => Vec::from_iter(words.iter().map(|word| quoted(word))).join(" "),
         None => "NAME".to_string(),
     };
-    let seed = test.seed().map(|seed| format!("SEAWORTHY_SEED={seed} ")).unwrap_or_default();
-    let file = quoted(&argument(&std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf())));
-    let command = |variable: &str| format!("{variable}={file} {seed}cargo test {arguments}");
+    let file = argument(&std::path::absolute(path).unwrap_or_else(|_| path.to_path_buf()));
+    let command = |variable: &str| {
+        let mut variables = Variables::default();
+        variables.append(variable, &file);
+        if let Some(seed) = test.seed() {
+            variables.append("SEAWORTHY_SEED", seed);
+        }
+        format!("{} {arguments}", variables.cargo("test", Shell::LOCAL))
+    };
 
     let mut lines = vec![
         format!("{}: this capsule needs the code of the Rust test that wrote it", shown(path)),

@@ -95,7 +95,7 @@ impl Output {
         if self.quiet { Ok(()) } else { self.line(&format!("next: {command}")) }
     }
 
-    /// Does the same for two commands. The PowerShell that comes with Windows has no `&&` to join them.
+    /// Prints two commands to try next. The PowerShell that comes with Windows has no `&&` to join them.
     pub(crate) fn next_two(&mut self, first: &str, second: &str) -> io::Result<()> {
         if cfg!(windows) {
             self.next(first)?;

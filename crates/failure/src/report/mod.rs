@@ -11,6 +11,7 @@ mod options;
 pub mod page;
 mod shell;
 mod text;
+mod variables;
 
 #[doc(hidden)]
 pub use crate::compat::in_report::*;
@@ -26,6 +27,7 @@ pub use shell::{Shell, quoted};
 pub use text::text;
 pub use text::{clipped, finding, verdict_lines};
 pub use text::{idle_lines, location, note, recognition, remarks};
+pub use variables::Variables;
 
 use seaworthy_scenario::Scenario;
 

@@ -1,26 +1,24 @@
-//! The environment variables of a printed Cargo command.
+//! Sets environment variables in a printed Cargo command.
 
-use crate::report::Shell;
-use crate::testing::environment::variable;
+use super::shell::Shell;
 
-/// The variable that Cargo itself reads, and does not only pass on.
-pub(super) const RUSTFLAGS: &str = "RUSTFLAGS";
-
-/// Names and values, in the order in which a command has them.
+/// The environment variables of a printed Cargo command, in the order in which it has them.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Variables(Vec<(String, String)>);
+pub struct Variables(Vec<(String, String)>);
 
 impl Variables {
-    pub(super) fn append(&mut self, name: &str, value: impl ToString) {
+    /// Adds a variable after the others.
+    pub fn append(&mut self, name: &str, value: impl ToString) {
         self.0.push((name.to_string(), value.to_string()));
     }
 
-    pub(super) fn prepend(&mut self, name: &str, value: impl ToString) {
+    /// Adds a variable before the others.
+    pub fn prepend(&mut self, name: &str, value: impl ToString) {
         self.0.insert(0, (name.to_string(), value.to_string()));
     }
 
     /// Returns the start of a command that runs a subcommand of Cargo with these variables.
-    pub(super) fn cargo(&self, subcommand: &str, shell: Shell) -> String {
+    pub fn cargo(&self, subcommand: &str, shell: Shell) -> String {
         let mut before = String::new();
         let mut after = String::new();
         for (name, value) in &self.0 {
@@ -42,12 +40,13 @@ impl Variables {
 fn settings(name: &str, value: &str) -> Vec<String> {
     // A literal string of TOML needs no escapes for the backslashes of a path.
     let text = if value.contains('\'') { format!("'''{value}'''") } else { format!("'{value}'") };
-    if name == RUSTFLAGS {
+    // Cargo itself reads this variable, and `env` would only pass it on.
+    if name == "RUSTFLAGS" {
         return vec![format!("build.rustflags={text}")];
     }
 
     // Cargo replaces a variable of the shell only if it is forced to.
-    if variable(name).is_some_and(|current| current != value) {
+    if std::env::var_os(name).is_some_and(|current| current != value) {
         return vec![format!("env.{name}.value={text}"), format!("env.{name}.force=true")];
     }
     vec![format!("env.{name}={text}")]
@@ -61,7 +60,7 @@ mod tests {
     fn on_windows_cargo_sets_the_variables() {
         let mut variables = Variables::default();
         variables.append("A_FILE", r"Jo's\a.json");
-        variables.append(RUSTFLAGS, "--cfg sim");
+        variables.append("RUSTFLAGS", "--cfg sim");
         variables.prepend("A_SEED", "0x1");
 
         assert_eq!(
