@@ -52,7 +52,7 @@ fn install(job: &Job, debootstrap: &Path, directory: &Path) -> Result<()> {
 
     let commands = [
         "mkdir /checkout /rust /tools",
-        "busybox --install -s /tools",
+        "/bin/busybox --install -s /tools",
         "ln -s /usr/bin/cc /usr/bin/as /usr/bin/ld /usr/bin/ldd /tools",
     ];
     for command in commands {
