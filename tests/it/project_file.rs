@@ -306,7 +306,10 @@ const BUILDER: u32 = 65_533;
 
 /// Gives a file to a user, without following a link. Only root can.
 fn give(user: u32, path: &Path) -> bool {
-    let is_given = std::os::unix::fs::lchown(path, Some(user), None).is_ok();
+    use std::os::unix::fs::lchown;
+
+    // The tests may run as `user`, who can keep a file, but cannot give it to root.
+    let is_given = lchown(path, Some(0), None).is_ok() && lchown(path, Some(user), None).is_ok();
     if !is_given {
         test_host::skipped("only root can give a file to another user");
     }

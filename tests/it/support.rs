@@ -201,7 +201,7 @@ pub(crate) fn rest_after<'a>(mut rest: &'a str, line: &str) -> Option<&'a str> {
 /// the shell.
 #[cfg(unix)]
 pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
-    test_host::succeeds(Command::new("sh").args(["-c", &format!("kill -s {signal} -- {target}")]))
+    test_host::succeeds(Command::new("sh").args(["-c", &format!("kill -{signal} {target}")]))
 }
 
 /// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.

@@ -40,8 +40,8 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     tests.env("CHECKOUT", job.temporary("checkout")).env("RUST", rust.trim()).env("USER", USER);
 
     let variables = format!("PATH=/rust/bin:/tools HOME=/checkout/.home CARGO_NET_OFFLINE=true {STRICT}=1");
-    job.run(tests.args(job.arguments(&format!("{variables} cargo {}", builds::readme_command("test")?))))?;
-    Ok(())
+    let command = format!("{variables} cargo {} --no-fail-fast", builds::readme_command("test")?);
+    job.run(tests.args(job.arguments(&command))).map(drop)
 }
 
 fn install(job: &Job, debootstrap: &Path, directory: &Path) -> Result<()> {
