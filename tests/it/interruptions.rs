@@ -196,9 +196,7 @@ fn an_ignored_signal_stays_ignored() {
     let command = resumable(&directory, ENDLESS);
     let mut shell = Command::new("sh");
     shell.args(["-c", r#"trap "" HUP; exec "$@""#, "sh"]).arg(command.get_program());
-    shell.args(
-        command.get_args().filter(|argument| !argument.to_string_lossy().starts_with("--default-signal")),
-    );
+    shell.args(command.get_args());
     shell.current_dir(&directory);
     let child = start(shell);
     wait_for_more_than(HEAD, &directory);

@@ -100,16 +100,20 @@ pub(crate) fn program() -> Command {
 /// which programs inherit.
 #[cfg(unix)]
 pub(crate) fn interruptible_program() -> Command {
-    const RESET: &str = "--default-signal=INT,HUP,TERM";
+    use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+    use std::sync::{Arc, Once};
 
-    // Only GNU's `env` has this option, from version 8.31 on.
-    if !test_host::succeeds(Command::new("env").args([RESET, "true"])) {
-        return program();
-    }
-
-    let mut command = Command::new("env");
-    command.args([RESET, env!("CARGO_BIN_EXE_seaworthy")]);
-    cleaned(command)
+    // A handler that only sets a flag keeps the signal harmless here, and no program inherits a handler.
+    static HANDLERS: Once = Once::new();
+    HANDLERS.call_once(|| {
+        for signal in [SIGHUP, SIGINT, SIGTERM] {
+            let is_ignored = kill(&signal.to_string(), "$$");
+            if is_ignored {
+                signal_hook::flag::register(signal, Arc::default()).expect("the signal can be handled");
+            }
+        }
+    });
+    program()
 }
 
 /// Returns a shell that runs a script, with the program in its path.
