@@ -19,6 +19,7 @@ const USER: &str = "65534:65534";
 const ENTER: &str = r#"cd "$1"
 shift
 mount -t proc proc proc
+mount -t sysfs -o ro sysfs sys
 mount --rbind /dev dev
 mount -t tmpfs tmpfs tmp
 mount --bind "$CHECKOUT" checkout
