@@ -87,10 +87,12 @@ fn each_print_is_passed_on_before_the_next_so_that_a_closed_pipe_ends_the_comman
     project.compile(source, "-o endless");
 
     let mut command = program();
-    command.current_dir(project.path()).args(["exec", "--strace", "calls", "--", "./endless"]);
-    let mut endless = command.stdout(Stdio::piped()).spawn().unwrap();
+    command.current_dir(project.path()).args(["exec", "-v", "--strace", "calls", "--", "./endless"]);
+    let mut endless = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     drop(endless.stdout.take());
-    assert_eq!(endless.wait().unwrap().code(), Some(141));
+    let output = endless.wait_with_output().unwrap();
+    assert_eq!(output.status.code(), Some(141));
+    assert!(!text(&output.stderr).contains("digest"));
 
     let calls = std::fs::read_to_string(project.path().join("calls")).unwrap();
     assert_eq!(calls.matches(" write(").count(), 1);

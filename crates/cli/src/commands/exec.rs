@@ -47,13 +47,15 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
         strace::record(args.strace.as_deref(), output, |output| {
             command(&mut |printed| pass_on(printed, &mut is_within_line, output))
         })?;
+    // The reader decides when the output closes, so such a run has no digest that would repeat.
+    let has_digest = !matches!(ending, Ending::OutputClosed);
     let status = status_of(ending, args);
 
     let mut notes = Vec::new();
     if !refused_calls.is_empty() && !output.quiet {
         notes.push(format!("refused calls: {}", escaped(&refused_calls.join(", "))));
     }
-    if output.verbose {
+    if output.verbose && has_digest {
         notes.push(format!("seed {}, digest {digest:016x}", args.seed));
     }
     if is_within_line && (status.is_err() || !notes.is_empty()) {
