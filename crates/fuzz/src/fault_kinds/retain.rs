@@ -132,3 +132,21 @@ fn healthy(latency: Latency, timeout: Span, count: u64) -> Latency {
 
     Latency::Uniform(Span::from_nanos(longest.div_ceil(10)), Span::from_nanos(longest))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_may_fill_only_if_nodes_may_also_crash() {
+        let keeps_capacity = |allowed: &[FaultKind]| {
+            let text = r#"{ "name": "small", "nodes": 3, "storage": { "capacity": 80000 }, "steps": [] }"#;
+            let mut scenario = Scenario::parse("small.json", text).unwrap();
+            retain(&mut scenario, allowed);
+            scenario.storage.capacity.is_some()
+        };
+        assert!(keeps_capacity(&[FaultKind::Disks, FaultKind::Crashes]));
+        assert!(!keeps_capacity(&[FaultKind::Disks]));
+        assert!(!keeps_capacity(&[FaultKind::Crashes]));
+    }
+}

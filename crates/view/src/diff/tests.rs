@@ -1,6 +1,6 @@
 //! Where two runs diverge, and how that is shown.
 
-use super::{Difference, Row, Side, diff, html, text};
+use super::{Difference, Past, Row, Side, diff, html, text};
 use crate::tests::trace::Trace;
 use seaworthy_checker::record::{Directive, NodeRules, Record};
 use sim_core::Stamp;
@@ -133,4 +133,23 @@ fn no_text_of_a_run_gets_out_of_its_place() {
     assert!(page.contains("&lt;script&gt;alert(1)") && !page.contains("<script"));
     let shown = text(&difference, 80, true);
     assert!(!shown.contains('\u{1b}') && shown.is_ascii(), "{shown}");
+}
+
+#[test]
+fn dropped_records_do_not_count_among_those_that_follow() {
+    let mut one = Trace::elected();
+    let mut other = Trace::elected();
+    one.mark("here").mark("second").mark("third");
+    other.mark("there").mark("second");
+
+    let mut past = Past::new(3, &[]);
+    for (stamp, record) in &one.lines[..2] {
+        past.take(*stamp, record);
+    }
+    let [left, right] = [&one.lines, &other.lines].map(|lines| Side {
+        past: Some(&past),
+        length: Some(lines.len()),
+        ..Side::whole("run", 3, &[], &lines[2..])
+    });
+    assert_eq!(diff(&left, &right, 1).rest, [2, 1]);
 }

@@ -112,6 +112,19 @@ fn a_removed_leader_commits_its_log_and_hands_over() {
 }
 
 #[test]
+fn a_removed_leader_prefers_a_voter_that_answers_to_one_with_a_longer_log() {
+    for (silence_ms, successor) in [(0, 1), (301, 2)] {
+        let mut host = settled(Options::default());
+        host.run(Input::Change(ChangeRequest::auto(&[Change::Remove(NodeId(0))])));
+        host.propose("x=2");
+        host.receive(1, accepted(1, 3));
+        host.wait(silence_ms);
+        host.receive(2, accepted(1, 2));
+        assert_eq!(host.view().transferring_to, Some(NodeId(successor)));
+    }
+}
+
+#[test]
 fn a_removed_leader_refuses_commands_and_waits_for_one_election_timeout_at_most() {
     let mut host = removed(Options::default());
     assert_eq!(host.propose("x=3"), [Output::Refused { reason: Refusal::Transferring }]);

@@ -51,6 +51,9 @@ fn install(job: &Job, debootstrap: &Path, directory: &Path) -> Result<()> {
     command.arg(debootstrap).args(["--variant=minbase", "--include=gcc,libc6-dev,busybox", "trixie", "root"]);
     output(command.current_dir(directory))?;
 
+    // An installer or a container engine writes this file, but debootstrap does not.
+    fs::write(directory.join("root/etc/hosts"), "127.0.0.1 localhost\n")?;
+
     let commands = [
         "mkdir /checkout /rust /tools",
         "/bin/busybox --install -s /tools",

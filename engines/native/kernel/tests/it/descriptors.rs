@@ -41,14 +41,12 @@ fn talk(client: &str, fault: &Fault, millis: u64, repair: &Fault) -> Vec<String>
 }
 
 #[test]
-#[ignore = "slow"]
 fn descriptors_act_as_on_linux() {
     needs!(native_engine);
     compare("descriptors", 140);
 }
 
 #[test]
-#[ignore = "slow"]
 fn sockets_act_as_on_linux() {
     needs!(native_engine);
     compare("sockets", 190);

@@ -5,7 +5,6 @@ use crate::programs::{Program, run};
 use test_host::needs;
 
 #[test]
-#[ignore = "slow"]
 fn large_reads_fast_timers_change_times_and_invalid_flags_act_as_on_linux() {
     needs!(native_engine);
     compare("edges", 36);

@@ -57,7 +57,6 @@ fn durable_stores(mut sim: Simulation<Machine>) -> String {
 }
 
 #[test]
-#[ignore = "slow"]
 fn calls_for_files_return_what_they_do_on_linux() {
     needs!(native_engine);
     compare("files", 130);

@@ -9,7 +9,6 @@ use test_host::{needs, skipped};
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("ipv6", &[]));
 
 #[test]
-#[ignore = "slow"]
 fn sockets_of_ipv6_act_as_on_linux() {
     needs!(native_engine);
     if TcpListener::bind((Ipv6Addr::LOCALHOST, 0)).is_err() {

@@ -11,7 +11,6 @@ use test_host::needs;
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("sharing", &[]));
 
 #[test]
-#[ignore = "slow"]
 fn memory_is_shared_as_on_linux() {
     needs!(native_engine);
     compare("sharing", 80);

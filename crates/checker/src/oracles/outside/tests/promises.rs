@@ -81,6 +81,7 @@ fn a_lease_lasts_from_the_beginning_of_its_last_renewal_less_a_second() {
 
     let renewed = |answer| lease(&[(4_000, 4_500, LeaseAction::Renew, answer), read(7_000, 7_999, false)]);
     assert_eq!([Answer::Unknown, Answer::Done].map(renewed), ["", "lease_ended_early"]);
+    assert_eq!(lease(&[(4_000, 4_500, LeaseAction::Renew, Answer::Done), read(7_000, 8_000, false)]), "");
     assert_eq!(lease(&[(3_000, 3_100, LeaseAction::Revoke, Answer::Unknown), read(3_200, 3_300, false)]), "");
 }
 
