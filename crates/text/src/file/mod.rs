@@ -16,11 +16,11 @@ use std::path::Path;
 const CHUNK: usize = 1 << 16;
 
 fn open_file(path: &Path) -> io::Result<File> {
-    let file = File::open(path)?;
-    if file.metadata()?.is_dir() {
+    // Windows refuses to open a directory, with an error about permissions.
+    if path.is_dir() {
         return Err(io::Error::other("this is a directory, expected a file"));
     }
-    Ok(file)
+    File::open(path)
 }
 
 /// Reads a text of at most `most` bytes: a pipe or a device may be endless.
