@@ -226,6 +226,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg(unix)]
     fn an_open_file_keeps_its_bytes_when_it_is_replaced() {
         let (_parent, cache) = cache();
         assert!(cache.find("a.code").is_none());

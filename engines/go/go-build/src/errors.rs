@@ -111,7 +111,7 @@ mod tests {
             "# a.example/m\n./a.go:1:2: one\n../b/b.go:3:4: two\n\thave x.go:1\n{}",
             "/c.go:5:6: more\n".repeat(30)
         );
-        let text = shown(&errors, Path::new("my/raft"));
+        let text = shown(&errors, Path::new("my/raft")).replace(std::path::MAIN_SEPARATOR, "/");
         assert!(
             text.starts_with("my/raft/a.go:1:2: one\nmy/raft/../b/b.go:3:4: two\n\thave x.go:1\n/c.go:5:6"),
             "{text}"
