@@ -207,3 +207,10 @@ fn a_cluster_under_proptest_is_replayed_by_the_seed_of_its_case() {
     let message = failure(|| Cluster::builder().seed(!seed).start().wait_until(|_| false));
     assert_has(&message, &[&format!("replay: SEAWORTHY_SEED={seed:#x} ")]);
 }
+
+#[test]
+fn a_condition_is_asserted_for_exactly_its_span() {
+    let mut cluster = Cluster::new(3);
+    cluster.assert_during(millis(100), |view| view.leader().is_none());
+    assert_eq!(cluster.view().now(), millis(100));
+}

@@ -138,6 +138,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn clocks_drift_only_if_their_faults_are_allowed() {
+        let text = r#"{ "name": "drift", "nodes": 3, "clocks": { "2": { "drift": "2%" } } }"#;
+        let mut scenario = Scenario::parse("drift.json", text).unwrap();
+        retain(&mut scenario, &[FaultKind::Clocks]);
+        assert_eq!(scenario.clocks.len(), 1);
+        retain(&mut scenario, &[FaultKind::Crashes]);
+        assert!(scenario.clocks.is_empty());
+    }
+
+    #[test]
     fn a_disk_may_fill_only_if_nodes_may_also_crash() {
         let keeps_capacity = |allowed: &[FaultKind]| {
             let text = r#"{ "name": "small", "nodes": 3, "storage": { "capacity": 80000 }, "steps": [] }"#;
