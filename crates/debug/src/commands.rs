@@ -197,6 +197,21 @@ impl Debugger {
         Err("gdb attaches only to native servers, which this build cannot run".into())
     }
 
+    /// Would write the logs, files and traffic of servers into a folder.
+    ///
+    /// # Errors
+    ///
+    /// Always, because this build lacks the feature `export`.
+    #[cfg(not(feature = "export"))]
+    pub fn export(&self, folder: &Path) -> Result<String, seaworthy_failure::capsule::KeepError> {
+        let reason = "only servers and Go programs have logs, files and traffic to export, and this build \
+                      lacks the feature `servers`";
+        Err(seaworthy_failure::capsule::KeepError {
+            path: folder.into(),
+            error: std::io::Error::other(reason),
+        })
+    }
+
     /// Moves to an event and shows it.
     fn go(&mut self, event: usize) -> String {
         self.runs[self.now].at = event;

@@ -15,6 +15,7 @@ mod cell;
 mod commands;
 mod compat;
 mod edit;
+#[cfg(feature = "export")]
 mod export;
 mod files;
 mod find;
