@@ -119,6 +119,7 @@ impl Recording {
             kind,
             term: Some(message.epoch),
             nth: Some(message.ordinal),
+            count: None,
             fate,
             with_entries: false,
         }));

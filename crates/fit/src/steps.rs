@@ -164,7 +164,8 @@ pub(crate) fn first_lacking(steps: &[Step], node: &Declaration) -> Option<Lack> 
 /// not count: most scenarios that set them are about something else.
 pub(crate) fn needs_disorder(scenario: &Scenario) -> bool {
     fn is_overtaken(pin: &Pin) -> bool {
-        matches!(pin, Pin::Message(pin) if pin.nth.is_some() && matches!(pin.fate, Fate::Latency(_)))
+        let Pin::Message(pin) = pin else { return false };
+        pin.nth.or(pin.count).is_some() && matches!(pin.fate, Fate::Latency(_))
     }
     fn any(steps: &[Step]) -> bool {
         steps.iter().any(|step| match step {

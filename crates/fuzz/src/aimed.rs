@@ -78,5 +78,5 @@ fn pin(stream: &mut RandomStream, scenario: &Scenario) -> MessagePin {
 
     let term = Some(stream.between(1, 6));
     let nth = stream.coin().then(|| u32::try_from(stream.below(6)).unwrap_or(0));
-    MessagePin { from, to, kind, term, nth, fate, with_entries: false }
+    MessagePin { term, nth, ..MessagePin::new(from, to, kind, fate) }
 }

@@ -258,6 +258,7 @@ fn entries_lost(stream: &mut RandomStream, node: u16, nodes: u16) -> Groups {
         kind: MessageKind::APPEND_ENTRIES,
         term: None,
         nth: None,
+        count: None,
         with_entries: true,
         fate: Fate::Drop,
     };

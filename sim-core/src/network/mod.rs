@@ -18,11 +18,13 @@
 //! paused process waits. Each drop is recorded with its [`DropReason`].
 
 mod connectivity;
+mod pins;
 mod send_queues;
 
 use crate::ordinals::Ordinals;
 use crate::small_map::SmallMap;
 use crate::{LinkQuality, MessageId, ProcessId, Ratio, Span, VirtualTime};
+use pins::Pins;
 use send_queues::SendQueues;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -177,7 +179,7 @@ pub(crate) struct Network {
     /// does not name is in [`ALL_GROUPS`].
     group: Vec<u16>,
     bystanders: u16,
-    pub(crate) pins: Vec<MessagePin>,
+    pub(crate) pins: Pins,
     /// The processes under a [`Fault::DropAfter`](crate::Fault::DropAfter), with the number of messages that
     /// they can still send.
     send_limits: Vec<(ProcessId, u32)>,
@@ -217,7 +219,7 @@ impl Network {
             isolated: vec![false; usize::from(count)],
             group: Vec::new(),
             bystanders,
-            pins: Vec::new(),
+            pins: Pins::default(),
             send_limits: Vec::new(),
             redirects: SmallMap::new(),
             broken: Vec::new(),
@@ -269,19 +271,6 @@ impl Network {
         self.link_mut(from, to).first_ordinal = u32::try_from(first).expect("it is at most `UNUSED`");
         self.ordinals.resize_with(first + self.kinds, Ordinals::default);
         &mut self.ordinals[first..]
-    }
-
-    /// Returns the fate of a message if it is pinned. The newest matching pin applies.
-    #[inline(always)]
-    pub(crate) fn pinned(&self, id: &MessageId, carries_data: impl Fn() -> bool) -> Option<Fate> {
-        if self.pins.is_empty() {
-            return None;
-        }
-        self.pins
-            .iter()
-            .rev()
-            .find(|pin| pin.matches(id) && (!pin.only_data || carries_data()))
-            .map(|pin| pin.fate)
     }
 
     /// Returns the process that a message of this kind reaches if it is sent to `to`.
@@ -419,12 +408,12 @@ mod tests {
             fate: Fate::Drop,
             only_data: false,
         };
-        assert_eq!(network.pinned(&id, || true), None);
-        network.pins.push(pin);
-        assert_eq!(network.pinned(&id, || true), Some(Fate::Drop));
-        network.pins.push(MessagePin { ordinal: Some(3), fate: Fate::Latency(Span::ZERO), ..pin });
-        assert_eq!(network.pinned(&id, || true), Some(Fate::Latency(Span::ZERO)));
-        assert_eq!(network.pinned(&MessageId { ordinal: 4, ..id }, || true), Some(Fate::Drop));
-        assert_eq!(network.pinned(&MessageId { to: P(2), ..id }, || true), None);
+        assert_eq!(network.pins.apply(&id, true), None);
+        network.pins.add(vec![pin], None);
+        assert_eq!(network.pins.apply(&id, true), Some(Fate::Drop));
+        network.pins.add(vec![MessagePin { ordinal: Some(3), fate: Fate::Latency(Span::ZERO), ..pin }], None);
+        assert_eq!(network.pins.apply(&id, true), Some(Fate::Latency(Span::ZERO)));
+        assert_eq!(network.pins.apply(&MessageId { ordinal: 4, ..id }, true), Some(Fate::Drop));
+        assert_eq!(network.pins.apply(&MessageId { to: P(2), ..id }, true), None);
     }
 }

@@ -442,7 +442,12 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Fixes the latency of certain messages sent from now on, or drops them. If several pins match a
     /// message, the newest applies.
     pub fn pin_message(&mut self, pin: MessagePin) {
-        self.world.network.pins.push(pin);
+        self.pin_messages(vec![pin], None);
+    }
+
+    /// Sets several pins. With a `count`, they apply to only that many messages in all.
+    pub fn pin_messages(&mut self, pins: Vec<MessagePin>, count: Option<u32>) {
+        self.world.network.pins.add(pins, count);
     }
 
     /// Removes every pin of messages ([`Self::pin_message`]) and timers ([`TimerControl::pin`]).
@@ -456,7 +461,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Removes the pins of a process's timers and of the messages that it sends.
     #[doc(hidden)]
     pub fn unpin(&mut self, process: ProcessId) {
-        self.world.network.pins.retain(|pin| pin.from != process);
+        self.world.network.pins.remove_sender(process);
         for timer in self.world.timers_of(process) {
             timer.pins.clear();
         }

@@ -13,10 +13,10 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     pub(crate) fn reschedule_messages(&mut self) {
         let network = &self.world.network;
         let arrivals = self.world.fifo_arrivals();
-        let pinned = arrivals.keys().filter(|id| network.pinned(id, || true).is_some());
+        let pinned = arrivals.keys().filter(|id| network.pins.may_cover(id));
         let fixed = order::set_of(pinned.map(|id| (id.from, id.to)));
         let is_free = |id: &MessageId| {
-            network.pinned(id, || true).is_none()
+            !network.pins.may_cover(id)
                 && !fixed.contains(&(id.from, id.to))
                 && network.link(id.from, id.to).quality.bandwidth.is_unlimited()
         };

@@ -39,7 +39,7 @@ pub(super) fn draw(stream: &mut RandomStream, nodes: u16) -> Vec<Step> {
         let from = Target::All;
         let to = Target::node(unasked);
         let kind = MessageKind::from_index(REQUEST_VOTE).expect("it is a place in the list of kinds");
-        let pin = MessagePin { from, to, kind, term: None, nth: None, fate: Fate::Drop, with_entries: false };
+        let pin = MessagePin::new(from, to, kind, Fate::Drop);
         steps.push(Step::Pin(Pin::Message(pin)));
     }
     steps.extend(nominate(leader));

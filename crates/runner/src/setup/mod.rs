@@ -148,6 +148,7 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
             sim.observer_mut().idle.wait_for(Trigger::PinnedTimeout(ProcessId(pin.node)));
         }
         Pin::Message(pin) => {
+            let mut pins = Vec::new();
             for (from, to) in links.iter().copied() {
                 let pin = sim_core::MessagePin {
                     from,
@@ -162,9 +163,10 @@ pub(crate) fn set_pin(sim: &mut Cluster<'_>, pin: &Pin, links: &[Link]) {
                     },
                 };
 
-                sim.pin_message(pin);
+                pins.push(pin);
                 sim.observer_mut().idle.wait_for(Trigger::PinnedMessage(pin));
             }
+            sim.pin_messages(pins, pin.count);
         }
     }
 }

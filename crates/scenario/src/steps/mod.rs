@@ -234,7 +234,7 @@ steps! {
         "stop_dropping" StopDropping(Nodes);
     }
     Messages "Fixed random draws" {
-        /// Fixes the result of later random draws.
+        /// Fixes the result of later random draws: drops or delays messages of one kind, or sets timeouts.
         "pin" Pin(Pin);
         /// Removes pins, so that draws are random again.
         "unpin" Unpin(Unpin);

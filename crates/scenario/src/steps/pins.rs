@@ -46,6 +46,8 @@ pub struct MessagePin {
     pub term: Option<u64>,
     /// Only the n-th message, counted from 0 for each (from, to, kind, term).
     pub nth: Option<u32>,
+    /// Only this many messages, counted over all links.
+    pub count: Option<u32>,
     /// Only messages with entries, no heartbeats.
     pub with_entries: bool,
     /// What happens to the messages.
@@ -79,6 +81,10 @@ struct MessagePinFields {
     /// Only the n-th message, counted from 0 for each (from, to, kind, term). Absent: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     nth: Option<u32>,
+    /// Only the next messages that match, 1 to 1000000, counted over all links. Absent: all, until `unpin`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1_000_000))]
+    count: Option<u32>,
     /// Only AppendEntries with entries, so that heartbeats still arrive. Default false.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
@@ -96,11 +102,19 @@ fn latency_or_drop(schema: &mut schemars::Schema) {
     schema.insert("oneOf".to_owned(), serde_json::json!([given(&["latency"]), dropped]));
 }
 
+impl MessagePin {
+    /// Returns a pin for all messages of a kind.
+    #[must_use]
+    pub const fn new(from: Target, to: Target, kind: MessageKind, fate: Fate) -> Self {
+        Self { from, to, kind, term: None, nth: None, count: None, with_entries: false, fate }
+    }
+}
+
 impl TryFrom<MessagePinFields> for MessagePin {
     type Error = &'static str;
 
     fn try_from(fields: MessagePinFields) -> Result<Self, &'static str> {
-        let MessagePinFields { from, to, kind, term, nth, with_entries, latency, drop } = fields;
+        let MessagePinFields { from, to, kind, term, nth, count, with_entries, latency, drop } = fields;
         let fate = match (latency, drop) {
             (Some(latency), false) => Fate::Latency(latency),
             (None, true) => Fate::Drop,
@@ -109,18 +123,18 @@ impl TryFrom<MessagePinFields> for MessagePin {
             }
             (None, false) => return Err("a pin that fixes nothing: expected `latency` or `\"drop\": true`"),
         };
-        Ok(Self { from, to, kind, term, nth, with_entries, fate })
+        Ok(Self { from, to, kind, term, nth, count, with_entries, fate })
     }
 }
 
 impl From<MessagePin> for MessagePinFields {
     fn from(pin: MessagePin) -> Self {
-        let MessagePin { from, to, kind, term, nth, with_entries, fate } = pin;
+        let MessagePin { from, to, kind, term, nth, count, with_entries, fate } = pin;
         let (latency, drop) = match fate {
             Fate::Latency(latency) => (Some(latency), false),
             Fate::Drop => (None, true),
         };
-        Self { from, to, kind, term, nth, with_entries, latency, drop }
+        Self { from, to, kind, term, nth, count, with_entries, latency, drop }
     }
 }
 
@@ -157,6 +171,9 @@ impl Checker {
                         format!("{} has no entries: expected the kind `AppendEntries`", pin.kind.name())
                     });
                 });
+                if let Some(count) = pin.count {
+                    c.under("count", |c| c.between(count.into(), 1, 1_000_000));
+                }
                 if let Fate::Latency(span) = pin.fate {
                     c.under("latency", |c| c.longest(span));
                 }

@@ -14,7 +14,7 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
     /// Returns whether a message that a process sends, or one of its timers, is pinned.
     pub fn has_pins(&self, process: ProcessId) -> bool {
         let mut timers = self.world.timers.iter().enumerate();
-        self.world.network.pins.iter().any(|pin| pin.from == process)
+        self.world.network.pins.has_sender(process)
             || timers.any(|(index, timer)| !timer.pins.is_empty() && World::<P>::timer_at(index).0 == process)
     }
 

@@ -108,10 +108,11 @@ impl<P: Process> World<P> {
             return Some(Route { slot, stage: Stage::Held, condition: Condition::Undecided });
         }
 
-        let fate = self.network.pinned(&id, || P::carries_data(message));
         let LinkQuality { fifo, corrupt, duplicate, reorder, bandwidth, .. } = link.quality;
         let drawn = link.quality.latency.sample(block.0);
         let lost = link.quality.loss.happens(upper(block.1));
+        let pins = &mut self.network.pins;
+        let fate = if pins.is_empty() { None } else { pins.apply(&id, P::carries_data(message)) };
         let mut extra = Span::ZERO;
         let mut condition = Condition::Intact;
         if (u64::from(duplicate.ppm() | reorder.ppm() | corrupt.ppm()) | bandwidth.bytes()) != 0

@@ -72,7 +72,7 @@ pub(crate) fn with_pins(reducer: &mut Reducer, plan: &Plan) -> Option<Plan> {
         let DeliverOne { from, to, kind, term, nth, .. } = delivery_of(&clients, &id);
         Some(TimedStep {
             at: Span::ZERO,
-            step: pinned(MessagePin { from, to, kind: kind?, term, nth, fate, with_entries: false }),
+            step: pinned(MessagePin { term, nth, ..MessagePin::new(from, to, kind?, fate) }),
         })
     });
 
