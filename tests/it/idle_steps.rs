@@ -21,6 +21,8 @@ fn idle(steps: &str) -> Vec<String> {
 }
 
 const NONE: [&str; 0] = [];
+const CHANGE_PENDING: &str = "`change` was refused by node 0: another change is in progress; to wait for it, \
+                              write { \"sleep\": \"1s\" } before this step";
 const WRITE: &str = r#"{ "propose": "x" }, { "sleep": "100ms" }"#;
 
 #[test]
@@ -181,7 +183,7 @@ fn each_request_to_a_paused_node_gets_its_own_answer() {
     let busy = format!(r#"{{ "pause": 0 }}, {{ "sleep": "40ms" }}, {change}, {change}, {{ "resume": 0 }}"#);
     assert_eq!(
         lines(r#""workload": { "clients": 4, "operations": 200 },"#, &busy),
-        ["steps[6] `change` was refused by node 0: another change is in progress"]
+        [format!("steps[6] {CHANGE_PENDING}")]
     );
 }
 
@@ -197,10 +199,7 @@ fn one_refused_request_counts_but_one_round_without_effect_does_not() {
     let twice = |step| idle(&format!(r#"{WRITE}, {{ "repeat": {{ "times": 2, "steps": [{step}] }} }}"#));
     assert_eq!(twice(r#"{ "crash": 1 }"#), NONE);
     assert_eq!(twice(r#"{ "resume": 1 }"#), ["`resume` had no effect"]);
-    assert_eq!(
-        twice(r#"{ "change": "-2" }"#),
-        ["`change` was refused by node 0: another change is in progress"]
-    );
+    assert_eq!(twice(r#"{ "change": "-2" }"#), [CHANGE_PENDING]);
 
     let many = r#"{ "propose": { "command": "x", "count": 9, "bytes": 50 } }"#;
     let found = idle_with(r#""raft": { "uncommitted_bytes": 100 },"#, many);

@@ -2,7 +2,7 @@
 //!
 //! The synonyms include the names that other tools use (Jepsen, turmoil, madsim, TigerBeetle, etcd).
 
-use seaworthy_text::diagnostics::nearest;
+use seaworthy_text::diagnostics::{is_within_one_typo, nearest};
 use seaworthy_text::short;
 
 /// Our words, each with others for it. They are compared without case and punctuation.
@@ -27,11 +27,12 @@ const OTHERS: &[(&str, &str)] = &[
          healnetwork",
     ),
     ("partition", "split startpartition networkpartition splitbrain partitionhalves groups"),
-    ("cut", "block sever disconnectlink partitiononeway blocklink drop"),
+    ("cut", "block sever disconnectlink partitiononeway blocklink"),
     ("join", "unblock restorelink repaironeway uncut reconnectlink"),
     ("clog", "cloglink stalllink"),
     ("set_link", "slowlink delaylink latency setlatency setlinklatency setlinkfailrate slow network"),
-    ("drop_pending", "drop dropmessages dropmessage droppackets loseall"),
+    ("pin", "drop dropnext lose delaymessage delaymessages delaynext filter"),
+    ("drop_pending", "dropmessages dropmessage droppackets loseall"),
     ("duplicate_pending", "duplicate dup duplicatemessages"),
     ("shuffle", "reorder reordermessages"),
     ("deliver", "delivermsgs delivermessages stabilize delivermessage"),
@@ -39,20 +40,20 @@ const OTHERS: &[(&str, &str)] = &[
     ("elect", "becomeleader makeleader electleader"),
     ("campaign", "startelection election triggerelection becomecandidate hup timeoutnow"),
     ("transfer", "transferleader transferleadership moveleader leadershiptransfer stepdown"),
-    ("propose", "write submit clientrequest command request execute append replicate put set"),
-    ("call", "clientcall invoke clientput get put invokeop op operation"),
+    ("propose", "write submit clientrequest command request execute replicate set"),
+    ("call", "clientcall invoke clientput get put cas append delete invokeop op operation"),
     (
         "change",
         "addnode removenode addserver removeserver addmember removemember reconfigure confchange \
-         proposeconfchange changemembership membership addvoter addlearner grow shrink",
+         proposeconfchange changemembership membership addvoter addlearner grow shrink promote demote",
     ),
     ("rot", "bitflip corrupt corruptfile storagecorrupt bitrot flipbits corruptdisk"),
     ("wipe", "format reformat erase losedisk wipedisk deletedata replicareformat"),
     ("fill_disk", "diskfull fulldisk fill"),
     ("slow_disk", "diskslow slowio iodelay"),
-    ("fail_write", "diskerror ioerror faildisk writeerror failfsync"),
+    ("fail_write", "diskerror ioerror faildisk diskfail diskfailure writeerror failfsync"),
     ("lie_about_fsync", "loseunsyncedwrites lazyfs fakefsync"),
-    ("set_clock", "clockskew skew drift clock bump bumpclock strobe setclockskew"),
+    ("set_clock", "clockskew clockdrift clockjump skew drift clock bump bumpclock strobe setclockskew"),
     ("tick", "tickelection tickheartbeat firetimer"),
     ("snapshot", "takesnapshot makesnapshot"),
     ("compact", "truncatelog compactlog"),
@@ -74,6 +75,9 @@ const OTHERS: &[(&str, &str)] = &[
     ("committed", "applied replicated commit contains hasentry commits iscommitted"),
     ("logs_equal", "samelogs logsmatch logsagree converged consistent equallogs"),
     ("synced", "insync caughtup sync stable quiescent"),
+    ("messages", "sent received delivered"),
+    ("members", "voters learners configuration"),
+    ("index", "appliedindex snapshotindex"),
     ("up", "alive running nodesup live"),
     ("all", "and every allof everything everyone every nodes any"),
     ("any", "or some anyof"),
@@ -120,7 +124,10 @@ const OTHERS: &[(&str, &str)] = &[
     ("within", "timeout max deadline limit for in withinms atmost"),
     ("for", "duration time during span within"),
     ("command", "value cmd data payload entry text"),
-    ("value", "val data text"),
+    ("value", "val data text new"),
+    ("expected", "old previous"),
+    ("kind", "type consistency mode"),
+    ("step", "by jump offset"),
     ("times", "count n num number rounds"),
     ("count", "times n num number"),
     ("from", "src source sender of"),
@@ -187,7 +194,7 @@ pub(crate) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
     same(word, expected)
         .or_else(|| find(&|one| is_plural(&plain, &squeezed(one)) || is_plural(&squeezed(one), &plain)))
         .or_else(|| synonyms.find_map(|(ours, _)| find(&|one| one == *ours)))
-        .or_else(|| nearest(word, expected.iter().copied()))
+        .or_else(|| nearest(word, expected.iter().copied()).filter(|one| !has_other_part(word, one)))
         .or_else(|| {
             let without = |ends: &[&str]| ends.iter().find_map(|end| plain.strip_suffix(end));
             let response = without(&["reply", "resp", "result", "ack"]).map(|stem| format!("{stem}response"));
@@ -197,6 +204,15 @@ pub(crate) fn best<'e>(word: &str, expected: &[&'e str]) -> Option<&'e str> {
         .or_else(|| same(word.split_once([' ', '_', '-', ':'])?.0, expected).filter(|one| one.len() > 4))
         // `assert_not` is the opposite of `assert`.
         .filter(|one| !has_part(word, "not") || has_part(one, "not") || has_part(one, "no"))
+}
+
+/// Returns whether two names differ by a whole word, as `first_index` and `last_index` do. That is no typo.
+fn has_other_part(name: &str, other: &str) -> bool {
+    let name = name.to_lowercase();
+    let [own, others] = [name.as_str(), other].map(|name| Vec::from_iter(name.split('_')));
+    let differs =
+        |(one, other): (&&str, &&str)| !is_within_one_typo(one, other) && one.get(..3) != other.get(..3);
+    own.len() > 1 && own.len() == others.len() && own.iter().zip(&others).any(differs)
 }
 
 /// Returns whether one of the words of a name is `part`.

@@ -206,6 +206,13 @@ impl IdleStep {
             (Refusal::Impossible, "send_snapshot") => {
                 "it has no snapshot, or the receiver is no other member"
             }
+            (Refusal::NoCommitInTerm, _) => concat!(
+                "it has not committed an entry in its term; before this step, write ",
+                r#"{ "call": { "put": { "key": "ready", "value": "1" } } }"#
+            ),
+            (Refusal::ChangePending, "change") => {
+                r#"another change is in progress; to wait for it, write { "sleep": "1s" } before this step"#
+            }
             _ => refusal_reason(why),
         }
     }

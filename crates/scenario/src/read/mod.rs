@@ -14,6 +14,7 @@ pub use step_line::{index_of_step, line_of_step};
 use crate::document::{Scenario, check};
 use crate::read::advice::{Advisor, Help, Respelt};
 use crate::steps::checker::Finding;
+use crate::steps::checker::Lack;
 use crate::{Predicate, ScenarioError, Step};
 use core::fmt;
 use core::ops::Range;
@@ -58,6 +59,8 @@ pub(crate) enum Clue {
     Repeated,
     /// Something that another part of the scenario defines: a name, a client or a state machine.
     Undefined,
+    /// A higher number in `nodes`. The form of the step is right.
+    MoreNodes,
 }
 
 impl Clue {
@@ -364,7 +367,11 @@ fn typed<T: DeserializeOwned>(tree: &Value<'_>) -> Result<T, Flaw> {
 fn located_flaw(finding: &Finding, tree: &Value<'_>) -> Flaw {
     let (range, written) = finding.path.locate(tree, finding.at_key);
     let flaw = Flaw::new(range.start..range.end, finding.message.clone()).label(written.to_string());
-    flaw.at(Stage::Sense).expecting(if finding.is_undefined { Clue::Undefined } else { Clue::None })
+    flaw.at(Stage::Sense).expecting(match finding.lack {
+        Some(Lack::Definition) => Clue::Undefined,
+        Some(Lack::Node) => Clue::MoreNodes,
+        None => Clue::None,
+    })
 }
 
 const DIRECTORY: &str = "this is a directory: expected a scenario file";

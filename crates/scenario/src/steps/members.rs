@@ -275,7 +275,10 @@ impl StepValue for Change {
 impl MemberChange {
     /// Checks one change; `named` are the nodes of the changes before it.
     fn check(&self, c: &mut Checker, named: &mut BTreeSet<u16>) {
-        c.target(self.nodes());
+        match self {
+            Self::AddVoter(Target::Node(node)) | Self::AddLearner(Target::Node(node)) => c.new_member(*node),
+            _ => c.target(self.nodes()),
+        }
         let twice = self.nodes().literal().unwrap_or_default().into_iter().find(|node| !named.insert(*node));
         if let Some(node) = twice {
             c.wrong(format!("node {node} changes twice: expected each node in at most one change"));

@@ -5,8 +5,9 @@ use crate::name::{RESERVED, is_identifier};
 use core::str::FromStr;
 use seaworthy_text::diagnostics::did_you_mean;
 
-/// What users write in place of `all but`.
-const EXCLUSIONS: [&str; 14] = [
+/// `all but`, and what users write in its place.
+const EXCLUSIONS: [&str; 15] = [
+    "all but ",
     "!",
     "~",
     "^",
@@ -48,11 +49,13 @@ fn parse_whole(text: &str) -> Result<Target, String> {
     }
 }
 
-/// Returns the target that a text such as `!leader` or `all except 2` means.
+/// Returns the target that a text such as `!leader` or `all but 1 and 2` means.
 fn complement(text: &str) -> Option<Target> {
     let text = text.trim();
     let excluded = EXCLUSIONS.iter().find_map(|start| text.strip_prefix(start))?;
-    parse_whole(excluded).ok().map(Target::all_but)
+    let list = || parse_whole(&format!("[{}]", excluded.replace(" and ", ", ").replace(" but ", ", ")));
+    let is_list = |target: &Target| matches!(target, Target::List(items) if !items.is_empty());
+    parse_whole(excluded).ok().or_else(|| list().ok().filter(is_list)).map(Target::all_but)
 }
 
 /// Splits words, numbers, brackets and commas.

@@ -22,6 +22,7 @@ impl Checker {
     fn after(scenario: &Scenario) -> Self {
         let mut checker = Self {
             nodes: scenario.nodes,
+            has_members: scenario.members.is_some(),
             roles: scenario.roles.clone(),
             clients: scenario.workload.as_ref().map_or(0, |workload| workload.clients),
             has_workload: scenario.workload.is_some(),

@@ -38,7 +38,10 @@ const STEPS: &[(&str, &str)] = &[
     ("shuffle", "{ \"to\": 1 }"),
     ("drop_after", "{ \"from\": \"leader\", \"count\": 2 }"),
     ("stop_dropping", "\"all\""),
-    ("pin", "{ \"election_timeout\": { \"node\": 0, \"delays\": [\"150ms\"] } }"),
+    (
+        "pin",
+        r#"{ "message": { "from": "all", "to": 0, "kind": "AppendEntries", "count": 5, "drop": true } }"#,
+    ),
     ("unpin", "0"),
     ("crash", "\"leader\""),
     ("kill", "\"leader\""),

@@ -4,7 +4,7 @@
 
 use super::json::{entry, object, quoted, written};
 use super::site::{Site, parse};
-use super::{Edit, examples, spelling, syntax, text};
+use super::{Edit, examples, idioms, spelling, syntax, text};
 use crate::Predicate;
 use crate::read::{Clue, Flaw, Stage};
 use crate::words;
@@ -12,8 +12,19 @@ use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
 
 /// Objects that fields are often written outside of: `"latency"` for `"network": { "latency": … }`.
-const OUTER: [&str; 10] =
-    ["that", "op", "live", "live core", "core", "quorum", "network", "raft", "storage", "workload"];
+const OUTER: [&str; 11] = [
+    "that",
+    "op",
+    "live",
+    "live core",
+    "core",
+    "quorum",
+    "network",
+    "raft",
+    "storage",
+    "workload",
+    "members",
+];
 
 /// Keys that hold the verb in the formats of other tools: `{"type": "crash", "node": 0}`.
 const TAGS: [&str; 10] = ["type", "step", "action", "do", "event", "op", "kind", "verb", "fault", "f"];
@@ -48,7 +59,7 @@ pub(super) fn of(source: &str, flaw: &Flaw) -> Vec<Edit> {
         // A list around the value comes last: the reader accepts its shape whatever is in it.
         let (lists, others): (Vec<_>, Vec<_>) =
             spelling::of(&site, flaw).into_iter().partition(|edit| edit.text.starts_with('['));
-        fixes.splice(0..0, others);
+        fixes.splice(0..0, idioms::of(&site).into_iter().chain(others));
         fixes.extend(lists);
     }
     fixes
@@ -78,8 +89,12 @@ fn of_key(
     }
 
     let mut fixes = Vec::from_iter(of_tagged(parent, expected).map(|text| Edit::of(parent, text)));
-    if expected.contains(&"change") {
-        fixes.extend(of_request(&key, &value).map(|text| Edit::of(property, text)));
+    if expected.contains(&"change") || expected.contains(&"changes") {
+        fixes.extend(of_membership(&key, &property.value).map(|text| Edit::of(property, text)));
+    }
+
+    if expected.contains(&"single_leader") {
+        fixes.extend(of_predicate(&key, property, parent));
     }
 
     // `{"value": 1}` is a wrapper rather than a misspelt field.
@@ -135,14 +150,41 @@ fn into_predicate(field: &ObjectProp<'_>, parent: &Object<'_>) -> Option<String>
     (first.start() != field.start()).then(|| object(&entries))
 }
 
-/// Fixes steps whose verb is the value of one of ours: `{"put": …}` and `{"add_node": 3}`.
-fn of_request(key: &str, value: &str) -> Option<String> {
-    if ["get", "put", "cas", "append", "delete"].contains(&key) && value.starts_with('{') {
-        return Some(format!("\"call\": {{ \"{key}\": {value} }}"));
+/// Fixes `{"voters": [0, 1]}`, `{"snapshot_index": …}` and `{"node": 1, "role": "follower"}`.
+fn of_predicate(key: &str, property: &ObjectProp<'_>, parent: &Object<'_>) -> Option<Edit> {
+    let with = |name: &str, first: String, value: &Value<'_>| {
+        let others = match value {
+            Value::Object(fields) => fields.properties.iter().map(entry).collect(),
+            plain => vec![format!("\"is\": {}", written(plain))],
+        };
+        format!("{}: {}", quoted(name), object(&[vec![first], others].concat()))
+    };
+
+    match (key, parent.properties.as_slice()) {
+        ("voters" | "learners", _) => {
+            Some(Edit::of(property, format!(r#""members": {{ "nodes": "leader", {} }}"#, entry(property))))
+        }
+        ("applied_index" | "snapshot_index", _) => {
+            let which = format!("\"which\": {}", quoted(key.strip_suffix("_index")?));
+            Some(Edit::of(property, with("index", which, &property.value)))
+        }
+        ("node" | "nodes", [first, next, ..]) if first.start() == property.start() => {
+            let nodes = format!("\"nodes\": {}", written(&first.value));
+            Some(Edit::new(first.start()..next.end(), with(next.name.as_str(), nodes, &next.value)))
+        }
+        _ => None,
     }
-    let sign = match key.split_once('_')? {
-        ("add", "learner") => "learner +",
-        ("add", _) => "+",
+}
+
+/// Fixes `{"add_node": 3}` and `{"add_node": {"id": 3}}`.
+fn of_membership(key: &str, value: &Value<'_>) -> Option<String> {
+    let value = match value.as_object().map(|object| object.properties.as_slice()) {
+        Some([only]) if is_plain(only, key) => written(&only.value),
+        _ => written(value),
+    };
+    let sign = match key.split_once('_').unwrap_or((key, "")) {
+        ("add", "learner" | "nonvoter" | "non_voter") | ("demote", _) => "learner +",
+        ("add" | "promote", _) => "+",
         ("remove", _) => "-",
         _ => return None,
     };
@@ -251,6 +293,8 @@ fn of_value(site: &Site<'_, '_>, flaw: &Flaw) -> Vec<String> {
         Clue::OtherType => examples::first_field(key, site.outer_key()),
         Clue::Words(expected) => {
             let keys: &[&str] = match key {
+                // Such a word is no value to read.
+                "expect" if words::best(plain.trim_matches('"'), &["violation"]).is_some() => &[],
                 "expect" => &["violation", "value"],
                 "end" if plain.starts_with('"') && (plain.contains(' ') || plain == r#""stop""#) => &["stop"],
                 _ if matches!(value, Value::Array(_)) => &["uniform"],
@@ -349,11 +393,12 @@ fn of_text(source: &str, flaw: &Flaw) -> Vec<String> {
     }
 
     let rank = lower.strip_prefix("follower").map(|rest| rest.trim_matches([' ', '_', '#', '[', ']']));
-    let changes = [("add ", "+"), ("join ", "+"), ("remove ", "-"), ("delete ", "-")];
+    let changes = [("add ", "+"), ("join ", "+"), ("promote ", "+"), ("remove ", "-"), ("delete ", "-")];
     let nodes = [
         text::node(source).map(|(number, _)| number),
         text::nodes(source),
         rank.filter(|rank| rank.parse::<u16>().is_ok()).map(|rank| quoted(&format!("follower {rank}"))),
+        (lower == "follower").then(|| quoted("follower 0")),
         changes.iter().find_map(|(verb, sign)| Some(change(sign, lower.strip_prefix(verb)?))),
     ];
     fixes.splice(0..0, nodes.into_iter().flatten());

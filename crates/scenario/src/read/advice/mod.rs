@@ -3,10 +3,12 @@
 //! `fixes.rs` knows a few fixes for each kind of mistake. This module applies the first one that the reader
 //! accepts, and repeats that until the step or field is valid. It never takes a fix back: if it gets stuck,
 //! the advice is an example. So a line to "write" can be read, and has the user's values and no others.
-//! `spelling.rs` handles the mistakes that need no error at all, and `recovery.rs` reads on after an error.
+//! `idioms.rs` rewrites whole steps, `spelling.rs` handles the mistakes that need no error at all, and
+//! `recovery.rs` reads on after an error.
 
 mod examples;
 mod fixes;
+mod idioms;
 mod json;
 mod recovery;
 mod site;
@@ -196,7 +198,14 @@ impl<'r> Advisor<'r> {
             let new = fixed.edit.new_range();
             unit = unit.start.min(old.start)..unit.end.max(old.end) + new.len() - old.len();
             edits.push(fixed.edit);
-            let Some(next) = fixed.flaws.iter().find(|flaw| unit.contains(&flaw.range.start)) else {
+            let left = Vec::from_iter(fixed.flaws.iter().filter(|flaw| unit.contains(&flaw.range.start)));
+            let next = match left[..] {
+                // One node too many is probably a node that joins, and the next error says how to add it.
+                [only] if only.clue == Clue::MoreNodes => None,
+                [first, ..] => Some(first),
+                [] => None,
+            };
+            let Some(next) = next else {
                 let line = site::one_line(&fixed.text[unit])?;
                 let edits = if is_rewritten { Vec::new() } else { edits };
                 return Some(if adds_values { Help::Example(line) } else { Help::Write { line, edits } });

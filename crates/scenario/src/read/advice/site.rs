@@ -105,6 +105,13 @@ impl<'t, 'a> Site<'t, 'a> {
         }
     }
 
+    /// Returns the innermost step around the position, if it is written as an object.
+    pub(super) fn step(&self) -> Option<&'t Object<'a>> {
+        let is_list = |link: &Link<'_, '_>| link.property.is_some_and(|it| LISTS.contains(&it.name.as_str()));
+        let list = self.links.iter().rposition(is_list)?;
+        self.links[list..].iter().find_map(|link| link.value.as_object())
+    }
+
     /// Returns the nearest key around the position, without the one at the position itself.
     pub(super) fn key(&self) -> Option<&'t str> {
         let links = &self.links[..self.links.len() - usize::from(self.is_key)];

@@ -25,16 +25,25 @@ pub struct Finding {
     pub(crate) path: Path,
     /// Whether the key is wrong, not the value.
     pub(crate) at_key: bool,
-    /// Whether the value refers to something that no other part of the scenario defines.
-    pub(crate) is_undefined: bool,
+    /// What another part of the scenario lacks, if that is the cause.
+    pub(crate) lack: Option<Lack>,
     /// The first line says what is wrong; further lines are help.
     pub message: String,
+}
+
+/// What a scenario must have for a value that is right in itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lack {
+    /// A name, a client or a state machine.
+    Definition,
+    /// A higher number in `nodes`.
+    Node,
 }
 
 impl Finding {
     /// Returns a finding about the value of a field of the scenario.
     pub(crate) fn of_field(field: &str, message: String) -> Self {
-        Self { path: Path(vec![Segment::Key(field.to_owned())]), at_key: false, is_undefined: false, message }
+        Self { path: Path(vec![Segment::Key(field.to_owned())]), at_key: false, lack: None, message }
     }
 }
 
@@ -77,6 +86,8 @@ impl Binding {
 #[derive(Default)]
 pub(crate) struct Checker {
     pub(crate) nodes: u16,
+    /// Whether the scenario names its initial members.
+    pub(crate) has_members: bool,
     /// The role of each node, if the scenario names them.
     pub(crate) roles: Vec<Name>,
     /// The number of clients of the workload.
@@ -133,10 +144,14 @@ impl Checker {
 
     /// Reports a reference to something that no other part of the scenario defines.
     pub(crate) fn undefined(&mut self, message: impl Into<String>) {
+        self.lacks(Lack::Definition, message.into());
+    }
+
+    fn lacks(&mut self, lack: Lack, message: String) {
         let index = self.findings.len();
         self.wrong(message);
         if let Some(finding) = self.findings.get_mut(index) {
-            finding.is_undefined = true;
+            finding.lack = Some(lack);
         }
     }
 
@@ -146,7 +161,7 @@ impl Checker {
 
     pub(crate) fn find(&mut self, message: String, at_key: bool) {
         if self.findings.len() < SHOWN_MAX {
-            self.findings.push(Finding { path: self.path.clone(), at_key, is_undefined: false, message });
+            self.findings.push(Finding { path: self.path.clone(), at_key, lack: None, message });
         } else {
             self.omitted += 1;
         }

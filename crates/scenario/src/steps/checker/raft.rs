@@ -83,7 +83,7 @@ impl Checker {
         self.under(if lease_is_own { "lease_reads" } else { "check_quorum" }, |c| {
             c.wrong_if(options.lease_reads && !options.check_quorum, || {
                 "a lease needs nodes that refuse votes while they have a leader: expected `check_quorum` \
-                 with `lease_reads` (thesis §6.4.1)"
+                 with `lease_reads` (thesis §6.4.1)\nset \"check_quorum\": true in the same object"
                     .to_owned()
             });
         });

@@ -1,6 +1,7 @@
 //! Checks of targets: that their nodes and names exist.
 
-use super::{Binding, Checker};
+use super::{Binding, Checker, Lack};
+use crate::NODES_MAX;
 use crate::name::{Name, RESERVED};
 use crate::target::Target;
 use std::collections::BTreeSet;
@@ -21,8 +22,23 @@ impl Checker {
     pub(crate) fn node(&mut self, number: u16) {
         if number >= self.nodes {
             let message = self.no_such_node(number);
-            self.wrong(message);
+            self.lacks(Lack::Node, message);
         }
+    }
+
+    /// Checks a node that a step adds to the configuration.
+    pub(crate) fn new_member(&mut self, number: u16) {
+        if self.nodes == 0 || !(self.nodes..NODES_MAX).contains(&number) {
+            return self.node(number);
+        }
+
+        let mut fields = format!(r#""nodes": {}"#, number + 1);
+        if !self.has_members {
+            fields += &format!(r#", "members": {{ "voters": {:?} }}"#, Vec::from_iter(0..self.nodes));
+        }
+        let problem = self.no_such_node(number);
+        let help = format!("a node that joins later counts from the start, so write {fields}");
+        self.lacks(Lack::Node, format!("{problem}\n{help}"));
     }
 
     /// Checks a target that must be nodes.
@@ -147,6 +163,10 @@ impl Checker {
             Binding::Moment(_) => None,
         });
         let hint = match self.nearest(name.as_str(), bound.chain(RESERVED.iter().copied())) {
+            _ if ["rest", "others", "remaining"].contains(&name.as_str()) => {
+                r#"name the other nodes as in "all but [leader, 2]"; in a partition, leave them out"#
+                    .to_owned()
+            }
             Some(word) => format!("did you mean `{word}`?"),
             None => "bind it before with `bind`, `pick`, or the `bind` of `until`, `assert` or `propose`"
                 .to_owned(),
