@@ -69,10 +69,9 @@ fn write_failing_tests(job: &Job, name: &str, source: &str) -> Result<()> {
     let directory = job.temporary(name);
     Program::new(job, builds::sized(job)?).passes(&format!("init --proptest $TMP/{name}"))?;
 
-    let serde =
-        "[dev-dependencies]\nserde = { version = \"1\", features = [\"derive\"] }\nserde_json = \"1\"";
+    let serde = "[dependencies]\nserde = { version = \"1\", features = [\"derive\"] }\nserde_json = \"1\"";
     let manifest = read(directory.join("Cargo.toml"))?.replace(&format!("path = {}", json!(root())), source);
-    write(directory.join("Cargo.toml"), manifest.replace("[dev-dependencies]", serde))?;
+    write(directory.join("Cargo.toml"), manifest.replace("[dependencies]", serde))?;
     write(directory.join("Cargo.lock"), read("Cargo.lock")?)?;
 
     let tests = directory.join("tests/kinds");

@@ -36,7 +36,7 @@ fn adapter(
 
     Ok(match language {
         Language::Rust => {
-            let package = package(NODE, "[dependencies]", r#"["cli", "mutations"]"#);
+            let package = package(NODE, r#"["cli", "mutations"]"#);
             vec![
                 ("seaworthy.toml", accept),
                 ("Cargo.toml", format!("{package}\n{}", template("rust/profile.toml"))),
@@ -89,8 +89,8 @@ fn path_key(directory: &Path) -> String {
 }
 
 /// Returns the beginning of a manifest that depends on the simulator.
-fn package(name: &str, section: &str, features: &str) -> String {
-    manifest(name, section, &simulator(features))
+fn package(name: &str, features: &str) -> String {
+    manifest(name, &simulator(features))
 }
 
 /// Returns the line of a manifest that depends on the simulator.
@@ -109,12 +109,12 @@ fn client_manifest() -> String {
     } else {
         path_key(&directory)
     };
-    manifest("client", "[dependencies]", &format!("seaworthy-client = {{ {key} }}"))
-        + &template("server/dependencies.toml")
+    manifest("client", &format!("seaworthy-client = {{ {key} }}")) + &template("server/dependencies.toml")
 }
 
-/// Returns a manifest up to its dependency on one of our packages.
-fn manifest(name: &str, section: &str, dependency: &str) -> String {
+/// Returns a manifest up to its dependency on one of our packages. That is no dev-dependency even for
+/// tests, because `cargo doc -p` would panic.
+fn manifest(name: &str, dependency: &str) -> String {
     format!(
         r#"[package]
 name = "{name}"
@@ -123,7 +123,7 @@ edition = "2024"
 # A workspace of its own, so that it builds inside another one.
 [workspace]
 
-{section}
+[dependencies]
 # To share this package, name a git repository here that others can reach too.
 {dependency}
 "#
@@ -132,7 +132,7 @@ edition = "2024"
 
 /// Returns the names and the texts of the files of a property test. The manifest is the first.
 fn property_test() -> Vec<(&'static str, String)> {
-    let package = package("raft-tests", "[dev-dependencies]", r#"["strategy", "mutations"]"#);
+    let package = package("raft-tests", r#"["strategy", "mutations"]"#);
     let profile = template("test_profile.toml");
     vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template("first_test.rs"))]
 }
