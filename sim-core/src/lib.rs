@@ -99,7 +99,7 @@ pub use trace::old_marks;
 pub use {
     compat::*,
     digest::{Checkpoint, Checkpoints},
-    panics::{catch, catch as catch_panic, take_last_panic},
+    panics::{catch, catch as catch_panic, mute_panics, take_last_panic},
     ratio::RatioError,
     time::SpanError,
 };

@@ -2,6 +2,7 @@
 
 use core::fmt;
 use core::str::FromStr;
+use core::time::Duration;
 
 /// A point in virtual time, in nanoseconds since the beginning of the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -116,6 +117,19 @@ impl Span {
     #[must_use]
     pub const fn times(self, count: u64) -> Self {
         Self::from_nanos(self.0.saturating_mul(count))
+    }
+}
+
+impl From<Duration> for Span {
+    /// Converts a duration. A longer one than [`Span::MAX`] becomes that.
+    fn from(duration: Duration) -> Self {
+        u64::try_from(duration.as_nanos()).map_or(Self::MAX, Self::from_nanos)
+    }
+}
+
+impl From<Span> for Duration {
+    fn from(span: Span) -> Self {
+        Self::from_nanos(span.0)
     }
 }
 

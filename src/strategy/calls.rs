@@ -1,5 +1,6 @@
 //! Adds calls of a user's state machine or server to a drawn scenario.
 
+use super::values::DrawnCalls;
 use crate::fuzz::{replace_workload, spread};
 use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
 use crate::scenario::{Call, Operation, ReadKind, Scenario, Step};
@@ -7,7 +8,6 @@ use crate::testing::environment;
 use core::cell::Cell;
 use core::ops::RangeInclusive;
 use proptest::prelude::*;
-use proptest::strategy::ValueTree;
 use proptest::test_runner::{Reason, TestRunner};
 use sim_core::RandomStream;
 
@@ -30,11 +30,11 @@ thread_local! {
     static HAS_WARNED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// The calls to draw. Commands and queries are JSON.
+/// The calls to draw.
 #[derive(Clone, Default)]
 pub(super) struct Calls {
-    pub(super) commands: Option<BoxedStrategy<String>>,
-    pub(super) queries: Option<BoxedStrategy<String>>,
+    pub(super) commands: Option<BoxedStrategy<Operation>>,
+    pub(super) queries: Option<BoxedStrategy<Operation>>,
     pub(super) count: Option<RangeInclusive<u64>>,
 }
 
@@ -71,13 +71,12 @@ impl Calls {
         let timeouts = if server.is_some() { [1, 2] } else { [2, 16] };
         let within = scenario.raft.election_timeout.1.times(*draws.pick(&timeouts));
 
+        let mut calls = DrawnCalls::default();
         let mut steps = Vec::new();
         for _ in 0..count {
             let (operation, kind) = match &self.queries {
-                Some(queries) if draws.one_in(3) => {
-                    (Operation::Query(queries.new_tree(runner)?.current()), *draws.pick(&reads))
-                }
-                _ => (Operation::Execute(commands.new_tree(runner)?.current()), None),
+                Some(queries) if draws.one_in(3) => (calls.draw(queries, runner)?, *draws.pick(&reads)),
+                _ => (calls.draw(commands, runner)?, None),
             };
             let client = format!("user{}", draws.below(clients)).parse().expect("this is a name");
             steps.push(Step::Call(Call { client, kind, within, wait: false, ..Call::of(operation) }));
@@ -86,6 +85,7 @@ impl Calls {
         if server.is_some() {
             replace_workload(scenario, seed, steps);
         } else {
+            calls.link(scenario);
             spread(scenario, seed, steps);
             scenario.retry_after = Some(scenario.raft.election_timeout.0);
         }

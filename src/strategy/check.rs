@@ -146,7 +146,7 @@ fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
 
 /// Returns the scenario in a file, with the code of the scenario `test`.
 fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
-    let mut scenario = match Stored::load(path).map_err(failed)? {
+    let mut scenario = match files::load(path, test).map_err(failed)? {
         Stored::Scenario(scenario) => *scenario,
         Stored::Capsule(capsule) => {
             let mut scenario = capsule.scenario;

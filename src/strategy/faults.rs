@@ -23,9 +23,9 @@ pub struct Disturbance {
 }
 
 /// Draws a disturbance of a cluster of `nodes` nodes within `horizon`.
-pub fn disturbance(nodes: u16, horizon: Span) -> impl Strategy<Value = Disturbance> {
+pub fn disturbance(nodes: u16, horizon: impl Into<Span>) -> impl Strategy<Value = Disturbance> {
     let millis = |span: Span| span.nanos() / 1_000_000;
-    let times = (0..=millis(horizon), millis(LASTING_MIN)..=1_000);
+    let times = (0..=millis(horizon.into()), millis(LASTING_MIN)..=1_000);
     let in_flight = prop_oneof![Just(InFlight::Drop), Just(InFlight::Keep)];
 
     (times, 0u8..7, any::<prop::sample::Index>(), any::<prop::sample::Index>(), 1u32.., in_flight).prop_map(
@@ -78,7 +78,7 @@ pub fn disturbance(nodes: u16, horizon: Span) -> impl Strategy<Value = Disturban
 }
 
 /// Draws up to eight disturbances of a cluster of `nodes` nodes within `horizon`.
-pub fn fault_plan(nodes: u16, horizon: Span) -> impl Strategy<Value = Vec<Disturbance>> {
+pub fn fault_plan(nodes: u16, horizon: impl Into<Span>) -> impl Strategy<Value = Vec<Disturbance>> {
     vec(disturbance(nodes, horizon), 0..=8)
 }
 
@@ -91,8 +91,9 @@ pub fn fault_plan(nodes: u16, horizon: Span) -> impl Strategy<Value = Vec<Distur
 pub fn play<P: Process, O: Observer<P::Facts, P::Note>>(
     world: &mut Simulation<P, O>,
     plan: &[Disturbance],
-    until: Span,
+    until: impl Into<Span>,
 ) {
+    let until = until.into();
     let mut due: Vec<(Span, Fault)> = Vec::new();
     for Disturbance { at, lasting, fault, undo } in plan.iter().filter(|disturbance| disturbance.at <= until)
     {

@@ -32,6 +32,7 @@ mod search;
 mod seeds;
 mod speed;
 mod summary;
+mod values;
 
 #[doc(inline)]
 pub use crate::fuzz::FaultKind;

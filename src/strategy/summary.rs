@@ -91,7 +91,6 @@ impl Summary {
         runs.first_undecided.get_or_insert_with(message);
     }
 
-    #[cfg(feature = "servers")]
     pub(super) fn note_reach(&self, reach: Reach) {
         self.runs().reach = Some(reach);
     }

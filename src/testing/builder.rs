@@ -3,9 +3,11 @@
 use super::cluster::{CALLER, Cluster};
 use super::command::TestCommand;
 use super::failure::SkipsShrinking;
+use super::files::CallTypes;
 use super::machine::{Machine, Model, Store};
-use super::replicas::ReplicasOf;
+use super::replicas::{ClockCheck, ReplicasOf};
 use super::view::View;
+use super::warnings::HeldWarnings;
 use super::{environment, folder, inspection, replay, used_seeds};
 use crate::execute::{Invariant, Recorder, UserCode, assign_roles, fit};
 use crate::fuzz::OptionsChange;
@@ -20,6 +22,15 @@ use std::sync::Arc;
 type ScenarioChange = Arc<dyn Fn(&mut Scenario) + Send + Sync>;
 
 /// What a test runs. Create it with [`Cluster::builder`].
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// let builder = Cluster::builder()
+///     .nodes(5)
+///     .options(|raft| raft.pre_vote = true)
+///     .invariant("terms stay low", |view| view.nodes().all(|node| node.term() < 10));
+/// builder.run_seeds(0..3, |cluster| cluster.commit("x", 5));
+/// ```
 ///
 /// | end with | to |
 /// |---|---|
@@ -40,6 +51,8 @@ pub(crate) struct Settings {
     pub(crate) nodes: Option<u16>,
     pub(crate) options: Option<OptionsChange>,
     pub(crate) code: UserCode,
+    pub(super) call_types: Option<CallTypes>,
+    clock_check: Option<ClockCheck>,
     seed: u64,
     bug: Option<String>,
     changes: Vec<ScenarioChange>,
@@ -66,6 +79,12 @@ impl Settings {
         scenario.test_code = self.code.names();
         scenario.attachments.set(self.code.clone());
         scenario.attachments.set(self.command.clone());
+        if let Some(types) = self.call_types {
+            scenario.attachments.set(types);
+        }
+        if let Some(check) = self.clock_check {
+            scenario.attachments.set(check);
+        }
         if self.skips_shrinking {
             scenario.attachments.set(SkipsShrinking);
         }
@@ -94,6 +113,8 @@ impl Builder {
     /// Replicates your state machine on every node.
     pub fn machine<M: Machine>(mut self) -> Builder<M> {
         self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| None)));
+        self.settings.call_types = Some(CallTypes::of::<M::Command, M::Query>());
+        self.settings.clock_check = Some(ClockCheck::of::<M>());
         self.of_type()
     }
 
@@ -218,6 +239,9 @@ impl<M> Builder<M> {
     /// At the first seed that fails, and if there is no seed.
     #[track_caller]
     pub fn run_seeds(&self, seeds: impl IntoIterator<Item = u64>, mut test: impl FnMut(&mut Cluster<M>)) {
+        let warnings = HeldWarnings::default();
+        warnings.hold();
+
         let had_compared = replay::has_compared();
         let chosen = used_seeds::replacement();
         let mut others = seeds.into_iter().filter(|seed| Some(*seed) != chosen);

@@ -3,6 +3,7 @@
 //! Code is accused only if two runs of one scenario differ, and a `duplicate` only if its node alone is
 //! deterministic.
 
+use super::replicas::ClockCheck;
 use crate::execute::{Limits, Outcome, Run, UserCode, build};
 use crate::record::{Note, Record};
 use crate::report::clipped;
@@ -31,6 +32,18 @@ type Records = Vec<(Stamp, Record)>;
 /// Returns the lines that name a test's Raft or state machine as not deterministic, if this passing run is
 /// due for a check and shows that.
 pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Option<Vec<String>> {
+    let clock_check = scenario.attachments.get::<ClockCheck>();
+    if let Some([before, after]) = clock_check.and_then(|check| check.run_if_due(scenario)) {
+        return Some(vec![
+            "your state machine is not deterministic: the same calls give another result a moment later"
+                .to_string(),
+            clipped(&format!("  first: {before}")),
+            clipped(&format!("  later: {after}")),
+            "  if it reads the clock, put the time into its commands instead; a replay may pass by chance"
+                .to_string(),
+        ]);
+    }
+
     let code = scenario.attachments.get::<UserCode>()?;
     let has_code = code.node.is_some() || scenario.test_code.machine;
     // `confirm` replays the runs of native servers, and accuses no code.

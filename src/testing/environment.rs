@@ -46,7 +46,7 @@ pub(crate) fn seed() -> Option<u64> {
 /// # Panics
 ///
 /// If the variable holds no trial, or its seed is missing.
-#[cfg(all(feature = "servers", feature = "strategy"))]
+#[cfg(feature = "strategy")]
 #[track_caller]
 pub(crate) fn trial() -> Option<crate::fuzz::trials::Trial> {
     let text = variable(TRIAL)?;

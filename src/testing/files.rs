@@ -1,11 +1,63 @@
 //! Gives scenario files and capsules the code of a test.
 
 use super::environment;
+use super::machine::try_from_json;
 use crate::capsule::Capsule;
 use crate::execute::{Unavailable, UserCode, build};
 use crate::node::Builtin;
-use crate::scenario::{Scenario, Seed};
-use crate::stored::{self, Fitted};
+use crate::scenario::{Operation, Scenario, Seed, Step};
+use crate::stored::{self, Fitted, Stored};
+use crate::text::{escaped, literal};
+use core::error::Error;
+use serde::de::DeserializeOwned;
+use std::path::Path;
+
+/// Says why a call does not fit the types of a test, if it does not.
+#[derive(Clone, Copy)]
+pub(super) struct CallTypes(fn(&Operation) -> Option<String>);
+
+impl CallTypes {
+    pub(super) fn of<Command: DeserializeOwned, Query: DeserializeOwned>() -> Self {
+        Self(|operation| match operation {
+            Operation::Execute(json) => try_from_json::<Command>(json.as_bytes()).err(),
+            Operation::Query(json) => try_from_json::<Query>(json.as_bytes()).err(),
+            _ => None,
+        })
+    }
+
+    fn first_misfit(self, steps: &[Step]) -> Option<String> {
+        steps.iter().find_map(|step| match step {
+            // The text of a call in a loop may be complete only with the number of its round.
+            Step::Call(_) if step.to_json().contains("{round}") => None,
+            Step::Call(call) => self.0(&call.op),
+            _ => step.blocks().into_iter().find_map(|steps| self.first_misfit(steps)),
+        })
+    }
+}
+
+/// Reads a scenario or a capsule, and checks that it still fits the code of the scenario `test`.
+pub(crate) fn load(path: &Path, test: &Scenario) -> Result<Stored, Box<dyn Error>> {
+    let stored = Stored::load(path)?;
+    let misfit = match &stored {
+        Stored::Scenario(scenario) => misfit(scenario, test),
+        Stored::Capsule(capsule) => {
+            misfit(&capsule.scenario, test).or_else(|| misfit(&capsule.story.as_ref()?.scenario, test))
+        }
+    };
+
+    let Some(misfit) = misfit else { return Ok(stored) };
+    let path = escaped(&path.to_string_lossy());
+    Err(format!("{path} is outdated, or belongs to another test\n  {misfit}\n  edit the file, or remove it")
+        .into())
+}
+
+fn misfit(scenario: &Scenario, test: &Scenario) -> Option<String> {
+    let is_gone = |name: &&String| !test.test_code.invariants.contains(name);
+    if let Some(name) = scenario.test_code.invariants.iter().find(is_gone) {
+        return Some(format!("it needs the invariant {}, which this test does not have", literal(name)));
+    }
+    test.attachments.get::<CallTypes>()?.first_misfit(&scenario.steps)
+}
 
 /// Gives the scenario of a file the code, the node and the injected bug of the scenario `test`.
 pub(crate) fn prepare(scenario: &mut Scenario, test: &Scenario) -> Result<Fitted, Unavailable> {
@@ -23,5 +75,14 @@ pub(super) fn attach(capsule: &mut Capsule, test: &Scenario) {
     capsule.scenario.attachments = test.attachments.clone();
     if let Some(reproduction) = &mut capsule.story {
         reproduction.scenario.attachments = test.attachments.clone();
+    }
+}
+
+/// Returns the seed of the capsule in `SEAWORTHY_FILE`, if that names one.
+#[cfg(feature = "strategy")]
+pub(crate) fn seed_of_replayed_capsule() -> Option<u64> {
+    match Stored::load(&environment::file()?).ok()? {
+        Stored::Capsule(capsule) => Some(capsule.seed.0),
+        Stored::Scenario(_) => None,
     }
 }

@@ -4,7 +4,7 @@ use super::command::{TestCommand, command_of};
 use super::environment::{NEARBY, NamedRun};
 use super::explanation::{ExplainedRun, conditions};
 use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
-use super::files::{attach, prepare};
+use super::files::{attach, load, prepare};
 use super::replay::Source;
 use super::{determinism, environment, inspection, replay, used_seeds, warnings};
 use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
@@ -105,7 +105,7 @@ fn shown(path: &Path) -> String {
 }
 
 fn check_file(path: &Path, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
-    match Stored::load(path)? {
+    match load(path, test)? {
         Stored::Scenario(scenario) => Ok(check_scenario(path, *scenario, test)?),
         Stored::Capsule(capsule) => check_capsule(path, *capsule, test),
     }
@@ -132,7 +132,8 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
         }
         let digest = Some(outcome.digest);
         let mut lines = report::verdict_lines(&scenario, &outcome);
-        lines.extend(explanation(path, &scenario, Limits::of(&scenario), recordings, digest)?);
+        let finding = lines.split_off(1);
+        lines.extend(explanation(finding, path, &scenario, Limits::of(&scenario), recordings, digest)?);
         let command = command_of(test).seeded(environment::seed());
         let offers = command.inspection_lines(Tool::all_for(&outcome), Some(path));
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest }));
@@ -140,7 +141,15 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     if let Some(found) = replay::after_pass(&scenario, &outcome, expected) {
         let mut lines = vec![found.heading()];
         lines.extend(report::verdict_lines(&found.scenario, &found.outcome));
-        lines.extend(explanation(path, &found.scenario, Limits::of(&scenario), &found.recordings, expected)?);
+        let finding = lines.split_off(2);
+        lines.extend(explanation(
+            finding,
+            path,
+            &found.scenario,
+            Limits::of(&scenario),
+            &found.recordings,
+            expected,
+        )?);
         let offers =
             command_of(test).seeded(Some(found.outcome.seed)).inspection_lines(Tool::ALL, Some(path));
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest: expected }));
@@ -262,17 +271,14 @@ fn explanation_with_finding(
         return Ok(Vec::new());
     };
     let conditions = conditions(&scenario, &outcome, capsule.milder_disk());
-    Ok([
-        report::finding(violation),
-        conditions,
-        explanation(path, &scenario, capsule.limits(), recordings, None)?,
-    ]
-    .concat())
+    let finding = [report::finding(violation), conditions].concat();
+    explanation(finding, path, &scenario, capsule.limits(), recordings, None)
 }
 
-/// Writes the report of a failing run. Returns its decisive events and the path of the report.
-/// `digest` is for its replay line.
+/// Writes the report of a failing run. Returns its `finding` with what explains it, and the path of the
+/// report. `digest` is for its replay line.
 fn explanation(
+    finding: Vec<String>,
     path: &Path,
     scenario: &Scenario,
     limits: Limits,
@@ -281,11 +287,10 @@ fn explanation(
 ) -> Result<Vec<String>, Unavailable> {
     inspection::open_failure(scenario, limits, recordings);
     let run = ExplainedRun::of(scenario, limits, recordings)?;
-    let mut lines = run.lines("the run");
-    let ExplainedRun { outcome, kept, .. } = run;
+    let mut lines = run.lines(finding, "the run");
 
-    let about = report::about(scenario, &outcome, command(scenario, digest).with_file(path), None);
-    let name = format!("{}-{:016x}.html", scenario.name, outcome.digest);
-    lines.push(file_line("report", page::write(Path::new(FOLDER).join(name), &kept, &about)));
+    let replay = command(scenario, digest).with_file(path);
+    let name = format!("{}-{:016x}.html", scenario.name, run.outcome.digest);
+    lines.push(file_line("report", run.write_page(Path::new(FOLDER).join(name), scenario, replay)));
     Ok(lines)
 }

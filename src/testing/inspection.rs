@@ -110,7 +110,7 @@ impl<'a> InspectedRun<'a> {
         }
 
         let file = Some(path);
-        match Stored::load(path)? {
+        match files::load(path, test)? {
             Stored::Capsule(mut capsule) => {
                 files::attach(&mut capsule, test);
                 if environment::shrinks() == Some(false) {

@@ -28,16 +28,17 @@
 
 mod arguments;
 mod builder;
-mod cluster;
+pub(crate) mod cluster;
 pub(crate) mod command;
 mod determinism;
 pub(crate) mod environment;
-mod explanation;
+pub(crate) mod explanation;
 pub(crate) mod failure;
 pub(crate) mod files;
 mod folder;
 pub(crate) mod inspection;
 pub(crate) mod machine;
+mod notice;
 pub(crate) mod replay;
 mod replicas;
 #[cfg(feature = "servers")]
@@ -56,7 +57,7 @@ pub use arguments::{IntoNodes, IntoStep, ParseError, millis, secs};
 pub use builder::Builder;
 pub use cluster::{CallError, Cluster, Finished};
 pub use failure::FOLDER;
-pub use machine::{Machine, Model, Store};
+pub use machine::{ApplyContext, Machine, Model, Store};
 #[cfg(feature = "servers")]
 pub use server::{Server, ServerFile};
 #[cfg(feature = "servers")]

@@ -116,9 +116,14 @@ pub(super) fn first_failure(source: Source, run: NamedRun) -> NamedRun {
     with_runs(|runs| *runs.failed.entry(source).or_insert(run))
 }
 
-/// Warns if a run has failed with another digest than its replay line has.
+/// Says whether a run has failed with the digest of its replay line.
 pub(super) fn compare_failure(expected: u64, digest: u64) {
-    if begin_comparison() && digest != expected {
+    if !begin_comparison() {
+        return;
+    }
+    if digest == expected {
+        environment::warn("reproduced the failure: the digest is the same");
+    } else {
         environment::warn(&format!("{}; it fails too", other_run(expected, digest)));
     }
 }

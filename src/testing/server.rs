@@ -4,6 +4,7 @@
 
 use super::builder::Builder;
 use super::environment;
+use super::files::CallTypes;
 use super::service::{self, Service, ServiceModel};
 use crate::node::{ClientOperation, Implementation};
 use crate::text::{escaped, file, toml_string};
@@ -29,12 +30,19 @@ const KEYWORDS: &str = "abstract as async await become box break const continue 
 /// A Linux program that runs unchanged on each node, with its threads, storage and transport. It needs Linux
 /// on x86-64.
 ///
-/// ```no_run
+/// ```
 /// # use seaworthy::prelude::*;
 /// # fn client() {}
 /// let server = Server::new("target/debug/store") // In a test: `env!("CARGO_BIN_EXE_store")`.
 ///     .arguments(["--id={{ id }}", "--peers={{ hosts | join(',') }}"])
 ///     .client(client);
+/// ```
+///
+/// Once that program is built, a cluster can run it:
+///
+/// ```no_run
+/// # use seaworthy::prelude::*;
+/// # let server = Server::new("target/debug/store");
 /// let mut cluster = Cluster::builder().server(server).start();
 /// cluster.put("x", "1").unwrap();
 /// ```
@@ -58,6 +66,12 @@ pub struct Server {
 }
 
 /// A configuration file of a [`Server`] that has a mode, or is writable.
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// let settings = ServerFile::new("/data/store.conf", "id = {{ id }}").mode(0o600).writable(true);
+/// let server = Server::new("target/debug/store").file(settings);
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[must_use = "pass it to `Server::file`"]
 pub struct ServerFile {
@@ -241,18 +255,18 @@ impl Server {
     }
 
     /// Sets the server's own election timeouts, which scale faults and time limits. The default is 1 to 2 s.
-    pub fn election_timeout(self, min: Span, max: Span) -> Self {
-        self.with("election_timeout", strings([min, max].map(|span| span.to_string())))
+    pub fn election_timeout(self, min: impl Into<Span>, max: impl Into<Span>) -> Self {
+        self.with("election_timeout", strings([min.into(), max.into()].map(|span| span.to_string())))
     }
 
     /// Sets the interval of its heartbeats. The default is a tenth of the shortest election timeout.
-    pub fn heartbeat(self, interval: Span) -> Self {
-        self.with("heartbeat", toml_string(&interval.to_string()))
+    pub fn heartbeat(self, interval: impl Into<Span>) -> Self {
+        self.with("heartbeat", toml_string(&interval.into().to_string()))
     }
 
     /// Sets the time between the first starts of two nodes, for servers that join through the first.
-    pub fn start_interval(self, interval: Span) -> Self {
-        self.with("start_interval", toml_string(&interval.to_string()))
+    pub fn start_interval(self, interval: impl Into<Span>) -> Self {
+        self.with("start_interval", toml_string(&interval.into().to_string()))
     }
 
     /// Sets the most memory of a node. The default is 2,048 MiB.
@@ -353,6 +367,7 @@ impl Builder {
         let offer = self.settings.server().expect("a `ServiceModel` needs a server: call `server` first");
         assert!(offer.offers(ClientOperation::Execute), "a `ServiceModel` needs a client with `execute`");
 
+        self.settings.call_types = Some(CallTypes::of::<S::Command, S::Query>());
         self.settings.code.service = Some(service::check::<S>);
         self.of_type()
     }

@@ -7,6 +7,12 @@ use sim_core::Span;
 use std::collections::BTreeMap;
 
 /// A command of a [`ServerOperator`]. An array of words is one without further keys.
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// let init = ServerCommand::new(["store", "init"]).output("key").timeout(secs(5));
+/// let operator = ServerOperator::new().setup(init);
+/// ```
 #[derive(Clone, Debug)]
 #[must_use = "pass it to a method of `ServerOperator`"]
 pub struct ServerCommand {
@@ -26,8 +32,8 @@ impl ServerCommand {
     }
 
     /// Sets the time limit of each attempt, for `setup` and `after_start`. The default is 30 s.
-    pub fn timeout(self, limit: Span) -> Self {
-        self.with("timeout", toml_string(&limit.to_string()))
+    pub fn timeout(self, limit: impl Into<Span>) -> Self {
+        self.with("timeout", toml_string(&limit.into().to_string()))
     }
 
     /// Sets the texts that a failed command prints only if it has certainly had no effect.

@@ -66,6 +66,13 @@ pub trait ServiceModel: Clone + Debug + Default + Ord + 'static {
 }
 
 /// Marks a builder, a cluster or a search whose server has the model `S`.
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// fn five_nodes<S: ServiceModel>(server: Server) -> Builder<Service<S>> {
+///     Cluster::builder().server(server).service::<S>().nodes(5)
+/// }
+/// ```
 #[derive(Clone, Copy, Debug)]
 pub struct Service<S>(PhantomData<fn() -> S>);
 

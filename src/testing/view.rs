@@ -13,6 +13,13 @@ use core::marker::PhantomData;
 use sim_core::{LinkStatus, ProcessId, Span};
 
 /// A cluster between two events. Invariants and conditions get it as their argument.
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// let mut cluster = Cluster::new(3);
+/// cluster.put("x", "1").unwrap();
+/// cluster.wait_until(|view| view.nodes().all(|node| node.value("x").is_some()));
+/// ```
 pub struct View<'a, M = Store> {
     cluster: Evaluator<'a>,
     machine: PhantomData<fn() -> M>,

@@ -1,7 +1,8 @@
 //! Says what a passing run has not shown.
 //!
 //! A test prints each kind of caveat once, and without a stack. One that is no news goes to the output that
-//! the test harness captures, where `--nocapture` shows it.
+//! the test harness captures, where `--nocapture` shows it. A test of many seeds holds its lines back
+//! until it has passed, so that a failure stands alone.
 
 use super::environment;
 use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
@@ -12,7 +13,7 @@ use crate::violation::RuleId;
 use core::cell::Cell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 /// How Linux words the errors of a full disk and of a failed one.
 const DISK_ERRORS: [&str; 2] = ["No space left on device", "Input/output error"];
@@ -82,6 +83,45 @@ static SHOWN_OF_NODES: Mutex<BTreeSet<(Option<String>, String)>> = Mutex::new(BT
 thread_local! {
     /// What the running test has printed, and whether as news. A test of many runs prints each subject once.
     static PRINTED: Cell<BTreeSet<(Subject, bool)>> = const { Cell::new(BTreeSet::new()) };
+
+    static HELD: Cell<Weak<HeldLines>> = const { Cell::new(Weak::new()) };
+}
+
+/// Returns what collects the warnings of this thread.
+fn holder() -> Option<Arc<HeldLines>> {
+    let held = HELD.take();
+    HELD.set(held.clone());
+    held.upgrade()
+}
+
+/// The warnings of a test of many seeds. Dropping the last clone prints them, unless the test has failed.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct HeldWarnings(Arc<HeldLines>);
+
+impl HeldWarnings {
+    /// Collects the warnings of this thread from now on, unless something else does.
+    pub(crate) fn hold(&self) {
+        // A process that proptest has forked exits without dropping anything.
+        if holder().is_none() && !environment::is_forked() {
+            HELD.set(Arc::downgrade(&self.0));
+        }
+    }
+}
+
+/// The lines about some runs, each with the name of its run.
+#[derive(Debug, Default)]
+struct HeldLines(Mutex<Vec<(String, Lines)>>);
+
+impl Drop for HeldLines {
+    fn drop(&mut self) {
+        // `proptest!` drops its strategies during the panic with which it fails.
+        if std::thread::panicking() {
+            return;
+        }
+        for (run, lines) in self.0.get_mut().unwrap_or_else(PoisonError::into_inner) {
+            lines.print(run);
+        }
+    }
 }
 
 /// Prints the caveats of a run, except those that an earlier run of the test had. `is_known` says which ones
@@ -95,24 +135,41 @@ pub(crate) fn print(
     let mut shown = SHOWN_OF_NODES.lock().unwrap_or_else(PoisonError::into_inner);
     let key = |caveat: &Caveat| (scenario.implementation.clone(), caveat.to_string());
     let is_old = |caveat: &Caveat| is_known(caveat) || (is_of_node(caveat) && shown.contains(&key(caveat)));
-    let Lines { news, expected } = lines(scenario, outcome, is_old);
+    let lines = lines(scenario, outcome, is_old);
     shown.extend(outcome.caveats.iter().filter(|caveat| is_of_node(caveat) && !is_known(caveat)).map(key));
     drop(shown);
 
-    for line in news {
-        environment::warn(&format!("{run}: {line}"));
+    if lines.news.is_empty() && lines.expected.is_empty() {
+        return;
     }
-    for line in expected {
-        print_captured(&format!("{run}: {line}"));
+
+    // The warning of a whole server may be a finding of its own, such as a panic that it has survived.
+    match holder() {
+        Some(held) if outcome.happened.server.is_none() => {
+            held.0.lock().unwrap_or_else(PoisonError::into_inner).push((run.to_string(), lines));
+        }
+        _ => lines.print(&run),
     }
 }
 
 /// The lines about one run.
+#[derive(Debug)]
 pub(crate) struct Lines {
     /// Those that a passing test shows.
     pub(crate) news: Vec<String>,
     /// Those that the test harness captures.
     expected: Vec<String>,
+}
+
+impl Lines {
+    fn print(&self, run: &dyn Display) {
+        for line in &self.news {
+            environment::warn(&format!("{run}: {line}"));
+        }
+        for line in &self.expected {
+            print_captured(&format!("{run}: {line}"));
+        }
+    }
 }
 
 /// Returns the lines for [`print()`], and counts them as printed.

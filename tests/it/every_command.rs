@@ -21,7 +21,7 @@ const JOBS: &[(&str, i32, &str)] = &[
     ("diff 1.ndjson 2.ndjson", 1, "diverge"),
     ("fuzz hasty.json --seed 1 --runs 1 --results results", 1, "capsule: "),
     ("merge results --scenario hasty.json", 1, "FAIL expectation"),
-    ("explain", 0, "single_leader"),
+    ("explain", 0, "expected that one node leads"),
     ("regress .seaworthy", 1, "expectation"),
     ("shrink hasty.json", 0, "shrunk_expectation"),
     ("debug calm.json", 0, "no violation"),

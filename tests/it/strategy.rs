@@ -129,7 +129,7 @@ fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
     let line = error.lines().find(|line| line.starts_with("replay: ")).expect("a replay line");
     let words: Vec<&str> = line.split_whitespace().collect();
     let ["replay:", "seaworthy", "replay", path] = words[..] else { panic!("unexpected form: {line}") };
-    assert!(error.contains(&format!("capsule: {path} (")), "{error}");
+    assert!(error.contains(&format!("capsule: {path}\n")), "{error}");
     let capsule = Capsule::parse(&std::fs::read_to_string(path).expect("it was written")).expect("a capsule");
     assert_eq!(
         capsule.replay().expect("the build has the bug").answer,

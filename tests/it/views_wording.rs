@@ -201,13 +201,13 @@ fn a_failed_assertion_is_marked_on_its_own_row() {
     let overview = run.records().overview(&run.options(200, Detail::Folded), 40);
     for drawn in [run.table(200, Detail::Folded), overview] {
         let marked: Vec<&str> = drawn.lines().filter(|line| line.contains(">>> ")).collect();
-        assert!(matches!(marked[..], [row] if row.contains("logs_equal")), "{drawn}");
+        assert!(matches!(marked[..], [row] if row.contains("are equal; instead, the log ends")), "{drawn}");
         assert_eq!(drawn.matches("reconnect").count(), 1, "{drawn}");
     }
     let about = About { violations: run.outcome.violations.clone(), ..About::default() };
     let picture = run.records().svg(&about);
     let (_, after) = picture.split_once("reconnect node").expect("the step is drawn");
-    assert!(after.split_once("✗").is_some_and(|(between, _)| between.contains("logs_equal")), "{picture}");
+    assert!(after.split_once("✗").is_some_and(|(between, _)| between.contains("the logs of")), "{picture}");
 }
 
 #[test]

@@ -140,7 +140,7 @@ fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
 fn a_wrong_answer_names_its_query() {
     let message = found(search_of(queue::<WRONG_LENGTH>()));
     assert_has(&message, &["the answer to the query () at index"]);
-    assert_eq!(commands(&message)[3..], ["then the query ()"]);
+    assert_eq!(commands(&message)[3..], ["then the query () -> Some(2)"]);
 }
 
 #[test]
@@ -173,7 +173,14 @@ fn a_broken_invariant_lists_the_commands_and_only_the_last_of_many() {
 #[ignore = "slow"]
 fn a_field_that_equality_ignores_is_named_with_the_restore_that_lost_it() {
     let message = found(search_of(Cluster::builder().machine::<Queue<COLD_CACHE>>()));
-    assert_has(&message, &["the field `length` differs: ", "then a snapshot is restored on node 0"]);
+    assert_has(
+        &message,
+        &[
+            "the field `length` differs: ",
+            "then node 0 restarts from a snapshot",
+            "node 0 before: Queue { jobs: [0], length: 0 }",
+        ],
+    );
     assert!(!message.contains("not deterministic"), "{message}");
 }
 

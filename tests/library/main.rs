@@ -11,8 +11,10 @@ mod folders;
 #[cfg(unix)]
 mod inspecting;
 mod machines;
+mod map;
 mod mistakes;
 mod mit;
+mod one_report;
 #[cfg(unix)]
 mod pasting;
 mod queue;
@@ -21,6 +23,7 @@ mod queue;
 mod raft;
 mod readme;
 mod replaying;
+mod replicas;
 mod searching;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod servers;

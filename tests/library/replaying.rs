@@ -55,7 +55,13 @@ fn assert_replays(test: &str, parts: &[&str]) {
     };
     assert_has(&std::fs::read_to_string(report).unwrap(), &[command]);
     assert_eq!(
-        report.parent().unwrap().read_dir().unwrap().count(),
+        report
+            .parent()
+            .unwrap()
+            .read_dir()
+            .unwrap()
+            .filter(|it| it.as_ref().unwrap().path().is_file())
+            .count(),
         2,
         "one report, and one capsule or scenario"
     );
@@ -66,7 +72,10 @@ fn assert_replays(test: &str, parts: &[&str]) {
 
 #[test]
 fn a_broken_invariant_replays() {
-    assert_replays("invariant", &["the invariant \"the queue is short\" is false", COMMANDS, "(shrunk to "]);
+    assert_replays(
+        "invariant",
+        &["the invariant \"the queue is short\" is false", COMMANDS, "file to commit: "],
+    );
 }
 
 #[test]
@@ -78,19 +87,22 @@ fn a_failed_assertion_replays() {
 #[test]
 #[ignore = "slow"]
 fn a_panic_replays() {
-    assert_replays("panic", &["FAIL no_panic", "the queue is full", "queue.rs:", COMMANDS, "(shrunk to "]);
+    assert_replays(
+        "panic",
+        &["FAIL no_panic", "the queue is full", "queue.rs:", COMMANDS, "file to commit: "],
+    );
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_wrong_answer_of_a_state_machine_replays() {
-    assert_replays("machine", &["the answer to Pop", "the model: Some(", COMMANDS, "(shrunk to "]);
+    assert_replays("machine", &["the answer to Pop", "the model: Some(", COMMANDS, "file to commit: "]);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_bug_in_a_raft_replays() {
-    assert_replays("raft", &["FAIL commit_legality on mine@1", EVENTS, "(shrunk to "]);
+    assert_replays("raft", &["FAIL commit_legality on mine@1", EVENTS, "file to commit: "]);
 }
 
 #[test]

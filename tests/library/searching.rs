@@ -84,7 +84,7 @@ fn a_failure_is_shrunk_once_while_proptest_shrinks_other_inputs() {
 
     assert!(capsule_path(&result.unwrap_err().to_string()).exists());
     assert!(failures.get() > 1);
-    assert_eq!(folder.read_dir().unwrap().count(), 2, "one capsule and its report");
+    assert_eq!(folder.read_dir().unwrap().count(), 3, "one capsule, its report, and the folder `minimal`");
 }
 
 #[test]

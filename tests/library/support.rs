@@ -52,7 +52,7 @@ pub(crate) fn line<'a>(message: &'a str, label: &str) -> &'a str {
 
 /// Returns the path of the capsule that a message names.
 pub(crate) fn capsule_path(message: &str) -> &Path {
-    Path::new(line(message, "capsule: ").split(" (shrunk").next().unwrap())
+    Path::new(line(message, "capsule: "))
 }
 
 pub(crate) fn capsule(message: &str) -> Capsule {

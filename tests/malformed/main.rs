@@ -5,6 +5,7 @@
 mod beginnings;
 mod clients;
 mod faults;
+mod guesses;
 mod refused;
 mod several;
 mod typed;

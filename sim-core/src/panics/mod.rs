@@ -35,6 +35,8 @@ thread_local! {
     static PLACE: Cell<Option<String>> = const { Cell::new(None) };
     /// The last panic outside [`catch`].
     static UNCAUGHT: Cell<Option<PanicReport>> = const { Cell::new(None) };
+    /// Whether such a panic is not printed either.
+    static MUTED: Cell<bool> = const { Cell::new(false) };
 }
 
 static HOOK: Once = Once::new();
@@ -65,13 +67,19 @@ pub fn catch<R>(body: impl FnOnce() -> R) -> Result<R, PanicReport> {
     result.map_err(|payload| report_of(payload.as_ref(), place))
 }
 
-/// Takes the last panic of this thread that happened outside [`catch`], and so was printed as usual.
+/// Takes the last panic of this thread that happened outside [`catch`].
 ///
 /// Panics are recorded from the program's first call of this function or of [`catch`] on. Call it before the
 /// code of interest too, which also discards an older panic. [`std::panic::resume_unwind`] records nothing.
 pub fn take_last_panic() -> Option<PanicReport> {
     install_hook();
     UNCAUGHT.try_with(Cell::take).ok().flatten()
+}
+
+/// Sets whether the panics of this thread are kept from being printed. Returns the earlier setting.
+pub fn mute_panics(is_muted: bool) -> bool {
+    install_hook();
+    MUTED.replace(is_muted)
 }
 
 /// Installs our panic hook, once.
@@ -100,7 +108,9 @@ fn wrap_hook() {
         // The variable may be gone if the thread is ending.
         let report = report_of(info.payload(), place);
         let _ = UNCAUGHT.try_with(|last| last.set(Some(report)));
-        previous(info);
+        if !MUTED.get() || cfg!(panic = "abort") {
+            previous(info);
+        }
     };
 
     panic::set_hook(Box::new(hook));

@@ -7,6 +7,7 @@ use crate::record::{Hash64, MessageFacts, Note, Record};
 use crate::report::page;
 use crate::scenario::{Scenario, Step};
 use crate::strategy::check::{check, failed, print_caveats, to_run};
+use crate::testing::explanation::ExplainedRun;
 use crate::testing::failure::Failure;
 use crate::testing::{FOLDER, used_seeds};
 use crate::violation::{Facts, Property, Violation};
@@ -75,8 +76,9 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     };
 
     let (_, kept) = page::record(scenario, outcome.seed, failure.limits).map_err(failed)?;
-    let outcome = Outcome { verdict: Verdict::Failed, violations: vec![wrong.clone()], ..outcome };
-    Err(failed(failure.write_whole_run(&outcome, &wrong, &kept)))
+    let outcome = Outcome { verdict: Verdict::Failed, violations: vec![wrong], ..outcome };
+    let run = ExplainedRun::record(scenario, || Ok((outcome, kept))).map_err(failed)?;
+    Err(failed(failure.write_whole_run(&run)))
 }
 
 /// A copy of the state machine at each node.

@@ -1,6 +1,5 @@
 //! The search of `seaworthy fuzz` as a strategy for proptest.
 
-#[cfg(feature = "servers")]
 mod timed;
 
 use super::blocks::Blocks;
@@ -10,9 +9,10 @@ use super::seeds::{DrawnFrom, draw_seed};
 use super::summary::Summary;
 use crate::fuzz::{self, FaultKind, Scope};
 use crate::node::{Declaration, Implementation};
-use crate::scenario::{RaftOptions, Scenario, Summarized};
+use crate::scenario::{Operation, RaftOptions, Scenario, Summarized};
 use crate::testing::machine::to_json;
-use crate::testing::{Builder, Cluster, Machine, Store};
+use crate::testing::warnings::HeldWarnings;
+use crate::testing::{Builder, Cluster, Machine, Store, files};
 #[cfg(feature = "servers")]
 use crate::testing::{Service, ServiceModel};
 use core::fmt;
@@ -33,6 +33,13 @@ pub fn search() -> Search {
 /// A strategy that draws whole scenarios: cluster, options, clients, faults and seed.
 /// Run each with [`check`](super::check()).
 ///
+/// ```
+/// # use seaworthy::prelude::*;
+/// proptest!(cases(10), |(scenario in search().nodes([3, 5]).duration_max(secs(2)))| {
+///     check(&scenario)?;
+/// });
+/// ```
+///
 /// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest
 /// does not shrink the scenario, because `check` does.
 ///
@@ -45,6 +52,7 @@ pub struct Search<M = Store> {
     scope: Scope,
     calls: Calls,
     created_at: &'static Location<'static>,
+    warnings: HeldWarnings,
     summary: Arc<Summary>,
     repeats: Repeats,
     blocks: Blocks,
@@ -70,6 +78,7 @@ impl<M> Builder<M> {
             scope,
             calls: Calls::default(),
             created_at: Location::caller(),
+            warnings: HeldWarnings::default(),
             summary: Arc::default(),
             repeats: Repeats::default(),
             blocks: Blocks::default(),
@@ -99,8 +108,8 @@ impl<M> Search<M> {
     }
 
     /// Ends the faults after about this much virtual time. The liveness check follows.
-    pub const fn duration_max(mut self, span: Span) -> Self {
-        self.scope.duration_max = Some(span);
+    pub fn duration_max(mut self, span: impl Into<Span>) -> Self {
+        self.scope.duration_max = Some(span.into());
         self
     }
 
@@ -121,14 +130,15 @@ impl<M> Search<M> {
 impl<M: Machine> Search<M> {
     /// Draws the commands for your state machine. Up to four clients send them during the faults, and retry.
     pub fn commands(mut self, commands: impl Strategy<Value = M::Command> + 'static) -> Self {
-        self.calls.commands = Some(commands.prop_map(|command| to_json(&command)).boxed());
+        self.calls.commands =
+            Some(commands.prop_map(|command| Operation::Execute(to_json(&command))).boxed());
         self
     }
 
     /// Draws the queries, which are then a third of the calls.
     /// They use every linearizable kind of read that the nodes have.
     pub fn queries(mut self, queries: impl Strategy<Value = M::Query> + 'static) -> Self {
-        self.calls.queries = Some(queries.prop_map(|query| to_json(&query)).boxed());
+        self.calls.queries = Some(queries.prop_map(|query| Operation::Query(to_json(&query))).boxed());
         self
     }
 
@@ -144,13 +154,14 @@ impl<S: ServiceModel> Search<Service<S>> {
     /// Draws the commands for your server. Three clients send them during the faults, in place of the usual
     /// work on keys, a log or a queue. A command is sent again only if it has certainly had no effect.
     pub fn commands(mut self, commands: impl Strategy<Value = S::Command> + 'static) -> Self {
-        self.calls.commands = Some(commands.prop_map(|command| to_json(&command)).boxed());
+        self.calls.commands =
+            Some(commands.prop_map(|command| Operation::Execute(to_json(&command))).boxed());
         self
     }
 
     /// Draws the queries, which are then a third of the calls. Up to 32 are asked again at the end.
     pub fn queries(mut self, queries: impl Strategy<Value = S::Query> + 'static) -> Self {
-        self.calls.queries = Some(queries.prop_map(|query| to_json(&query)).boxed());
+        self.calls.queries = Some(queries.prop_map(|query| Operation::Query(to_json(&query))).boxed());
         self
     }
 
@@ -177,7 +188,12 @@ impl<M> Search<M> {
     }
 
     fn next_seed(&self, runner: &mut TestRunner) -> u64 {
-        draw_seed(runner, |drawn, runner| self.blocks.next_seed(drawn, self.node(), runner))
+        self.warnings.hold();
+        draw_seed(runner, |drawn, runner| {
+            // The seed of a replayed capsule draws its calls again, so that their values can shrink.
+            let replayed = self.builder.settings.code.machine.and_then(|_| files::seed_of_replayed_capsule());
+            replayed.unwrap_or_else(|| self.blocks.next_seed(drawn, self.node(), runner))
+        })
     }
 
     /// Draws the faults and the calls of a seed. The generator of `runner` must begin at that seed.

@@ -38,20 +38,20 @@ impl<M> Search<M> {
     /// nodes get only random runs. The first run always goes to its end, and so does the work on a failure.
     /// Each call draws new seeds, unless `PROPTEST_RNG_SEED` is set.
     ///
-    /// ```no_run
+    /// ```
     /// # use seaworthy::prelude::*;
-    /// Cluster::builder().search().run_for(std::time::Duration::from_secs(600));
+    /// Cluster::builder().search().run_for(std::time::Duration::from_millis(100));
     /// ```
     ///
     /// # Panics
     ///
     /// At the first run that [`check`] rejects, with its message. Also if no scenario fits the search.
     #[track_caller]
-    pub fn run_for(self, time: Duration) {
+    pub fn run_for(self, time: impl Into<Duration>) {
         let mut timed = TimedSearch {
             search: &self,
             runner: TestRunner::new(cases(1)),
-            deadline: Deadline { start: Instant::now(), time, has_run: false },
+            deadline: Deadline { start: Instant::now(), time: time.into(), has_run: false },
             surveyor: Surveyor::default(),
         };
         if let Err(TestCaseError::Fail(message) | TestCaseError::Reject(message)) = timed.run() {

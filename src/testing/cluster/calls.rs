@@ -12,6 +12,14 @@ use core::fmt;
 use serde_json::json;
 
 /// A call that has no answer after the [timeout](Cluster::set_timeout).
+///
+/// ```
+/// # use seaworthy::prelude::*;
+/// let mut cluster = Cluster::new(3);
+/// cluster.put("x", "1").unwrap();
+/// cluster.crash("followers");
+/// assert_eq!(cluster.put("x", "2"), Err(CallError::Unknown));
+/// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CallError {

@@ -36,9 +36,9 @@ impl<M> Cluster<M> {
 
     /// Sets the time that messages take in one direction, from now on. This is the step `set_link`.
     #[track_caller]
-    pub fn delay(&mut self, from: impl IntoNodes, to: impl IntoNodes, latency: Span) {
+    pub fn delay(&mut self, from: impl IntoNodes, to: impl IntoNodes, latency: impl Into<Span>) {
         let links = LinkRule::new(self.target(from), self.target(to));
-        self.step(Step::SetLink(LinkRule { latency: Some(Latency::Constant(latency)), ..links }));
+        self.step(Step::SetLink(LinkRule { latency: Some(Latency::Constant(latency.into())), ..links }));
     }
 
     /// Crashes nodes. They lose their memory, and the writes that are not durable.

@@ -6,6 +6,7 @@
 
 mod calls;
 mod faults;
+pub(crate) mod report;
 #[cfg(feature = "servers")]
 mod service;
 mod waits;
@@ -13,20 +14,19 @@ mod waits;
 pub use calls::CallError;
 
 use super::arguments::{IntoNodes, IntoStep};
-use super::failure::{FOLDER, Failure};
 use super::machine::Store;
 use super::used_seeds::Registration;
 use super::view::{NodeView, View};
 use super::warnings;
-use crate::execute::{Limits, Outcome, Recorder, build, step_skip_reason};
+use crate::execute::{Outcome, Recorder, build, step_skip_reason};
 use crate::scenario::{Scenario, Target, Validator, WITHIN_DEFAULT};
 use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
 use core::panic::Location;
+use report::{Cause, DrivenRun, fail_with};
 use seaworthy_failure::recordings::Recordings;
 use sim_core::{RandomStream, Span};
-use std::path::Path;
 
 /// A simulated cluster that a test drives. Virtual time passes only while the test waits for something.
 ///
@@ -223,16 +223,17 @@ impl<M> Cluster<M> {
     #[track_caller]
     fn refuse(&mut self, mistake: impl fmt::Display) -> ! {
         let recorder = self.recorder.take().expect(IS_OVER);
-        let scenario = recorder.scenario();
-        panic!("{mistake}\nreplay: {}", self.failure(scenario).line_without_file());
+        let replay = self.ended(recorder.scenario().clone()).failure().line_without_file();
+        fail_with(&format!("{mistake}\nreplay: {replay}"))
     }
 
     /// Ends the test for a condition that only the test can evaluate.
     #[track_caller]
     fn fail(&mut self, reason: impl fmt::Display) -> ! {
         let recorder = self.recorder.take().expect(IS_OVER);
-        let reason = format!("{reason} ({})", Location::caller());
-        panic!("{}", self.failure(recorder.scenario()).of_test(reason));
+        let mut reason = reason.to_string();
+        reason.insert_str(reason.find('\n').unwrap_or(reason.len()), &format!(" ({})", Location::caller()));
+        self.ended(recorder.scenario().clone()).fail(Cause::Condition(reason))
     }
 
     /// Runs the final checks, unless the run is over. Panics if the run has failed.
@@ -245,11 +246,12 @@ impl<M> Cluster<M> {
         let Some(recorder) = self.recorder.take() else { return };
         let has_ended = recorder.has_ended();
         let (scenario, outcome) = recorder.try_finish();
-        let failure = self.failure(&scenario);
+        let run = self.ended(scenario);
+        let failure = run.failure();
         let confirmed = |outcome| failure.confirm(&outcome).map(|()| outcome);
         let outcome = match outcome.and_then(confirmed) {
             Ok(outcome) => outcome,
-            Err(no_verdict) => panic!("{}", failure.of_no_verdict(&no_verdict)),
+            Err(no_verdict) => fail_with(&failure.of_no_verdict(&no_verdict)),
         };
         if !outcome.verdict.as_expected() {
             let heading = if has_ended {
@@ -257,15 +259,16 @@ impl<M> Cluster<M> {
             } else {
                 format!("in the final checks of the cluster from {}:\n", self.started_at)
             };
-            panic!("{heading}{}", failure.of_outcome(&outcome));
+            run.fail(Cause::Check { heading, outcome: Box::new(outcome) });
         }
         if let Err(message) = failure.check_determinism(&outcome) {
-            panic!("{message}");
+            fail_with(&message);
         }
         if let Err(message) = failure.check_nearby(&outcome, self.registration.number.expected()) {
-            panic!("{message}");
+            fail_with(&message);
         }
 
+        let scenario = run.scenario;
         // The test has seen the results of its calls.
         warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
             caveat.idle_step().is_some_and(|idle| idle.reason == crate::execute::IdleReason::NotServed)
@@ -273,33 +276,13 @@ impl<M> Cluster<M> {
         self.finished = Some(Finished { scenario, outcome });
     }
 
-    fn failure<'a>(&self, scenario: &'a Scenario) -> Failure<'a> {
-        Failure {
+    fn ended(&self, scenario: Scenario) -> DrivenRun {
+        DrivenRun {
             scenario,
-            limits: Limits::of(scenario),
             recordings: Recordings::default(),
             source: self.registration.source(),
             number: self.registration.number,
-            folder: Path::new(FOLDER),
-            caller: self.started_at,
-        }
-    }
-
-    /// Prints the events before a panic of the test.
-    #[expect(
-        clippy::print_stderr,
-        reason = "the harness shows this with the panic, and hides it if the panic is expected"
-    )]
-    fn report_panic(&self, scenario: &Scenario) {
-        let reason = match sim_core::take_last_panic() {
-            Some(panic) => format!("it panicked at {}: {}", panic.place, panic.message),
-            None => "it panicked".to_string(),
-        };
-
-        // A second panic must not leave a destructor: that would abort all tests.
-        match sim_core::catch_panic(|| self.failure(scenario).of_test(reason)) {
-            Ok(message) => eprintln!("{message}"),
-            Err(_) => eprintln!("replay: {}", self.failure(scenario).line_without_file()),
+            started_at: self.started_at,
         }
     }
 }
@@ -309,7 +292,11 @@ impl<M> Drop for Cluster<M> {
         if !std::thread::panicking() {
             self.conclude();
         } else if let Some(recorder) = &self.recorder {
-            self.report_panic(recorder.scenario());
+            let reason = match sim_core::take_last_panic() {
+                Some(panic) => format!("it panicked at {}: {}", panic.place, panic.message),
+                None => "it panicked".to_string(),
+            };
+            self.ended(recorder.scenario().clone()).report_panic(reason);
         }
     }
 }

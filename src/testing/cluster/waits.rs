@@ -13,13 +13,14 @@ const POLLS_PER_TIMEOUT: u64 = 4;
 impl<M> Cluster<M> {
     /// Sets how long waits and calls may take from now on, in virtual time. The default is 5 s. For whole
     /// servers, it is 15 of their longest election timeouts if that is more.
-    pub const fn set_timeout(&mut self, timeout: Span) {
-        self.timeout = timeout;
+    pub fn set_timeout(&mut self, timeout: impl Into<Span>) {
+        self.timeout = timeout.into();
     }
 
     /// Advances virtual time.
     #[track_caller]
-    pub fn advance(&mut self, span: Span) {
+    pub fn advance(&mut self, span: impl Into<Span>) {
+        let span = span.into();
         if span > Span::ZERO {
             self.step(Step::Sleep(Sleep::For(span)));
         }
@@ -49,15 +50,27 @@ impl<M> Cluster<M> {
     #[track_caller]
     pub fn wait_until(&mut self, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if !self.advance_until(self.timeout, &mut holds) {
-            self.fail(format!("the condition of `wait_until` is still false after {}", self.timeout));
+            let hint = self.hint_at_uncommitted_entries().unwrap_or_default();
+            self.fail(format!("the condition of `wait_until` is still false after {}{hint}", self.timeout));
         }
+    }
+
+    fn hint_at_uncommitted_entries(&self) -> Option<String> {
+        let cluster = self.recorder().evaluator();
+        let leader = cluster.leader_without_own_entry()?;
+        let has_option = cluster.has_optional_noop(leader);
+        let option = if has_option { ", or set the Raft option `noop_on_election`" } else { "" };
+        Some(format!(
+            "\nnode {leader} leads, but commits entries of earlier terms only with one of its own: make \
+             another call{option}"
+        ))
     }
 
     /// Advances virtual time, and checks that a condition holds now and after the last event of each instant.
     /// For whole servers it has the gaps of [`wait_until`](Self::wait_until).
     #[track_caller]
-    pub fn assert_during(&mut self, span: Span, mut holds: impl FnMut(&View<'_, M>) -> bool) {
-        if self.advance_until(span, &mut |view| !holds(view)) {
+    pub fn assert_during(&mut self, span: impl Into<Span>, mut holds: impl FnMut(&View<'_, M>) -> bool) {
+        if self.advance_until(span.into(), &mut |view| !holds(view)) {
             self.fail("the condition of `assert_during` is false");
         }
     }

@@ -152,7 +152,8 @@ fn demand_of_a_pass(build: &Build) -> String {
     // Without a target, several programs run, and Cargo stops after the first that fails.
     let reset = if build.target.is_empty() { "/^running [1-9]/ {ok=0} " } else { "" };
     let end = r#"END {if (!ok) {print "NOT PASSED"; exit 101}}"#;
-    format!("| awk '1; {reset}/^test result: ok. [1-9]/ {{ok=1}} {end}'")
+    // With a colon in place of the dot, a search for a pass would find this line in the log of a failure.
+    format!("| awk '1; {reset}/^test result. ok. [1-9]/ {{ok=1}} {end}'")
 }
 
 fn nextest_arguments(build: &Build, test: &str, selection: &Selection) -> Vec<String> {

@@ -40,7 +40,7 @@ impl Failure<'_> {
         }
     }
 
-    pub(super) fn line_with_digest(&self, digest: u64) -> String {
+    pub(in crate::testing) fn line_with_digest(&self, digest: u64) -> String {
         let run = self.number.note_failure(self.source, digest);
         self.line_of(&self.command().expecting(run))
     }
@@ -65,6 +65,8 @@ impl Failure<'_> {
         // A search skips the copies of a replayed case. Only proptest can skip those of other tests.
         if self.seed_outside_search().is_some() && used_seeds::is_drawn() {
             command.set("PROPTEST_CASES", "1");
+            // By default, proptest takes four steps of shrinking for each case, and runs 256 cases.
+            command.set("PROPTEST_MAX_SHRINK_ITERS", "1024");
         }
         command
     }

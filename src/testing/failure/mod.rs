@@ -2,36 +2,34 @@
 //! that explain, debug and replay it.
 
 mod lines;
+mod regression;
+mod shrinking;
 
 use super::environment::NamedRun;
-use super::explanation::{ExplainedRun, conditions, events, is_between_replicas};
+use super::explanation::{ExplainedRun, conditions};
 use super::replay::{self, RunNumber, Source};
 use super::{determinism, environment, inspection};
 use crate::capsule::{self, Capsule};
-use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict, build};
+use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fingerprint::Fingerprint;
 use crate::fuzz::trials::Trial;
 use crate::report::page::Heading;
 use crate::report::{self, Replay, Tool, page};
 use crate::scenario::{Scenario, Seed};
-use crate::shrink::{EVENTS_MAX, Progress};
 use crate::text::escaped;
-use crate::view::Kept;
-use crate::violation::{Facts, Property, Violation};
-use core::cell::Cell;
+use crate::violation::{Facts, Property, RuleId, Violation};
+use core::cell::{Cell, OnceCell};
 use core::fmt::Display;
 use core::panic::Location;
 use lines::program;
 use seaworthy_failure::determinism::needs_replay;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{Destination, Saved, save};
+use shrinking::Findings;
 use std::path::{Path, PathBuf};
 
 #[doc(inline)]
 pub use crate::stored::FOLDER;
-
-/// The most attempts to repeat the failure of code that is not deterministic.
-const ATTEMPTS_MAX: usize = 8;
 
 /// The number of a whole server's runs between two lines of progress.
 pub(super) const PROGRESS_EVERY: u32 = 10;
@@ -193,123 +191,100 @@ impl Failure<'_> {
 
     /// Shrinks a run that has a violation, and writes its capsule and its report.
     pub(super) fn shrink_and_write(&self, outcome: &Outcome) -> Result<WrittenFailure, Unavailable> {
-        let violation = outcome.violation().expect("the run has a violation");
-        let mut lines = Vec::new();
+        let findings = OnceCell::new();
         let shrink = |capsule: &mut Capsule| {
             capsule.test = self.test();
-            lines = self.shrink_and_explain(capsule, outcome, violation)?;
-            Ok(())
+            self.investigate(capsule, outcome).map(|found| drop(findings.set(found)))
+        };
+        // The usual report makes its own run, which lacks the commands, and may pass if runs differ.
+        let has_usual_page = |found: &Findings| {
+            found.is_steady && !found.run.as_ref().is_some_and(ExplainedRun::shows_commands)
         };
         let heading = &|capsule: &Capsule, _: Option<&Path>| {
-            Some(Heading { replay: self.replay_of(capsule), warning: None })
+            has_usual_page(findings.get()?)
+                .then(|| Heading { replay: self.replay_of(capsule), warning: None })
         };
         let destination = Destination { folder: self.folder, name: None, heading };
         let saved = save(self.scenario, outcome, self.limits, &self.recordings, destination, shrink)?;
-        let Saved { capsule, path, page } = saved.expect("the run has a violation");
+        let Saved { capsule, path, mut page } = saved.expect("the run has a violation");
+
+        let findings = findings.get().expect("`save` has shrunk the capsule");
+        let file = self.folder.join(capsule.file_name());
+        let replay = self.replay_of(&capsule);
+        if let Some(run) = &findings.run
+            && !has_usual_page(findings)
+        {
+            page = run
+                .write_page(file.with_extension("html"), &page::shown_run(&capsule), replay.clone())
+                .map(Some);
+        }
 
         let offers = match &path {
             Ok(path) => self.offers_for_file(path, outcome),
             Err(_) => self.offers_for_test(Tool::all_for(outcome), None),
         };
-        let mut line = file_line("capsule", path);
-        // The two sizes do not count the events of the liveness check alike.
-        if let Some(reproduction) =
-            capsule.story.as_ref().filter(|it| it.size.events() <= capsule.size.events())
-        {
-            line +=
-                &format!(" (shrunk to {} of {} events)", reproduction.size.events(), capsule.size.events());
-        }
-        lines.push(line);
+        let regression =
+            (findings.is_steady && path.is_ok()).then(|| self.write_regression(&capsule)).flatten();
 
+        let mut lines = self.explain(&capsule, findings);
+        lines.push(file_line("capsule", path));
+        lines.extend(regression.map(|written| file_line("file to commit", written)));
         lines.extend(page.transpose().map(|written| file_line("report", written)));
-        let replay = self.replay_of(&capsule);
-        Ok(WrittenFailure { capsule: self.folder.join(capsule.file_name()), lines, offers, replay })
-    }
-
-    /// Shrinks a capsule, several times if the code is not deterministic. Returns the lines of its finding.
-    fn shrink_and_explain(
-        &self,
-        capsule: &mut Capsule,
-        outcome: &Outcome,
-        violation: &Violation,
-    ) -> Result<Vec<String>, Unavailable> {
-        let skips = self.scenario.attachments.get::<SkipsShrinking>().is_some();
-        if !environment::shrinks().unwrap_or(!skips) || capsule.lacks_verdict() {
-            return self.explain(capsule, violation);
-        }
-
-        let runs_max = capsule.shrinking_runs_max();
-        if environment::may_time_out() || build::abilities(self.scenario).is_costly {
-            // Shrinking may outlast the time limit, or the user's patience. The complete message reports a
-            // failed write.
-            drop(capsule::keep(self.folder, capsule));
-            environment::warn(&format!("found a violation of {}, and shrinks it", violation.property));
-            let offers = self.offers_for_file(&self.folder.join(capsule.file_name()), outcome);
-            for line in report::finding(violation).into_iter().chain(offers) {
-                environment::print(&line);
-            }
-            environment::print(&format!("replay: {}", self.replay_of(capsule)));
-        }
-        if let Some(runs) = runs_max {
-            let variable = environment::SHRINK;
-            environment::warn(&format!("shrinking takes at most about {runs} runs; {variable}=0 skips it"));
-        }
-
-        let is_repeated = self.recordings.run(self.scenario, self.limits)?.digest == outcome.digest;
-        let is_of_machine = self.scenario.test_code.machine && violation.may_come_from_test_machine();
-        let may_vary = is_between_replicas(violation) || is_of_machine && !is_repeated;
-        let attempts = if may_vary { ATTEMPTS_MAX } else { 1 };
-        for _ in 0..attempts {
-            // A shrink ends at once if its first run fails in another way.
-            let print = move |progress| print_progress(progress, runs_max);
-            if capsule.shrink_until(|| false, EVENTS_MAX, &self.recordings, print)? {
-                break;
-            }
-        }
-
-        let mut lines = self.explain(capsule, violation)?;
-        if !is_repeated && !lines.iter().any(|line| line.contains(determinism::ADVICE)) {
-            lines.push(format!(
-                "warning: a second run with this seed differs, so the replay may differ too: {} in your code",
-                determinism::ADVICE
-            ));
-        }
-
-        Ok(lines)
+        Ok(WrittenFailure { capsule: file, lines, offers, replay })
     }
 
     /// Returns the finding in the shortest run of a capsule, and what has led to it.
-    fn explain(&self, capsule: &Capsule, original: &Violation) -> Result<Vec<String>, Unavailable> {
-        let shown = page::shown_run(capsule);
+    fn explain(&self, capsule: &Capsule, findings: &Findings) -> Vec<String> {
         let name = if capsule.story.is_some() { "the minimal reproduction" } else { "the run" };
-
-        for _ in 0..2 * ATTEMPTS_MAX {
-            let run = ExplainedRun::of(&shown, self.limits, &self.recordings)?;
-            if let Some(found) = run.outcome.violation().filter(|found| capsule.is_same_failure(found)) {
-                let conditions = conditions(&shown, &run.outcome, capsule.milder_disk());
-                return Ok([self.finding(found), run.lines(name), conditions].concat());
+        let mut lines = vec![self.heading(&capsule.violation)];
+        match &findings.run {
+            Some(run) => {
+                lines.extend(run.lines(run.outcome.violation().map(finding).unwrap_or_default(), name));
+                lines.extend(conditions(&page::shown_run(capsule), &run.outcome, capsule.milder_disk()));
             }
+            None => lines.extend(finding(&capsule.violation)),
         }
-        Ok(self.finding(original))
+
+        if !findings.is_steady && !findings.run.as_ref().is_some_and(ExplainedRun::shows_nondeterminism) {
+            let is_machine = self.scenario.test_code.machine
+                && self.scenario.implementation.is_none()
+                && capsule.violation.rule_id() != Some(RuleId::InvariantBroken);
+            let subject = if is_machine { "state machine" } else { "code" };
+            lines.push(format!(
+                "warning: your {subject} is not deterministic: a second run with this seed differs, so the \
+                 replay may differ too; {}",
+                determinism::ADVICE
+            ));
+        }
+        lines
     }
 
     /// Writes the scenario and report of a run after which the test itself failed, and returns the message.
     ///
     /// Nothing is shrunk: only the test knows whether a shorter run fails too.
-    /// The next failure of the test replaces the files.
-    pub(crate) fn of_test(&self, message: String) -> String {
-        let mut keeper = page::keeper(self.scenario);
-        let run = Run::unchecked(self.scenario).limits(self.limits).observer(&mut keeper);
-        let outcome = match run.failing_with(Facts::TestFailed { message: message.clone() }).run() {
-            Ok(outcome) => outcome,
-            Err(error) => return format!("{message}\n{error}"),
-        };
-        let Some(violation) = outcome.violation() else { return message };
-        self.write_whole_run(&outcome, violation, &keeper.finish())
+    /// The next report of the test replaces the files.
+    pub(crate) fn of_test(&self, message: &str) -> String {
+        match self.run_of_test(message) {
+            Ok(run) if run.outcome.violation().is_some() => self.write_whole_run(&run),
+            Ok(_) => message.to_string(),
+            Err(error) => format!("{message}\n{error}"),
+        }
+    }
+
+    /// Repeats the steps of a test, and ends them with its message.
+    pub(super) fn run_of_test(&self, message: &str) -> Result<ExplainedRun, Unavailable> {
+        ExplainedRun::record(self.scenario, || {
+            let mut keeper = page::keeper(self.scenario);
+            let run = Run::unchecked(self.scenario).limits(self.limits).observer(&mut keeper);
+            let outcome = run.failing_with(Facts::TestFailed { message: message.to_string() }).run()?;
+            Ok((outcome, keeper.finish()))
+        })
     }
 
     /// Writes the scenario and the report of a failed run that is not shrunk, and returns the message.
-    pub(crate) fn write_whole_run(&self, outcome: &Outcome, violation: &Violation, kept: &Kept) -> String {
+    pub(crate) fn write_whole_run(&self, run: &ExplainedRun) -> String {
+        let ExplainedRun { outcome, kept, .. } = run;
+        let violation = outcome.violation().expect("the run has a violation");
         inspection::open_failed_assertion(self.scenario, self.limits, outcome, kept);
 
         let name = match self.source {
@@ -318,16 +293,17 @@ impl Failure<'_> {
         };
         let path = self.folder.join(&name);
         let replay = self.test_line(&path, outcome.digest);
-        let about = report::about(self.scenario, outcome, replay.clone(), None);
+        let page = run.write_page(path.with_extension("html"), self.scenario, replay.clone());
 
         let shows = "The steps of a failed test, without the condition that failed: only the test has that."
             .to_string();
         let steps_only = Scenario { shows, ..self.scenario.clone() };
 
-        let mut lines = [self.finding(violation), events("the run", violation, kept)].concat();
+        let mut lines = vec![self.heading(violation)];
+        lines.extend(run.lines(finding(violation), "the run"));
         lines.extend(conditions(self.scenario, outcome, None));
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &steps_only.to_text())));
-        lines.push(file_line("report", page::write(path.with_extension("html"), kept, &about)));
+        lines.push(file_line("report", page));
         lines.extend(self.offers_for_test(Tool::ALL, Some(&path)));
         lines.push(format!("replay: {replay}"));
         lines.join("\n")
@@ -347,18 +323,21 @@ impl Failure<'_> {
         lines.join("\n")
     }
 
-    fn finding(&self, violation: &Violation) -> Vec<String> {
+    fn heading(&self, violation: &Violation) -> String {
         let property = report::on_node(violation.property.name(), self.scenario.implementation.as_deref());
         let seed = match self.source {
             Source::Seed(seed) | Source::WholeTest(seed) => Seed(seed),
             Source::File => self.scenario.seed,
         };
 
-        let mut lines = vec![format!("FAIL {}  {}", escaped(&property), run_name(seed, self.scenario))];
-        lines.extend(report::finding(violation));
-        lines.extend(violation.cause.iter().map(|cause| format!("  cause: {}", report::clipped(cause))));
-        lines
+        format!("FAIL {}  {}", escaped(&property), run_name(seed, self.scenario))
     }
+}
+
+fn finding(violation: &Violation) -> Vec<String> {
+    let mut lines = report::finding(violation);
+    lines.extend(violation.cause.iter().map(|cause| format!("  cause: {}", report::clipped(cause))));
+    lines
 }
 
 /// Names a run by its seed, and by the trial that is attached to its scenario, if there is one.
@@ -366,13 +345,6 @@ pub(crate) fn run_name(seed: Seed, scenario: &Scenario) -> String {
     match scenario.attachments.get::<Trial>() {
         Some(trial) => format!("seed {seed} ({}={trial})", environment::TRIAL),
         None => format!("seed {seed}"),
-    }
-}
-
-/// Prints the progress of a shrink now and then, if it is so slow that it has a bound to show.
-fn print_progress(progress: Progress, runs_max: Option<u64>) {
-    if runs_max.is_some() && progress.candidates.is_multiple_of(PROGRESS_EVERY) {
-        environment::warn(&progress.line(runs_max));
     }
 }
 

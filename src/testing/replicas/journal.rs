@@ -4,28 +4,68 @@
 //! [`Journal::of`], and no run reads it.
 
 use super::fields::differences;
-use super::history::{Commands, History};
-use super::texts::{Query, shown};
+use super::history::{Entry, History, Log};
+use super::texts::shown;
 use crate::adapter::AppliedAt;
+use crate::testing::machine::{ApplyContext, Machine};
 use crate::text::short;
 use core::cell::Cell;
 use core::fmt::Debug;
 use sim_core::ProcessId;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 thread_local! {
     static CURRENT: Cell<Option<Journal>> = const { Cell::new(None) };
 }
 
+/// A replica before an action.
+#[derive(Clone, Copy)]
+pub(super) struct State<'a> {
+    pub(super) machine: &'a dyn Debug,
+    pub(super) history: History,
+}
+
+/// Something that a replica did.
+#[derive(Clone)]
+struct Action {
+    node: ProcessId,
+    /// The entries of the replica afterwards.
+    history: History,
+    kind: Kind,
+    text: String,
+    answer: Option<String>,
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    /// The entry at this index follows this sequence.
+    Entry(u64, History),
+    Query,
+    Restore,
+    /// Taking a snapshot, which is listed only if it fails.
+    Snapshot,
+}
+
+impl Action {
+    fn line(&self) -> String {
+        let answer = self.answer.as_ref().map(|answer| format!(" -> {answer}")).unwrap_or_default();
+        match self.kind {
+            Kind::Entry(index, _) => format!("  index {index}: {}{answer}", self.text),
+            Kind::Query | Kind::Restore | Kind::Snapshot => format!("  then {}{answer}", self.text),
+        }
+    }
+}
+
 /// What the replicas did up to their first failure.
+#[derive(Default)]
 pub(in crate::testing) struct Journal {
-    /// The index and the text of each command.
-    commands: Commands<(u64, String)>,
-    answers: BTreeMap<History, String>,
-    /// The nodes that have restored a snapshot of each sequence.
-    restores: BTreeMap<History, BTreeSet<ProcessId>>,
-    /// The commands of the replica that ran last, and what it did after them.
-    last: (History, Option<String>),
+    entries: Log<Action>,
+    /// The other actions that follow each sequence.
+    others: BTreeMap<History, Vec<Action>>,
+    /// The sequence to list: that of the failure, or else the one that has grown last.
+    shown: History,
+    /// The action that is running or has failed, and the state of its replica before it.
+    current: Option<(Action, Option<String>)>,
     differences: Vec<String>,
     has_failed: bool,
 }
@@ -33,20 +73,9 @@ pub(in crate::testing) struct Journal {
 impl Journal {
     /// Returns the result and the journal of a run.
     pub(in crate::testing) fn of<T>(run: impl FnOnce() -> T) -> (T, Self) {
-        CURRENT.set(Some(Self::new()));
+        CURRENT.set(Some(Self::default()));
         let result = run();
-        (result, CURRENT.take().unwrap_or_else(Self::new))
-    }
-
-    const fn new() -> Self {
-        Self {
-            commands: Commands::new(),
-            answers: BTreeMap::new(),
-            restores: BTreeMap::new(),
-            last: (History { length: 0, hash: 0 }, None),
-            differences: Vec::new(),
-            has_failed: false,
-        }
+        (result, CURRENT.take().unwrap_or_default())
     }
 
     /// Returns whether the machine or its model has broken a rule, or panicked.
@@ -55,7 +84,7 @@ impl Journal {
     }
 
     pub(in crate::testing) fn has_restores(&self) -> bool {
-        !self.restores.is_empty()
+        self.others.values().flatten().any(|action| matches!(action.kind, Kind::Restore))
     }
 
     /// Returns a line for each of the first fields that differ.
@@ -63,16 +92,20 @@ impl Journal {
         &self.differences
     }
 
-    /// Returns what the last replica did, under a heading. Leaves out all but the last `lines_max` lines.
+    /// Returns a line with the state in which a replica began its last action.
+    pub(in crate::testing) fn state_before(&self) -> Option<String> {
+        let (action, state) = self.current.as_ref()?;
+        Some(format!("  the state of node {} before: {}", action.node, state.as_ref()?))
+    }
+
+    /// Returns what the replicas did, under a heading. Leaves out all but the last `lines_max` lines.
     pub(in crate::testing) fn commands(&self, lines_max: usize) -> Vec<String> {
-        let (history, last_action) = &self.last;
-        let mut lines = Vec::new();
-        for (after, (index, command)) in self.commands.of(*history) {
-            let answer = self.answers.get(&after).map(|answer| format!(" -> {answer}"));
-            lines.push(format!("  index {index}: {command}{}", answer.unwrap_or_default()));
-            lines.extend(self.restores.get(&after).map(restore_line));
+        let others = |history| self.others.get(&history).into_iter().flatten().map(Action::line);
+        let mut lines = Vec::from_iter(others(History::default()));
+        for (history, entry) in self.entries.of(self.shown) {
+            lines.push(entry.line());
+            lines.extend(others(history));
         }
-        lines.extend(last_action.iter().map(|action| format!("  then {action}")));
 
         if lines.is_empty() {
             return lines;
@@ -84,12 +117,44 @@ impl Journal {
         lines.insert(0, "the commands in log order:".to_string());
         lines
     }
-}
 
-fn restore_line(nodes: &BTreeSet<ProcessId>) -> String {
-    let numbers: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    let subject = if numbers.len() == 1 { "node" } else { "nodes" };
-    format!("  then a snapshot is restored on {subject} {}", numbers.join(", "))
+    /// Lists the current action, in place of the same one on another replica.
+    fn end_action(&mut self) {
+        let Some((action, _)) = self.current.clone() else { return };
+        let history = action.history;
+        let is_new = history != History::default() && self.entries.backwards(history).next().is_none();
+        if is_new || self.has_failed {
+            self.shown = history;
+        }
+
+        let others = self.others.entry(history).or_default();
+        match action.kind {
+            Kind::Entry(_, before) => {
+                // What the other replicas did after a failed entry has not led to the failure.
+                if self.has_failed {
+                    others.clear();
+                }
+                self.entries.set(before, history, action);
+            }
+            Kind::Snapshot if !self.has_failed => {}
+            Kind::Query | Kind::Restore | Kind::Snapshot => {
+                others.retain(|other| other.text != action.text);
+                others.push(action);
+            }
+        }
+    }
+
+    fn begin(
+        &mut self,
+        at: AppliedAt,
+        replica: Option<State<'_>>,
+        history: History,
+        kind: Kind,
+        text: String,
+    ) {
+        let action = Action { node: at.node, history, kind, text, answer: None };
+        self.current = Some((action, replica.map(|replica| shown(replica.machine))));
+    }
 }
 
 fn write(note: impl FnOnce(&mut Journal)) {
@@ -102,48 +167,77 @@ fn write(note: impl FnOnce(&mut Journal)) {
 
 /// Lasts while the user's code runs, and notes its panic.
 #[must_use]
-pub(super) struct Running;
+pub(super) struct Running {
+    /// A test that has panicked repeats its run for the report.
+    was_panicking: bool,
+}
 
-impl Drop for Running {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            fail();
-        }
+impl Running {
+    fn new(note: impl FnOnce(&mut Journal)) -> Self {
+        write(note);
+        Self { was_panicking: std::thread::panicking() }
     }
 }
 
-/// Notes a command that leads from the sequence `before` to `after`.
-pub(super) fn command(at: AppliedAt, before: History, after: History, command: &dyn Debug) -> Running {
+impl Drop for Running {
+    fn drop(&mut self) {
+        if std::thread::panicking() && !self.was_panicking {
+            fail();
+        }
+        write(Journal::end_action);
+    }
+}
+
+pub(super) fn command<M: Machine>(
+    at: AppliedAt,
+    replica: State<'_>,
+    entry: &Entry,
+    command: &M::Command,
+) -> Running {
+    Running::new(|journal| {
+        let ApplyContext { client, sequence, .. } = entry.context;
+        let mut text = shown(command);
+        if M::FILTERS_RETRIES {
+            let retry = if entry.is_retry { ", a retry" } else { "" };
+            text += &format!(" (client {client}, sequence {sequence}{retry})");
+        }
+
+        let before = replica.history;
+        journal.begin(at, Some(replica), before.then(entry), Kind::Entry(at.index, before), text);
+    })
+}
+
+pub(super) fn query(at: AppliedAt, replica: State<'_>, query: &dyn Debug) -> Running {
+    Running::new(|journal| journal.begin(at, Some(replica), replica.history, Kind::Query, shown(query)))
+}
+
+/// Notes the answer to the current command or query.
+pub(super) fn answer(answer: &dyn Debug) {
     write(|journal| {
-        journal.commands.add(before, after, || (at.index, shown(command)));
-        journal.last = (after, None);
-    });
-    Running
-}
-
-/// Notes the answer to the last command of a sequence.
-pub(super) fn answer(history: History, answer: &dyn Debug) {
-    write(|journal| {
-        journal.answers.entry(history).or_insert_with(|| short(&shown(answer)).to_string());
+        if let Some((action, _)) = &mut journal.current {
+            action.answer = Some(short(&shown(answer)).to_string());
+        }
     });
 }
 
-pub(super) fn query(history: History, query: &dyn Debug) -> Running {
-    write(|journal| journal.last = (history, Some(shown(&Query(query)))));
-    Running
+pub(super) fn snapshot(at: AppliedAt, replica: State<'_>) -> Running {
+    Running::new(|journal| {
+        let text = format!("node {} takes a snapshot", at.node);
+        journal.begin(at, Some(replica), replica.history, Kind::Snapshot, text);
+    })
 }
 
-pub(super) fn snapshot(history: History) -> Running {
-    write(|journal| journal.last = (history, None));
-    Running
-}
-
-pub(super) fn restore(at: AppliedAt, history: History) -> Running {
-    write(|journal| {
-        journal.restores.entry(history).or_default().insert(at.node);
-        journal.last = (history, None);
-    });
-    Running
+/// Notes that a node reads the snapshot of a sequence, into its `live` replica or at its start.
+pub(super) fn restore(at: AppliedAt, live: Option<State<'_>>, history: History) -> Running {
+    Running::new(|journal| {
+        let last = live.and_then(|replica| journal.entries.backwards(replica.history).next());
+        let what = match last.map(|(_, entry)| entry.kind) {
+            _ if live.is_none() => "restarts from a snapshot".to_string(),
+            Some(Kind::Entry(index, _)) => format!("installs a snapshot over its state of index {index}"),
+            _ => "installs a snapshot over its initial state".to_string(),
+        };
+        journal.begin(at, live, history, Kind::Restore, format!("node {} {what}", at.node));
+    })
 }
 
 /// Notes the fields in which two named values differ, unless such fields are known.
@@ -166,5 +260,8 @@ pub(super) fn contrast([(one_name, one), (other_name, other)]: [(&str, &dyn Debu
 
 /// Ends the journal at the first failure of the machine.
 pub(super) fn fail() {
-    write(|journal| journal.has_failed = true);
+    write(|journal| {
+        journal.has_failed = true;
+        journal.end_action();
+    });
 }

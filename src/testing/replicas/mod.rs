@@ -1,65 +1,44 @@
 //! Runs a user's state machine on every node, and compares each replica with the others and with the model.
 //!
-//! Replicas are compared only if they have executed the same commands.
+//! Replicas are compared only if they have applied the same entries.
 //! So a bug in Raft is never blamed on the machine.
 
+mod clock;
 mod fields;
 mod history;
 mod journal;
 mod model;
+mod replica;
 mod sharing;
 mod texts;
 
+pub(super) use clock::ClockCheck;
 pub(super) use journal::Journal;
 
-use super::machine::{Machine, from_json, sorted_json};
-use crate::adapter::{AppliedAt, Handle, Replicas};
+use super::machine::{ApplyContext, Machine, from_json, sorted_json};
+use crate::adapter::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
 use crate::execute::Evaluator;
 use crate::record::Outcome;
 use crate::violation::Facts;
 use core::any::Any;
-use core::fmt::Debug;
-use history::History;
+use history::{Entry, History, Log};
 use model::{AnyModel, Models, NewModel};
+use replica::{Answered, FirstAnswer, Reference, Replica, checked_snapshot};
 use sharing::Bystander;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use texts::{Query, contrasted, excerpt, shown};
+use texts::Query;
 
 /// The most states that are kept for replicas that lag.
 /// One that lags further is compared again once it is within this range.
 const RECENT_MAX: usize = 1_024;
 
-/// The result of a sequence of commands on the first node that executed it, and in the model.
-struct Reference<M: Machine> {
-    history: History,
-    node: ProcessId,
-    machine: M,
-    /// The same state, restored from a snapshot. It shows whether `machine`, a clone, has changed.
-    restored: Option<M>,
-    model: Option<Arc<dyn AnyModel<M>>>,
-}
-
-/// The first answer to a call after a sequence of commands. Clients receive this one from every node.
-#[derive(Clone)]
-struct FirstAnswer<A> {
-    node: ProcessId,
-    /// The number of commands up to the answer.
-    commands: u64,
-    answer: A,
-}
-
-#[derive(Clone)]
-struct Replica<M: Machine> {
-    machine: M,
-    reference: Arc<Reference<M>>,
-}
-
 /// The replicas of all nodes.
 #[derive(Clone)]
 pub(super) struct ReplicasOf<M: Machine> {
     replicas: BTreeMap<ProcessId, Replica<M>>,
+    log: Log<Entry>,
     models: Models<M>,
     bystander: Option<Arc<Bystander<M>>>,
     recent: BTreeMap<History, Arc<Reference<M>>>,
@@ -78,9 +57,10 @@ impl<M: Machine> ReplicasOf<M> {
         (cluster.replicas()? as &dyn Any).downcast_ref()
     }
 
-    pub(super) const fn new(model: NewModel<M>) -> Self {
+    pub(super) fn new(model: NewModel<M>) -> Self {
         Self {
             replicas: BTreeMap::new(),
+            log: Log::default(),
             models: Models::new(model),
             bystander: None,
             recent: BTreeMap::new(),
@@ -106,40 +86,15 @@ impl<M: Machine> ReplicasOf<M> {
     }
 
     /// Keeps the first answer to a call, and compares each later one with it.
-    fn keep_answer(&mut self, at: AppliedAt, handle: Handle, call: &dyn Debug, answer: M::Answer) {
+    fn keep_answer(&mut self, handle: Handle, given: &Answered<'_, M::Answer>) {
+        let node = given.at.node;
+        let replica = &self.replicas[&node];
         if let Some(first) = self.answers.get(&handle) {
-            self.report(self.other_answer(at, call, &answer, first));
+            self.report(replica.other_answer(given, first));
         } else {
-            let commands = self.replica(at.node).reference.history.length;
-            self.answers.insert(handle, FirstAnswer { node: at.node, commands, answer });
+            let commands = replica.reference.history.length;
+            self.answers.insert(handle, FirstAnswer { node, commands, answer: given.answer.clone() });
         }
-    }
-
-    /// Compares the answer of a replica with the first one.
-    fn other_answer(
-        &self,
-        at: AppliedAt,
-        call: &dyn Debug,
-        answer: &M::Answer,
-        first: &FirstAnswer<M::Answer>,
-    ) -> Option<Facts> {
-        if *answer == first.answer {
-            return None;
-        }
-
-        // The cause is often a field that `==` leaves out.
-        let Replica { machine, reference } = &self.replicas[&at.node];
-        contrast_replicas(at, machine, &reference.machine);
-        contrast_replicas(at, answer, &first.answer);
-
-        let [answer, other_answer] = contrasted(answer, &first.answer);
-        Some(Facts::AnswersDiffer {
-            index: at.index,
-            call: shown(call),
-            answer,
-            other: first.node,
-            other_answer,
-        })
     }
 
     fn report(&mut self, failure: Option<Facts>) {
@@ -155,11 +110,11 @@ impl<M: Machine> ReplicasOf<M> {
     }
 
     /// Applies a command to a replica, and checks that its clone stays as it was.
-    fn apply(&mut self, node: ProcessId, command: &M::Command) -> M::Answer {
+    fn apply(&mut self, node: ProcessId, context: ApplyContext, command: &M::Command) -> M::Answer {
         let Replica { machine, reference } = self.replica(node);
         let clone = &reference.machine;
         let original = reference.restored.as_ref().filter(|state| reference.node == node && *state == clone);
-        let answer = machine.apply(command);
+        let answer = machine.apply_entry(context, command);
 
         let changed = original.filter(|state| *state != clone);
         let message = changed.map(|original| sharing::changed_clone(command, original, clone));
@@ -167,31 +122,42 @@ impl<M: Machine> ReplicasOf<M> {
         answer
     }
 
-    /// Checks the first replica that has executed a command against the model, and keeps it for the others.
-    fn add_reference(
+    /// Gives a command to the model, and returns the model after it with its answer. `before` is the state
+    /// before the last entry of `history`.
+    fn advance_model(
         &mut self,
-        at: AppliedAt,
-        json: &[u8],
+        before: &Reference<M>,
+        history: History,
+        context: ApplyContext,
         command: &M::Command,
         answer: &M::Answer,
-    ) -> Arc<Reference<M>> {
-        let Replica { machine, reference: before } = self.replica(at.node).clone();
-        let history = before.history.then(json);
-        self.refuse(self.bystander.as_ref().and_then(|bystander| bystander.change(command)));
+    ) -> Option<(Arc<dyn AnyModel<M>>, M::Answer)> {
+        let (model, expected) = before.model.as_ref()?.after(context, command);
+        self.refuse(self.models.changed_answer());
+        if history.length == 1 || expected != *answer {
+            self.refuse(self.models.other_answer_to_command(&self.log, history, &expected));
+        }
+        Some((model, expected))
+    }
 
-        let (model, expected) = before.model.as_ref().map(|model| model.after(command)).unzip();
-        if let Some(expected) = expected {
-            self.models.add_command(before.history, json);
-            self.refuse(self.models.changed_answer());
-            if history.length == 1 || expected != *answer {
-                self.refuse(self.models.other_answer_to_command(history, &expected));
-            }
-            self.report(before.wrong_answer(at, command, answer, &expected));
+    /// Compares a replica with the first one that has applied a sequence. If there is none, keeps this one
+    /// for the others, with the `model` after that sequence.
+    fn join(
+        &mut self,
+        at: AppliedAt,
+        history: History,
+        command: &M::Command,
+        model: Option<Arc<dyn AnyModel<M>>>,
+    ) {
+        if let Some(first) = self.recent.get(&history).cloned() {
+            self.replica(at.node).reference = first;
+            return self.report(self.replicas[&at.node].other_state(at, command));
         }
 
         // A node can take a snapshot at any time, so every state must survive one.
+        let machine = self.replica(at.node).machine.clone();
         let restored = match self.failure {
-            None => self.restored(at, &machine.snapshot(), &machine),
+            None => self.accept(checked_snapshot(at.index, &machine, None, M::restore(&machine.snapshot()))),
             Some(_) => None,
         };
 
@@ -200,64 +166,22 @@ impl<M: Machine> ReplicasOf<M> {
         if self.recent.len() > RECENT_MAX {
             self.recent.pop_first();
         }
-        reference
+        self.replica(at.node).reference = reference;
     }
 
-    /// Returns the machine in a snapshot of `taken`. Reports a failure unless the two are equal.
-    fn restored(&mut self, AppliedAt { index, .. }: AppliedAt, snapshot: &[u8], taken: &M) -> Option<M> {
-        let failure = match M::restore(snapshot) {
-            Ok(restored) if restored == *taken => return Some(restored),
-            Ok(restored) => {
-                journal::contrast([("taken", taken), ("restored", &restored)]);
-                let [state, restored] = contrasted(taken, &restored);
-                Facts::RestoredOtherState { index, state, restored }
-            }
-            Err(error) => Facts::RestoreFailed { index, error: excerpt(&error.to_string(), 0) },
-        };
-        self.report(Some(failure));
-        None
-    }
-}
-
-impl<M: Machine> Reference<M> {
-    /// Compares the answer to a call in this state with that of the model.
-    fn wrong_answer(
-        &self,
-        at: AppliedAt,
-        call: &dyn Debug,
-        answer: &M::Answer,
-        expected: &M::Answer,
-    ) -> Option<Facts> {
-        if answer == expected {
-            return None;
-        }
-
-        journal::contrast([("the machine", answer), ("the model", expected)]);
-        let [answer, expected] = contrasted(answer, expected);
-        Some(Facts::WrongAnswer {
-            index: at.index,
-            call: shown(call),
-            answer,
-            expected,
-            state: shown(&self.machine),
-        })
+    /// Returns the machine from a snapshot, or reports its failure.
+    fn accept(&mut self, read: Result<M, Box<Facts>>) -> Option<M> {
+        read.map_err(|failure| self.report(Some(*failure))).ok()
     }
 
-    /// Compares the state of another replica with this one.
-    fn other_state(&self, at: AppliedAt, command: &M::Command, machine: &M) -> Option<Facts> {
-        if *machine == self.machine {
-            return None;
-        }
-
-        contrast_replicas(at, machine, &self.machine);
-        let [state, other_state] = contrasted(machine, &self.machine);
-        Some(Facts::ReplicasDiffer {
-            index: at.index,
-            command: shown(command),
-            state,
-            other: self.node,
-            other_state,
-        })
+    /// Adds an entry to the sequence of a replica. Returns the new sequence, and the entry.
+    fn append(&mut self, at: AppliedAt, sent: ClientCommand<'_>, is_retry: bool) -> (History, Entry) {
+        let context = ApplyContext::new(at.index, sent.client, sent.sequence);
+        let entry = Entry { context, json: sent.json.into(), is_retry };
+        let before = self.replica(at.node).reference.history;
+        let history = before.then(&entry);
+        self.log.set(before, history, entry.clone());
+        (history, entry)
     }
 }
 
@@ -275,52 +199,88 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
         self.replicas.insert(node, Replica { machine: M::default(), reference });
     }
 
-    fn execute(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
-        let command = from_json(json);
-        let before = self.replica(at.node).reference.history;
-        let history = before.then(json);
-        let _running = journal::command(at, before, history, &command);
-
-        let answer = self.apply(at.node, &command);
-        journal::answer(history, &answer);
-
-        let reference = match self.recent.get(&history).cloned() {
-            Some(first) => {
-                self.report(first.other_state(at, &command, &self.replicas[&at.node].machine));
-                first
-            }
-            None => self.add_reference(at, json, &command, &answer),
-        };
-
-        self.replica(at.node).reference = reference;
-
+    fn execute(&mut self, at: AppliedAt, sent: ClientCommand<'_>) -> Handle {
+        let command = from_json(sent.json);
+        let (history, entry) = self.append(at, sent, false);
         let handle = Handle(history.hash);
-        self.keep_answer(at, handle, &command, answer);
+        let replica = &self.replicas[&at.node];
+        let _running = journal::command::<M>(at, replica.state(), &entry, &command);
+
+        // The report of a wrong answer shows this state.
+        let before = replica.reference.model.is_some().then(|| replica.clone());
+        let answer = self.apply(at.node, entry.context, &command);
+        journal::answer(&answer);
+        let given = Answered { at, call: &command, answer: &answer };
+
+        let is_first = !self.recent.contains_key(&history);
+        if is_first {
+            self.refuse(self.bystander.as_ref().and_then(|bystander| bystander.change(&command)));
+        }
+
+        // The first answer has been compared with the model, so an equal one is right too.
+        let mut model = None;
+        if let Some(before) = before
+            && (is_first || self.answers[&handle].answer != answer)
+            && let Some((after, expected)) =
+                self.advance_model(&before.reference, history, entry.context, &command, &answer)
+        {
+            self.report(before.wrong_answer(&given, &expected));
+            model = Some(after);
+        }
+
+        self.join(at, history, &command, model);
+        self.keep_answer(handle, &given);
         handle
+    }
+
+    fn retry(&mut self, at: AppliedAt, sent: ClientCommand<'_>) {
+        if !M::FILTERS_RETRIES {
+            return;
+        }
+
+        let before = Arc::clone(&self.replica(at.node).reference);
+        // After a loss of data, the machine may never have seen the command.
+        let Some(original) = self.log.original_of(before.history, sent) else { return };
+        let command = from_json(sent.json);
+        let (history, entry) = self.append(at, sent, true);
+        let _running = journal::command::<M>(at, self.replicas[&at.node].state(), &entry, &command);
+
+        let answer = self.apply(at.node, entry.context, &command);
+        journal::answer(&answer);
+        if original.is_latest {
+            let given = Answered { at, call: &command, answer: &answer };
+            let first = &self.answers[&Handle(original.history.hash)];
+            self.report(given.other_than_original(original.index, &first.answer));
+        }
+        self.join(at, history, &command, before.model.clone());
     }
 
     fn query(&mut self, at: AppliedAt, json: &[u8]) -> Handle {
         let query = from_json(json);
-        let reference = Arc::clone(&self.replica(at.node).reference);
-        let _running = journal::query(reference.history, &query);
-        let answer = self.replica(at.node).machine.query(&query);
-
         let call = Query(&query);
+        let replica = &self.replicas[&at.node];
+        let reference = Arc::clone(&replica.reference);
+        let _running = journal::query(at, replica.state(), &call);
+
+        let answer = replica.machine.query(&query);
+        journal::answer(&answer);
+        let given = Answered { at, call: &call, answer: &answer };
+
         if let Some(model) = &reference.model {
             let expected = self.models.ask(model, json);
             if expected != answer {
-                self.refuse(self.models.other_answer_to_query(reference.history));
+                self.refuse(self.models.other_answer_to_query(&self.log, reference.history));
             }
-            self.report(reference.wrong_answer(at, &call, &answer, &expected));
+            self.report(self.replicas[&at.node].wrong_answer(&given, &expected));
+        } else {
+            let commands = reference.history.length;
+            let first =
+                FirstAnswer { node: reference.node, commands, answer: reference.machine.query(&query) };
+            self.report(self.replicas[&at.node].other_answer(&given, &first));
         }
 
-        let commands = reference.history.length;
-        let first = FirstAnswer { node: reference.node, commands, answer: reference.machine.query(&query) };
-        self.report(self.other_answer(at, &call, &answer, &first));
-
-        // The complement keeps a query apart from a command with the same JSON.
-        let handle = Handle(!reference.history.then(json).hash);
-        self.keep_answer(at, handle, &call, answer);
+        let handle = Handle(reference.history.hash_with(json));
+        self.keep_answer(handle, &given);
         handle
     }
 
@@ -332,18 +292,34 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
     }
 
     fn snapshot(&mut self, at: AppliedAt) -> Handle {
-        let Replica { machine, reference } = &self.replicas[&at.node];
-        let _running = journal::snapshot(reference.history);
-        let handle = Handle(reference.history.hash);
-        self.snapshots.entry(handle).or_insert_with(|| (machine.snapshot(), Arc::clone(reference)));
+        let replica = &self.replicas[&at.node];
+        let _running = journal::snapshot(at, replica.state());
+        let bytes = replica.machine.snapshot();
+        let read = checked_snapshot(at.index, &replica.machine, None, M::restore(&bytes));
+
+        let handle = Handle(replica.reference.history.hash);
+        self.snapshots.entry(handle).or_insert_with(|| (bytes, Arc::clone(&replica.reference)));
+        self.accept(read);
         handle
     }
 
-    fn restore(&mut self, at: AppliedAt, snapshot: Handle) {
+    fn restore(&mut self, at: AppliedAt, snapshot: Handle, occasion: Occasion) {
         let (bytes, reference) = self.snapshots[&snapshot].clone();
-        let _running = journal::restore(at, reference.history);
-        let machine =
-            self.restored(at, &bytes, &reference.machine).unwrap_or_else(|| reference.machine.clone());
+        let live = match occasion {
+            Occasion::Start => None,
+            Occasion::Transfer => self.replicas.get_mut(&at.node),
+        };
+        let _running = journal::restore(at, live.as_deref().map(Replica::state), reference.history);
+
+        let (before, read) = match live {
+            Some(Replica { machine, .. }) => {
+                let before = machine.clone();
+                (Some(before), machine.install(&bytes).map(|()| core::mem::take(machine)))
+            }
+            None => (None, M::restore(&bytes)),
+        };
+        let read = self.accept(checked_snapshot(at.index, &reference.machine, before.as_ref(), read));
+        let machine = read.unwrap_or_else(|| reference.machine.clone());
         self.replicas.insert(at.node, Replica { machine, reference });
     }
 
@@ -354,11 +330,6 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
     fn duplicate(&self) -> Box<dyn Replicas> {
         Box::new(self.clone())
     }
-}
-
-/// Notes the fields in which the state or the answer of a replica differs from an earlier one.
-fn contrast_replicas(at: AppliedAt, own: &dyn Debug, earlier: &dyn Debug) {
-    journal::contrast([(&format!("node {}", at.node), own), ("earlier", earlier)]);
 }
 
 #[cfg(test)]

@@ -2,24 +2,24 @@
 //!
 //! A model can be neither printed nor compared, so only its answers show that its copies share state.
 
-use super::history::{Commands, History};
+use super::history::{Entry, History, Log};
 use super::texts::{Query, contrasted, shown};
-use crate::testing::machine::{Machine, Model, from_json};
+use crate::testing::machine::{ApplyContext, Machine, Model, from_json};
 use core::fmt::Debug;
 use std::sync::Arc;
 
 /// A [`Model`] of any type.
 pub(in crate::testing) trait AnyModel<M: Machine>: Send + Sync {
     /// Returns the model after a command, and its answer.
-    fn after(&self, command: &M::Command) -> (Arc<dyn AnyModel<M>>, M::Answer);
+    fn after(&self, context: ApplyContext, command: &M::Command) -> (Arc<dyn AnyModel<M>>, M::Answer);
 
     fn answer(&self, query: &M::Query) -> M::Answer;
 }
 
 impl<M: Machine, T: Model<M>> AnyModel<M> for T {
-    fn after(&self, command: &M::Command) -> (Arc<dyn AnyModel<M>>, M::Answer) {
+    fn after(&self, context: ApplyContext, command: &M::Command) -> (Arc<dyn AnyModel<M>>, M::Answer) {
         let mut model = self.clone();
-        let answer = model.apply(command);
+        let answer = model.apply_entry(context, command);
         (Arc::new(model), answer)
     }
 
@@ -43,18 +43,12 @@ struct AskedQuery<M: Machine> {
 pub(super) struct Models<M: Machine> {
     /// Creates the model. It runs inside a node, so that a panic is reported.
     pub(super) create: NewModel<M>,
-    commands: Commands<Arc<[u8]>>,
     last_query: Option<AskedQuery<M>>,
 }
 
 impl<M: Machine> Models<M> {
     pub(super) const fn new(create: NewModel<M>) -> Self {
-        Self { create, commands: Commands::new(), last_query: None }
-    }
-
-    /// Notes a command that the model has executed after the sequence `before`.
-    pub(super) fn add_command(&mut self, before: History, json: &[u8]) {
-        self.commands.add(before, before.then(json), || json.into());
+        Self { create, last_query: None }
     }
 
     /// Returns the answer of a model to a query.
@@ -73,28 +67,33 @@ impl<M: Machine> Models<M> {
     }
 
     /// Gives the commands of a sequence to a new model. Describes its last answer, unless it is `expected`.
-    pub(super) fn other_answer_to_command(&self, history: History, expected: &M::Answer) -> Option<String> {
-        let commands = self.commands.of(history);
+    pub(super) fn other_answer_to_command(
+        &self,
+        log: &Log<Entry>,
+        history: History,
+        expected: &M::Answer,
+    ) -> Option<String> {
+        let commands = log.of(history);
         let ((_, last), earlier) = commands.split_last()?;
         let model = self.replayed(earlier)?;
 
         // The second call gets another copy of the same model.
-        let command: M::Command = from_json(last);
-        (0..2).find_map(|_| contradiction(&command, expected, &model.after(&command).1))
+        let command: M::Command = from_json(&last.json);
+        (0..2).find_map(|_| contradiction(&command, expected, &model.after(last.context, &command).1))
     }
 
     /// Gives the commands of a sequence and the last query to a new model. Describes a different answer.
-    pub(super) fn other_answer_to_query(&self, history: History) -> Option<String> {
+    pub(super) fn other_answer_to_query(&self, log: &Log<Entry>, history: History) -> Option<String> {
         let AskedQuery { json, answer, .. } = self.last_query.as_ref()?;
         let query: M::Query = from_json(json);
-        let again = self.replayed(&self.commands.of(history))?.answer(&query);
+        let again = self.replayed(&log.of(history))?.answer(&query);
         contradiction(&Query(&query), answer, &again)
     }
 
-    fn replayed(&self, commands: &[(History, &Arc<[u8]>)]) -> Option<Arc<dyn AnyModel<M>>> {
+    fn replayed(&self, commands: &[(History, &Entry)]) -> Option<Arc<dyn AnyModel<M>>> {
         let mut model = (self.create)()?;
-        for (_, json) in commands {
-            model = model.after(&from_json(json)).0;
+        for (_, entry) in commands.iter().filter(|(_, entry)| !entry.is_retry) {
+            model = model.after(entry.context, &from_json(&entry.json)).0;
         }
         Some(model)
     }

@@ -95,9 +95,9 @@ fn a_number_that_is_too_high_does_not_become_one_that_is_too_low() {
     let steps = r#"{ "propose": { "command": "k", "count": 6 } }, { "sleep": "200ms" },
         { "assert": { "last_index": { "of": 0, "equals": 3 } } }"#;
     for (reproduction, violation) in reproductions(steps) {
-        let found = violation.what.split_once("node 0 is ").and_then(|(_, rest)| rest.split_once(','));
+        let found = violation.what.rsplit_once("node 0 is ");
         assert!(
-            found.is_some_and(|(index, _)| index.parse::<u64>().unwrap() > 3),
+            found.is_some_and(|(_, index)| index.parse::<u64>().unwrap() > 3),
             "{}",
             reproduction.to_text()
         );

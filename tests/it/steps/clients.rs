@@ -63,15 +63,15 @@ fn expectations_of_unawaited_calls_are_checked_when_they_return() {
     passes(&format!("\"steps\": [LED, {}]", call("ok")));
     fails(
         &format!("\"steps\": [LED, {}, {released}, \"await_clients\"]", call("timeout")),
-        "steps[5]: the call returned ok",
+        "steps[5]: expected the call to return timeout, but it returned ok",
     );
-    fails(&format!("\"steps\": [LED, {}]", call("timeout")), "the call returned ok, expected \"timeout\"");
+    fails(&format!("\"steps\": [LED, {}]", call("timeout")), "to return timeout, but it returned ok");
 }
 
 #[test]
 fn unexpected_outcomes_of_calls_are_reported() {
     let get = r#"{ "call": { "op": { "get": "x" }, "expect": "ok" } }"#;
-    fails(&format!("\"steps\": [LED, {get}]"), "the call returned not_found, expected \"ok\"");
+    fails(&format!("\"steps\": [LED, {get}]"), "expected the call to return ok, but it returned not_found");
     let lost = r#"{ "cut": { "from": "clients", "to": "all" } }, { "call": { "op": { "get": "x" }, "wait": false } },
             { "await_clients": { "within": "1s" } }"#;
     fails(&format!("\"steps\": [LED, {lost}]"), "has a call open");
@@ -116,7 +116,7 @@ fn await_clients_waits_for_exactly_the_named_clients() {
         let at_once = format!(r#"{{ "await_clients": {{ "clients": {clients}, "within": "1us" }} }} ]"#);
         match are_done {
             true => passes(&format!("{busy} {at_once}")),
-            false => fails(&format!("{busy} {at_once}"), "await_clients: not done within 1us: client "),
+            false => fails(&format!("{busy} {at_once}"), "within 1us that the clients are done, but client "),
         };
     }
 }

@@ -25,11 +25,11 @@ fn entries_are_the_same_with_empty_entries_and_after_a_compaction() {
         }
 
         for (fields, because) in [
-            (r#""are": ["b", "c"]"#, "is 3, expected exactly 2"),
+            (r#""are": ["b", "c"]"#, "has \"b\" and \"c\" in the log, but the number of entries"),
             (r#""are": ["b", "a", "c"]"#, "another entry than \"a\""),
-            (r#""are": []"#, "is 3, expected exactly 0"),
+            (r#""are": []"#, "last index of node 0 is 3"),
             (r#""end_with": ["b"]"#, "another entry than \"b\""),
-            (r#""end_with": ["z", "a", "b", "c"]"#, "is 3, expected at least 4"),
+            (r#""end_with": ["z", "a", "b", "c"]"#, "last index of node 0 is 3"),
             (r#""which": "applied", "count": 3"#, "applied index of node"),
         ] {
             fails(&check(fields), because);
@@ -54,7 +54,7 @@ fn messages_of_clients_are_counted_since_a_mark() {
         )
     };
     passes(&count(r#""at_least": 1, "at_most": 3"#));
-    fails(&count(r#""at_least": 9"#), "messages were sent, expected at least 9");
+    fails(&count(r#""at_least": 9"#), "is at least 9, but that number is 1");
 }
 
 #[test]
@@ -85,9 +85,9 @@ fn messages_show_times_and_nodes_as_scenarios_write_them() {
     let passed = |bounds: &str| {
         format!(r#""steps": [{{ "sleep": "1500us" }}, {{ "assert": {{ "elapsed": {{ {bounds} }} }} }}]"#)
     };
-    fails(&passed(r#""at_most": "1ms""#), "1.500ms have passed, expected at most 1ms");
+    fails(&passed(r#""at_most": "1ms""#), "at most 1ms passed, but 1.500ms have passed");
     let both = passed(r#""at_least": "2ms", "at_most": "1s""#);
-    fails(&both, "1.500ms have passed, expected at least 2ms and at most 1s");
+    fails(&both, "at least 2ms and at most 1s passed, but 1.500ms have passed");
     let vote =
         |steps: &str| format!(r#""steps": [{steps}{{ "assert": {{ "vote": {{ "of": 1, "is": 2 }} }} }}]"#);
     fails(&vote(""), "node 1 has voted for no node");

@@ -94,7 +94,7 @@ fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
     runner(2).run(&store().search(), |scenario| check(&scenario)).unwrap();
 
     let message = found(store().bug("no_sync").search().faults([FaultKind::Crashes]).duration_max(secs(1)));
-    assert_has(&message, &["FAIL linearizability", "shrunk to"]);
+    assert_has(&message, &["FAIL linearizability", "of the minimal reproduction:"]);
     assert!(line(&message, "replay: ").starts_with("SEAWORTHY_SEED=0x"), "{message}");
 }
 

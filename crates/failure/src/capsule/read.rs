@@ -133,7 +133,8 @@ impl Capsule {
 
         // An earlier version may have made one of the two, with a signature that says less.
         let [whole, minimal] = [&self.violation, &reproduction.violation].map(Violation::signature);
-        let is_same_failure = whole.covers(&minimal) || minimal.covers(&whole);
+        let is_same_failure =
+            whole.covers(&minimal) || minimal.covers(&whole) || self.is_same_panic(&reproduction.violation);
 
         if own != other {
             Err(format!("has {}, expected {} as in its `scenario`", named(other), named(own)))

@@ -112,7 +112,7 @@ impl Capsule {
         self.regress_with(&Recordings::default(), || self.search_nearby(self.nearby_runs()))
     }
 
-    /// Does the same, and calls `search` if the failure of a whole program must be looked for in nearby runs.
+    /// Does the same, and calls `search` if the failure must be looked for in nearby runs.
     #[doc(hidden)]
     pub fn regress_with(
         &self,
@@ -126,7 +126,12 @@ impl Capsule {
         let mut replayed = self.replay_after_changes(recordings)?;
         let binary_note = self.binary_note(&replayed.outcome);
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
-        let needs_search = abilities(&self.scenario).is_sensitive_to_edits
+        // The small capsule of a test has only one run, which may need luck in another version.
+        let may_be_unlucky = self.story.is_none()
+            && self.test.is_some()
+            && self.version_note().is_some()
+            && replayed.answer == Answer::Fixed;
+        let needs_search = (abilities(&self.scenario).is_sensitive_to_edits || may_be_unlucky)
             && !is_same_run
             && !replayed.outcome.lacks_verdict();
         let search = needs_search.then(search).transpose()?;

@@ -309,13 +309,19 @@ impl Capsule {
     /// step.
     #[must_use]
     pub fn is_same_failure(&self, found: &Violation) -> bool {
-        if self.signature.covers(&found.signature()) {
+        if self.signature.covers(&found.signature()) || self.is_same_panic(found) {
             return true;
         }
         let is_older = self.sim_version != SIM_VERSION && found.label() == self.violation.label();
         is_older
             && !self.lacks_verdict()
             && (found.property != Property::Expectation || found.has_same_step(&self.violation))
+    }
+
+    /// Returns whether a test with a state machine panics at the place of this capsule. The message may quote
+    /// a value that shrinking has changed.
+    pub(super) fn is_same_panic(&self, found: &Violation) -> bool {
+        self.scenario.test_code.machine && self.violation.is_panic_at_same_place(found)
     }
 
     /// Returns why the capsule is replayed by nearest match, if it has another [`SIM_VERSION`] or version of

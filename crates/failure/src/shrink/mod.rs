@@ -10,8 +10,9 @@
 //! A node that owns its timers takes another way, which `phases` describes, and an `opaque` one a third.
 //!
 //! Owns the definition of "the same failure": the same signature, for a failed step the same `cause`, and
-//! with `check_only` the same `lead_up`. `passes` has the order of the work, and `budget` its limits. Must
-//! not know its callers, or capsules.
+//! with `check_only` the same `lead_up`. In a test with a state machine, a panic need only have the same
+//! place. `passes` has the order of the work, and `budget` its limits. Must not know its callers, or
+//! capsules.
 
 mod budget;
 mod floor;
@@ -33,6 +34,8 @@ pub(crate) use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, functions_of_lines, run_reproduction, up_to};
+#[doc(hidden)]
+pub use simplify::values::SimplerCalls;
 
 use crate::recordings::Recordings;
 use crate::words::counted;

@@ -136,8 +136,7 @@ struct Search<'a> {
     results: Vec<Reproduction>,
 }
 
-/// Shrinks a failure of a test's state machine to a sequence of calls, if it needs no fault but a restart
-/// from a snapshot.
+/// Shrinks a failure of a test's state machine to a sequence of calls, retries, restarts and snapshots.
 fn shrink_sequence_of_calls(search: &mut Search<'_>) {
     if let Some(violation) = search.run.outcome.violation()
         && violation.may_come_from_test_machine()

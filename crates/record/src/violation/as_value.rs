@@ -3,7 +3,7 @@
 //! The reader is not derived: serde would generate a visitor for each rule, which takes long to optimise.
 
 use super::fields::{Fields, TAG};
-use super::{BrokenRule, Facts, RuleId};
+use super::{Facts, RuleId};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
@@ -22,6 +22,18 @@ impl<'de> Deserialize<'de> for Facts {
         let object = Map::deserialize(from)?;
         let fields = Fields(&object);
         rule(&fields).and_then(|rule| Self::from_fields(rule, &fields)).map_err(Error::custom)
+    }
+}
+
+/// The facts of a violation, inside a record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct BrokenRule(pub Box<Facts>);
+
+impl BrokenRule {
+    /// Wraps the facts of a violation.
+    #[must_use]
+    pub fn of(facts: Facts) -> Self {
+        Self(Box::new(facts))
     }
 }
 

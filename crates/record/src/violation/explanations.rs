@@ -34,6 +34,7 @@ impl Facts {
                 message.truncate(quotes::without_fatal_line(message).len());
             }
             Self::NoService { operation, .. } | Self::NotRestarted { operation, .. } => *operation = None,
+            Self::RestoredOtherState { before, .. } => *before = None,
             Self::Undecided { applied, .. } => *applied = None,
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),
 

@@ -187,7 +187,10 @@ rules! {
     }
     SnapshotConsistency {
         /// The test's state machine is in this `state` at `index`, but its snapshot gives `restored`.
-        RestoredOtherState "restored_other_state" Safety { index: u64, state: String, restored: String }
+        /// A live replica that has installed the snapshot had the state `before`.
+        RestoredOtherState "restored_other_state" Safety {
+            index: u64, state: String, restored: String, before: Option<String>
+        }
         /// The test's state machine refuses its own snapshot of `index` with this `error`.
         RestoreFailed "restore_failed" Safety { index: u64, error: String }
         /// The node has a snapshot at `index`, but less is `committed`.
@@ -222,6 +225,11 @@ rules! {
         DiskCompactedBeyondSnapshot "disk_compacted_beyond_snapshot" Safety { base: u64, snapshot: u64 }
     }
     ExactlyOnce {
+        /// At `index`, the test's state machine gives this `answer` to a retry of a `command`, which got
+        /// `first_answer` at `first_index`.
+        RetryAnswerDiffers "retry_answer_differs" Safety {
+            index: u64, command: String, answer: String, first_index: u64, first_answer: String
+        }
         /// The node executed `command` at `index`, which took effect at `first`.
         ExecutedTwice "executed_twice" Safety { command: Hash64, index: u64, first: u64 }
         /// `command` at `index` had this `effect` on the node, and another one when it was `first` applied.
@@ -484,17 +492,5 @@ impl FromStr for RuleId {
     fn from_str(text: &str) -> Result<Self, String> {
         let rule = Self::ALL.iter().copied().find(|rule| rule.name() == text);
         rule.ok_or_else(|| format!("there is no rule `{text}`"))
-    }
-}
-
-/// The facts of a violation, inside a record.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BrokenRule(pub Box<Facts>);
-
-impl BrokenRule {
-    /// Wraps the facts of a violation.
-    #[must_use]
-    pub fn of(facts: Facts) -> Self {
-        Self(Box::new(facts))
     }
 }

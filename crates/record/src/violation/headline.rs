@@ -57,6 +57,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         WrongAnswer => ("gave an answer that the model does not give",
             "A client gets the answer that the sequential model gives after the same commands (Herlihy and \
              Wing 1990)."),
+        RetryAnswerDiffers => ("gave another answer to a retry",
+            "A retry gets the answer of its command, and is not executed again (thesis §6.3)."),
         AnswersDiffer => ("gave a different answer after the same commands",
             "State machines are deterministic: the same commands lead to the same answers (Raft §2)."),
         RestoredOtherState | RestoreFailed => ("has a snapshot that does not restore its state machine",

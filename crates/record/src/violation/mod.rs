@@ -46,7 +46,8 @@ mod table;
 #[cfg(test)]
 mod tests;
 
-pub use facts::{BrokenRule, Facts, RuleId};
+pub use as_value::BrokenRule;
+pub use facts::{Facts, RuleId};
 pub use necessity::Necessity;
 pub use parts::Hindrance;
 pub use parts::{
@@ -171,12 +172,24 @@ impl Violation {
                 ReplicasDiffer
                     | AnswersDiffer
                     | WrongAnswer
+                    | RetryAnswerDiffers
                     | RestoredOtherState
                     | RestoreFailed
                     | InvariantBroken
                     | Panicked
             )
         )
+    }
+
+    /// Returns whether both are panics at the same place in the code, whatever their messages.
+    #[must_use]
+    pub fn is_panic_at_same_place(&self, other: &Self) -> bool {
+        match (self.own_facts(), other.own_facts()) {
+            (Some(Facts::Panicked { location, .. }), Some(Facts::Panicked { location: other, .. })) => {
+                !location.is_empty() && location == other
+            }
+            _ => false,
+        }
     }
 
     /// Returns whether the same step found both: one at the same path, or one that asks for the same.

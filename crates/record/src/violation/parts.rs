@@ -66,6 +66,10 @@ stored! {
         pub text: Option<String>,
         /// Whether a number was above its bounds.
         pub is_too_high: bool,
+        /// The predicate as a clause, such as "node 2 is a follower". Older files lack it.
+        pub expected: Option<String>,
+        /// If the whole predicate is a negation, the clause that must not hold.
+        pub unwanted: Option<String>,
     }
 
     /// What a disk held in place of a vote.

@@ -145,3 +145,9 @@ pub(super) const fn option(limit: &Limit) -> &'static str {
         Limit::SnapshotChunk => "snapshot_chunk",
     }
 }
+
+/// Returns the `expect` of a call, which is JSON, as the result of a call is written: `"1"` or `timeout`.
+pub(super) fn call_result(expect: &str) -> &str {
+    let value = expect.strip_prefix(r#"{"value":"#).and_then(|rest| rest.strip_suffix('}'));
+    value.unwrap_or_else(|| expect.trim_matches('"'))
+}

@@ -3,10 +3,10 @@
 //! Every number has its noun: "node 1", "index 2", "term 3".
 
 use super::death::{Tense, death_phrase};
-use super::phrases::{configuration_at, how, option, snapshot_at, treated, vote};
+use super::phrases::{call_result, configuration_at, how, option, snapshot_at, treated, vote};
 use super::{
-    Data, DiskVote, Facts, Goal, Kept, LogChange, NodeAction, Quorum, Response, SecondLeader, SnapshotSource,
-    duration, node_list,
+    Data, Detail, DiskVote, Facts, Goal, Kept, LogChange, NodeAction, Quorum, Response, SecondLeader,
+    SnapshotSource, duration, node_list,
 };
 use crate::raft::ReadKind;
 use seaworthy_text::time;
@@ -33,8 +33,12 @@ impl Facts {
             };
             format!("{node} {verb} with {}", configuration_at(*index))
         };
-        let why = |reason: &'_ String| {
-            self.detail().and_then(|detail| detail.text.clone()).unwrap_or_else(|| reason.clone())
+        let unmet = |when: &str, predicate: &str, reason: &str| {
+            let Detail { expected, text, .. } = self.detail().cloned().unwrap_or_default();
+            let expected = expected.unwrap_or_else(|| format!("{predicate} holds"));
+            let found = text.as_deref().unwrap_or(reason);
+            let contrast = if found.contains(", but ") { "; instead," } else { ", but" };
+            format!("expected {when}that {expected}{contrast} {found}")
         };
 
         match self {
@@ -265,10 +269,16 @@ impl Facts {
             AnswersDiffer { index, call, answer, other, other_answer } => format!(
                 "two replicas differ in their answer to {call} at index {index}:\n{node}: {answer}\n\
                  node {other}, earlier: {other_answer}"),
+            RetryAnswerDiffers { index, command, answer, first_index, first_answer } => format!(
+                "the retry of {command} at index {index} must get the answer from index {first_index}:\n\
+                 {node}: {answer}\nthe first answer: {first_answer}"),
             WrongAnswer { index, call, answer, expected, state } => format!(
                 "the answer to {call} at index {index} is wrong:\n{node}: {answer}\nthe model: {expected}\n\
                  the state before: {state}"),
-            RestoredOtherState { index, state, restored } => format!(
+            RestoredOtherState { index, state, restored, before: Some(before) } => format!(
+                "{node} has another state after it installs the snapshot at index {index}:\ntaken: {state}\n\
+                 installed: {restored}\nthe state before: {before}"),
+            RestoredOtherState { index, state, restored, before: None } => format!(
                 "the snapshot of {node} at index {index} restores another state:\ntaken: {state}\nrestored: \
                  {restored}"),
             RestoreFailed { index, error } =>
@@ -345,14 +355,20 @@ impl Facts {
                 "still running after {events} events: a livelock, or a longer run than the limit allows \
                  (set `events_max` in the scenario to raise it)"),
 
-            AssertFailed { predicate, reason, .. } => format!("assert {predicate}: {}", why(reason)),
+            AssertFailed { detail: Some(Detail { unwanted: Some(clause), .. }), .. }
+            | AlwaysFailed { detail: Some(Detail { unwanted: Some(clause), .. }), .. } =>
+                format!("did not expect that {clause}"),
+            UntilTimedOut { within, detail: Some(Detail { unwanted: Some(clause), .. }), .. } =>
+                format!("after {within}, it is still true that {clause}"),
+            AssertFailed { predicate, reason, .. } => unmet("", predicate, reason),
             UntilTimedOut { predicate, within, reason, .. } =>
-                format!("until {predicate}: did not hold within {within}: {}", why(reason)),
-            AlwaysFailed { predicate, reason, .. } => format!("always {predicate}: {}", why(reason)),
-            ClientsNotDone { within, reason } => format!("await_clients: not done within {within}: {reason}"),
+                unmet(&format!("within {within} "), predicate, reason),
+            AlwaysFailed { predicate, reason, .. } => unmet("throughout ", predicate, reason),
+            ClientsNotDone { within, reason } =>
+                format!("expected within {within} that the clients are done, but {reason}"),
             CallNotReturned {} => "the call has not returned".to_string(),
             UnexpectedCallResult { returned, expected } =>
-                format!("the call returned {returned}, expected {expected}"),
+                format!("expected the call to return {}, but it returned {returned}", call_result(expected)),
             UnexpectedReadResult { result, at_least: None } => format!("the read at {node} was {result}"),
             UnexpectedReadResult { result, at_least: Some(index) } =>
                 format!("the read at {node} was {result}, expected at least index {index}"),

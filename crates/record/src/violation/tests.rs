@@ -251,7 +251,7 @@ fn a_step_is_recognized_by_its_path_or_by_what_it_asks_for() {
     assert!(old.has_same_step(&of("steps[9]", "no_leader", "node 2 leads term 2")));
     assert!(!old.has_same_step(&of("steps[9]", "single_leader", "no node leads")));
     assert_eq!(old.what_without_step(), "assert no_leader: 1 leads term 1");
-    assert_eq!(of("end", "a", "b").what, "end: assert a: b");
+    assert_eq!(of("end", "a", "b").what, "end: expected that a holds, but b");
     assert_eq!(of("end", "a", "b").what_without_step(), of("", "a", "b").what);
 }
 

@@ -51,7 +51,7 @@ pub use notes::{command_hash, members, node_id};
 pub use recovered::{RecoveredState, recover_state};
 pub(crate) use recovered::{contents, recover_configurations, recover_log};
 #[doc(hidden)]
-pub use replicas::{AppliedAt, Handle, Replicas};
+pub use replicas::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
 pub use request::{Reading, Request};
 #[doc(hidden)]
 pub use running::RunningNode;

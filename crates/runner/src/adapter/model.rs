@@ -76,9 +76,11 @@ pub(super) fn apply(
         shared.index = index;
     }
 
-    let applied = machine.apply_with(index, bytes, &mut |operation| {
-        with_replicas(index, fx, |replicas, at| replicas.answer(at, operation))?
-    });
+    let applied = match shared.replicas {
+        Some(_) => with_replicas(index, fx, |replicas, at| replicas.apply(at, machine, bytes))
+            .expect("the node is running"),
+        None => machine.apply(index, bytes),
+    };
     if !is_first {
         return (applied, None);
     }

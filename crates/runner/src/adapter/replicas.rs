@@ -12,7 +12,7 @@ use core::any::Any;
 use core::fmt;
 use seaworthy_checker::record::Outcome;
 use seaworthy_checker::violation::Facts;
-use seaworthy_kv::{Operation, Value};
+use seaworthy_kv::{Applied, Command, Effect, Machine, Operation, Value};
 use sim_core::ProcessId;
 
 /// A node, and the last index that it has applied.
@@ -33,6 +33,30 @@ impl Handle {
     pub(super) fn of(response: &Value) -> Option<Self> {
         response.as_slice().try_into().ok().map(u64::from_le_bytes).map(Self)
     }
+
+    fn to_value(self) -> Value {
+        Value::new(&self.0.to_le_bytes())
+    }
+}
+
+/// When a replica gets the state in a snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Occasion {
+    /// The node starts from its disk.
+    Start,
+    /// The node is running, and has received the snapshot.
+    Transfer,
+}
+
+/// A command for the test's state machine, as a client has sent it.
+#[derive(Clone, Copy, Debug)]
+pub struct ClientCommand<'a> {
+    /// The session of the client.
+    pub client: u64,
+    /// The number of the call in that session.
+    pub sequence: u64,
+    /// The command.
+    pub json: &'a [u8],
 }
 
 /// The replicas of a test's state machine on all nodes. Commands and queries are JSON.
@@ -41,7 +65,10 @@ pub trait Replicas: Any + Send + Sync {
     fn start(&mut self, node: ProcessId);
 
     /// Executes a command.
-    fn execute(&mut self, at: AppliedAt, command: &[u8]) -> Handle;
+    fn execute(&mut self, at: AppliedAt, command: ClientCommand<'_>) -> Handle;
+
+    /// Takes a command that the store has not executed, because its session has seen it or a later one.
+    fn retry(&mut self, at: AppliedAt, command: ClientCommand<'_>);
 
     /// Answers a query.
     fn query(&mut self, at: AppliedAt, query: &[u8]) -> Handle;
@@ -52,8 +79,8 @@ pub trait Replicas: Any + Send + Sync {
     /// Returns a snapshot of a replica.
     fn snapshot(&mut self, at: AppliedAt) -> Handle;
 
-    /// Replaces a replica by the one in a snapshot.
-    fn restore(&mut self, at: AppliedAt, snapshot: Handle);
+    /// Gives a replica the state in a snapshot.
+    fn restore(&mut self, at: AppliedAt, snapshot: Handle, occasion: Occasion);
 
     /// Returns the first rule that a replica has broken since the last call.
     fn take_failure(&mut self) -> Option<Facts>;
@@ -75,20 +102,32 @@ impl fmt::Debug for dyn Replicas {
 }
 
 impl dyn Replicas {
-    /// Answers an operation that is for the test's machine, with the handle of the answer.
-    pub(super) fn answer(&mut self, at: AppliedAt, operation: &Operation) -> Option<Value> {
-        let answer = match operation {
-            Operation::Execute { command } => self.execute(at, command.as_slice()),
-            Operation::Query { query } => self.query(at, query.as_slice()),
-            _ => return None,
+    /// Applies an entry to the `store`, and to the replica if the entry is for that.
+    pub(super) fn apply(&mut self, at: AppliedAt, store: &mut Machine, entry: &[u8]) -> Applied {
+        let Some(Command { session, number, operation: Operation::Execute { command } }) =
+            Command::decode(entry)
+        else {
+            return store.apply_with(at.index, entry, &mut |operation| self.answer(at, operation));
         };
-        Some(Value::new(&answer.0.to_le_bytes()))
+
+        let command = ClientCommand { client: session.0, sequence: number, json: command.as_slice() };
+        let applied = store.apply_with(at.index, entry, &mut |_| Some(self.execute(at, command).to_value()));
+        if matches!(applied.effect, Effect::Duplicate { .. } | Effect::Stale { .. }) {
+            self.retry(at, command);
+        }
+        applied
+    }
+
+    /// Answers a query for the test's machine, with the handle of the answer.
+    pub(super) fn answer(&mut self, at: AppliedAt, operation: &Operation) -> Option<Value> {
+        let Operation::Query { query } = operation else { return None };
+        Some(self.query(at, query.as_slice()).to_value())
     }
 
     /// Restores a replica. A snapshot from before the run has no part for it, and means the initial state.
-    pub(super) fn install(&mut self, at: AppliedAt, part: Option<Handle>) {
+    pub(super) fn install(&mut self, at: AppliedAt, part: Option<Handle>, occasion: Occasion) {
         match part {
-            Some(snapshot) => self.restore(at, snapshot),
+            Some(snapshot) => self.restore(at, snapshot, occasion),
             None => self.start(at.node),
         }
     }

@@ -5,7 +5,7 @@ use super::hooks::bug_hook;
 use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
-use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, model};
+use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Occasion, model};
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -105,7 +105,7 @@ impl Server {
         let mut service = Service::new(options);
         model::with_replicas(0, fx, |replicas, at| replicas.start(at.node));
         if let Some(contents) = contents {
-            service.install(contents, fx);
+            service.install(contents, Occasion::Start, fx);
         }
         bug_hook!(options.mutation => on_recovered(&mut service, durable.last_index()));
 
@@ -248,7 +248,7 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
         match service::read(snapshot) {
             Ok((facts, contents)) => {
                 notes::rare(self.fx, Note::Installed(Box::new(facts)));
-                self.server.service.install(contents, self.fx);
+                self.server.service.install(contents, Occasion::Transfer, self.fx);
             }
             Err(what) if self.server.is_guest => DeathKind::InvalidAction.raise(format!(
                 "invalid action: the node installs a snapshot that no state machine wrote: {what}"

@@ -8,7 +8,7 @@
 
 use super::hooks::{BugState, bug_hook};
 use super::notes::{change_hash, command_hash, effect, members};
-use super::{APPLY, Answered, AnyProcess, AppliedAt, Handle, Message, Replicas, model, replicas};
+use super::{APPLY, Answered, AnyProcess, AppliedAt, Handle, Message, Occasion, Replicas, model, replicas};
 use raft_node::{Durable, Entry, LogIndex, Snapshot};
 use seaworthy_checker::record::{Hash64, Note, SnapshotFacts};
 use seaworthy_kv::{Answer, Applied, Command, Key, Machine, Mismatch, Operation, RequestId, Value};
@@ -278,9 +278,14 @@ impl Service {
     }
 
     /// Replaces the state machine by the one in a snapshot.
-    pub(super) fn install(&mut self, contents: SnapshotContents, fx: &mut Effects<'_, AnyProcess>) {
+    pub(super) fn install(
+        &mut self,
+        contents: SnapshotContents,
+        occasion: Occasion,
+        fx: &mut Effects<'_, AnyProcess>,
+    ) {
         let SnapshotContents { index, log, machine, replica } = contents;
-        model::with_replicas(index.0, fx, |replicas, at| replicas.install(at, replica));
+        model::with_replicas(index.0, fx, |replicas, at| replicas.install(at, replica, occasion));
         bug_hook!(self.options.mutation => let machine = installed_machine(machine, &self.machine));
         self.log = log;
         self.machine = machine;
@@ -337,14 +342,15 @@ pub(crate) fn replayed(
     };
     let at = |index| AppliedAt { node, index };
     if let Some(replicas) = &mut replicas {
-        replicas.install(at(covered.0), replica);
+        replicas.install(at(covered.0), replica, Occasion::Start);
     }
 
     for (index, entry) in (disk.base.0.0 + 1..).zip(&disk.log).filter(|(index, _)| *index > covered.0) {
         log = log.then(entry.term.0, command_hash(entry));
-        machine.apply_with(index, entry.payload(), &mut |operation| {
-            replicas.as_mut()?.answer(at(index), operation)
-        });
+        match &mut replicas {
+            Some(replicas) => replicas.apply(at(index), &mut machine, entry.payload()),
+            None => machine.apply(index, entry.payload()),
+        };
     }
 
     let store = bytes(log, &machine);

@@ -16,9 +16,11 @@ const durationOf = (call) => `${call.end < 0 ? "≥ " : ""}${roughly(call.nanos)
 
 /** Returns the labels of a call, longest first. */
 function callLabels(call) {
-  const verb = operationOf(call).split(" ")[0];
-  const whole = `${operationOf(call)}: ${resultOf(call)}`;
-  return [`${whole} · ${durationOf(call)}`, whole, operationOf(call), verb];
+  // The command of a test is JSON, whose first word says more than "execute".
+  const operation = operationOf(call).replace(/^execute /, "");
+  const verb = operation.split(/[ :]/)[0].replace(/[{"]/g, "");
+  const whole = `${operation}: ${resultOf(call)}`;
+  return [`${whole} · ${durationOf(call)}`, whole, operation, verb];
 }
 
 /** Returns the call that a record belongs to, if any. */

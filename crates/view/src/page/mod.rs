@@ -81,6 +81,8 @@ pub struct About {
     pub scenario: String,
     /// Whether the run is a minimal reproduction: see [`ExplainOptions`](crate::ExplainOptions).
     pub is_minimal: bool,
+    /// The lines that the report begins with: the commands and answers of a test's state machine.
+    pub commands: Vec<String>,
 }
 
 /// The longest run that is also written as sentences, for browsers without scripts.
@@ -118,6 +120,10 @@ impl Records<'_> {
                     for sentence in self.narrative(about.violations.first()).lines() {
                         writeln!(out, "{}", escaped(sentence))?;
                     }
+                }
+                "commands" if !about.commands.is_empty() => {
+                    let lines = Vec::from_iter(about.commands.iter().map(|line| escaped(line)));
+                    write!(out, r#"<pre id="commands">{}</pre>"#, lines.join("\n"))?;
                 }
                 "history" => out.write_all(self.history(about.violations.first()).as_bytes())?,
                 "data" => {

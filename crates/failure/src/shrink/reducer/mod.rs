@@ -49,6 +49,8 @@ pub(super) struct Reducer {
     pub(super) limits: Limits,
     pub(super) property: Property,
     pub(super) signature: Signature,
+    /// For a test's state machine: the violation. Its panic may quote a value that is being simplified.
+    of_machine: Option<Violation>,
     /// For a failed step: why it fails.
     pub(super) cause: Option<Cause>,
     /// With `check_only`: what came before the violation.
@@ -97,6 +99,7 @@ impl Reducer {
             limits,
             property: violation.property,
             signature: violation.signature(),
+            of_machine: scenario.test_code.machine.then(|| violation.clone()),
             cause: None,
             lead_up: None,
             is_endless: None,
@@ -291,7 +294,11 @@ impl Reducer {
     /// same phase: either during the steps or during the liveness check.
     pub(super) fn found<'a>(&self, outcome: &'a Outcome) -> Option<&'a Violation> {
         let is_there = self.is_endless.is_none_or(|endless| endless == outcome.ending.is_none());
-        let found = outcome.violation().filter(|found| is_there && found.signature() == self.signature);
+        let is_same = |found: &Violation| {
+            found.signature() == self.signature
+                || self.of_machine.as_ref().is_some_and(|own| own.is_panic_at_same_place(found))
+        };
+        let found = outcome.violation().filter(|found| is_there && is_same(found));
         found.filter(|found| self.lead_up.as_ref().is_none_or(|own| *own == LeadUp::of(outcome, found)))
     }
 

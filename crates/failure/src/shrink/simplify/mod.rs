@@ -83,7 +83,7 @@ impl Reducer {
         self.try_each(COARSE, plan);
         self.repeat(FINE, plan);
         // Times come last, because `times::shorter` would round them up again.
-        self.try_each(&[numbers::lower_times, times::shortest], plan);
+        self.try_each(&[values::simpler_calls, numbers::lower_times, times::shortest], plan);
         self.finish(plan);
     }
 

@@ -101,7 +101,8 @@ impl Evaluator<'_> {
         if bounds.holds(sent) {
             return Ok(None);
         }
-        no!(explain, "{sent} messages were sent, expected {bounds}"; outside(&bounds, sent))
+        no!(explain, "{sent} messages were sent, expected {bounds}"; outside(&bounds, sent);
+            worded(format!("that number is {sent}")))
     }
 
     pub(super) fn bytes(&self, asked: &MessageBytes, explain: bool) -> Evaluation {

@@ -25,7 +25,7 @@ impl Evaluator<'_> {
         let nodes = self.nonempty(among.unwrap_or(&Target::Connected))?;
         let term = |node| self.node(node).term;
         let how = |one, other| {
-            format!("node {one} is in term {}, but node {other} in term {}", term(one), term(other))
+            format!("node {one} is in term {} and node {other} in term {}", term(one), term(other))
         };
         self.all_equal(&nodes, explain, "term", term, how)
     }
@@ -63,7 +63,8 @@ impl Evaluator<'_> {
         if let Some(not) = &asked.not
             && self.nodes_of(not)?.contains(&leader)
         {
-            no!(explain, "node {leader} leads, but must not be `{not}`");
+            no!(explain, "node {leader} leads, but must not be `{not}`";
+                worded(format!("node {leader} leads")));
         }
         if let Some(is) = &asked.is
             && !self.nodes_of(is)?.contains(&leader)
@@ -81,8 +82,7 @@ impl Evaluator<'_> {
             let same = self.remembered_term(name)?;
             if term != same {
                 no!(explain,
-                    "node {leader} leads term {term}, expected {same} (`{name}`)"; too_high(term > same);
-                    worded(format!("node {leader} leads term {term}, expected term {same} (`{name}`)")));
+                    "node {leader} leads term {term}, expected {same} (`{name}`)"; too_high(term > same));
             }
         }
 
@@ -113,8 +113,7 @@ impl Evaluator<'_> {
             if let Some(equals) = asked.equals.as_ref().map(number).transpose()?
                 && term != equals
             {
-                no!(explain, "node {node} is in term {term}, expected {equals}"; too_high(term > equals);
-                    worded(format!("node {node} is in term {term}, expected term {equals}")));
+                no!(explain, "node {node} is in term {term}, expected {equals}"; too_high(term > equals));
             }
             if let Some(least) = asked.at_least.filter(|least| term < *least) {
                 no!(explain, "node {node} is in term {term}, expected at least {least}");
@@ -130,7 +129,8 @@ impl Evaluator<'_> {
                 no!(explain, "node {node} is down");
             }
             if *role != asked.is || asked.term.is_some_and(|wanted| wanted != *term) {
-                no!(explain, "node {node} is {} in term {term}", role.name());
+                no!(explain, "node {node} is {} in term {term}", role.name();
+                    worded(format!("node {node} is a {} in term {term}", role.name().replace('_', "-"))));
             }
         }
         Ok(None)

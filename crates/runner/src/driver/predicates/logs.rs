@@ -240,12 +240,25 @@ impl Evaluator<'_> {
         Ok(None)
     }
 
+    /// Returns the leader, if it cannot commit the entries in its log until it gets another command.
+    #[must_use]
+    pub fn leader_without_own_entry(&self) -> Option<ProcessId> {
+        let leader = self.leader()?;
+        let NodeState { log, term, commit, .. } = self.node(leader);
+        (*commit < log.last_index() && log.last_term() < *term).then_some(leader)
+    }
+
+    /// Returns whether a node has the option `noop_on_election`.
+    #[must_use]
+    pub fn has_optional_noop(&self, node: ProcessId) -> bool {
+        self.kinds[node].declaration().has(Feature::OptionalNoop)
+    }
+
     /// Adds to the reason of a false predicate that the leader cannot commit the entries that it waits for.
     pub(super) fn with_cause(&self, predicate: &Predicate, reason: Reason) -> Reason {
-        let Some(leader) = self.leader() else { return reason };
+        let Some(leader) = self.leader_without_own_entry() else { return reason };
         let NodeState { log, term, commit, .. } = self.node(leader);
-        let is_stuck = *commit < log.last_index() && log.last_term() < *term;
-        if !is_stuck || reason.detail.is_too_high {
+        if reason.detail.is_too_high {
             return reason;
         }
 
@@ -266,7 +279,7 @@ impl Evaluator<'_> {
             return reason;
         }
 
-        let has_option = self.kinds[leader].declaration().has(Feature::OptionalNoop);
+        let has_option = self.has_optional_noop(leader);
         let option = if has_option { r#", or set "raft": { "noop_on_election": true }"# } else { "" };
         reason.because(&format!(
             "node {leader} leads term {term}, and commits entries of earlier terms only with one of its own: \
@@ -293,7 +306,7 @@ impl Evaluator<'_> {
             let others = done(other);
             let (verb, own, others) =
                 if own.0 == others.0 { ("applied", own.1, others.1) } else { ("committed", own.0, others.0) };
-            format!("node {one} has {verb} up to index {own}, but node {other} up to index {others}")
+            format!("node {one} has {verb} up to index {own} and node {other} up to index {others}")
         };
         self.all_equal(&nodes, explain, "commit or applied index", done, how)?;
 

@@ -34,7 +34,7 @@ use crate::driver::{Kinds, Memory};
 use crate::observers::Cluster;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_node::BUILTIN;
-use seaworthy_scenario::{Count, CountOf, Predicate, PredicateError, Target};
+use seaworthy_scenario::{Count, CountOf, Predicate, PredicateError, PredicateWords, Target};
 use sim_core::ProcessId;
 
 /// Evaluates predicates on a cluster.
@@ -55,7 +55,8 @@ type Evaluation = Result<Option<ProcessId>, Unmet>;
 macro_rules! no {
     ($explain:expr, $words:literal $(, $value:expr)* $(; $call:ident($($argument:expr),*))*) => {
         return Err($crate::driver::predicates::Unmet::False(if $explain {
-            $crate::driver::predicates::Reason::from(format!($words $(, $value)*))$(.$call($($argument),*))*
+            $crate::driver::predicates::Reason::of($words, format!($words $(, $value)*))
+                $(.$call($($argument),*))*
         } else {
             $crate::driver::predicates::Reason::default()
         }))
@@ -146,6 +147,18 @@ impl<'a> Evaluator<'a> {
         self.kinds.declarations().all(|node| node.name() == BUILTIN)
     }
 
+    /// Returns what puts a predicate into words for a failure.
+    pub(crate) fn words(&self) -> PredicateWords<'a> {
+        let count = self.sim.observer().judge.cluster().nodes.len();
+        PredicateWords {
+            names: &self.memory.names,
+            count: count.try_into().expect("the number of a node has 16 bits"),
+            leader: None,
+            is_builtin: self.is_builtin(),
+            shows_names: true,
+        }
+    }
+
     fn ask(&self, predicate: &Predicate, explain: bool) -> Evaluation {
         match self.dispatch(predicate, explain) {
             Err(Unmet::False(reason)) if explain => Err(Unmet::False(self.with_cause(predicate, reason))),
@@ -208,7 +221,7 @@ impl<'a> Evaluator<'a> {
             Predicate::Any(parts) => self.any(parts, explain),
             Predicate::Not(inner) => {
                 if self.truth(inner)? {
-                    no!(explain, "this holds: {}", inner.to_json());
+                    no!(explain, "this holds: {}", inner.to_json(); worded(self.words().clause(inner)));
                 }
                 Ok(None)
             }

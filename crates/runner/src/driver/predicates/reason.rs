@@ -48,6 +48,15 @@ impl From<String> for Reason {
 }
 
 impl Reason {
+    /// Creates a reason from the `text` of a `template`. People read it after the predicate, so they do not
+    /// need an end that repeats what was expected.
+    pub(super) fn of(template: &str, text: String) -> Self {
+        const DEMAND: &str = ", expected ";
+        let found = if template.contains(DEMAND) { text.rsplit_once(DEMAND) } else { None };
+        let detail = Detail { text: found.map(|(found, _)| found.to_string()), ..Detail::default() };
+        Self { text, detail }
+    }
+
     /// Returns the reason why none of several predicates holds.
     pub(super) fn all_of(reasons: &[Self]) -> Self {
         let joined = |text: fn(&Self) -> &str| {

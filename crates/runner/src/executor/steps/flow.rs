@@ -8,7 +8,7 @@ use crate::executor::steps::Lazy;
 use crate::observers::all_nodes;
 use core::fmt::Display;
 use seaworthy_checker::record::MESSAGE_KINDS;
-use seaworthy_checker::violation::Facts;
+use seaworthy_checker::violation::{Detail, Facts};
 use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{
     Always, Assert, BoundNodes, Branch, If, Name, Pick, Predicate, PredicateError, PredicateWords, Sleep,
@@ -80,7 +80,8 @@ impl Executor<'_> {
             Err(Unmet::False(Reason { text: reason, detail })) => {
                 let predicate = text(&until.that);
                 let within = until.within;
-                let facts = Facts::UntilTimedOut { predicate, within, reason, detail: Some(detail) };
+                let detail = self.with_clause(detail, &until.that);
+                let facts = Facts::UntilTimedOut { predicate, within, reason, detail };
                 return Err(self.driver.failed(None, facts));
             }
             Err(Unmet::Error(error)) => return Err(self.not_evaluated("until", &until.that, &error)),
@@ -101,7 +102,8 @@ impl Executor<'_> {
             }
             Err(Unmet::False(Reason { text: reason, detail })) => {
                 let predicate = text(&assert.that);
-                Err(self.driver.failed(None, Facts::AssertFailed { predicate, reason, detail: Some(detail) }))
+                let detail = self.with_clause(detail, &assert.that);
+                Err(self.driver.failed(None, Facts::AssertFailed { predicate, reason, detail }))
             }
             Err(Unmet::Error(error)) => Err(self.not_evaluated("assert", &assert.that, &error)),
         }
@@ -128,10 +130,20 @@ impl Executor<'_> {
             }
             Err(Unmet::False(Reason { text: reason, detail })) => {
                 let predicate = text(&always.that);
-                Err(self.driver.failed(None, Facts::AlwaysFailed { predicate, reason, detail: Some(detail) }))
+                let detail = self.with_clause(detail, &always.that);
+                Err(self.driver.failed(None, Facts::AlwaysFailed { predicate, reason, detail }))
             }
             Err(Unmet::Error(error)) => Err(self.not_evaluated("always", &always.that, &error)),
         }
+    }
+
+    /// Adds a predicate in words to the detail of its failure.
+    fn with_clause(&self, detail: Detail, predicate: &Predicate) -> Option<Detail> {
+        let words = self.driver.evaluator().words();
+        Some(match predicate {
+            Predicate::Not(inner) => Detail { unwanted: Some(words.clause(inner)), ..detail },
+            _ => Detail { expected: Some(words.clause(predicate)), ..detail },
+        })
     }
 
     /// Returns what the predicate of a step demands of these nodes. Fails if that has an error already.
@@ -164,6 +176,7 @@ impl Executor<'_> {
             count: self.driver.scenario.nodes,
             leader,
             is_builtin,
+            shows_names: false,
         };
         self.driver.sim.caption_as(MarkKind::Check, Lazy(|| format!("{start} {}", words.clause(predicate))));
     }

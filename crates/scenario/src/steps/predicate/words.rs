@@ -1,4 +1,4 @@
-//! Puts predicates into words, for the captions of `until`, `assert` and `always`.
+//! Puts predicates into words, for the captions and the failures of `until`, `assert` and `always`.
 
 use super::{
     Amount, Calls, Entries, InConfig, Index, IndexIs, MembersAre, MessageBytes, Messages, Predicate, Reads,
@@ -35,6 +35,8 @@ pub struct PredicateWords<'a> {
     pub leader: Option<ProcessId>,
     /// Whether every node is the built-in one.
     pub is_builtin: bool,
+    /// Whether a bound name is written in front of its nodes.
+    pub shows_names: bool,
 }
 
 /// Returns "at least 2 and at most 4", or "3".
@@ -59,7 +61,7 @@ fn since(mark: Option<&Name>) -> String {
 }
 
 impl PredicateWords<'_> {
-    /// Returns a predicate as a clause, such as "node 2 is leader".
+    /// Returns a predicate as a clause, such as "node 2 is a leader".
     #[must_use]
     pub fn clause(self, predicate: &Predicate) -> String {
         let among = |target: &Option<Target>| self.among(target.as_ref(), "all connected nodes");
@@ -103,7 +105,9 @@ impl PredicateWords<'_> {
             }
             Predicate::TermsAgree(asked) => format!("{} agree on the term", among(&asked.among)),
             Predicate::Role(asked) => {
-                is(&asked.of, &format!("{}{}", word(&asked.is), optional(" in term ", asked.term)))
+                let role = word(&asked.is).replace(' ', "-");
+                let clause = self.subject(&asked.of, [&format!("is a {role}"), &format!("are {role}s")]);
+                clause + &optional(" in term ", asked.term)
             }
             Predicate::Vote(asked) => match &asked.is {
                 Some(candidate) => has(&asked.of, &format!("voted for {}", self.nodes(candidate))),
@@ -135,7 +139,7 @@ impl PredicateWords<'_> {
             Predicate::LastIndex(asked) => index("last", asked),
             Predicate::Index(asked) => self.index(asked),
             Predicate::LogsEqual(asked) => format!("the logs of {} are equal", among(&asked.among)),
-            Predicate::Synced(asked) => format!("{} are in sync", among(&asked.among)),
+            Predicate::Synced(asked) => is(asked.among.as_ref().unwrap_or(&Target::Connected), "in sync"),
             Predicate::MachineEqual(asked) => {
                 format!("the state machines of {} are equal", among(&asked.among))
             }
@@ -223,7 +227,7 @@ impl PredicateWords<'_> {
 
             Predicate::All(parts) => all(parts, ", and "),
             Predicate::Any(parts) => all(parts, ", or "),
-            Predicate::Not(inner) => format!("not ({})", self.without_leader().clause(inner)),
+            Predicate::Not(inner) => format!("it is false that {}", all(core::slice::from_ref(inner), "")),
             Predicate::BuiltinOnly(own) if self.is_builtin => self.without_leader().clause(&own.that),
             Predicate::BuiltinOnly(own) => format!("(left out for this node: {})", own.why),
         }
@@ -247,7 +251,9 @@ impl PredicateWords<'_> {
 
     fn nodes(self, target: &Target) -> String {
         if let Some(nodes) = self.fixed(target) {
-            return named_processes(&nodes, self.count);
+            let nodes = named_processes(&nodes, self.count);
+            let is_named = self.shows_names && matches!(target, Target::Named(_));
+            return if is_named { format!("`{target}` ({nodes})") } else { nodes };
         }
         match target {
             Target::List(items) => joined(&items.iter().map(|item| self.nodes(item)).collect::<Vec<_>>()),

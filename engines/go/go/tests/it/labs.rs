@@ -155,7 +155,7 @@ fn the_scenarios_of_the_course_wait_for_a_solution_and_ignore_the_size_of_its_lo
         "s.json",
         r#"{ "name": "s", "nodes": 3, "steps": [{ "assert": { "term": { "of": 0, "at_least": 9 } } }] }"#,
     );
-    go(package.path(), "run s.json").ends(1, &["did not hold within 10s"]);
+    go(package.path(), "run s.json").ends(1, &["expected within 10s that"]);
 }
 
 #[test]

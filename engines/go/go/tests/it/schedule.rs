@@ -62,7 +62,7 @@ fn a_leader_that_stalls_with_its_lock_is_replaced() {
     for (own, other) in
         [("Propose", "AppendEntries"), (r#""for""#, r#""nth": 2, "for""#), ("2s", "2ms"), (": 0", ": 1")]
     {
-        run(&stall.replace(own, other)).ends(1, &["did not hold within 1500ms"]);
+        run(&stall.replace(own, other)).ends(1, &["expected within 1500ms that"]);
     }
 }
 

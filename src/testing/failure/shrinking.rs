@@ -1,0 +1,112 @@
+//! Shrinks the failure of a test, and finds the run that its report shows.
+
+#![expect(clippy::disallowed_types, reason = "the wall clock bounds only a shrink that no seed can repeat")]
+
+use super::{Failure, PROGRESS_EVERY, SkipsShrinking};
+use crate::capsule::{self, Capsule};
+use crate::execute::{Outcome, Unavailable};
+use crate::report::{self, page};
+use crate::shrink::{EVENTS_MAX, Progress};
+use crate::testing::environment;
+use crate::testing::explanation::{ExplainedRun, is_between_replicas};
+use crate::testing::notice::Notice;
+use core::cell::RefCell;
+use core::time::Duration;
+use std::rc::Rc;
+use std::time::Instant;
+
+/// The most attempts to repeat the failure of code that is not deterministic.
+const ATTEMPTS_MAX: usize = 8;
+
+/// How long the failure of a state machine is shrunk if its runs differ.
+const UNSTEADY_TIME: Duration = Duration::from_secs(3);
+
+/// The runs that must repeat the failure of a state machine before it counts as deterministic.
+const REPEATS: usize = 3;
+
+/// What is known about a failure after its shrinking.
+pub(super) struct Findings {
+    /// The shortest run, unless the failure does not occur again.
+    pub(super) run: Option<ExplainedRun>,
+    /// Whether no two runs of one scenario have differed.
+    pub(super) is_steady: bool,
+}
+
+impl Failure<'_> {
+    /// Shrinks a capsule unless the user has turned that off, and records its shortest run.
+    pub(super) fn investigate(
+        &self,
+        capsule: &mut Capsule,
+        outcome: &Outcome,
+    ) -> Result<Findings, Unavailable> {
+        let skips = self.scenario.attachments.get::<SkipsShrinking>().is_some();
+        let mut is_steady = true;
+        if environment::shrinks().unwrap_or(!skips) && !capsule.lacks_verdict() {
+            is_steady = self.shrink(capsule, outcome)?;
+        }
+
+        let shown = page::shown_run(capsule);
+        let attempts = if capsule.story.is_some() { 2 * ATTEMPTS_MAX } else { REPEATS };
+        for _ in 0..attempts {
+            let run = ExplainedRun::of(&shown, self.limits, &self.recordings)?;
+            if run.outcome.violation().is_some_and(|found| capsule.is_same_failure(found)) {
+                return Ok(Findings { run: Some(run), is_steady });
+            }
+            is_steady &= capsule.lacks_verdict();
+        }
+        Ok(Findings { run: None, is_steady })
+    }
+
+    /// Shrinks a capsule. Returns whether its run is the same each time.
+    fn shrink(&self, capsule: &mut Capsule, outcome: &Outcome) -> Result<bool, Unavailable> {
+        let notice = Rc::new(RefCell::new(self.notice(capsule, outcome)));
+        let runs_max = capsule.shrinking_runs_max();
+        if let Some(runs) = runs_max {
+            let variable = environment::SHRINK;
+            environment::warn(&format!("shrinking takes at most about {runs} runs; {variable}=0 skips it"));
+        }
+
+        let is_of_machine = self.scenario.test_code.machine && capsule.violation.may_come_from_test_machine();
+        let mut is_steady = true;
+        for _ in 0..if is_of_machine { REPEATS } else { 1 } {
+            is_steady =
+                is_steady && self.recordings.run(self.scenario, self.limits)?.digest == outcome.digest;
+            notice.borrow_mut().print_if_due();
+        }
+
+        let deadline = (is_of_machine && !is_steady).then(|| Instant::now() + UNSTEADY_TIME);
+        let is_late = move || deadline.is_some_and(|deadline| Instant::now() >= deadline);
+        let may_vary = deadline.is_some() || is_between_replicas(&capsule.violation);
+        // A shrink ends at once if its first run fails in another way.
+        for _ in 0..if may_vary { ATTEMPTS_MAX } else { 1 } {
+            let notice = Rc::clone(&notice);
+            let print = move |progress: Progress| {
+                notice.borrow_mut().print_if_due();
+                if runs_max.is_some() && progress.candidates.is_multiple_of(PROGRESS_EVERY) {
+                    environment::warn(&progress.line(runs_max));
+                }
+            };
+            if is_late() || capsule.shrink_until(is_late, EVENTS_MAX, &self.recordings, print)? {
+                break;
+            }
+        }
+        Ok(is_steady)
+    }
+
+    /// Writes the capsule as it is, and returns the notice with which an interrupted shrink loses nothing.
+    fn notice(&self, capsule: &Capsule, outcome: &Outcome) -> Notice {
+        // The complete message reports a failed write.
+        drop(capsule::keep(self.folder, capsule));
+
+        let violation = &capsule.violation;
+        let mut lines = vec![format!("found a violation of {}, and shrinks it", violation.property)];
+        if Notice::is_urgent(self.scenario) {
+            lines.extend(report::finding(violation));
+            lines.extend(self.offers_for_file(&self.folder.join(capsule.file_name()), outcome));
+        } else {
+            lines.push(format!("  {}", report::clipped(violation.first_line().trim_end_matches(':'))));
+        }
+        lines.push(format!("replay: {}", self.replay_of(capsule)));
+        Notice::new(self.scenario, lines)
+    }
+}
