@@ -74,6 +74,8 @@ pub(crate) enum Version {
     Fourth,
     #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
     Fifth,
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
+    Sixth,
 }
 
 impl Version {
@@ -85,6 +87,8 @@ impl Version {
             Self::Fourth => "tests/released/fourth/files",
             #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
             Self::Fifth => "tests/released/fifth/files",
+            #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
+            Self::Sixth => "tests/released/sixth/files",
         })
     }
 

@@ -45,7 +45,7 @@ static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
 
 /// Returns the path of the store, unless this machine cannot run it.
 #[track_caller]
-fn store() -> Option<&'static Path> {
+pub(crate) fn store() -> Option<&'static Path> {
     if lacks_native_engine() { None } else { Some(&STORE) }
 }
 
