@@ -44,6 +44,7 @@ pub(super) enum Cause {
 struct Case {
     /// The replay line and the notice of the first failure, which a replay meets too.
     first: Option<(String, Notice)>,
+    #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only proptest has cases"))]
     last: Option<(DrivenRun, Cause)>,
     /// Whether a cluster has failed in the current run of the test. Its panic then drops the other clusters.
     has_run_failed: bool,
@@ -197,7 +198,7 @@ impl Drop for MutedPanics {
 }
 
 /// A case that proptest is running or shrinking. Dropping it prints the report of its last failure.
-#[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only proptest has cases"))]
+#[cfg(feature = "strategy")]
 pub(crate) struct OpenCase(());
 
 #[cfg(feature = "strategy")]
@@ -220,6 +221,7 @@ impl OpenCase {
     }
 }
 
+#[cfg(feature = "strategy")]
 impl Drop for OpenCase {
     fn drop(&mut self) {
         // Without proptest's runner, nothing has caught the panic, and nothing else prints it.

@@ -143,7 +143,7 @@ fn a_change_takes_targets() {
 fn links_are_counted_for_predicates_inside_other_steps() {
     let steps = r#""steps": [LED, { "repeat": { "times": 1, "steps": [{ "if": { "that": "no_leader", "then": ["heal"],
         "else": [{ "assert": { "all": [{ "messages": { "to": "f", "at_most": 0 } }] } }] } }] } }]"#;
-    fails(steps, "messages were sent");
+    fails(steps, "is at most 0, but that number is");
 }
 
 #[test]
