@@ -1,7 +1,7 @@
 //! Reports the failure of a driven cluster once, although proptest runs a failing test many times.
 //!
 //! proptest has no hook for the end of its shrinking, but it then drops the value tree of `seeds()`, which
-//! owns an [`OpenCase`]. Until then, each failure only replaces the one before it, and its panic is not
+//! owns an `OpenCase`. Until then, each failure only replaces the one before it, and its panic is not
 //! printed. The last one has the smallest input with which a cluster has failed.
 //!
 //! Without `seeds()`, no failure is known to be the last. So the first gets a report, and the others a line.

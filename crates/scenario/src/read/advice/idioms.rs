@@ -137,6 +137,11 @@ impl Guess {
     /// Rewrites `{"drop": {"type": "AppendEntries", "count": 5}}` as a `pin`, and a fault for messages of all
     /// kinds as a `set_link`.
     fn into_message_fault(mut self) -> Option<Self> {
+        // The plain value of a step for links is a node, and no kind.
+        if self.plain.is_some() && ["cut", "set_link"].contains(&self.verb.as_str()) {
+            return None;
+        }
+
         let kind =
             self.plain.take().or_else(|| self.take(&["kind", "type", "message", "message_type", "rpc"]));
         let count = self.take(&["count", "n", "next", "times"]);
