@@ -53,7 +53,7 @@ fn parse_whole(text: &str) -> Result<Target, String> {
 fn complement(text: &str) -> Option<Target> {
     let text = text.trim();
     let excluded = EXCLUSIONS.iter().find_map(|start| text.strip_prefix(start))?;
-    let list = || parse_whole(&format!("[{}]", excluded.replace(" and ", ", ").replace(" but ", ", ")));
+    let list = || parse_whole(&format!("[{}]", excluded.replace(" and ", ", ")));
     let is_list = |target: &Target| matches!(target, Target::List(items) if !items.is_empty());
     parse_whole(excluded).ok().or_else(|| list().ok().filter(is_list)).map(Target::all_but)
 }
