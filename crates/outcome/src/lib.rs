@@ -28,5 +28,5 @@ pub use caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, gather, some_names
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
 pub use stats::{Activity, AssertionCounts, CallCounts, LogExcerpt, PowerLosses, ServerObserver, ServerRun};
-pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations};
+pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations, add_counts};
 pub use sum::{Caveats, ExampleRun, IdleSteps, Runs, Warnings};

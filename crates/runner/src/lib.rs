@@ -107,7 +107,9 @@ pub use {
     observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
     seaworthy_fit::{assign_roles, misdeclared},
-    seaworthy_outcome::{CallDifference, CallLog, ExampleRun, LoadedFile, LoadedFiles, SystemCall},
+    seaworthy_outcome::{
+        CallDifference, CallLog, ExampleRun, LoadedFile, LoadedFiles, SystemCall, add_counts,
+    },
     watcher::{Position, Watcher, Watching},
 };
 

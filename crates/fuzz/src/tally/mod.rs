@@ -11,6 +11,7 @@ use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{
     Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, Warnings,
+    add_counts,
 };
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
@@ -258,12 +259,8 @@ impl Tally {
         ] {
             *sum = sum.saturating_add(*next);
         }
-        for (sums, next) in [(&mut self.disk_faults, disk_faults), (&mut self.judged, judged)] {
-            for (name, count) in next {
-                let sum = sums.entry(name.clone()).or_default();
-                *sum = sum.saturating_add(*count);
-            }
-        }
+        add_counts(&mut self.disk_faults, disk_faults);
+        add_counts(&mut self.judged, judged);
 
         let mut both = Digest::new();
         both.pair(self.digest, *digest);

@@ -1,6 +1,7 @@
 //! What runs have shown about the moments of a server, and what was tried there.
 
 use super::{Place, Trial};
+use seaworthy_runner::add_counts;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -93,12 +94,6 @@ pub(super) const fn add(sum: &mut u64, amount: u64) {
     *sum = sum.saturating_add(amount);
 }
 
-fn add_each(sums: &mut BTreeMap<String, u64>, amounts: &BTreeMap<String, u64>) {
-    for (name, amount) in amounts {
-        add(sums.entry(name.clone()).or_default(), *amount);
-    }
-}
-
 impl Moments {
     /// Adds the moments of later runs.
     pub fn merge(&mut self, later: &Self) {
@@ -114,7 +109,7 @@ impl Moments {
         }
 
         self.signatures.extend(later.signatures.iter().cloned());
-        add_each(&mut self.wasted, &later.wasted);
+        add_counts(&mut self.wasted, &later.wasted);
         self.tours.extend(&later.tours);
         add(&mut self.tour_cost, later.tour_cost);
         add(&mut self.aimed_cost, later.aimed_cost);
@@ -182,7 +177,7 @@ impl Moment {
         add(&mut self.visits, later.visits);
         self.has_crash |= later.has_crash;
         self.has_error |= later.has_error;
-        add_each(&mut self.tries, &later.tries);
+        add_counts(&mut self.tries, &later.tries);
         add(&mut self.failures, later.failures);
         add(&mut self.skips, later.skips);
 

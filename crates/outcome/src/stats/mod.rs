@@ -11,6 +11,7 @@ pub use situations::{Estimate, Situations};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Record;
 use sim_core::{Span, Stamp, VirtualTime};
+use std::collections::BTreeMap;
 
 /// The disk faults that are counted, by the verbs of the steps that inject them.
 pub const DISK_FAULTS: [&str; 11] = [
@@ -26,6 +27,14 @@ pub const DISK_FAULTS: [&str; 11] = [
     "lie_about_fsync",
     "wipe",
 ];
+
+/// Adds counts by their keys, without overflow: they may come from a damaged file.
+pub fn add_counts<K: Ord + Clone>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
+    for (key, count) in next {
+        let sum = sums.entry(key.clone()).or_default();
+        *sum = sum.saturating_add(*count);
+    }
+}
 
 /// Statistics of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]

@@ -14,6 +14,7 @@ pub use older::{IdleSteps, Warnings};
 
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
 use crate::outcome::Outcome;
+use crate::stats::add_counts;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, RuleId};
 use seaworthy_scenario::{Drill, Seed};
@@ -133,13 +134,6 @@ impl<'a> Key<'a> {
                 Some(Self { node: Some(*node), text, ..key })
             }
         }
-    }
-}
-
-fn add_counts<K: Ord + Copy>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
-    for (key, count) in next {
-        let sum = sums.entry(*key).or_default();
-        *sum = sum.saturating_add(*count);
     }
 }
 

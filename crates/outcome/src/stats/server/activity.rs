@@ -2,6 +2,7 @@
 
 use super::assertions::AssertionCounts;
 use super::faults::Kind;
+use crate::stats::add_counts;
 use seaworthy_text::escaped;
 use serde::{Deserialize, Serialize};
 use sim_core::order::set_of;
@@ -61,13 +62,6 @@ impl CallCounts {
     /// Returns the share of the calls that were answered, rounded down.
     fn percent(self) -> Option<u64> {
         self.answered.saturating_mul(100).checked_div(self.called)
-    }
-}
-
-fn add_counts<K: Ord + Clone>(sums: &mut BTreeMap<K, u64>, next: &BTreeMap<K, u64>) {
-    for (key, count) in next {
-        let sum = sums.entry(key.clone()).or_default();
-        *sum = sum.saturating_add(*count);
     }
 }
 
