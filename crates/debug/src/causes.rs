@@ -17,10 +17,7 @@ const fn holds(note: &Note) -> Option<WriteId> {
 
 /// Returns the note in a record of this program.
 fn program_note(record: &Record, node: ProcessId) -> Option<&ProgramNote> {
-    match record {
-        Record::Noted { process, note: Note::Program(note) } if *process == node => Some(note),
-        _ => None,
-    }
+    ProgramNote::of(record).filter(|(process, _)| *process == node).map(|(_, note)| note)
 }
 
 impl Recording {

@@ -7,7 +7,7 @@
 //! leader, so such a claim also ends when the node restarts, resumes, or reaches a majority again.
 
 use crate::node_roles::NodeRoles;
-use crate::program::{note_in, observed_in, recognition_in};
+use crate::program::{observed_in, recognition_in};
 use crate::reader::{self, Reader};
 use seaworthy_checker::record::{Answer, ClientNote, Note, Observation, ProgramNote, Record, Request, Role};
 use sim_core::{Fault, ProcessId};
@@ -284,7 +284,7 @@ impl Cluster {
             return self.inject(fault);
         }
 
-        if let Some((client, ProgramNote::Client(note))) = note_in(record) {
+        if let Some((client, ProgramNote::Client(note))) = ProgramNote::of(record) {
             self.voters.apply(client, note);
         }
         for observation in observed_in(record) {

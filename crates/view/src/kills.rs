@@ -1,6 +1,5 @@
 //! Tells kills and exits from crashes. All end with the same record, and differ in those before it.
 
-use crate::program::note_in;
 use seaworthy_checker::record::{ProgramNote, Record, Site, StallKind};
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::BTreeSet;
@@ -29,7 +28,7 @@ impl Kills {
     }
 
     fn learn(&mut self, stamp: Stamp, record: &Record) {
-        match note_in(record) {
+        match ProgramNote::of(record) {
             Some((node, ProgramNote::Stalled(stall))) if stall.kind == StallKind::Kill => {
                 self.stalls.push((node, stall.site.clone()))
             }

@@ -96,8 +96,8 @@ impl Observer<MessageFacts, Note> for Reached {
             self.missed_sites.retain(|site| !site.matches(&last));
         }
 
-        let Record::Noted { process, note: Note::Program(note) } = record else { return };
-        match &**note {
+        let Some((process, note)) = ProgramNote::of(record) else { return };
+        match note {
             ProgramNote::Stalled(stall) => self.stalls.push((Target::Node(process.0), stall.span)),
             ProgramNote::File(operation) => self.last_operation = Some(operation.clone()),
             ProgramNote::FileFailed(operation) => self.missed_sites.retain(|site| !site.matches(operation)),

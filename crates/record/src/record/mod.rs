@@ -66,13 +66,22 @@ impl Directive {
     }
 }
 
-impl ClientNote {
+impl ProgramNote {
     /// Returns the note in a record, with its process.
     #[inline]
     #[must_use]
     pub fn of(record: &Record) -> Option<(ProcessId, &Self)> {
         let Record::Noted { process, note: Note::Program(note) } = record else { return None };
-        let ProgramNote::Client(note) = &**note else { return None };
         Some((*process, note))
+    }
+}
+
+impl ClientNote {
+    /// Returns the note in a record, with its process.
+    #[inline]
+    #[must_use]
+    pub fn of(record: &Record) -> Option<(ProcessId, &Self)> {
+        let (process, ProgramNote::Client(note)) = ProgramNote::of(record)? else { return None };
+        Some((process, note))
     }
 }

@@ -10,7 +10,6 @@
 //! track of its node.
 
 use crate::cluster::{Cluster, Mark, Reach, Standing};
-use crate::program::note_in;
 use crate::program::stalls::{self, Stalled};
 use crate::records::Records;
 use crate::words::Words;
@@ -253,7 +252,7 @@ impl<W: Write> ChromeWriter<W> {
                 text,
                 format_args!("\"s\":\"p\",\"args\":{{\"record\":{}}}", stamp.number),
             ),
-            _ => match note_in(record) {
+            _ => match ProgramNote::of(record) {
                 Some((node, ProgramNote::Printed(line))) => {
                     let more = format!("\"s\":\"t\",\"args\":{{\"record\":{}}}", stamp.number);
                     self.event('i', node.0.into(), at, line, format_args!("{more}"))

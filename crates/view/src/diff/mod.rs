@@ -13,7 +13,6 @@ pub use text::text;
 pub use crate::compat::in_diff::*;
 
 use crate::past::Past;
-use crate::program::note_in;
 use crate::records::Records;
 use seaworthy_checker::record::{ProgramNote, Record};
 use seaworthy_text::time;
@@ -144,7 +143,7 @@ pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
     }
 
     // An old trace does not know what system calls have shown.
-    let calls = |(stamp, record): &(Stamp, Record)| match note_in(record)? {
+    let calls = |(stamp, record): &(Stamp, Record)| match ProgramNote::of(record)? {
         (process, ProgramNote::SystemCalls { count, hash, .. }) => Some((*stamp, process, *count, *hash)),
         _ => None,
     };

@@ -5,8 +5,8 @@ use super::loops::Loop;
 use super::obstacles::FailedWait;
 use super::sentences::{Sentence, sentences};
 use super::{Explainer, NODES_MAX};
+use crate::program::clipped;
 use crate::program::stalls::Stalled;
-use crate::program::{clipped, note_in};
 use crate::records::Records;
 use crate::records::goroutines::Goroutines;
 use crate::text::aligned;
@@ -73,7 +73,7 @@ impl Explainer for FromInside {
         let records = run.up_to(last);
         let mut last: Vec<(VirtualTime, ProcessId, &str, u64)> = Vec::new();
         for (stamp, record) in records.iter().rev() {
-            let Some((node, ProgramNote::Printed(line))) = note_in(record) else { continue };
+            let Some((node, ProgramNote::Printed(line))) = ProgramNote::of(record) else { continue };
             if only.is_some_and(|own| own != node) {
                 continue;
             }

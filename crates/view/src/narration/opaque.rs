@@ -8,7 +8,6 @@ use super::obstacles::FailedWait;
 use super::sentences::{Sentence, Shape, Shortener};
 use super::{Explainer, NODES_MAX};
 use crate::program::files::losses;
-use crate::program::note_in;
 use crate::program::stalls::Stalled;
 use crate::records::Records;
 use crate::records::goroutines::Goroutines;
@@ -120,7 +119,7 @@ fn has_died(run: Records<'_>, node: ProcessId, record: u64) -> bool {
     let own = run.up_to(record).iter().rev().map(|(_, it)| it).filter(|it| it.process() == Some(node));
     own.take_while(|record| record.kind() != RecordKind::Booted).any(|record| {
         matches!(record, Record::Panicked { .. } | Record::Noted { note: Note::StorageFailed { .. }, .. })
-            || matches!(note_in(record), Some((_, ProgramNote::Exited(_))))
+            || matches!(ProgramNote::of(record), Some((_, ProgramNote::Exited(_))))
     })
 }
 
@@ -188,7 +187,7 @@ fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sente
             continue;
         }
 
-        match (record, note_in(record).map(|(_, note)| note)) {
+        match (record, ProgramNote::of(record).map(|(_, note)| note)) {
             (_, Some(ProgramNote::Client(ClientNote::Asks(_) | ClientNote::Error(_)))) => {}
             (_, Some(ProgramNote::Client(ClientNote::SelectsWatch(_)))) if !is_verbose => {}
             (_, Some(ProgramNote::Client(_))) => add(plain(), false, Weight::Medium),
@@ -248,7 +247,7 @@ fn about_files(
 
         Record::Booted { process, .. } => {
             let mut start = lines.iter().take_while(|(later, _)| later.at == stamp.at);
-            let lost = start.find_map(|(_, record)| match note_in(record)? {
+            let lost = start.find_map(|(_, record)| match ProgramNote::of(record)? {
                 (node, ProgramNote::Unsynced(all)) if node == *process => Some(losses(all)),
                 _ => None,
             });

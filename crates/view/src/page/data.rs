@@ -15,7 +15,6 @@ use super::states::States;
 use super::timers;
 use super::values::{Texts, number, process};
 use crate::marks::begins_check;
-use crate::program::note_in;
 use crate::records::Records;
 use crate::selection::is_timer_of_node;
 use crate::words::Words;
@@ -199,7 +198,7 @@ fn short_form(stamp: Stamp, record: &Record, words: &Words) -> Option<String> {
         return Some(if call.begin == stamp { call.operation() } else { call.result() });
     }
 
-    match (record, note_in(record)) {
+    match (record, ProgramNote::of(record)) {
         (Record::Noted { note: Note::Call(call), .. }, _) => Some(call.describe(false)),
         (Record::Noted { note: Note::Return(back), .. }, _) => Some(back.outcome.describe(false)),
         (_, Some((_, ProgramNote::Printed(line)))) => words.reader.log_line(line).map(|text| escaped(&text)),

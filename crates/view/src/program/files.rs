@@ -1,6 +1,6 @@
 //! The file operations of a program, and what its crashes kept of them.
 
-use super::{note_in, observed_in};
+use super::observed_in;
 use crate::text::many;
 use core::cmp::Reverse;
 use seaworthy_checker::record::wording::joined;
@@ -99,7 +99,7 @@ fn with_line(node: ProcessId, operation: &FileOperation) -> String {
 /// loses data later.
 pub(crate) fn failures(violation: &Violation, lines: &[(Stamp, Record)]) -> Vec<String> {
     let of = |(stamp, record): &(Stamp, Record)| {
-        let (node, ProgramNote::FileFailed(operation)) = note_in(record)? else { return None };
+        let (node, ProgramNote::FileFailed(operation)) = ProgramNote::of(record)? else { return None };
         let text =
             format!("{}, and gets a disk error at {}", with_line(node, operation), time(stamp.at.nanos()));
         Some((violation.node == Some(node), stamp.number, text))
@@ -169,7 +169,7 @@ impl<'a> RecordedCrash<'a> {
     fn all(lines: &'a [(Stamp, Record)]) -> Vec<Self> {
         let mut crashes: Vec<Self> = Vec::new();
         for (stamp, record) in lines {
-            let Some((node, note)) = note_in(record) else { continue };
+            let Some((node, note)) = ProgramNote::of(record) else { continue };
             if let ProgramNote::Unsynced(unsynced) = note {
                 crashes.push(Self { node, restart: *stamp, unsynced, wanted: Vec::new() });
             }
@@ -383,7 +383,7 @@ impl<'a> LossyCrash<'a> {
 
         let first = shown[0].operation.number;
         let row = |(stamp, record): &(Stamp, Record)| {
-            let (node, ProgramNote::File(operation)) = note_in(record)? else { return None };
+            let (node, ProgramNote::File(operation)) = ProgramNote::of(record)? else { return None };
             let is_before =
                 node == self.node && operation.number >= first && stamp.number < self.restart.number;
             (is_before && is_affected(&operation.path)).then(|| {

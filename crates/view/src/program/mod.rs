@@ -11,23 +11,15 @@ use seaworthy_checker::record::{
     Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
 use seaworthy_text::{escaped, width};
-use sim_core::{ProcessId, Span, Stamp};
+use sim_core::{Span, Stamp};
 use std::collections::BTreeSet;
 
 /// The most characters of a printed line, except in full views.
 const PRINTED_MAX: usize = 200;
 
-/// Returns the note of a program in a record, with its node.
-pub(crate) fn note_in(record: &Record) -> Option<(ProcessId, &ProgramNote)> {
-    match record {
-        Record::Noted { process, note: Note::Program(note) } => Some((*process, note)),
-        _ => None,
-    }
-}
-
 /// Returns what the system calls in a record have shown.
 pub(crate) fn observed_in(record: &Record) -> &[Observation] {
-    match note_in(record) {
+    match ProgramNote::of(record) {
         Some((_, ProgramNote::SystemCalls { observed, .. })) => observed,
         _ => &[],
     }

@@ -1,6 +1,6 @@
 //! Pairs the beginning of each stall with its end.
 
-use super::{length, note_in, stall_in_words};
+use super::{length, stall_in_words};
 use crate::text::many;
 use core::cmp::Reverse;
 use seaworthy_checker::record::{ProgramNote, Record, Stall, StallKind};
@@ -67,7 +67,7 @@ impl OpenStalls {
     pub(crate) fn take(&mut self, stamp: Stamp, record: &Record) -> Vec<Stalled> {
         let ended = |has_gone_on| move |stall| Stalled { end: Some(stamp), has_gone_on, ..stall };
 
-        match (record, note_in(record)) {
+        match (record, ProgramNote::of(record)) {
             (Record::Crashed { process, .. } | Record::Panicked { process, .. }, _) => {
                 return self.0.extract_if(.., |stall| stall.node == *process).map(ended(false)).collect();
             }

@@ -1,7 +1,7 @@
 //! The goroutines or threads of a node: those with equal stacks in one group, and those that hold or want a
 //! lock first.
 
-use crate::program::{frame_in_words, is_go, many_threads, note_in, stack, stalls};
+use crate::program::{frame_in_words, is_go, many_threads, stack, stalls};
 use crate::records::Records;
 use seaworthy_checker::record::{Frame, ProgramNote, Thread};
 use seaworthy_text::escaped;
@@ -96,7 +96,7 @@ impl<'a> Goroutines<'a> {
 
     /// Returns the goroutines of each node that the end of a failed run shows.
     pub(crate) fn at_end(run: Records<'a>) -> Vec<Self> {
-        let of_node = |(stamp, record): &'a (sim_core::Stamp, _)| match note_in(record)? {
+        let of_node = |(stamp, record): &'a (sim_core::Stamp, _)| match ProgramNote::of(record)? {
             (node, ProgramNote::Threads(threads)) => Some(Self::new(run, stamp.number, node, threads)),
             _ => None,
         };

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 use crate::node_roles::NodeRoles;
 use crate::past::Past;
 use crate::payloads::Payloads;
-use crate::program::{note_in, past_leaders};
+use crate::program::past_leaders;
 use crate::reader::{self, Reader};
 use crate::words::Words;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
@@ -86,7 +86,7 @@ impl<'a> Records<'a> {
         // What a program has just done says more than the bookkeeping for it.
         if let [.., (before, _), (stamp, last)] = self.up_to(record)
             && stamp.number == record
-            && matches!(note_in(last), Some((_, ProgramNote::Kept)))
+            && matches!(ProgramNote::of(last), Some((_, ProgramNote::Kept)))
         {
             return before.number;
         }
@@ -101,7 +101,7 @@ impl<'a> Records<'a> {
             .lines
             .iter()
             .rev()
-            .filter(|(_, it)| !matches!(note_in(it), Some((_, ProgramNote::Threads(_)))));
+            .filter(|(_, it)| !matches!(ProgramNote::of(it), Some((_, ProgramNote::Threads(_)))));
         match (last.next(), last.next()) {
             (Some((_, end)), Some((mark, Record::Marked { .. } | Record::Captioned { .. })))
                 if mark.number == record.saturating_add(1) && is_failed_end(end) =>

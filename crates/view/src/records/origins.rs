@@ -1,6 +1,5 @@
 //! Finds the calls in a program's own code that have caused a record.
 
-use crate::program::note_in;
 use crate::records::Records;
 use crate::words::Words;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Role};
@@ -36,7 +35,7 @@ fn rank(record: &Record, nodes: u16) -> Option<u8> {
 
 /// Returns the origin that a record begins for a node. It is empty if the record only ends one.
 fn origin_in(record: &Record, node: ProcessId) -> Option<&[Frame]> {
-    match (record, note_in(record)) {
+    match (record, ProgramNote::of(record)) {
         (_, Some((its, ProgramNote::Origin(frames)))) if its == node => Some(frames),
         (Record::Booted { process, .. }, _) if *process == node => Some(&[]),
         _ => None,
@@ -49,7 +48,8 @@ impl<'a> Action<'a> {
         let before = run.up_to(number);
         let (stamp, record) = before.last().filter(|(stamp, _)| stamp.number == number)?;
         let node = record.process()?;
-        let is_breach = matches!(note_in(record), Some((_, ProgramNote::Broke(_) | ProgramNote::Kept)));
+        let is_breach =
+            matches!(ProgramNote::of(record), Some((_, ProgramNote::Broke(_) | ProgramNote::Kept)));
         if rank(record, run.nodes).is_none() && !is_breach {
             return None;
         }

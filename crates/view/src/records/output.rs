@@ -1,6 +1,6 @@
 //! Chooses the lines of a server's own log that an explanation shows.
 
-use crate::program::{clipped, note_in};
+use crate::program::clipped;
 use crate::records::Records;
 use crate::text::aligned;
 use seaworthy_checker::record::{LogLine, ProgramNote};
@@ -22,7 +22,7 @@ impl<'a> Records<'a> {
     }
 
     fn raw_lines(self, node: ProcessId, record: u64) -> impl Iterator<Item = (Stamp, &'a str)> + 'a {
-        self.up_to(record).iter().rev().filter_map(move |(stamp, record)| match note_in(record)? {
+        self.up_to(record).iter().rev().filter_map(move |(stamp, record)| match ProgramNote::of(record)? {
             (process, ProgramNote::Printed(line)) if process == node => Some((*stamp, &**line)),
             _ => None,
         })

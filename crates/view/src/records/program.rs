@@ -3,7 +3,7 @@
 use super::Records;
 use super::goroutines::Goroutines;
 use crate::program::files::{self, LossyCrash};
-use crate::program::{note_in, recognition_in, stack, stalls};
+use crate::program::{recognition_in, stack, stalls};
 use seaworthy_checker::record::{Frame, ProgramNote, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
@@ -22,7 +22,7 @@ impl<'a> Records<'a> {
 
     /// Returns each line that a node or a client has printed, with its time and its process.
     pub fn printed(self) -> impl Iterator<Item = (VirtualTime, ProcessId, &'a str)> {
-        self.lines.iter().filter_map(|(stamp, record)| match note_in(record)? {
+        self.lines.iter().filter_map(|(stamp, record)| match ProgramNote::of(record)? {
             (process, ProgramNote::Printed(line)) => Some((stamp.at, process, &**line)),
             _ => None,
         })
@@ -60,7 +60,7 @@ impl<'a> Records<'a> {
     /// Returns the stack of the goroutine that ended its program, if that is the violation.
     pub(crate) fn stack_of(self, violation: &Violation) -> Option<&'a [Frame]> {
         let before = self.up_to(violation.record.checked_sub(1)?).last();
-        match note_in(&before.filter(|(stamp, _)| stamp.number + 1 == violation.record)?.1)? {
+        match ProgramNote::of(&before.filter(|(stamp, _)| stamp.number + 1 == violation.record)?.1)? {
             (_, ProgramNote::Stack(frames)) => Some(frames),
             _ => None,
         }

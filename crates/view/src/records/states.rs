@@ -1,6 +1,5 @@
 //! Shows the two states of a program's own state machine that differ.
 
-use crate::program::note_in;
 use crate::records::Records;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_checker::violation::{RuleId, Violation};
@@ -12,9 +11,10 @@ const AROUND: usize = 40;
 
 /// Returns a line for each state, if the violation is about them.
 pub(crate) fn lines(run: Records<'_>, violation: &Violation) -> Vec<String> {
-    let instant = run.up_to(violation.record).iter().rev().take_while(|(stamp, _)| stamp.at == violation.at);
-    let found = instant.filter_map(|(_, record)| note_in(record)).find_map(|(node, note)| match note {
-        ProgramNote::States(texts) if violation.node == Some(node) => Some((node, texts)),
+    let earlier = run.up_to(violation.record).iter().rev();
+    let mut instant = earlier.take_while(|(stamp, _)| stamp.at == violation.at);
+    let found = instant.find_map(|(_, record)| match ProgramNote::of(record)? {
+        (node, ProgramNote::States(texts)) if violation.node == Some(node) => Some((node, texts)),
         _ => None,
     });
     let is_about_states = matches!(violation.rule_id(), Some(RuleId::StatesDiffer | RuleId::SnapshotState));

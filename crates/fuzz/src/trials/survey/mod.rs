@@ -10,11 +10,11 @@ use super::tours::{Phase, Tour};
 use super::{AIMS_MAX, Place, Trial};
 use crate::servers::victims::Victims;
 use crate::stream_for;
-use seaworthy_checker::record::{FileOperation, Note, ProgramNote, Record};
+use seaworthy_checker::record::{FileOperation, ProgramNote, Record};
 use seaworthy_runner::Outcome;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{FileSite, Scenario, Seed, SiteAction, Sleep, Step};
-use sim_core::{Span, Stamp};
+use sim_core::{ProcessId, Span, Stamp};
 use std::collections::BTreeMap;
 
 /// The cost of starting or copying a process.
@@ -114,7 +114,7 @@ fn costs(run: ObservedRun<'_>) -> Vec<u64> {
     let mut sum = 0;
     let mut costs = Vec::with_capacity(run.records.len());
     for (stamp, record) in run.records {
-        sum += match (record, note_of(record)) {
+        sum += match (record, ProgramNote::of(record)) {
             _ if stamp.number <= first => 0,
             (Record::Booted { .. }, _) => PROCESS_COST,
             (_, Some((_, ProgramNote::SystemCalls { count, .. }))) => *count,
@@ -123,11 +123,6 @@ fn costs(run: ObservedRun<'_>) -> Vec<u64> {
         costs.push(sum);
     }
     costs
-}
-
-fn note_of(record: &Record) -> Option<(u16, &ProgramNote)> {
-    let Record::Noted { process, note: Note::Program(note) } = record else { return None };
-    Some((process.0, note))
 }
 
 fn site_of(operation: &FileOperation) -> FileSite {
@@ -179,7 +174,7 @@ impl<'a> Survey<'a> {
                 self.site(last, process.0).has_crash = true;
             }
 
-            let Some((node, note)) = note_of(record) else { continue };
+            let Some((ProcessId(node), note)) = ProgramNote::of(record) else { continue };
             match note {
                 _ if !self.victims.all.contains(&node) => {}
                 ProgramNote::File(operation) => {
@@ -205,7 +200,7 @@ impl<'a> Survey<'a> {
         let mut lines = Vec::new();
         let mut counts: BTreeMap<String, u64> = BTreeMap::new();
         for (index, (stamp, record)) in self.own_records() {
-            if let Some((node, ProgramNote::Printed(line))) = note_of(record)
+            if let Some((ProcessId(node), ProgramNote::Printed(line))) = ProgramNote::of(record)
                 && node < self.run.scenario.nodes
                 && let Some(template) = shapes::template(line)
             {
@@ -244,14 +239,14 @@ impl<'a> Survey<'a> {
             return None;
         }
 
-        if is_at_file && let Some((_, ProgramNote::File(operation))) = note_of(record) {
+        if is_at_file && let Some((_, ProgramNote::File(operation))) = ProgramNote::of(record) {
             // The fault is armed just before the instant of the operation.
             let offset = if is_sleep { elapsed.saturating_sub(1) } else { 0 };
             let site = site_of(operation);
             let earlier = records[self.index_of_step(step)..index].iter().rev();
             let since_armed = earlier.take_while(|(other, _)| offset == 0 || other.at == stamp.at);
-            let is_match = |(_, record): &&(Stamp, Record)| match note_of(record) {
-                Some((of, ProgramNote::File(other))) => of == node && site.matches(other),
+            let is_match = |(_, record): &&(Stamp, Record)| match ProgramNote::of(record) {
+                Some((of, ProgramNote::File(other))) => of.0 == node && site.matches(other),
                 _ => false,
             };
             let nth = since_armed.filter(is_match).count() as u64 + 1;

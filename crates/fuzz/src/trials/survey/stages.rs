@@ -5,7 +5,7 @@
 //! the log and one from a snapshot.
 
 use super::shapes::masked;
-use super::{BEFORE_PATH, Survey, Visit, note_of};
+use super::{BEFORE_PATH, Survey, Visit};
 use crate::trials::moments::Kind;
 use crate::trials::tours::Phase;
 use core::ops::Range;
@@ -56,9 +56,8 @@ impl Survey<'_> {
     fn part(&self, node: u16, records: Range<usize>) -> Part {
         let mut part = Part { node, ..Part::default() };
         for index in records {
-            let Some((_, note)) = note_of(&self.run.records[index].1).filter(|(of, _)| *of == node) else {
-                continue;
-            };
+            let record = &self.run.records[index].1;
+            let Some((_, note)) = ProgramNote::of(record).filter(|(of, _)| of.0 == node) else { continue };
             if matches!(note, ProgramNote::File(_) | ProgramNote::Printed(_)) {
                 part.all.push(index);
             }
@@ -94,9 +93,7 @@ impl Survey<'_> {
     fn find_call(&mut self, phase: &Phase, node: u16, records: Range<usize>) {
         let mut operator = None;
         for index in records {
-            let Some((client, ProgramNote::Client(note))) = note_of(&self.run.records[index].1) else {
-                continue;
-            };
+            let Some((client, note)) = ClientNote::of(&self.run.records[index].1) else { continue };
             let visit = Visit { index, node, is_at_file: false };
             match note {
                 ClientNote::Request(Request::Administer(_)) => {
