@@ -15,6 +15,14 @@ const COLUMNS: &str = "st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout 
 /// An address in the kernel, as Linux shows it to users.
 const HIDDEN: &str = "0000000000000000";
 
+/// The states of a socket, here and in `TCP_INFO`.
+const ESTABLISHED: u8 = 1;
+const SYN_SENT: u8 = 2;
+const FIN_WAIT2: u8 = 5;
+const CLOSE: u8 = 7;
+const CLOSE_WAIT: u8 = 8;
+const LISTEN: u8 = 10;
+
 /// Shows an address of a socket, or that it has none.
 fn hexadecimal(socket: &Socket, address: Option<&Address>) -> String {
     let none = if socket.is_ipv6() { NO_IPV6_ADDRESS } else { NO_ADDRESS };
@@ -27,26 +35,26 @@ fn hexadecimal(socket: &Socket, address: Option<&Address>) -> String {
     format!("{}:{:04X}", String::from_iter(words), address.port())
 }
 
-/// Returns the number of the state of a socket, if Linux would list it.
-fn listed_state(socket: &Socket) -> Option<u8> {
-    const ESTABLISHED: u8 = 1;
-    const SYN_SENT: u8 = 2;
-    const FIN_WAIT2: u8 = 5;
-    const CLOSE: u8 = 7;
-    const CLOSE_WAIT: u8 = 8;
-    const LISTEN: u8 = 10;
-
-    if socket.protocol == Protocol::Udp {
-        let state = if socket.remote.is_some() { ESTABLISHED } else { CLOSE };
-        return (socket.local.internet().port() != 0).then_some(state);
+impl Socket {
+    /// Returns the number of its state, as a socket for TCP.
+    pub(super) fn tcp_state(&self) -> u8 {
+        match self.phase {
+            Phase::Listening => LISTEN,
+            Phase::Connecting => SYN_SENT,
+            _ if !self.can_carry_bytes() => CLOSE,
+            _ if self.has_peer_ended => CLOSE_WAIT,
+            _ if self.is_write_shut => FIN_WAIT2,
+            _ => ESTABLISHED,
+        }
     }
-    match (socket.phase, socket.has_peer_ended, socket.is_write_shut) {
-        (Phase::Listening, ..) => Some(LISTEN),
-        (Phase::Connecting, ..) => Some(SYN_SENT),
-        (Phase::Connected, false, false) => Some(ESTABLISHED),
-        (Phase::Connected, false, true) => Some(FIN_WAIT2),
-        (Phase::Connected, true, false) => Some(CLOSE_WAIT),
-        (Phase::Connected | Phase::Unconnected | Phase::Broken, ..) => None,
+
+    /// Returns the number of its state, if Linux would list it.
+    fn listed_state(&self) -> Option<u8> {
+        if self.protocol == Protocol::Udp {
+            let state = if self.remote.is_some() { ESTABLISHED } else { CLOSE };
+            return (self.local.internet().port() != 0).then_some(state);
+        }
+        Some(self.tcp_state()).filter(|state| *state != CLOSE)
     }
 }
 
@@ -63,7 +71,7 @@ impl Kernel {
         let mut rows = Vec::new();
         let sockets = self.descriptors.sockets.all.iter();
         for (id, socket) in sockets.filter(|(_, it)| it.protocol == protocol && it.family == family) {
-            let Some(state) = listed_state(socket) else { continue };
+            let Some(state) = socket.listed_state() else { continue };
             rows.push(format!(
                 "{:4}: {} {} {state:02X} 00000000:{:08X} 00:00000000 00000000 {USER:5}        0 {} 1 \
                  {HIDDEN} {last_columns}\n",

@@ -291,22 +291,8 @@ impl Socket {
 
     /// Returns a `tcp_info` that has only the state. The rest is for statistics.
     fn tcp_info(&self) -> Vec<u8> {
-        const ESTABLISHED: u8 = 1;
-        const SYN_SENT: u8 = 2;
-        const FIN_WAIT2: u8 = 5;
-        const CLOSE: u8 = 7;
-        const CLOSE_WAIT: u8 = 8;
-        const LISTEN: u8 = 10;
-
         let mut info = vec![0; TCP_INFO_SIZE];
-        info[0] = match self.phase {
-            Phase::Listening => LISTEN,
-            Phase::Connecting => SYN_SENT,
-            _ if !self.can_carry_bytes() => CLOSE,
-            _ if self.has_peer_ended => CLOSE_WAIT,
-            _ if self.is_write_shut => FIN_WAIT2,
-            _ => ESTABLISHED,
-        };
+        info[0] = self.tcp_state();
         info
     }
 }
