@@ -25,9 +25,6 @@ use seaworthy_failure::surveyor::Surveyor;
 use std::path::Path;
 use std::time::Instant;
 
-/// The random runs before each series of trials, as in a campaign.
-const RUNS_PER_CHUNK: usize = 4;
-
 /// A test has one lane and one shard.
 const WHOLE: Share = Share { index: 0, count: 1 };
 
@@ -137,7 +134,12 @@ impl<M> TimedSearch<'_, M> {
                     lane: WHOLE,
                     shard: WHOLE,
                 };
-                self.run_trials(&mut aiming, &field)?;
+                while !self.deadline.is_due()
+                    && let Some(NextTrial { trial, mut scenario }) = aiming.next(&field)
+                {
+                    scenario.attachments.set(trial);
+                    self.run_one(&scenario, &mut |run| aiming.add_trial(run, &field))?;
+                }
                 known.merge(aiming.learned());
                 chunks.push(aiming.learned().clone());
             }
@@ -153,7 +155,7 @@ impl<M> TimedSearch<'_, M> {
     #[track_caller]
     fn run_random(&mut self, has_trials: &mut bool) -> Result<Aiming, TestCaseError> {
         let mut aiming = Aiming::default();
-        for _ in 0..RUNS_PER_CHUNK {
+        for _ in 0..crate::fuzz::trials::RUNS_PER_CHUNK {
             if self.deadline.is_due() {
                 break;
             }
@@ -173,17 +175,6 @@ impl<M> TimedSearch<'_, M> {
             })?;
         }
         Ok(aiming)
-    }
-
-    #[track_caller]
-    fn run_trials(&mut self, aiming: &mut Aiming, field: &Field<'_>) -> Result<(), TestCaseError> {
-        while !self.deadline.is_due()
-            && let Some(NextTrial { trial, mut scenario }) = aiming.next(field)
-        {
-            scenario.attachments.set(trial);
-            self.run_one(&scenario, &mut |run| aiming.add_trial(run, field))?;
-        }
-        Ok(())
     }
 
     /// Does for the run of a server what [`check`] does, unless the deadline abandons it.

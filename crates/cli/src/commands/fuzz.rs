@@ -33,10 +33,6 @@ const TIME_DEFAULT: Span = Span::from_secs(30);
 /// The same for a whole server, whose runs take about a second.
 const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 
-/// The runs in a chunk for such a node: threads, shards and results go by chunks.
-/// The runs of a chunk then have the same start.
-const SERVER_CHUNK: Option<NonZeroU8> = NonZeroU8::new(4);
-
 /// The kinds of failure after which a search for any bug of such a node ends, unless it has `--time`.
 const SERVER_KINDS_DEFAULT: u64 = 5;
 
@@ -324,7 +320,7 @@ fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
         return Ok(TIME_DEFAULT);
     }
 
-    campaign.chunk_runs = SERVER_CHUNK;
+    campaign.chunk_runs = NonZeroU8::new(seaworthy_fuzz::trials::RUNS_PER_CHUNK);
     let draws_seeds_and_steps = campaign.scenario.is_none() && campaign.seeds.parse::<Seed>().is_ok();
     campaign.has_trials = draws_seeds_and_steps && campaign.abilities().shares_starts && !args.no_trials;
     check_bound(args, campaign.runs_per_chunk())?;

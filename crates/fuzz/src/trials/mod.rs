@@ -40,6 +40,10 @@ use serde::{Deserialize, Serialize};
 use sim_core::Span;
 use tours::{Phase, Tour};
 
+/// The random runs of a server before each series of trials. In a campaign they have the same start, and
+/// threads, shards and results go by such chunks.
+pub const RUNS_PER_CHUNK: u8 = 4;
+
 /// The most faults that one trial aims.
 const AIMS_MAX: usize = 3;
 
