@@ -1,6 +1,7 @@
 //! Tests of what native servers need: replays that confirm, shared starts, and capsules that know binaries.
 
 mod binaries;
+mod bookmarks;
 mod engine;
 mod repetitions;
 mod replays;

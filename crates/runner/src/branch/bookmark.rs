@@ -8,7 +8,7 @@ use super::point::footprint;
 use super::start::can_copy;
 use crate::driver::log::Log;
 use crate::driver::open_calls::OpenCalls;
-use crate::driver::{Halt, Memory};
+use crate::driver::{Driver, Halt, Memory};
 use crate::executor::Executor;
 use crate::observers::idle::IdleTracker;
 use seaworthy_checker::record;
@@ -16,8 +16,8 @@ use seaworthy_scenario::{Scenario, Seed, Sleep, Step};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, Stamp, VirtualTime};
 
-/// A place in a series of runs. They must differ only in their scenarios and seeds, and no step may need
-/// what a cluster tracks only on request, such as the traffic of its links.
+/// A place in a series of runs. They must differ only in their scenarios and seeds, and must not be reseeded
+/// or inspected. No step may need what a cluster tracks only on request, such as the traffic of its links.
 #[derive(Default)]
 pub struct Bookmark {
     /// The number of steps after which the next run leaves its copy, or 0 if it leaves none.
@@ -76,8 +76,47 @@ impl Bookmark {
 impl Midpoint {
     /// Copies a run, unless its programs or the real machine refuse that, or a test must see all its events.
     fn of(executor: &Executor<'_>, whole: &Scenario, step_starts: &[Stamp]) -> Option<Self> {
-        let driver = &executor.driver;
-        if !can_copy(&driver.sim) || !whole.test_code.invariants.is_empty() {
+        // Without `..`, a new field does not compile until it is copied here, or left out for a reason.
+        let Executor {
+            driver,
+            calls_made,
+            last_call,
+            provoked_commands,
+            // The branch point has it.
+            held_applies: _,
+            // These say nothing after a step that the run has gone on from.
+            stopped_at: _,
+            has_begun_with_step: _,
+            round: _,
+            // Each run has its own.
+            kept_start: _,
+            begun: _,
+        } = executor;
+        let Driver {
+            seed,
+            sim,
+            memory,
+            open_calls,
+            jumps_show_until,
+            drawn,
+            log,
+            // The branch point has these.
+            kinds: _,
+            damages: _,
+            operated: _,
+            // These belong to one step.
+            path: _,
+            result: _,
+            // Each run has its own.
+            scenario: _,
+            limits: _,
+            // A run that is copied has none.
+            reseed: _,
+            is_reseeded: _,
+            inspector: _,
+            invariants: _,
+        } = driver;
+        if !can_copy(sim) || !whole.test_code.invariants.is_empty() {
             return None;
         }
 
@@ -85,18 +124,18 @@ impl Midpoint {
         footprint(&point.sim)?;
         let steps = whole.steps[..step_starts.len()].to_vec();
         Some(Self {
-            scenario: Scenario { steps, seed: Seed(driver.seed), ..whole.clone() },
+            scenario: Scenario { steps, seed: Seed(*seed), ..whole.clone() },
             step_starts: step_starts.to_vec(),
             point,
-            idle: driver.sim.observer().idle.clone(),
-            memory: driver.memory.clone(),
-            open_calls: driver.open_calls.clone(),
-            jumps_show_until: driver.jumps_show_until,
-            drawn: driver.drawn.clone(),
-            log: driver.log.clone(),
-            calls_made: executor.calls_made.clone(),
-            last_call: executor.last_call.clone(),
-            provoked_commands: executor.provoked_commands,
+            idle: sim.observer().idle.clone(),
+            memory: memory.clone(),
+            open_calls: open_calls.clone(),
+            jumps_show_until: *jumps_show_until,
+            drawn: drawn.clone(),
+            log: log.clone(),
+            calls_made: calls_made.clone(),
+            last_call: last_call.clone(),
+            provoked_commands: *provoked_commands,
         })
     }
 

@@ -45,7 +45,7 @@ pub struct Executor<'s> {
     /// The start of the run, which stays available to other runs while this one lasts.
     pub(crate) kept_start: Option<Arc<dyn Any + Send + Sync>>,
     /// The round of the innermost `repeat`, from 1; 0 outside.
-    round: u32,
+    pub(crate) round: u32,
     /// The steps that have begun, if a search needs them to return to a moment of the run.
     pub begun: Option<Vec<BegunStep>>,
 }
