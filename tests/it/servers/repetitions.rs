@@ -149,7 +149,7 @@ fn children_of(parent: u32) -> Vec<u32> {
 /// Calls `find` until it has a result.
 #[expect(clippy::disallowed_methods, reason = "the test waits for other processes")]
 #[track_caller]
-fn eventually<T>(find: impl Fn() -> Option<T>) -> T {
+pub(super) fn eventually<T>(mut find: impl FnMut() -> Option<T>) -> T {
     let pause = core::time::Duration::from_millis(20);
     let found = (0..6_000).inspect(|_| std::thread::sleep(pause)).find_map(|_| find());
     found.expect("it happens within two minutes")
