@@ -118,6 +118,11 @@ impl Tree {
         self.store_chosen(self.pending.iter().map(frees).collect());
     }
 
+    /// Stores the changes of a file, and those of its names.
+    pub(crate) fn store_file(&mut self, inode: Inode) {
+        self.store_chosen(self.pending.iter().map(|one| one.inode == inode).collect());
+    }
+
     /// Stores the chosen changes, and those that they need.
     fn store_chosen(&mut self, mut chosen: Vec<bool>) {
         let all =

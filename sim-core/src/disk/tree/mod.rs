@@ -359,13 +359,7 @@ impl Tree {
 
     /// Makes the change of the operation `number`. `landed` is where it lands if it is misdirected.
     pub(crate) fn change(&mut self, number: u64, inode: Inode, change: Change, landed: Option<u64>) {
-        if let Change::Create { is_directory, .. } = change {
-            assert_eq!(inode, self.next_inode(), "a new file gets the next inode");
-            self.last_inode = inode;
-            self.current.0.insert(inode, Contents::empty(is_directory));
-            self.durable.0.insert(inode, Contents::empty(is_directory));
-        }
-
+        self.add_inode(inode, &change);
         let size_before = self.contents(inode).file().map_or(0, Bytes::size);
         let takes_room = change.written().is_some_and(|written| {
             !self.current.file(inode).has_pages(&written) || !self.durable.file(inode).has_pages(&written)
@@ -383,6 +377,23 @@ impl Tree {
             due: self.next_due,
         });
         self.keep_limits();
+    }
+
+    /// Adds the inode that a change creates, if any.
+    fn add_inode(&mut self, inode: Inode, change: &Change) {
+        if let Change::Create { is_directory, .. } = *change {
+            assert_eq!(inode, self.next_inode(), "a new file gets the next inode");
+            self.last_inode = inode;
+            self.current.0.insert(inode, Contents::empty(is_directory));
+            self.durable.0.insert(inode, Contents::empty(is_directory));
+        }
+    }
+
+    /// Makes a change that is durable at once. What is pending stays so.
+    pub(crate) fn provide(&mut self, inode: Inode, change: &Change) {
+        self.add_inode(inode, change);
+        self.current.apply(inode, change);
+        self.durable.apply(inode, change);
     }
 
     /// Creates a directory, and makes it durable together with all that is pending.

@@ -226,6 +226,12 @@ impl<P: Process> Effects<'_, P> {
         }
     }
 
+    /// Makes a change as if it had been there from the start: durably at once, in no storage operation.
+    /// Pending changes stay pending, so none may concern the same name or bytes.
+    pub fn provide(&mut self, inode: Inode, change: &Change) {
+        self.tree_mut().provide(inode, change);
+    }
+
     /// Returns the tree, including changes that are not durable yet.
     #[must_use]
     pub fn tree(&self) -> &Tree {
@@ -328,6 +334,13 @@ impl<P: Process> Effects<'_, P> {
     pub fn write_back_removals(&mut self) {
         if self.world.halted.is_none() {
             self.tree_mut().store_removals();
+        }
+    }
+
+    /// Makes the changes of a file and of its names durable, in no storage operation.
+    pub fn write_back_file(&mut self, inode: Inode) {
+        if self.world.halted.is_none() {
+            self.tree_mut().store_file(inode);
         }
     }
 
