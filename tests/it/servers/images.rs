@@ -55,15 +55,17 @@ fn a_cluster_in_an_image_keeps_its_data_and_repeats_in_another_folder() {
 #[test]
 fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system() {
     needs!(native_engine);
-    let keys = "folders = ['extra']\nfiles = { b = 'table', '/etc/a' = { text = 'new', writable = true } }";
+    let keys = "environment.PATH = '/app/bin'\nfolders = ['extra']\n\
+        files = { b = 'table', '/etc/a' = { text = 'new', writable = true } }";
     let project = with_image("image-view", keys);
     project.write("extra", "folder");
-    project.compile(include_str!("tool.c"), "-o rootfs/usr/bin/tool");
+    project.write("rootfs/app/bin/a", "");
+    project.compile(include_str!("tool.c"), "-o rootfs/app/bin/tool");
 
     let cases = [
         ("read a", "a: image;"),
         ("read /app/b", "/app/b: table;"),
-        ("append c list .", ".: a b c;"),
+        ("append c list .", ".: a b bin c;"),
         ("list /opt", "/opt: a extra;"),
         ("read /etc/hosts", "/etc/hosts: 127.0.0.1"),
         ("read /dev/a", "/dev/a: No such"),
@@ -72,9 +74,9 @@ fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system()
         ("read /../store", "/../store: No such"),
         ("append /usr/local/data/d read /usr/local/data/d", "/usr/local/data/d: +;"),
         ("read /etc/a remove /etc/a read /etc/a", "/etc/a: new; /etc/a:; /etc/a: No such"),
-        ("append /opt/a", "changing /opt/a of the image"),
-        ("append /usr/share/b", "changing /usr/share of the image"),
-        ("remove /var/lib/store", "changing /var/lib/store of the image"),
+        ("append /opt/a read /opt/a", "/opt/a: image+;"),
+        ("append /usr/share/b list /usr/share", "/usr/share: a b;"),
+        ("remove /var/lib/store list /var/lib", "/var/lib/store:; /var/lib:;"),
     ];
     let actions = cases.map(|(action, _)| action).join(" ");
     project.ends(&format!("exec --node store -- tool {actions}"), 0, &cases.map(|(_, printed)| printed));
@@ -82,6 +84,122 @@ fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system()
     for program in ["sh", "/bin/sh", "outside"] {
         project.ends(&format!("exec --node store -- {program}"), 3, &["the image has no program"]);
     }
+}
+
+const TOOLS: &str = "sh cat chmod chown id ln ls mkdir mv rm rmdir sed sleep stat sync touch truncate";
+
+/// Returns a project whose image has a shell, some tools and a user. It runs a script before the store.
+fn with_entry_script(name: &str, keys: &str, script: &str) -> Project {
+    let project = with_image(name, "");
+    let table = IN_IMAGE
+        .replace("program = 'store'", "program = 'sh'")
+        .replace("'serve', '/var/lib/store', 'on'", "'/start', '{{ restart }}'");
+    project.set(&format!("{table}\n{keys}"));
+    project.write("rootfs/start", &format!("{script}\nexec store serve /var/lib/store ${{mode:-on}}\n"));
+    project.write("rootfs/etc/passwd", "store:x:999:998::/home/store:/bin/sh\n");
+    project.write("rootfs/etc/group", "store:x:998:\n");
+
+    for tool in TOOLS.split(' ') {
+        let real = ["/bin", "/usr/bin"].map(|directory| Path::new(directory).join(tool));
+        let real = real.iter().find(|path| path.exists()).expect("the system has the tool");
+        fs::copy(real, project.path().join("rootfs/usr/bin").join(tool)).expect("a tool can be copied");
+
+        let listing = Command::new("ldd").arg(real).output().expect("the C library brings `ldd`");
+        for library in text(&listing.stdout).split_whitespace().filter(|word| word.starts_with('/')) {
+            let copy = project.path().join(format!("rootfs{library}"));
+            if copy.symlink_metadata().is_err() {
+                fs::create_dir_all(copy.parent().expect("it has a parent")).expect("a directory can be made");
+                fs::copy(library, copy).expect("a library can be copied");
+            }
+        }
+    }
+    project
+}
+
+const RUN: &str = "run story.json --seed 1 --view full";
+
+/// Writes a key, and then loses power and all that is not durable.
+const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "k", "value": "a" }, "expect": "ok" } },
+    { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }, { "until": { "printed": "serving" } }]"#;
+
+#[test]
+#[ignore = "slow"]
+fn the_changes_of_an_entry_script_take_effect_and_outlast_a_power_loss() {
+    needs!(native_engine);
+    let script = r#"set -e
+        if [ $1 = False ]; then
+            exec 3</opt/a
+            sed -i s/image/edited/ /app/a; echo -n + >>/opt/a; truncate -s 2 /etc/a; echo "held $(cat <&3)"
+            echo '10.9.9.9 peer' >>/etc/hosts; echo 'new:x:7:7::/:/bin/sh' >>/etc/passwd
+            chown -R store:store /usr; chmod -R g+w /usr /shipped; touch -d @5 /usr/share/a
+            ln /usr/share/a /usr/share/b; mv /tree /moved; rm -r /gone; rmdir /usr/local/data; mkdir /gone
+            rm /bin/outside; sync
+        fi
+        echo "$1:" $(cat /app/a /opt/a /etc/a /moved/1/2/3/a /usr/share/b /var/run/a /etc/os-release) \
+            $(stat -c '%a %Y %h' /usr/share/a) $(id -u new) $(sed -n /peer/p /etc/hosts) \
+            $(ls -d /tree /gone/* /usr/local/* /bin/outside 2>/dev/null) end"#;
+    let project = with_entry_script("image-changes", "disk = '1MiB'", script);
+    for path in ["tree/1/2/3/a", "gone/1/2/3/4/5/6/7/a", "gone/1/b", "var/run/a", "etc/os-release"] {
+        project.write(&format!("rootfs/{path}"), "-");
+    }
+    project.write_scenario(POWER_LOSS);
+
+    let seen = "editedimage+im-image-- 664 5 2 7 10.9.9.9 peer end";
+    project.ends(RUN, 0, &["held image+", &format!("False: {seen}"), &format!("True: {seen}")]);
+    assert_eq!(digest(&project, 1, true), digest(&project, 1, true));
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_the_edits_before_the_server_listens_need_no_sync_and_a_wipe_undoes_all() {
+    needs!(native_engine);
+    let script = r#"echo "$1:" $(cat /app/a /opt/a /shipped/a /etc/a /usr/share/a)
+        [ $1 = False ] && sed -i s/image/1/ /app/a && echo -n 2 >/opt/a && rm /etc/a /shipped/a &&
+            echo -n 3 >/shipped/a && { sleep 1; echo -n late >/usr/share/a; echo done; } &"#;
+    let project = with_entry_script("image-unsynced", "", script);
+    project.write_scenario(
+        r#""steps": [{ "until": { "printed": "done" } }, { "crash": { "nodes": 0, "keep": "lose" } },
+            { "restart": 0 }, { "until": { "printed": "serving" } },
+            { "kill": 0 }, { "wipe": 0 }, { "restart": 0 }, { "until": { "printed": "serving" } }]"#,
+    );
+    let output = project.ends(RUN, 0, &["True: 123imageimage"]);
+    assert_eq!(output.matches("False: imageimageimageimageimage").count(), 2, "{output}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_change_of_a_read_only_file_of_the_table_has_no_verdict() {
+    needs!(native_engine);
+    let script = "chown store /etc/mode && sed -i s/off/on/ /etc/mode; mode=$(cat /etc/mode)";
+    let project = with_entry_script("image-refused", "files = { '/etc/mode' = 'off' }", script);
+    project.write_scenario(POWER_LOSS);
+    project.ends(RUN, 3, &["changes `/etc/mode`", "`writable = true`"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_table_or_the_entry_script_chooses_the_user() {
+    needs!(native_engine);
+    let script = "echo $(id) $HOME $(stat -c %u /app); switch; exit";
+    let cases = [
+        ("", "uid=1000(user) gid=1000(user) groups=1000(user) / 1000 uid=999(store) gid=998(store)"),
+        ("user = 'store'", "uid=999(store) gid=998(store) groups=998(store) /home/store 999"),
+        ("user = '1001'", "uid=1001(user) gid=0(root)"),
+        ("user = 'root:store'", "uid=0(root) gid=998(store) groups=998(store) / 0 uid=999(store)"),
+    ];
+    for (index, (keys, printed)) in cases.into_iter().enumerate() {
+        let project = with_entry_script(&format!("image-user-{index}"), keys, script);
+        let switch = "#include <grp.h>\n#include <unistd.h>\nint main(void) { return setgroups(0, 0) || \
+            setgid(998) || setuid(999) || !setuid(0) ? 0 : execl(\"/bin/id\", \"id\", NULL); }";
+        project.compile(switch, "-o rootfs/usr/bin/switch");
+        let output = project.ends("exec --node store -- sh /start", 0, &[printed]);
+        assert!(keys != "user = '1001'" || !output.contains("999"), "{output}");
+    }
+    with_image("image-no-user", "user = 'nobody'").ends(
+        "exec --node store -- store",
+        3,
+        &["no user `nobody`"],
+    );
 }
 
 #[test]

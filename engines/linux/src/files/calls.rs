@@ -1,5 +1,7 @@
 //! The system calls for files. They have no numbers, because those differ between processors.
 
+use sim_core::disk::tree::Attributes;
+
 /// An open file or directory: what Linux calls an open description. The engine maps the descriptors of its
 /// program to these, so the descriptors that `dup` makes share one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -163,6 +165,25 @@ pub enum Update<'a> {
     },
     /// Creates a directory that the program expects at its start: durably at once, and without any fault.
     ProvideDirectory(&'a [u8]),
+    /// Creates something that programs have seen at its path from the start: durably at once, and without
+    /// any fault. Unlike [`Self::ProvideDirectory`], it makes no other change durable.
+    Provide {
+        /// A name that the disk has never had.
+        path: &'a [u8],
+        /// Its permissions, its times, and the target of a symbolic link.
+        attributes: &'a Attributes,
+        /// The size of a file, which is one hole. A directory has none.
+        size: Option<u64>,
+    },
+    /// Gives such a file bytes in the same way, before any program has written to it.
+    Fill {
+        /// Where they begin.
+        offset: u64,
+        /// The data.
+        bytes: &'a [u8],
+    },
+    /// Makes the changes of a file and of its names durable at once, and without any fault.
+    WriteBack(&'a [u8]),
     /// Lets every crash empty a directory of the disk.
     KeepInMemory(&'a [u8]),
     /// Mounts the files in memory on a directory, like a `tmpfs`. They outlast a kill, but no crash. Call it

@@ -68,6 +68,23 @@ impl<H: Host> Files<H> {
                     fx.provide_directory(entry);
                 }
             }
+            Update::Provide { path, attributes, size } => {
+                let entry = name(path)?.vacant(tree, size.is_none())?;
+                let inode = fx.tree().next_inode();
+                fx.set_attributes(inode, attributes.clone());
+                fx.provide(inode, &Change::Create { entry, is_directory: size.is_none() });
+                if let Some(size) = size {
+                    fx.provide(inode, &Change::Resize(size));
+                }
+            }
+            Update::Fill { offset, bytes } => {
+                self.make_room(inode, offset, bytes.len() as u64, fx)?;
+                fx.provide(inode, &Change::Write { offset, bytes: bytes.to_vec() });
+            }
+            Update::WriteBack(path) => {
+                let inode = find(path, false)?;
+                fx.write_back_file(inode);
+            }
             Update::KeepInMemory(path) => {
                 let directory = find(path, true)?;
                 Errno::NotDirectory.when(!paths::is_directory(tree, directory))?;

@@ -5,6 +5,7 @@ use crate::{
     Errno, FileAnswer, FileCall, FileRecord, Flags, Handle, Query, SocketCall, SyncCall, Update, WriteSync,
 };
 use seaworthy_program::Unsynced;
+use sim_core::disk::tree::Attributes;
 use sim_core::{CrashKeeps, CrashPoint, Fault};
 
 /// Returns a world whose file `log` holds a durable `a` and a pending `b`.
@@ -149,6 +150,17 @@ fn a_provided_directory_is_durable_and_has_no_record() {
     world.crash_and_restart();
     assert_eq!(world.update(Handle::ROOT, Update::ProvideDirectory(b"etc")), Err(Errno::Exists));
     assert_eq!(world.records(), []);
+}
+
+#[test]
+fn a_provided_file_is_durable_and_makes_no_other_change_durable() {
+    static ATTRIBUTES: Attributes = Attributes::new(0o644, 0);
+    let (mut world, _) = with_pending_write();
+    let provide = Update::Provide { path: b"copy", attributes: &ATTRIBUTES, size: Some(2) };
+    assert_eq!(world.update(Handle::ROOT, provide), Ok(FileAnswer::Done));
+    world.crash_and_restart();
+    assert_eq!(world.contents("copy"), Ok(bytes("\0\0")));
+    assert_eq!(world.contents("log"), Ok(bytes("a")));
 }
 
 #[test]

@@ -3,12 +3,16 @@
 //! A kernel ends with its first program, but after a kill or an exit the machine runs on. The next kernel
 //! then continues the [`Boot`] of the last one. It learns of a loss of power from a mark in a directory that
 //! every crash empties. A machine with a new disk lacks that mark too.
+//!
+//! Only the knowledge of the [copies](Copies) on the disk outlasts a loss of power.
 
+use crate::files::Copies;
 use crate::time::SECOND;
 use crate::world::World;
 use crate::{Kernel, Step, TaskId};
 use seaworthy_linux::{Errno, FileCall, Handle, Update};
 use sim_core::RandomStream;
+use std::sync::Arc;
 
 /// The directory and the mark, on the disk. The mount at `/proc` hides both from programs.
 const DIRECTORY: &[u8] = b"/proc";
@@ -22,8 +26,8 @@ const LATER_UPTIME: [u64; 2] = [5 * SECOND, 120 * SECOND];
 /// The range of the first process id. All have six digits, so that the draw changes the length of no text.
 const FIRST_ID: [u64; 2] = [100_000, 900_000];
 
-/// The state of a machine that outlasts its programs, but no loss of power.
-#[derive(Clone, Copy, Debug)]
+/// The state of a machine that outlasts its programs.
+#[derive(Clone, Debug)]
 pub struct Boot {
     /// The number of earlier boots.
     number: u64,
@@ -33,18 +37,29 @@ pub struct Boot {
     /// A time of a [`Step`], and what the monotonic clock has shown then.
     step_time: u64,
     uptime: u64,
+    /// Whether this is the first kernel on its disk.
+    pub(crate) has_new_disk: bool,
+    pub(crate) copies: Arc<Copies>,
 }
 
 impl Boot {
     /// Continues the last boot of a machine, or draws a new one if the machine has lost power since.
     pub(crate) fn begin(last: Option<Self>, step: Step, world: &mut dyn World) -> Self {
-        let had_mark = set_mark(world);
-        match last {
+        let has_new_disk = !provide(DIRECTORY, world);
+        world.file(0, Handle::ROOT, FileCall::Update(Update::KeepInMemory(DIRECTORY), 0));
+        let had_mark = provide(MARK, world);
+
+        let copies = match &last {
+            Some(last) if !has_new_disk => last.copies.clone(),
+            _ => Arc::default(),
+        };
+        let boot = match last {
             // The clock of the steps may have jumped back since the last program has started.
             Some(last) if had_mark => Self { step_time: last.step_time.min(step.now), ..last },
             Some(last) => Self::draw(last.number + 1, LATER_UPTIME, step),
             None => Self::draw(0, FIRST_UPTIME, step),
-        }
+        };
+        Self { has_new_disk, copies, ..boot }
     }
 
     fn draw(number: u64, uptimes: [u64; 2], step: Step) -> Self {
@@ -55,6 +70,8 @@ impl Boot {
             last_task: TaskId(crate::call::int(random.between(FIRST_ID[0], FIRST_ID[1]))),
             step_time: step.now,
             uptime: random.between(uptimes[0], uptimes[1]),
+            has_new_disk: true,
+            copies: Arc::default(),
         }
     }
 
@@ -74,19 +91,17 @@ impl Boot {
     }
 }
 
-/// Sets the mark in no storage operation, and returns whether it was there already.
-fn set_mark(world: &mut dyn World) -> bool {
-    let mut update = |update| world.file(0, Handle::ROOT, FileCall::Update(update, 0));
-    update(Update::ProvideDirectory(DIRECTORY));
-    update(Update::KeepInMemory(DIRECTORY));
-    matches!(update(Update::ProvideDirectory(MARK)), Some(Err(Errno::Exists)))
+/// Creates a directory in no storage operation, and returns whether it was there already.
+fn provide(path: &[u8], world: &mut dyn World) -> bool {
+    let call = FileCall::Update(Update::ProvideDirectory(path), 0);
+    matches!(world.file(0, Handle::ROOT, call), Some(Err(Errno::Exists)))
 }
 
 impl Kernel {
     /// Returns what the [next kernel](Self::boot) of this machine needs. Keep it after each run.
     #[must_use]
-    pub const fn current_boot(&self) -> Boot {
-        Boot { step_time: self.step_time(), uptime: self.now, ..self.boot }
+    pub fn current_boot(&self) -> Boot {
+        Boot { step_time: self.step_time(), uptime: self.now, ..self.boot.clone() }
     }
 
     /// Returns the present time on the clock of the steps.

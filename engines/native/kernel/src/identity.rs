@@ -7,8 +7,21 @@ use crate::calls::system_calls;
 use crate::{Current, TaskId};
 use syscalls::Errno;
 
-/// The id of the only user, and of its group.
+/// The id of the usual user, and of its group.
 pub(crate) const USER: u64 = 1_000;
+
+/// The user and the group of a process. Their real, effective and saved ids are the same.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Account {
+    pub(crate) user: u64,
+    pub(crate) group: u64,
+    /// Whether the process may take other ids.
+    pub(crate) may_switch: bool,
+}
+
+impl Account {
+    pub(crate) const ROOT: Self = Self { user: 0, group: 0, may_switch: true };
+}
 
 /// The memory that a machine claims to have.
 pub(crate) const MEMORY: u64 = 8 << 30;
@@ -101,23 +114,26 @@ system_calls! {
     prlimit64(process: Int, resource: Int, new: In<Limit>, old: Out<Limit>) =>
         this.limit(process, resource, new, old);
 
-    getuid() => Ok(USER);
-    geteuid() => Ok(USER);
-    getgid() => Ok(USER);
-    getegid() => Ok(USER);
-    getresuid(real: Address, effective: Address, saved: Address) => this.write_user([real, effective, saved]);
-    getresgid(real: Address, effective: Address, saved: Address) => this.write_user([real, effective, saved]);
+    getuid() => Ok(this.process().account.user);
+    geteuid() => Ok(this.process().account.user);
+    getgid() => Ok(this.process().account.group);
+    getegid() => Ok(this.process().account.group);
+    getresuid(real: Address, effective: Address, saved: Address) =>
+        this.write_id([real, effective, saved], |account| account.user);
+    getresgid(real: Address, effective: Address, saved: Address) =>
+        this.write_id([real, effective, saved], |account| account.group);
     getgroups(capacity: Int, groups: Address) => Ok(0);
-    setuid(id: Int) => stay_user(&[id]);
-    setgid(id: Int) => stay_user(&[id]);
-    setreuid(real: Int, effective: Int) => stay_user(&[real, effective]);
-    setregid(real: Int, effective: Int) => stay_user(&[real, effective]);
-    setresuid(real: Int, effective: Int, saved: Int) => stay_user(&[real, effective, saved]);
-    setresgid(real: Int, effective: Int, saved: Int) => stay_user(&[real, effective, saved]);
+    setuid(id: Int) => this.switch_user(&[id]);
+    setgid(id: Int) => this.switch_group(&[id]);
+    setreuid(real: Int, effective: Int) => this.switch_user(&[real, effective]);
+    setregid(real: Int, effective: Int) => this.switch_group(&[real, effective]);
+    setresuid(real: Int, effective: Int, saved: Int) => this.switch_user(&[real, effective, saved]);
+    setresgid(real: Int, effective: Int, saved: Int) => this.switch_group(&[real, effective, saved]);
+    setgroups(count: Int, groups: Address) =>
+        if this.process().account.may_switch { Ok(0) } else { this.refuse_call(Errno::EPERM) };
 
-    // The user has no privileges.
+    // Not even `root` has these privileges.
     capget(header: Address, data: Address) => this.get_capabilities(header, data);
-    setgroups(count: Int, groups: Address) => this.refuse_call(Errno::EPERM);
     capset(header: Address, data: Address) => this.refuse_call(Errno::EPERM);
     chroot(path: Text) => this.refuse_call(Errno::EPERM);
     mount(source: Text, path: Text, kind: Text, flags: Flags, data: Address) =>
@@ -183,10 +199,36 @@ impl Current<'_> {
         self.kernel.setup.names_of(self.kernel.setup.machine).swap_remove(0)
     }
 
-    fn write_user(&mut self, addresses: [u64; 3]) -> Result {
+    fn write_id(&mut self, addresses: [u64; 3], id_of: fn(Account) -> u64) -> Result {
+        let id = id_of(self.process().account);
         for address in addresses {
-            self.write::<i32>(address, int(USER))?;
+            self.write::<i32>(address, int(id))?;
         }
+        Ok(0)
+    }
+
+    /// Returns the id that a call sets in place of `old`. In `ids`, -1 means no change.
+    fn new_id(&mut self, old: u64, ids: &[i32]) -> Result {
+        let mut new = old;
+        for id in ids.iter().filter(|id| **id != -1) {
+            new = id.cast_unsigned().into();
+            fail_if(new != old && !self.process().account.may_switch, Errno::EPERM)?;
+        }
+        Ok(new)
+    }
+
+    fn switch_user(&mut self, ids: &[i32]) -> Result {
+        let old = self.process().account;
+        let user = self.new_id(old.user, ids)?;
+        // A process that keeps its real user can return to it.
+        let may_switch = old.may_switch && (ids[0] == -1 || user == Account::ROOT.user);
+        self.process().account = Account { user, may_switch, ..old };
+        Ok(0)
+    }
+
+    fn switch_group(&mut self, ids: &[i32]) -> Result {
+        let old = self.process().account.group;
+        self.process().account.group = self.new_id(old, ids)?;
         Ok(0)
     }
 
@@ -250,10 +292,4 @@ impl Current<'_> {
         self.offer(old, before)?;
         Ok(0)
     }
-}
-
-/// Accepts a change of the user or the group that changes nothing.
-fn stay_user(ids: &[i32]) -> Result {
-    fail_if(ids.iter().any(|id| ![-1, int(USER)].contains(id)), Errno::EPERM)?;
-    Ok(0)
 }

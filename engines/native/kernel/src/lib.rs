@@ -79,6 +79,7 @@ mod world;
 pub use boot::Boot;
 pub use busy_waits::BusyWaits;
 pub use calls::signatures::Signature;
+pub use files::ASSERTION_VARIABLES;
 pub use image::Image;
 pub use library::Library;
 pub use root::Root;
@@ -90,7 +91,7 @@ use call::{Attempt, Incomplete, Wait};
 use calls::{Table, system_calls};
 use descriptors::Descriptors;
 use files::Files;
-use identity::Limits;
+use identity::{Account, Limits};
 use memory::{SpaceId, Spaces};
 use scheduler::{BusyWait, Scheduler};
 use seaworthy_program::{Death, DeathKind};
@@ -100,7 +101,6 @@ use sim_core::RandomStream;
 use sim_core::small_map::SmallMap;
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
-use syscalls::Errno;
 use tasks::{Command, Controls, FutexWait, Futexes, Priorities};
 use time::Timers;
 
@@ -214,6 +214,7 @@ struct Process {
     started_at: u64,
     signals: ProcessSignals,
     timers: Timers,
+    account: Account,
     limits: Limits,
     controls: Controls,
     /// Whether it becomes the parent of the orphans among its descendants.
@@ -242,6 +243,7 @@ impl Process {
             started_at,
             signals: ProcessSignals::default(),
             timers: Timers::default(),
+            account: Account::ROOT,
             limits: Limits::default(),
             controls: Controls::default(),
             adopts_orphans: false,
@@ -322,7 +324,6 @@ impl Kernel {
     /// # Errors
     ///
     /// If the program cannot be loaded, or the real machine cannot run any. That is no verdict.
-    /// If the disk refuses a [writable file](Setup::writable_files), the death is an exit.
     pub fn boot(
         setup: Arc<Setup>,
         last: Option<Boot>,
@@ -343,8 +344,8 @@ impl Kernel {
             setup,
             now,
             started_at: now,
-            boot,
             wall_offset: boot.wall_offset(step),
+            boot,
             scheduler: Scheduler::new(first, &mut random),
             random,
             threads: SmallMap::from([(first, thread)]),
@@ -366,11 +367,6 @@ impl Kernel {
         match started {
             Ok(()) => Ok(kernel),
             Err(Incomplete::Unsupported(why)) => Err(unsupported(why)),
-            Err(error @ Incomplete::Failed(Errno::ENOSPC | Errno::EIO)) => Err(Death {
-                kind: DeathKind::Exit,
-                message: format!("the disk cannot take the writable `files`: {error}"),
-                stack: Vec::new(),
-            }),
             Err(other) => Err(unsupported(format!("`{}` cannot start: {other}", kernel.setup.command[0]))),
         }
     }

@@ -1,5 +1,6 @@
 //! What a machine starts with.
 
+use crate::identity::{Account, USER};
 use crate::library::Library;
 use crate::root::Root;
 use seaworthy_program::coverage::FunctionCoverage;
@@ -18,7 +19,11 @@ pub struct Setup {
     pub provided_directory: Option<String>,
     /// The image that the machine sees in place of the real system.
     pub root: Option<Arc<Root>>,
-    /// The name and the value of each environment variable. The machine adds none.
+    /// The ids of the user and the group of its programs, in place of 1000.
+    pub user: Option<[u32; 2]>,
+    /// Whether the machine leads the output of the SDKs of Antithesis to `/dev/assertions`.
+    pub takes_assertions: bool,
+    /// The name and the value of each environment variable. The machine adds only those for assertions.
     pub environment: Vec<(String, String)>,
     /// The path and the contents of files that are not on the disk, and can only be read or run. A relative
     /// path begins at `/`.
@@ -72,6 +77,8 @@ impl Setup {
             directory: None,
             provided_directory: None,
             root: None,
+            user: None,
+            takes_assertions: false,
             environment: Vec::new(),
             files: Vec::new(),
             data_files: Vec::new(),
@@ -89,6 +96,15 @@ impl Setup {
             traps_cpuid: true,
             library,
             coverage: None,
+        }
+    }
+
+    /// Returns the account of a process without a parent.
+    pub(crate) fn account(&self) -> Account {
+        match self.user {
+            Some([user, group]) => Account { user: user.into(), group: group.into(), may_switch: user == 0 },
+            // The entry script of an image may expect to be `root`, and switch to the user of the server.
+            None => Account { user: USER, group: USER, may_switch: self.root.is_some() },
         }
     }
 

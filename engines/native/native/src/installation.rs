@@ -17,11 +17,21 @@ pub(crate) const SYSTEM_PATH: [&str; 6] =
 const ENVIRONMENT: [(&str, &str); 5] =
     [("HOME", "/"), ("LANG", "C.UTF-8"), ("PYTHONDONTWRITEBYTECODE", "1"), ("TZ", "UTC"), ("USER", "user")];
 
+/// The user that a table names.
+#[derive(Clone, Debug)]
+pub(crate) struct User {
+    /// Its id, and that of its group.
+    pub(crate) ids: [u32; 2],
+    pub(crate) name: String,
+    pub(crate) home: String,
+}
+
 /// The machines of the nodes, or those of the clients.
 #[derive(Clone, Debug)]
 pub(crate) struct Installation {
     pub(crate) mounts: Vec<Mount>,
     pub(crate) root: Option<Arc<Root>>,
+    pub(crate) user: Option<User>,
     pub(crate) working_directory: Option<String>,
     pub(crate) file_modes: Vec<(String, u16)>,
     pub(crate) writable_files: Vec<String>,
@@ -57,6 +67,9 @@ impl Installation {
         environment.insert("PATH".to_string(), format!("{NAMED}:{}", SYSTEM_PATH.join(":")));
         environment.insert("LD_LIBRARY_PATH".to_string(), format!("{NAMED}:{NAMED}/lib"));
         environment.extend(self.python_path.clone().map(|path| ("PYTHONPATH".to_string(), path)));
+        if let Some(User { name, home, .. }) = self.user.clone() {
+            environment.extend([("USER".to_string(), name), ("HOME".to_string(), home)]);
+        }
         environment.extend(launch.environment.iter().cloned());
 
         let command = [&[program.to_string()], arguments].concat();
@@ -67,6 +80,7 @@ impl Installation {
             writable_files: self.writable_files.clone(),
             mounts: self.mounts.clone(),
             root: self.root.clone(),
+            user: self.user.as_ref().map(|user| user.ids),
             directory: self.working_directory.clone(),
             provided_directory: self.working_directory.clone(),
             machine: at.machine,

@@ -97,7 +97,7 @@ impl<R> RunningKernel<R> {
     /// Does the same as [`Self::step`], but [`Self::record_calls`] must follow before any other record.
     pub(crate) fn step_without_record(&mut self, input: &[u8], fx: Fx<'_, '_>) -> (State, Seen) {
         let id = fx.id();
-        let last_boot = page::<Boots>(fx).0.get(&id).copied();
+        let last_boot = page::<Boots>(fx).0.get(&id).cloned();
         let random = self.machine.draw_step(fx);
         let step = Step { now: self.machine.now(), wall_offset: self.machine.wall_offset(), random };
         let mut world = ProcessWorld::new(
@@ -110,7 +110,7 @@ impl<R> RunningKernel<R> {
         );
 
         let _unseen = (!self.is_server).then(tracing::suspend);
-        let mut run = || {
+        let run = || {
             if let Some(setup) = self.next.take() {
                 self.kernel = Some(Kernel::boot(setup, last_boot, step, &mut world)?);
             }

@@ -28,6 +28,8 @@ pub struct NativeTable {
     pub client_venv: Option<Template>,
     /// The absolute path on the machine at which the server and its commands start, in place of `/`.
     pub working_directory: Option<String>,
+    /// The user of the server and its commands: a name or an id, perhaps with `:` and a group.
+    pub user: Option<Template>,
     /// The path and the permissions of each configuration file that has a `mode`.
     pub file_modes: Vec<(String, u16)>,
     /// The paths of the configuration files that are on the disk.

@@ -15,7 +15,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 28] = [
+const KEYS: [&str; 29] = [
     "go",
     "server",
     "program",
@@ -39,6 +39,7 @@ const KEYS: [&str; 28] = [
     "panics",
     "root",
     "working_directory",
+    "user",
     "client_root",
     "client_venv",
     "operator",

@@ -6,6 +6,8 @@ pub(crate) const O_ACCMODE: i32 = 3;
 
 // The requests of `ioctl`.
 pub(crate) const TIOCOUTQ: u64 = 0x5411;
+pub(crate) const TCGETS: u64 = 0x5401;
+pub(crate) const TIOCGWINSZ: u64 = 0x5413;
 pub(crate) const FIONREAD: u64 = 0x541b;
 pub(crate) const FIONBIO: u64 = 0x5421;
 pub(crate) const FIONCLEX: u64 = 0x5450;

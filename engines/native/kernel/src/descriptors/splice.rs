@@ -64,7 +64,8 @@ impl Current<'_> {
         fail_if(!self.description(from.id).can_read() || !self.description(to.id).can_write(), Errno::EBADF)?;
         fail_if(!(from.is_pipe() || to.is_pipe()) || from.resource == to.resource, Errno::EINVAL)?;
         let has_offset = |end: End| end.offset != 0 && !matches!(end.resource, Resource::File(_));
-        fail_if(has_offset(from) || has_offset(to) || to.flags & libc::O_APPEND != 0, Errno::EINVAL)?;
+        let appends = to.flags & libc::O_APPEND != 0 && !to.is_pipe();
+        fail_if(has_offset(from) || has_offset(to) || appends, Errno::EINVAL)?;
 
         // The flag is only about the pipes, and one of them that does not block has the same effect.
         let is_impatient = |end: End| end.is_pipe() && end.flags & libc::O_NONBLOCK != 0;

@@ -87,6 +87,7 @@ impl Current<'_> {
                 Update::ProvideDirectory(_) | Update::KeepInMemory(_) | Update::StampNames,
                 _,
             ) => false,
+            FileCall::Update(Update::Provide { .. } | Update::Fill { .. } | Update::WriteBack(_), _) => false,
             FileCall::Query(_) | FileCall::Close => false,
             FileCall::Update(Update::MountMemory(_) | Update::OpenHidden | Update::OpenUnnamed(_), _) => {
                 false
@@ -94,8 +95,7 @@ impl Current<'_> {
             FileCall::Update(..) | FileCall::Sync(_) => true,
         };
         if has_record {
-            // The writable files of the setup come before any program.
-            let place = if self.process().program.is_empty() { None } else { self.innermost_frame() };
+            let place = self.innermost_frame();
             self.world.set_place(place);
         }
         self.world.file(waiter, handle, call).map(answer_of).transpose()

@@ -61,6 +61,9 @@ impl Current<'_> {
     pub(crate) fn announce_closing(&mut self, file: FileId, flags: i32) {
         if flags & libc::O_PATH == 0 {
             let writes = flags & abi::O_ACCMODE != libc::O_RDONLY;
+            if writes && let Node::Disk(node) = self.open_file(file).node.clone() {
+                self.keep_edit(&node.at, &node.at);
+            }
             self.announce_use(file, if writes { libc::IN_CLOSE_WRITE } else { libc::IN_CLOSE_NOWRITE });
         }
     }
@@ -125,7 +128,7 @@ impl Current<'_> {
     }
 
     /// Returns the path from the root of an open file, unless that has been removed.
-    fn present_path(&mut self, at: &DiskPath) -> Option<DiskPath> {
+    pub(super) fn present_path(&mut self, at: &DiskPath) -> Option<DiskPath> {
         let handle = self.open_on_disk(at, libc::O_RDONLY, 0).ok()?.at.base;
         let path = self.query_bytes(handle, Query::Path);
         self.close_on_disk(handle);

@@ -83,6 +83,13 @@ impl Locks {
         self.held.get(&file).into_iter().flatten()
     }
 
+    /// Moves the locks of a file to its copy.
+    pub(super) fn move_to(&mut self, old: Identity, file: Identity) {
+        for lock in self.held.remove(&old).unwrap_or_default() {
+            self.set(Lock { file, ..lock });
+        }
+    }
+
     fn conflict(&self, lock: &Lock) -> Option<Lock> {
         self.on(lock.file).filter(|held| lock.conflicts_with(held)).min_by_key(|held| held.start).copied()
     }

@@ -92,10 +92,12 @@ impl Current<'_> {
     pub(crate) fn open_program(&mut self, path: &[u8]) -> Result<(Vec<u8>, Arc<Image>)> {
         let node = self.find(libc::AT_FDCWD, path, true)?.existing()?;
         fail_if(node.kind() != FileKind::Regular || !self.metadata(&node)?.is_executable(), Errno::EACCES)?;
+        let path = self.shown_path(&node)?;
+        let node = self.with_bytes(node);
         if let Node::Fixed(fixed) = &node {
             self.report_use(fixed)?;
         }
-        Ok((self.shown_path(&node)?, self.image_of(&node)?))
+        Ok((path, self.image_of(&node)?))
     }
 
     /// Returns the contents that a file has now.
@@ -153,6 +155,7 @@ impl Current<'_> {
 
         let is_code = protection & libc::PROT_EXEC != 0;
         let path = self.shown_path(&node)?.into();
+        let node = self.with_bytes(node);
         let contents = match &node {
             Node::Fixed(Fixed { source: Source::Device(Device::Zero), .. }) => {
                 Contents::zeros(&range, is_shared)?

@@ -8,10 +8,11 @@
 //! | mount | comes from |
 //! |---|---|
 //! | `/usr`, `/lib`, `/lib64`, `/bin`, `/sbin`, a part of `/etc` | the real system |
-//! | `/proc`, `/sys`, the devices in `/dev`, `/etc/hosts` and the like | the simulator |
+//! | `/proc`, `/sys`, the devices in `/dev` | the simulator |
 //! | the [real paths](crate::Setup::mounts) and [files](crate::Setup::files) of the setup | the user |
 //!
-//! A machine with a [root](crate::Root) mounts nothing of the real system. Its image lies below the disk.
+//! A machine with a [root](crate::Root) mounts nothing of the real system. Its image lies below the disk,
+//! as `/etc/hosts` and the like do on every machine. A change copies such a file to the disk.
 //!
 //! We resolve every path name by name, and the target of a symbolic link is a path of the machine. So no link
 //! leads to a real file that is not mounted. For example, `/opt/python -> /usr/bin/python3` works, and
@@ -28,7 +29,7 @@
 //! | `disk.rs` | the calls to `seaworthy-linux`, and the wait for a sync |
 //! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
 //! | `transfers.rs`, `reads.rs`, `aio.rs` | reads, writes and syncs; the same with Linux AIO |
-//! | `devices.rs` | writes to devices |
+//! | `devices.rs` | writes to devices; the ways to `/dev/assertions` |
 //! | `permissions.rs`, `events.rs`, `splice.rs` | the checks of modes; events for `inotify`; `splice` |
 //! | `locks.rs`, `mappings.rs` | `flock` and `fcntl`; `mmap` |
 //! | `special.rs`, `system_v/` | `mknod` and `memfd_create`; shared memory and semaphores of System V |
@@ -55,6 +56,9 @@ mod splice;
 mod status;
 mod system_v;
 mod transfers;
+
+pub use devices::ASSERTION_VARIABLES;
+pub(crate) use mounts::Copies;
 
 use crate::call::{OnSignal, int};
 use crate::calls::system_calls;
@@ -89,6 +93,8 @@ pub(crate) struct Files {
     sync_failure: SyncFailure,
     requests: AioRequests,
     system_v: system_v::Objects,
+    /// Whether a program has listened for TCP, which shows that the entry script has started the server.
+    pub(crate) has_listened: bool,
 }
 
 impl Kernel {

@@ -7,7 +7,6 @@ use crate::Current;
 use crate::abi::Time;
 use crate::call::{Result, fail_if, int};
 use crate::calls::system_calls;
-use crate::identity::USER;
 use crate::time::{MICROSECOND, SECOND};
 use seaworthy_linux::{FileKind, Update};
 use syscalls::Errno;
@@ -82,12 +81,16 @@ impl Current<'_> {
         self.create_name(&at, Update::SymbolicLink { path: &at.path, target: &target })
     }
 
-    /// Fails if a directory must keep its name, because it is above a mount or belongs to the image.
-    fn check_unpinned(&mut self, node: &DiskNode, error: Errno) -> Result<()> {
-        if let Some(directory) = self.kernel.files.mounts.image_at(node.inode).cloned() {
-            self.report_change_of_image(&directory);
-        }
-        fail_if(self.kernel.files.mounts.parent(node.inode).is_some(), error)
+    /// Returns the path of a directory that must keep its name, because it is above a mount.
+    fn pinned(&self, node: &DiskNode) -> Option<&[u8]> {
+        let mounts = &self.kernel.files.mounts;
+        // As in a container, a script may remove the working directory of an image, or its `/run`.
+        mounts.parent(node.inode).filter(|path| self.kernel.setup.root.is_none() || mounts.has_mount_in(path))
+    }
+
+    /// Fails if a directory has entries that the disk does not know.
+    fn check_empty(&mut self, node: &DiskNode) -> Result<()> {
+        fail_if(self.pinned(node).is_some() || !self.sources_below(node.inode)?.is_empty(), Errno::ENOTEMPTY)
     }
 
     fn remove_name(&mut self, argument: PathArgument, flags: i32) -> Result {
@@ -96,7 +99,7 @@ impl Current<'_> {
         let node = self.find_name(argument)?.existing()?;
         let node = self.for_change(node)?;
         if is_directory {
-            self.check_unpinned(&node, Errno::ENOTEMPTY)?;
+            self.check_empty(&node)?;
         }
         self.check_parent(&node.at)?;
 
@@ -114,7 +117,10 @@ impl Current<'_> {
         let from = self.find_name(from)?;
         let to = self.find_name(to)?;
         let from = self.for_change(from.existing()?)?;
-        self.check_unpinned(&from, Errno::EBUSY)?;
+        if let Some(path) = self.pinned(&from) {
+            fail_if(self.kernel.setup.root.is_none(), Errno::EBUSY)?;
+            return Err(self.refuse_change(path));
+        }
         if flags == libc::RENAME_EXCHANGE {
             to.existing()?;
             return Err(self.refuse("renameat2(RENAME_EXCHANGE)", Errno::EINVAL));
@@ -124,19 +130,22 @@ impl Current<'_> {
             Found::Node(node) => {
                 let replaced = self.for_change(node)?;
                 if from.kind == FileKind::Directory {
-                    self.check_unpinned(&replaced, Errno::ENOTEMPTY)?;
+                    self.check_empty(&replaced)?;
                 }
                 replaced.at
             }
             free => self.vacant(free)?,
         };
         self.check_move(&from, &to)?;
+        self.copy_tree(&from)?;
+        self.keep_edit(&from.at, &to);
 
         let moved = self.status_for_events(&from.at);
         let replaced = self.status_for_events(&to);
         let rename =
             Update::Rename { from: &from.at.path, base: to.base, to: &to.path, replaces: flags == 0 };
         self.update(from.at.base, rename)?;
+        self.keep_edit(&to, &to);
         if let Some(moved) = moved {
             self.announce_move([&from.at, &to], &moved, replaced.as_ref());
         }
@@ -149,7 +158,10 @@ impl Current<'_> {
         let from = self.find_subject(Subject::Path(from, flags | unfollowed))?;
         let to = self.find_vacant(to)?;
 
-        let Node::Disk(DiskNode { at, inode, .. }) = from else { return Err(Errno::EXDEV.into()) };
+        if let Node::Fixed(file) = &from {
+            self.place_of_copy(file)?.ok_or(Errno::EXDEV)?;
+        }
+        let DiskNode { at, inode, .. } = self.for_change(from)?;
         // A descriptor can name a file that has been removed.
         fail_if(self.status_on_disk(&at)?.links == 0, Errno::ENOENT)?;
         self.check_parent(&to)?;
@@ -170,6 +182,14 @@ impl Current<'_> {
     }
 
     fn set_mode(&mut self, subject: Subject, mode: i32) -> Result {
+        subject.check_flags(0)?;
+        if let node @ Node::Fixed(_) = self.find_subject(subject)?
+            && self.kernel.setup.root.is_some()
+            && permissions(int(self.metadata(&node)?.mode)) == permissions(mode)
+        {
+            return Ok(0);
+        }
+
         let Some(at) = self.find_changeable(subject)? else { return Ok(0) };
         let mode = permissions(mode) | self.status_on_disk(&at)?.permissions & SOCKET_MARK;
         self.update(at.base, Update::SetMode { path: &at.path, mode })?;
@@ -178,8 +198,16 @@ impl Current<'_> {
     }
 
     fn set_owner(&mut self, subject: Subject, user: i32, group: i32) -> Result {
-        let at = self.find_changeable(subject)?;
-        fail_if([user, group].iter().any(|id| ![-1, int(USER)].contains(id)), Errno::EPERM)?;
+        // No file has an owner of its own, so nothing needs a copy.
+        subject.check_flags(0)?;
+        let has_image = self.kernel.setup.root.is_some();
+        let at = match self.find_subject(subject)? {
+            Node::Fixed(_) if has_image => None,
+            _ => self.find_changeable(subject)?,
+        };
+        let own = self.process().account;
+        let is_own = [-1, int(own.user)].contains(&user) && [-1, int(own.group)].contains(&group);
+        fail_if(!is_own && !has_image && !own.may_switch, Errno::EPERM)?;
         if let Some(at) = at
             && [user, group] != [-1; 2]
         {

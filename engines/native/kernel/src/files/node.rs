@@ -63,7 +63,7 @@ impl DiskPath {
     }
 }
 
-/// A node that is not on the disk, and cannot change.
+/// A node that is not on the disk. Only a copy of it can change.
 #[derive(Clone, Debug)]
 pub(super) struct Fixed {
     /// Its absolute path without links.

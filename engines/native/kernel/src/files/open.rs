@@ -62,6 +62,12 @@ pub(super) const fn permissions(mode: i32) -> u16 {
     short(mode) & 0o7777
 }
 
+/// Returns whether `open` needs a file on the disk in place of this one.
+fn is_changed_by(file: &Fixed, flags: i32) -> bool {
+    let changes = flags & (abi::O_ACCMODE | libc::O_TRUNC) != 0 && flags & libc::O_DIRECTORY == 0;
+    changes && file.source.kind() == FileKind::Regular && file.named_thread().is_none()
+}
+
 system_calls! {
     |this|
     openat(directory: Descriptor, path: Text, flags: Flags, mode: Mode) =>
@@ -86,8 +92,9 @@ impl Current<'_> {
         self.enter_first_directory()
     }
 
-    /// Gives a process without a parent its directory and its umask.
+    /// Gives a process without a parent its user, its directory and its umask.
     pub(crate) fn enter_root(&mut self) {
+        self.process().account = self.kernel.setup.account();
         self.kernel
             .files
             .processes
@@ -185,6 +192,10 @@ impl Current<'_> {
 
         let path = self.read_path(argument.address)?;
         self.free_descriptor()?;
+        if self.opens_assertions(&path, flags) {
+            let file = self.add_file(Node::Fixed(Fixed::assertions()));
+            return self.install_file(file, flags);
+        }
         let found = self.find(argument.directory, &path, !must_create && flags & libc::O_NOFOLLOW == 0)?;
         fail_if(creates && path.ends_with(b"/"), Errno::EISDIR)?;
 
@@ -196,6 +207,11 @@ impl Current<'_> {
             Node::Disk(created)
         } else {
             match found.existing()? {
+                Node::Fixed(file) if is_changed_by(&file, flags) => {
+                    self.report_read_only(&file.path);
+                    let copy = self.for_change(Node::Fixed(file))?;
+                    Node::Disk(self.open_existing(&copy, flags)?)
+                }
                 Node::Disk(node) => Node::Disk(self.open_existing(&node, flags)?),
                 Node::Fixed(Fixed { source: Source::Stream { number, .. }, .. }) => {
                     return self.reopen_descriptor(number, flags);
@@ -234,6 +250,11 @@ impl Current<'_> {
         if !is_wrong_kind {
             self.check_permissions(&node.at, wanted)?;
         }
+        if wanted & libc::W_OK != 0 {
+            self.fill(node)?;
+        } else if let Some(original) = self.original_of(node.inode) {
+            self.report_use(&original)?;
+        }
 
         let opened = self.open_on_disk(&node.at, flags, 0)?;
         if flags & libc::O_PATH == 0 {
@@ -252,11 +273,6 @@ impl Current<'_> {
         fail_if(kind != FileKind::Directory && flags & libc::O_DIRECTORY != 0, Errno::ENOTDIR)?;
         fail_if(kind == FileKind::SymbolicLink && flags & libc::O_PATH == 0, Errno::ELOOP)?;
         fail_if(kind == FileKind::Directory && (changes || flags & libc::O_CREAT != 0), Errno::EISDIR)?;
-        if kind == FileKind::Regular && changes && fixed.named_thread().is_none() {
-            self.report_read_only(&fixed.path);
-            self.report_change_of_image(&fixed);
-            return Err(Errno::EROFS.into());
-        }
         if flags & libc::O_PATH == 0 {
             self.report_use(&fixed)?;
         }

@@ -90,14 +90,11 @@ impl Current<'_> {
     }
 
     /// Returns the place for something new.
-    pub(super) fn vacant(&mut self, found: Found) -> Result<DiskPath> {
+    pub(super) fn vacant(&self, found: Found) -> Result<DiskPath> {
         match found {
             Found::Node(_) => Err(Errno::EEXIST.into()),
             Found::Vacant(at) => Ok(at),
-            Found::Absent(directory) => {
-                self.report_change_of_image(&directory);
-                Err(Errno::EROFS.into())
-            }
+            Found::Absent(directory) => Err(self.refuse_change(&directory.path)),
         }
     }
 
@@ -105,14 +102,6 @@ impl Current<'_> {
     pub(super) fn find_vacant(&mut self, argument: PathArgument) -> Result<DiskPath> {
         let found = self.find_name(argument)?;
         self.vacant(found)
-    }
-
-    /// Returns a node that a call has found and wants to change.
-    pub(super) fn for_change(&mut self, node: Node) -> Result<DiskNode> {
-        if let Node::Fixed(fixed) = &node {
-            self.report_change_of_image(fixed);
-        }
-        node.writable()
     }
 
     pub(super) fn find_subject(&mut self, subject: Subject) -> Result<Node> {
@@ -216,7 +205,7 @@ impl Current<'_> {
         Ok(found)
     }
 
-    fn step_on_disk(&mut self, directory: &DiskNode, name: &[u8]) -> Result<Found> {
+    pub(super) fn step_on_disk(&mut self, directory: &DiskNode, name: &[u8]) -> Result<Found> {
         self.check_permissions(&directory.at, libc::X_OK)?;
         if let Some(mount) = self.kernel.files.mounts.on_disk(directory.inode, name) {
             return Ok(Found::Node(Node::Fixed(mount)));
@@ -229,8 +218,13 @@ impl Current<'_> {
                 Ok(Found::Node(Node::Disk(node)))
             }
             Err(Incomplete::Failed(Errno::ENOENT)) => {
-                if let Some(fixed) = self.in_image(directory.inode, name)? {
-                    return Ok(Found::Node(Node::Fixed(fixed)));
+                if let Some(fixed) = self.below_disk(directory.inode, name)? {
+                    if fixed.source.kind() != FileKind::Directory {
+                        return Ok(Found::Node(Node::Fixed(fixed)));
+                    }
+                    let copy = self.copy_to_disk(&at, &fixed)?;
+                    self.join_with_image(directory.inode, name, &copy)?;
+                    return Ok(Found::Node(Node::Disk(copy)));
                 }
                 if let Some(b"/dev") = self.kernel.files.mounts.parent(directory.inode) {
                     self.report_miss(b"/dev", name);

@@ -1,9 +1,10 @@
-//! Checks the permissions of the files on the disk. The only user owns them all, so only the owner's count.
+//! Checks the permissions of the files on the disk. The caller owns them all, so only the owner's count.
 
 use super::node::{DiskNode, DiskPath};
 use crate::Current;
 use crate::abi;
 use crate::call::{Result, fail_if};
+use crate::identity::Account;
 use seaworthy_linux::FileKind;
 use syscalls::Errno;
 
@@ -24,8 +25,12 @@ pub(super) const fn needed_to_open(flags: i32) -> i32 {
 impl Current<'_> {
     /// Fails unless a file has all the permissions in `wanted`, such as `W_OK`.
     pub(super) fn check_permissions(&mut self, at: &DiskPath, wanted: i32) -> Result<()> {
-        let (_, permissions) = self.find_on_disk(at)?;
-        let granted = i32::from(permissions >> OWNER_SHIFT);
+        let (node, permissions) = self.find_on_disk(at)?;
+        let mut granted = i32::from(permissions >> OWNER_SHIFT);
+        if self.process().account.user == Account::ROOT.user {
+            granted |=
+                libc::R_OK | libc::W_OK | if node.kind == FileKind::Directory { libc::X_OK } else { 0 };
+        }
         fail_if(wanted & !granted != 0, Errno::EACCES)
     }
 

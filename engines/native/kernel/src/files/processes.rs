@@ -2,7 +2,7 @@
 
 use super::node::{Fixed, Source, TaskPart, Writer};
 use crate::call::{PAGE, Result, fail_if, size, word};
-use crate::identity::{DESCRIPTORS_MAX, STACK_SIZE, USER};
+use crate::identity::{DESCRIPTORS_MAX, STACK_SIZE};
 use crate::memory::{Contents, Region, SpaceId};
 use crate::tasks::{NAME_SIZE, Priorities};
 use crate::time::TICK;
@@ -199,7 +199,10 @@ impl Current<'_> {
         let position = entry.file.map_or(Ok(0), |file| self.position(file))?;
         let flags = entry.flags | if self.closes_on_exec(number)? { libc::O_CLOEXEC } else { 0 };
         let inode = self.node_of(number)?.identity().inode.0;
-        Ok(Source::text(format!("pos:\t{position}\nflags:\t0{flags:o}\nmnt_id:\t1\nino:\t{inode}\n")))
+        let process = self.named_process(number).map(|id| format!("Pid:\t{}\n", id.0)).unwrap_or_default();
+        Ok(Source::text(format!(
+            "pos:\t{position}\nflags:\t0{flags:o}\nmnt_id:\t1\nino:\t{inode}\n{process}"
+        )))
     }
 
     /// Returns the threads of a process. The first one counts until the process is gone.
@@ -261,10 +264,11 @@ fn pages(task: &Task<'_>) -> Vec<u8> {
 }
 
 fn status(task: &Task<'_>) -> Vec<u8> {
-    let users = format!("\t{}", if task.id == TaskId::INIT { 0 } else { USER }).repeat(4);
+    let users = format!("\t{}", task.process.account.user).repeat(4);
+    let groups = format!("\t{}", task.process.account.group).repeat(4);
     let mut text = format!(
         "Name:\t{}\nState:\t{}\nTgid:\t{}\nNgid:\t0\nPid:\t{}\nPPid:\t{}\nTracerPid:\t0\nUid:{users}\n\
-         Gid:{users}\nFDSize:\t{DESCRIPTORS_MAX}\nGroups:\t \n",
+         Gid:{groups}\nFDSize:\t{DESCRIPTORS_MAX}\nGroups:\t \n",
         task.name(),
         task.state(),
         task.process_id.0,

@@ -1,11 +1,11 @@
 //! Reads files and devices. A large read moves its bytes in portions, so the kernel never holds all of them.
 
-use super::node::{Device, Fixed, Node, Source};
+use super::node::{Device, DiskNode, Fixed, Node, Source};
 use super::open::Description;
 use crate::Current;
 use crate::call::{Incomplete, PAGE, Result, TRANSFER_MAX};
 use crate::descriptors::{Buffers, FileId};
-use seaworthy_linux::Whence;
+use seaworthy_linux::{Query, Whence};
 
 impl Current<'_> {
     /// Returns the most bytes that are read from a file at once.
@@ -17,6 +17,21 @@ impl Current<'_> {
             }) => PAGE,
             _ => TRANSFER_MAX,
         }
+    }
+
+    /// Reads an open file of the disk at an offset, or without one at the position, which it advances.
+    pub(super) fn read_from_disk(
+        &mut self,
+        open: &DiskNode,
+        offset: Option<u64>,
+        count: u64,
+    ) -> Result<Vec<u8>> {
+        let bytes = self.query_bytes(open.at.base, Query::Read { offset, count })?;
+        let Some(original) = self.original_of(open.inode) else { return Ok(bytes) };
+
+        let count = bytes.len() as u64;
+        let position = self.seek_on_disk(open.at.base, 0, Some(Whence::Current))?;
+        self.read_source(&original.source, offset.unwrap_or_else(|| position - count), count)
     }
 
     /// Fills buffers up to the end of a file. An error after the first portion only ends the call.

@@ -7,7 +7,7 @@ use crate::abi::{Plain, Stat, StatFs, Statx, Time};
 use crate::call::{PAGE, Result, TRANSFER_MAX, fail_if, int, size, word};
 use crate::calls::system_calls;
 use crate::descriptors::FileId;
-use crate::identity::USER;
+use crate::identity::Account;
 use crate::time::{FIRST_DAY, SECOND};
 use seaworthy_linux::{DirectoryEntry, FileAnswer, FileKind, Handle, Query, Whence};
 use syscalls::Errno;
@@ -31,18 +31,18 @@ pub(super) struct Metadata {
     identity: Identity,
     pub(super) mode: u64,
     links: u64,
-    owner: u64,
+    owner: Account,
     /// The minor number of a device, or 0.
     minor: u64,
     pub(super) size: u64,
     /// The bytes that it takes on the disk.
     allocated: u64,
     /// The times of the last access, the last change of the contents, and the last change of anything.
-    times: [i64; 3],
+    pub(super) times: [i64; 3],
 }
 
 impl Metadata {
-    fn of_fixed(identity: Identity, source: &Source) -> Self {
+    fn of_fixed(identity: Identity, source: &Source, owner: Account) -> Self {
         let kind = source.kind();
         let permissions = match source {
             Source::Real(real) if real.origin == Origin::Image && !real.status.is_public => {
@@ -63,7 +63,7 @@ impl Metadata {
             mode: (kind as u64) << 12 | permissions,
             // For a directory, 1 means that the number of subdirectories is unknown.
             links: 1,
-            owner: USER,
+            owner,
             minor: 0,
             size: source.size(),
             allocated: source.size(),
@@ -71,7 +71,7 @@ impl Metadata {
         };
         match source {
             Source::Real(real) if real.origin == Origin::System => {
-                metadata.owner = 0;
+                metadata.owner = Account::ROOT;
                 metadata.times = [real.status.modified; 3];
             }
             // Python checks its compiled modules by these seconds. Other times would only tell copies apart.
@@ -111,8 +111,8 @@ impl Metadata {
             device: self.identity.device,
             inode: self.identity.inode.0,
             mode: int(self.mode),
-            user: int(self.owner),
-            group: int(self.owner),
+            user: int(self.owner.user),
+            group: int(self.owner.group),
             size: self.size,
             blocks: self.blocks(),
             accessed,
@@ -134,8 +134,8 @@ impl Metadata {
             device_minor: int(self.identity.device),
             inode: self.identity.inode.0,
             mode: int(self.mode),
-            user: int(self.owner),
-            group: int(self.owner),
+            user: int(self.owner.user),
+            group: int(self.owner.group),
             size: self.size,
             blocks: self.blocks(),
             accessed,
@@ -189,15 +189,18 @@ system_calls! {
 impl Current<'_> {
     pub(super) fn metadata(&mut self, node: &Node) -> Result<Metadata> {
         let identity = node.identity();
+        let owner = self.process().account;
         let status = match node {
             Node::Disk(node) => self.status_on_disk(&node.at)?,
-            Node::Fixed(fixed) => return Ok(Metadata::of_fixed(identity, &fixed.source)),
+            Node::Fixed(fixed) => return Ok(Metadata::of_fixed(identity, &fixed.source, owner)),
         };
+        // The disk does not know all subdirectories of one that belongs to the image.
+        let is_merged = self.kernel.files.mounts.image_at(identity.inode).is_some();
         Ok(Metadata {
             identity,
             mode: status.mode(),
-            links: status.links,
-            owner: USER,
+            links: if is_merged { status.links.min(1) } else { status.links },
+            owner,
             minor: 0,
             size: status.size,
             allocated: status.allocated,
@@ -269,8 +272,12 @@ impl Current<'_> {
         subject.check_flags(libc::AT_EACCESS)?;
         fail_if(wanted & !(libc::R_OK | libc::W_OK | libc::X_OK) != 0, Errno::EINVAL)?;
         let node = self.find_subject(subject)?;
-        let is_read_only = matches!(node, Node::Fixed(_)) && node.kind() != FileKind::Device;
-        fail_if(wanted & libc::W_OK != 0 && is_read_only, Errno::EROFS)?;
+        if let Node::Fixed(file) = &node
+            && wanted & libc::W_OK != 0
+            && node.kind() != FileKind::Device
+        {
+            self.place_of_copy(file)?.ok_or(Errno::EROFS)?;
+        }
 
         if let Node::Disk(node) = &node {
             self.check_permissions(&node.at, wanted)?;
@@ -292,7 +299,8 @@ impl Current<'_> {
     /// Returns the handle of a file whose position and entries the disk keeps: one without mounts in it.
     fn handle_without_mounts(&mut self, file: FileId) -> Option<Handle> {
         let Node::Disk(DiskNode { at, inode, .. }) = &self.kernel.files.open[&file].node else { return None };
-        self.kernel.files.mounts.parent(*inode).is_none().then_some(at.base)
+        let mounts = &self.kernel.files.mounts;
+        (mounts.parent(*inode).is_none() && mounts.image_at(*inode).is_none()).then_some(at.base)
     }
 
     pub(super) fn seek(&mut self, file: FileId, by: i64, whence: Option<Whence>) -> Result {
@@ -376,7 +384,7 @@ impl Current<'_> {
             Node::Disk(node) => {
                 self.seek_on_disk(node.at.base, 0, Some(Whence::Start))?;
                 let entries = self.list_on_disk(node.at.base, u64::MAX)?;
-                let mut sources = self.image_sources(node.inode)?;
+                let mut sources = self.sources_below(node.inode)?;
                 for on_disk in &entries {
                     sources.remove(&on_disk.name);
                 }

@@ -14,7 +14,7 @@ use crate::calls::system_calls;
 use crate::descriptors::{self, Buffers, FileId};
 use crate::library::read_unchanged;
 use crate::world::Report;
-use seaworthy_linux::{FileKind, Handle, Query, SyncCall, Update, Whence};
+use seaworthy_linux::{FileKind, Handle, SyncCall, Update, Whence};
 use sim_core::tcp::WINDOW;
 use syscalls::Errno;
 
@@ -230,7 +230,7 @@ impl Current<'_> {
         let position = open.position;
         match open.node.clone() {
             Node::Disk(node) => {
-                let bytes = self.query_bytes(node.at.base, Query::Read { offset, count })?;
+                let bytes = self.read_from_disk(&node, offset, count)?;
                 if !bytes.is_empty() {
                     self.announce(&node.at, libc::IN_ACCESS);
                 }
@@ -248,7 +248,7 @@ impl Current<'_> {
         }
     }
 
-    fn read_source(&mut self, source: &Source, offset: u64, count: u64) -> Result<Vec<u8>> {
+    pub(super) fn read_source(&mut self, source: &Source, offset: u64, count: u64) -> Result<Vec<u8>> {
         fail_if(source.kind() == FileKind::Directory, Errno::EISDIR)?;
         let start = offset.min(source.size());
         let length = size(count.min(source.size() - start));
@@ -449,6 +449,7 @@ impl Current<'_> {
         let node = self.find_subject(subject)?;
         let node = self.for_change(node)?;
         self.check_permissions(&node.at, libc::W_OK)?;
+        self.fill(&node)?;
         let opened = self.open_on_disk(&node.at, libc::O_WRONLY, 0)?;
         let result = self.resize(&opened, Update::Resize(length));
         self.close_on_disk(opened.at.base);
@@ -485,6 +486,9 @@ impl Current<'_> {
                 let left = self.size_of_file(file)?.wrapping_sub(self.position(file)?);
                 self.write::<i32>(address, int(left))?;
                 Ok(0)
+            }
+            abi::TCGETS | abi::TIOCGWINSZ if self.takes_assertions(file) => {
+                self.pose_as_terminal(request, address)
             }
             // ext4 cannot share blocks between files.
             abi::FICLONE | abi::FICLONERANGE => Err(Errno::EOPNOTSUPP.into()),

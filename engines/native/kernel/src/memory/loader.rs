@@ -6,7 +6,7 @@ use super::space::{AddressSpace, READ_WRITE};
 use super::{ADDRESS_MIN, MAPPINGS, PROGRAM_BASE, STACK_TOP, page_end, page_start, vdso};
 use crate::Current;
 use crate::call::{Incomplete, PAGE, Result, size};
-use crate::identity::{STACK_SIZE, USER};
+use crate::identity::STACK_SIZE;
 use crate::image::Image;
 use crate::time::{SECOND, TICK};
 use seaworthy_binary::{Layout, Segment};
@@ -74,6 +74,7 @@ impl Current<'_> {
             entry = loader_base.wrapping_add(layout(image).entry);
         }
 
+        let account = self.process().account;
         let facts = [
             [libc::AT_SYSINFO_EHDR, self.map_vdso()?],
             [libc::AT_PHDR, base + program.headers],
@@ -85,10 +86,10 @@ impl Current<'_> {
             [libc::AT_CLKTCK, SECOND / TICK],
             [libc::AT_MINSIGSTKSZ, SIGNAL_STACK_MIN],
             [libc::AT_SECURE, 0],
-            [libc::AT_UID, USER],
-            [libc::AT_EUID, USER],
-            [libc::AT_GID, USER],
-            [libc::AT_EGID, USER],
+            [libc::AT_UID, account.user],
+            [libc::AT_EUID, account.user],
+            [libc::AT_GID, account.group],
+            [libc::AT_EGID, account.group],
         ];
         let top = self.build_stack(start, facts.as_flattened())?;
         let registers = Registers { rip: entry, rsp: top, flags: FIRST_FLAGS, ..Registers::default() };

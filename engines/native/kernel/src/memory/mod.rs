@@ -11,6 +11,8 @@ mod loader;
 mod regions;
 mod space;
 mod vdso;
+pub(crate) mod voidstar;
+mod writer;
 
 pub(crate) use loader::Start;
 pub(crate) use regions::{Contents, DiskFile, Region, Sharing};

@@ -120,8 +120,9 @@ impl Current<'_> {
         &mut self,
         name: Vec<u8>,
         mut arguments: Vec<Vec<u8>>,
-        environment: Vec<Vec<u8>>,
+        mut environment: Vec<Vec<u8>>,
     ) -> core::result::Result<Start, NotRunnable> {
+        self.add_assertion_variables(&mut environment);
         let mut path = name.clone();
         for _ in 0..=SCRIPTS_MAX {
             let program = self.find_runnable(&path)?;

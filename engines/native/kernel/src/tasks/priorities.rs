@@ -4,7 +4,6 @@
 use crate::abi;
 use crate::call::{Result, fail_if, int, size, word};
 use crate::calls::system_calls;
-use crate::identity::USER;
 use crate::processor::CORES;
 use crate::{Current, TaskId};
 use core::ops::RangeInclusive;
@@ -153,7 +152,7 @@ impl Current<'_> {
                 return Ok(vec![self.thread_or_own(id)]);
             }
             abi::PRIO_PGRP if id == 0 || id > 1 => self.select_processes(-id),
-            abi::PRIO_USER if id == 0 || id == int(USER) => self.select_processes(-1),
+            abi::PRIO_USER if id == 0 || id == int(self.process().account.user) => self.select_processes(-1),
             abi::PRIO_PGRP | abi::PRIO_USER => Vec::new(),
             _ => return Err(Errno::EINVAL.into()),
         };

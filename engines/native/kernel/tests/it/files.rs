@@ -224,6 +224,13 @@ fn a_shell_runs_pipes_redirections_and_programs_on_the_disk() {
 }
 
 #[test]
+fn the_generated_settings_know_the_usual_services_and_take_changes() {
+    needs!(native_engine);
+    let script = "echo '10.9.9.9 peer' >> /etc/hosts && tail -n 1 /etc/hosts; grep ^ssh /etc/services";
+    assert_eq!(run(shell(script), 1).output(), ["10.9.9.9 peer", "ssh 22/tcp"]);
+}
+
+#[test]
 fn a_file_of_the_setup_can_run_but_not_change_and_its_directory_is_on_the_disk() {
     needs!(native_engine);
     let script = "#!/bin/sh

@@ -260,7 +260,7 @@ impl Process for Machine {
         };
 
         let step = parts.step(fx);
-        let last = fx.notebook::<Notes>().boots.get(&id).copied();
+        let last = fx.notebook::<Notes>().boots.get(&id).cloned();
         let booted = Kernel::boot(setup.clone(), last, step, &mut TestWorld { parts: &mut parts, fx });
         parts.log.death = booted.as_ref().err().cloned();
         fx.set_timer(WAKE, Span::from_micros(1));

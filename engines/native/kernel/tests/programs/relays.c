@@ -54,6 +54,9 @@ static void splice_files(void) {
     SHOW(splice(ends[0], NULL, ends[1], NULL, 1, 0));
     SHOW(splice(ends[0], NULL, file, NULL, 1, 16));
     SHOW(splice(ends[0], NULL, open("file", O_WRONLY | O_APPEND), NULL, 1, 0));
+    int appending[2];
+    MUST(pipe(appending) | fcntl(appending[1], F_SETFL, O_APPEND));
+    SHOW(splice(file, &(off_t){0}, appending[1], NULL, 1, 0));
 
     stop_blocking(other[1]);
     fill(other[1]);
@@ -83,6 +86,10 @@ static void processes(void) {
     SHOW(waitid(P_PIDFD, fd, &info, WEXITED | WNOHANG) ?: info.si_pid);
     int second = SHOW(syscall(SYS_pidfd_open, child, O_NONBLOCK));
     SHOW(waitid(P_PIDFD, second, &info, WEXITED));
+    char text[256] = "";
+    sprintf(text, "/proc/self/fdinfo/%d", second);
+    MUST(read(open(text, O_RDONLY), text, sizeof text - 1));
+    SHOW(strstr(text, "Pid:") != NULL);
 
     int epoll = MUST(epoll_create1(0));
     MUST(watch(epoll, EPOLL_CTL_ADD, second, EPOLLIN | EPOLLET));

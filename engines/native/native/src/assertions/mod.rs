@@ -1,7 +1,8 @@
 //! Records the assertions that a server makes with an SDK of Antithesis.
 //!
-//! The SDKs write JSON to the file that a variable names, and we name a device of the kernel. `reader.rs`
-//! finds the assertions in its bytes. The checker decides from their records whether the run fails.
+//! The SDKs write JSON to a file or pass it to a library, and the kernel leads both to a device.
+//! `reader.rs` finds the assertions in its bytes. The checker decides from their records whether the run
+//! fails.
 //!
 //! A broken assertion has the excuses of a panic: a fault of the node's disk makes it a caveat, and a refused
 //! call that the node still misses leaves the run without a verdict.
@@ -12,25 +13,25 @@ mod tests;
 
 use reader::{Event, Reader};
 use seaworthy_checker::record::{Assertion, ProgramNote};
-use seaworthy_kernel::Setup;
+use seaworthy_kernel::{ASSERTION_VARIABLES, Setup};
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, Notebook, withhold_verdict};
 use seaworthy_server::{Machine, ServerNode};
 use seaworthy_text::escaped;
+use sim_core::{Digest, Encode};
+use std::collections::BTreeSet;
 
-const VARIABLE: &str = "ANTITHESIS_SDK_LOCAL_OUTPUT";
-const DEVICE: &str = "/dev/assertions";
-
-/// The most events that are recorded for one start of a node, apart from violations.
-const EVENTS_MAX: u64 = 20_000;
+/// The most results that are recorded for one start of a node, apart from violations.
+const EVENTS_MAX: usize = 20_000;
 
 /// Sends the assertions of a server to the device, unless its table names another file.
 pub(crate) fn set_output(server: &mut Setup, fx: Fx<'_, '_>) {
-    let Some((_, path)) = server.environment.iter().find(|(name, _)| name == VARIABLE) else {
-        return server.environment.push((VARIABLE.into(), DEVICE.into()));
-    };
-    if ![DEVICE, "/dev/null"].contains(&path.as_str()) {
-        warn(&format!("the server's assertions were not checked, because its table sets {VARIABLE}"), fx);
+    let [(variable, device), _] = ASSERTION_VARIABLES;
+    let named = server.environment.iter().find(|(name, _)| name == variable);
+    let path = named.map_or(device, |(_, path)| path);
+    server.takes_assertions = path == device;
+    if ![device, "/dev/null"].contains(&path) {
+        warn(&format!("the server's assertions were not checked, because its table sets {variable}"), fx);
     }
 }
 
@@ -38,7 +39,8 @@ pub(crate) fn set_output(server: &mut Setup, fx: Fx<'_, '_>) {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Assertions {
     reader: Reader,
-    events: u64,
+    /// The hashes of the results that have a record.
+    recorded: BTreeSet<u64>,
     /// The first violation of this step, as a panic.
     violation: Option<Death>,
 }
@@ -47,37 +49,50 @@ impl Assertions {
     /// Takes bytes that a process has written to the device.
     pub(crate) fn add(&mut self, process: i32, bytes: &[u8], machine: &Machine, fx: Fx<'_, '_>) {
         for event in self.reader.read(process, bytes) {
-            self.events += 1;
-            if self.events == EVENTS_MAX + 1 {
-                warn(&format!("after {EVENTS_MAX} assertions of a node, only violations were recorded"), fx);
-            }
-
             match event {
                 Event::Reached(assertion) if assertion.is_broken() => self.add_broken(assertion, machine, fx),
-                Event::Unreadable => warn("the server has written an assertion that cannot be read", fx),
-                _ if self.events > EVENTS_MAX => {}
-                Event::Reached(assertion) => fx.note(ProgramNote::Assertion(assertion).into()),
+                Event::Reached(assertion) => self.record(ProgramNote::Assertion(assertion), fx),
                 Event::Declared { kind, message } => {
-                    fx.note(ProgramNote::AssertionDeclared { kind, message }.into());
+                    self.record(ProgramNote::AssertionDeclared { kind, message }, fx);
                 }
+                Event::Unreadable => warn("the server has written an assertion that cannot be read", fx),
             }
         }
+    }
+
+    /// Records a result, unless it repeats an earlier one or is beyond the limit.
+    fn record(&mut self, note: ProgramNote, fx: Fx<'_, '_>) {
+        // The digest of a note has neither its source line nor its details.
+        let mut digest = Digest::new();
+        note.encode(&mut digest);
+        if self.recorded.contains(&digest.value()) {
+            return;
+        }
+
+        if self.recorded.len() == EVENTS_MAX {
+            return warn(
+                &format!("after {EVENTS_MAX} assertions of a node, only violations were recorded"),
+                fx,
+            );
+        }
+        self.recorded.insert(digest.value());
+        fx.note(note.into());
     }
 
     fn add_broken(&mut self, assertion: Assertion, machine: &Machine, fx: Fx<'_, '_>) {
         let message = format!("the assertion `{}` failed", assertion.message);
         let panic = Death { kind: DeathKind::Panic, message, stack: Vec::new() };
         let is_excused = machine.excuses(&panic, fx);
-        if self.events > EVENTS_MAX && (is_excused || self.violation.is_some()) {
-            return;
-        }
+        let note = ProgramNote::Assertion(Assertion { is_excused, ..assertion });
 
-        if is_excused {
-            warn(&format!("{} on a node after a fault of its disk", panic.message), fx);
-        } else {
-            self.violation.get_or_insert(panic);
+        if !is_excused && self.violation.is_none() {
+            self.violation = Some(panic);
+            return fx.note(note.into());
         }
-        fx.note(ProgramNote::Assertion(Assertion { is_excused, ..assertion }).into());
+        if is_excused && self.recorded.len() < EVENTS_MAX {
+            warn(&format!("{} on a node after a fault of its disk", panic.message), fx);
+        }
+        self.record(note, fx);
     }
 
     /// Withholds the verdict if a refused call may have caused a violation in this step.

@@ -139,7 +139,9 @@ impl Object {
         };
         let message = one_line(fields.message.as_bytes(), TEXT_MAX);
         if !fields.hit {
-            return Some(Event::Declared { kind, message });
+            // No run needs to reach an `alwaysOrUnreachable`.
+            let is_optional = kind == AssertionKind::Always && !fields.must_hit;
+            return (!is_optional).then_some(Event::Declared { kind, message });
         }
 
         let location = one_line(fields.location.map(Location::text).unwrap_or_default().as_bytes(), TEXT_MAX);
@@ -193,8 +195,10 @@ impl Location {
     fn text(self) -> String {
         let line =
             self.begin_line.filter(|line| *line > 0).map(|line| format!(":{line}")).unwrap_or_default();
-        let file = self.file.filter(|file| !file.is_empty()).map(|file| format!("{file}{line}"));
-        let function = self.function.filter(|function| !function.is_empty());
+        // The SDK for Java writes these placeholders for code that was not instrumented.
+        let file = self.file.filter(|file| !matches!(file.as_str(), "" | "file"));
+        let function = self.function.filter(|function| !matches!(function.as_str(), "" | "function"));
+        let file = file.map(|file| format!("{file}{line}"));
         Vec::from_iter(file.into_iter().chain(function)).join(" in ")
     }
 }

@@ -55,6 +55,23 @@ fn guidance_and_the_complaint_of_the_sdk_about_cgo_are_ignored() {
     assert!(read(r#"{"antithesis_guidance":{"hit":true,"guidance_data":Infinity}}"#).is_empty());
 }
 
+#[test]
+fn an_assertion_that_may_be_unreachable_is_not_declared() {
+    let mut object = written("a", &Value::Null);
+    object["antithesis_assert"]["hit"] = false.into();
+    assert_eq!(read(&object.to_string()).len(), 1);
+    object["antithesis_assert"]["must_hit"] = false.into();
+    assert!(read(&object.to_string()).is_empty());
+}
+
+#[test]
+fn the_placeholders_of_the_sdk_for_java_are_no_location() {
+    let mut object = written("a", &Value::Null);
+    object["antithesis_assert"]["location"] =
+        json!({ "file": "file", "begin_line": 0, "function": "function" });
+    assert!(matches!(&read(&object.to_string())[..], [Event::Reached(it)] if it.location.is_empty()));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig {
         cases: 200,

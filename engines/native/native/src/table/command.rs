@@ -27,7 +27,7 @@ pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<Pr
         let own = &node.table.node_tables()[node.role];
         (placement, launch) = Templates::checked(node.table)?.first_launch(node.role);
         mounts = Mounts::new(&node.directory, FOLDERS, &own.files);
-        mount_node(native_of(own), &mut mounts, &bare.library)?;
+        mount_node(native_of(own), &mut mounts, &launch, &bare.library)?;
         native = own.native.as_ref();
         conditions.disk = own.disk;
         position = Position { machine: placement.node, cluster: Some(&placement.layout) };

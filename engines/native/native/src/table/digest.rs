@@ -51,6 +51,9 @@ pub(super) fn add(
     if let Some(directory) = &native.working_directory {
         digest.text(&format!("working_directory {directory}"));
     }
+    if let Some(user) = &native.user {
+        digest.text(&format!("user {}", user.text));
+    }
     for OperatorCommand { run, rule } in &native.operator {
         let arguments = Vec::from_iter(run.arguments.iter().map(|argument| &argument.text));
         let parts = json!([arguments, rule.output, rule.no_effect, rule.timeout.nanos()]);

@@ -6,6 +6,7 @@ mod digest;
 mod libraries;
 mod mounts;
 mod programs;
+mod user;
 mod venv;
 
 pub use command::prepare_command;
@@ -107,6 +108,7 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
     Ok(Installation {
         mounts: Vec::new(),
         root: None,
+        user: None,
         working_directory: None,
         file_modes: Vec::new(),
         writable_files: Vec::new(),
@@ -138,10 +140,15 @@ fn node_installation(native: &NativeTable, mounts: Mounts<'_>, bare: &Installati
 fn mount_node(
     native: &NativeTable,
     mounts: &mut Mounts<'_>,
+    launch: &Launch,
     library: &Library,
 ) -> Result<Vec<Located>, ServerError> {
     if let Some(root) = &native.root {
-        mounts.set_root(root, library)?;
+        mounts.set_root(root)?;
+    }
+    mounts.user = native.user.as_ref().map(|written| user::find(written, mounts)).transpose()?;
+    if let Some((_, path)) = launch.environment.iter().find(|(name, _)| name == "PATH") {
+        mounts.search_path.clone_from(path);
     }
     for folder in &native.folders {
         mounts.add_folder(folder)?;
@@ -161,7 +168,7 @@ fn server(
     bare: &Installation,
     launch: &Launch,
 ) -> Result<(NativeServer, Vec<Located>), ServerError> {
-    let programs = mount_node(native, &mut mounts, &bare.library)?;
+    let programs = mount_node(native, &mut mounts, launch, &bare.library)?;
 
     let arguments = [&launch.arguments].into_iter().chain(&launch.before);
     for ((program, written), arguments) in programs.iter().zip(programs_of(native)).zip(arguments) {
@@ -194,7 +201,7 @@ fn client(
 ) -> Result<(NativeClient, Located), ServerError> {
     let mut mounts = Mounts::new(surroundings.directory, CLIENT_FOLDERS, &[]);
     if let Some(root) = &native.client_root {
-        mounts.set_root(root, &bare.library)?;
+        mounts.set_root(root)?;
     }
     for folder in &native.client_folders {
         mounts.add_folder(folder)?;

@@ -5,9 +5,9 @@
 //! run depends on the path of the project, or on the files next to a client.
 //! With a root, the machine sees that image in place of the system's directories.
 
-use crate::installation::{Installation, NAMED, SYSTEM_PATH};
+use crate::installation::{Installation, NAMED, SYSTEM_PATH, User};
 use core::fmt;
-use seaworthy_kernel::{Library, Mount, Root};
+use seaworthy_kernel::{Mount, Root};
 use seaworthy_server::{Folder, ServerError, Template};
 use seaworthy_text::escaped;
 use std::path::{Component, Path, PathBuf};
@@ -59,6 +59,9 @@ pub(super) struct Mounts<'a> {
     /// The libraries that lie next to its programs.
     pub(super) libraries: Vec<Mount>,
     root: Option<Arc<Root>>,
+    pub(super) user: Option<User>,
+    /// The `PATH` of the table's `environment`, or nothing.
+    pub(super) search_path: String,
 }
 
 impl<'a> Mounts<'a> {
@@ -66,7 +69,16 @@ impl<'a> Mounts<'a> {
     pub(super) fn new(directory: &'a Path, key: &'static str, generated: &[(String, Template)]) -> Self {
         let absolute = |path: &str| format!("/{}", path.trim_start_matches("./").trim_start_matches('/'));
         let generated = generated.iter().map(|(path, _)| absolute(path)).collect();
-        Self { directory, key, generated, list: Vec::new(), libraries: Vec::new(), root: None }
+        Self {
+            directory,
+            key,
+            generated,
+            list: Vec::new(),
+            libraries: Vec::new(),
+            root: None,
+            user: None,
+            search_path: String::new(),
+        }
     }
 
     /// Takes all further paths from the command line, where they begin at the current directory.
@@ -80,7 +92,12 @@ impl<'a> Mounts<'a> {
 
     /// Returns a machine that sees these files.
     pub(super) fn install(self, bare: &Installation) -> Installation {
-        Installation { mounts: [self.list, self.libraries].concat(), root: self.root, ..bare.clone() }
+        Installation {
+            mounts: [self.list, self.libraries].concat(),
+            root: self.root,
+            user: self.user,
+            ..bare.clone()
+        }
     }
 
     /// Returns the real path for one on the machine, if that is within a named file or folder.
@@ -113,12 +130,12 @@ impl<'a> Mounts<'a> {
     }
 
     /// Lets the machine see an unpacked image in place of the real system.
-    pub(super) fn set_root(&mut self, written: &Template, library: &Library) -> Result<(), ServerError> {
+    pub(super) fn set_root(&mut self, written: &Template) -> Result<(), ServerError> {
         let real = self.existing(written)?;
         if let Err(error) = real.read_dir() {
             return Err(missing(written, &real, &error, "name the directory of an unpacked image"));
         }
-        self.root = Some(Arc::new(Root::read(real, library)));
+        self.root = Some(Arc::new(Root { real }));
         Ok(())
     }
 
@@ -223,8 +240,10 @@ impl<'a> Mounts<'a> {
     /// system, which finds its library on the machine, and not that of a virtual environment or of pyenv.
     fn add_by_name(&mut self, written: &Template) -> Result<Located, ServerError> {
         let name = &written.text;
-        let mut directories = [NAMED].into_iter().chain(SYSTEM_PATH);
-        if let Some(seen) = directories.find_map(|directory| self.find(&format!("{directory}/{name}"))) {
+        let own = self.search_path.split(':').filter(|directory| directory.starts_with('/'));
+        let directories = own.map(|it| it.trim_end_matches('/')).chain([NAMED]).chain(SYSTEM_PATH);
+        let seen = directories.map(|directory| format!("{directory}/{name}")).find_map(|it| self.find(&it));
+        if let Some(seen) = seen {
             return Ok(seen);
         }
         if self.root.is_some() {

@@ -8,7 +8,7 @@ use seaworthy_server::{Command, Folder, NativeTable, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
-const KEYS: [&str; 13] = [
+const KEYS: [&str; 14] = [
     "client",
     "before",
     "folders",
@@ -17,6 +17,7 @@ const KEYS: [&str; 13] = [
     "panics",
     "root",
     "working_directory",
+    "user",
     "client_root",
     "client_venv",
     "operator",
@@ -49,6 +50,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         client_root: keys.get("client_root").map(path).transpose()?,
         client_venv: keys.get("client_venv").map(path).transpose()?,
         working_directory: keys.get("working_directory").map(working_directory).transpose()?.flatten(),
+        user: keys.get("user").map(path).transpose()?,
         file_modes: Vec::new(),
         writable_files: Vec::new(),
         memory: keys.get("memory").map(limit).transpose()?,
@@ -75,7 +77,7 @@ fn fails(value: &Value<'_>) -> Result<bool, SpannedError> {
     }
 }
 
-/// Reads a real path, or the name of a program.
+/// Reads a real path, or the name of a program or a user.
 fn path(value: &Value<'_>) -> Result<Template, SpannedError> {
     let Text { span, text } = string(value)?;
     if text.is_empty() || text.contains('\0') || text.contains("{{") || text.contains("{%") {

@@ -9,10 +9,13 @@ use super::live;
 use super::node::{Device, Source};
 use crate::TaskId;
 use crate::descriptors::{EVENTS_MAX, INSTANCES_MAX, WATCHES_MAX};
-use crate::identity::{DESCRIPTORS_MAX, LAST_CAPABILITY, RELEASE, USER};
+use crate::identity::{Account, DESCRIPTORS_MAX, LAST_CAPABILITY, RELEASE};
 use crate::setup::Setup;
 use sim_core::tcp::address_of;
 use sim_core::{ProcessId, RandomStream};
+
+const SERVICES: &str = "ftp 21/tcp\nssh 22/tcp\ntelnet 23/tcp\nsmtp 25/tcp\ndomain 53/tcp\ndomain 53/udp\n\
+    http 80/tcp www\nntp 123/udp\nhttps 443/tcp\nhttps 443/udp\nsyslog 514/udp";
 
 /// The names and contents of the files in a directory.
 type Sources = Vec<(&'static str, Source)>;
@@ -61,6 +64,19 @@ fn line(value: impl core::fmt::Display) -> Source {
     Source::text(format!("{value}\n"))
 }
 
+/// Returns the file `passwd` or `group` with the text of an image. Adds `root` and `own` if that lacks them.
+pub(super) fn accounts(file: &str, of_image: &[u8], own: Account) -> Source {
+    let mut lines = Vec::from_iter(String::from_utf8_lossy(of_image).lines().map(String::from));
+    for (name, Account { user, group, .. }) in [("root", Account::ROOT), ("user", own)] {
+        let (id, rest) =
+            if file == "passwd" { (user, format!("{group}::/:/bin/sh")) } else { (group, String::new()) };
+        if !lines.iter().any(|line| line.split(':').nth(2) == Some(&id.to_string())) {
+            lines.push(format!("{name}:x:{id}:{rest}"));
+        }
+    }
+    line(lines.join("\n"))
+}
+
 fn settings(setup: &Setup, host: &str) -> Sources {
     // A client has a number above those of the nodes.
     let last = setup.nodes.saturating_sub(1).max(setup.machine);
@@ -75,10 +91,10 @@ fn settings(setup: &Setup, host: &str) -> Sources {
         ("nsswitch.conf", line("passwd: files\ngroup: files\nhosts: files [NOTFOUND=return] dns")),
         // Any other resolver asks this server over TCP, and is refused.
         ("resolv.conf", line("nameserver 127.0.0.1\noptions use-vc attempts:1")),
-        ("passwd", line(format!("root:x:0:0::/:/bin/sh\nuser:x:{USER}:{USER}::/:/bin/sh"))),
-        ("group", line(format!("root:x:0:\nuser:x:{USER}:"))),
+        ("passwd", accounts("passwd", b"", setup.account())),
+        ("group", accounts("group", b"", setup.account())),
         ("protocols", line("ip 0 IP\ntcp 6 TCP\nudp 17 UDP")),
-        ("services", line("http 80/tcp\nhttps 443/tcp")),
+        ("services", line(SERVICES)),
         ("machine-id", line(format!("{:016x}{:016x}", id.bits(), id.bits()))),
         ("os-release", line("NAME=\"Linux\"\nPRETTY_NAME=\"Simulated Linux\"\nID=linux\nVERSION_ID=\"1\"")),
         ("timezone", line("Etc/UTC")),

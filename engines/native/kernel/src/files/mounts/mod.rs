@@ -6,18 +6,21 @@
 mod image;
 mod writable;
 
+pub(crate) use writable::Copies;
+
 use super::generated;
 use super::node::{DiskPath, Fixed, Node, Origin, Real, Source, join, unreadable};
 use super::paths::{Found, names};
 use crate::Current;
 use crate::call::{Incomplete, Result, fail_if};
 use crate::library::RealKind;
+use crate::memory::voidstar;
 use crate::setup::Mount;
 use crate::world::Report;
 use seaworthy_linux::{Handle, Update};
 use sim_core::Digest;
 use sim_core::disk::tree::Inode;
-use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::small_map::SmallMap;
 use std::ffi::OsStr;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
@@ -57,20 +60,28 @@ fn misplaced(path: &str, error: &Incomplete) -> Incomplete {
 pub(super) struct Mounts {
     /// The mounts in each directory, by its path and their names.
     by_directory: SmallMap<Vec<u8>, SmallMap<Vec<u8>, Source>>,
-    /// The paths of the directories of the disk that are above a mount, or belong to the image.
+    /// The paths of the directories of the disk that the start has provided, such as those above a mount.
     parents: SmallMap<Inode, Vec<u8>>,
     /// The real path without links, and the path on the machine, of each mount of the user.
     user_paths: Vec<(PathBuf, PathBuf)>,
     /// The directory of the image below each directory of the disk that has one, and has been looked up.
     image: SmallMap<Inode, Fixed>,
-    /// The paths at which the image does not show, even if the disk has nothing there.
-    covered: SmallSet<Vec<u8>>,
+    /// The generated settings below each directory of the disk, by its path and their names.
+    settings: SmallMap<Vec<u8>, SmallMap<Vec<u8>, Source>>,
 }
 
 impl Mounts {
-    /// Returns the path of a directory of the disk, if it is above a mount or belongs to the image.
+    /// Returns the path of a directory of the disk, if the start has provided it.
     pub(super) fn parent(&self, directory: Inode) -> Option<&[u8]> {
         self.parents.get(&directory).map(Vec::as_slice)
+    }
+
+    /// Returns whether a directory has a mount, at any depth.
+    pub(super) fn has_mount_in(&self, directory: &[u8]) -> bool {
+        let start = join(directory, b"");
+        self.by_directory
+            .iter()
+            .any(|(path, mounts)| !mounts.is_empty() && join(path, b"").starts_with(&start))
     }
 
     /// Returns the directory of the image that lies below one of the disk.
@@ -108,7 +119,10 @@ impl Current<'_> {
             None => self.mount_system()?,
         }
         for (directory, sources) in generated::mounts(&setup, &self.host_name()) {
-            self.mount_in(directory.as_bytes(), sources)?;
+            match directory.as_str() {
+                "/etc" | "/var" => self.add_settings(directory.as_bytes(), sources)?,
+                _ => self.mount_in(directory.as_bytes(), sources)?,
+            }
         }
         self.provide_directory(SHARED_MEMORY)?;
         self.update(Handle::ROOT, Update::MountMemory(SHARED_MEMORY))?;
@@ -139,7 +153,10 @@ impl Current<'_> {
         if let Some(path) = &setup.provided_directory {
             self.provide_directory(path.as_bytes()).map_err(|error| misplaced(path, &error))?;
         }
-        self.add_writable_files(&setup)
+        for path in &setup.writable_files {
+            self.add_writable_file(&setup, path).map_err(|error| misplaced(path, &error))?;
+        }
+        Ok(())
     }
 
     fn mount_system(&mut self) -> Result<()> {
@@ -184,9 +201,6 @@ impl Current<'_> {
         let mut reached = self.note_parent(&directory)?;
         for name in names(path) {
             match self.walk(directory.clone(), name, true, &mut 0)? {
-                Found::Node(Node::Fixed(fixed)) if image::is_directory(&fixed) => {
-                    self.put_on_disk(&fixed.path)?
-                }
                 Found::Node(_) => {}
                 Found::Vacant(DiskPath { base, path }) => {
                     self.update(base, Update::ProvideDirectory(&path))?;
@@ -223,6 +237,10 @@ impl Current<'_> {
         let Some(status) = status.filter(|status| status.is_public || origin != Origin::System) else {
             return Ok(None);
         };
+
+        if self.kernel.setup.takes_assertions && path.ends_with(voidstar::NAME) {
+            return Ok(Some(Source::Text { bytes: voidstar::file(), permissions: 0o755 }));
+        }
 
         Ok(Some(match status.kind {
             RealKind::Link(target) => {

@@ -12,7 +12,6 @@ use crate::Current;
 use crate::abi::{Ownership, Plain, SegmentStatus};
 use crate::call::{PAGE, Result, fail_if, int, word};
 use crate::calls::system_calls;
-use crate::identity::USER;
 use crate::time::SECOND;
 use seaworthy_linux::{Handle, Update};
 use sim_core::small_map::SmallMap;
@@ -154,7 +153,7 @@ impl Current<'_> {
             self.open_on_disk(&directory.join(&kind.file_name(id)), libc::O_RDWR | libc::O_CREAT, 0)?;
         self.update(file.at.base, Update::Resize(file_size.cast_signed()))?;
 
-        let user = int(USER);
+        let user = int(self.process().account.user);
         let mode = flags & PERMISSIONS;
         let status = SegmentStatus {
             ownership: Ownership {
