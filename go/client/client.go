@@ -83,6 +83,8 @@ type Client[C any] struct {
 	Redelivers bool
 	// Ordered says that a queue first delivers its messages in the order of their enqueues.
 	Ordered bool
+	// Cumulative says that Acknowledge also removes all earlier messages of the queue.
+	Cumulative bool
 	// Deduplicates says that the server executes a write only once, and repeats its answer, if it gets it again with the same
 	// [WriteID]. The simulator then repeats some writes whose outcome is unknown.
 	Deduplicates bool

@@ -182,6 +182,9 @@ func (c *Client[C]) describe() {
 	if c.Ordered {
 		description["ordered"] = true
 	}
+	if c.Cumulative {
+		description["cumulative"] = true
+	}
 	if len(c.Settings) > 0 {
 		description["settings"] = c.Settings
 	}

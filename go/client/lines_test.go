@@ -228,3 +228,11 @@ func TestAClientGetsSettingsAndKeepsOutputs(t *testing.T) {
 		{`{"task":3,"operation":"get","key":"a"}`, `{"result":"ok","task":3,"value":"fast7"}`},
 	})
 }
+
+func TestAQueueDeclaresCumulativeAcknowledgements(t *testing.T) {
+	converse(t, Client[int]{Connect: connect, Cumulative: true}, [][]string{{
+		`{"operation":"hello","protocol":1}`,
+		`{"administer":null,"consecutive":false,"cumulative":true,"deduplicates":false,"operations":[],` +
+			`"protocol":1,"redelivers":false,"stale_reads":false,"value_max":0}`,
+	}})
+}

@@ -174,6 +174,7 @@ def serve(
     consecutive: bool = False,
     redelivers: bool = False,
     ordered: bool = False,
+    cumulative: bool = False,
     deduplicates: bool = False,
     value_max: int = 0,
     settings: list[str] | None = None,
@@ -184,6 +185,7 @@ def serve(
     `redelivers` says that a watch of the log may repeat entries, and `deduplicates` that the server executes a write only once
     for each `write_id()`. With `value_max`, some runs write values of up to that many bytes.
     For a queue, `redelivers` says that a removed message may come again, and `ordered` that first deliveries are in order.
+    `cumulative` says that an acknowledgement also removes all earlier messages.
     `settings` names those that the client reads with `setting`.
     """
     # Whatever else the program prints goes to its log, and cannot get into a message.
@@ -206,6 +208,7 @@ def serve(
         "deduplicates": deduplicates,
         "value_max": value_max,
         **({"ordered": True} if ordered else {}),
+        **({"cumulative": True} if cumulative else {}),
         **({"settings": settings} if settings else {}),
     })
     _thread.start_new_thread(_watchdog.run, ())

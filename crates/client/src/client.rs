@@ -40,6 +40,7 @@ impl<C: 'static> Client<C> {
             is_consecutive: false,
             redelivers: false,
             is_ordered: false,
+            is_cumulative: false,
             deduplicates: false,
             value_max: 0,
             settings: Vec::new(),
@@ -70,6 +71,12 @@ impl<C: 'static> Client<C> {
     /// Says whether a queue first delivers its messages in the order of their enqueues.
     pub fn ordered(mut self, is_ordered: bool) -> Self {
         self.offer.is_ordered = is_ordered;
+        self
+    }
+
+    /// Says whether an acknowledgement also removes all earlier messages of the queue.
+    pub fn cumulative(mut self, is_cumulative: bool) -> Self {
+        self.offer.is_cumulative = is_cumulative;
         self
     }
 

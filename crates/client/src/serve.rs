@@ -82,6 +82,7 @@ pub(crate) struct Offer<C> {
     pub(crate) is_consecutive: bool,
     pub(crate) redelivers: bool,
     pub(crate) is_ordered: bool,
+    pub(crate) is_cumulative: bool,
     pub(crate) deduplicates: bool,
     pub(crate) value_max: usize,
     pub(crate) settings: Vec<String>,
@@ -157,6 +158,9 @@ impl<C> Offer<C> {
             .with("value_max", self.value_max);
         if self.is_ordered {
             message = message.with("ordered", true);
+        }
+        if self.is_cumulative {
+            message = message.with("cumulative", true);
         }
         if !self.settings.is_empty() {
             message = message.with("settings", &self.settings);

@@ -84,6 +84,7 @@ enum OfferError {
     RedeliversWithoutLog,
     QueueAndOthers,
     OrderedWithoutQueue,
+    CumulativeWithoutAcknowledge,
     AlsoInTable(String),
     UnknownSetting(String),
 }
@@ -123,6 +124,9 @@ impl fmt::Display for OfferError {
                 f.write_str("has a queue, so it cannot have keys, a log, watches or stale reads")
             }
             Self::OrderedWithoutQueue => f.write_str("declares `Ordered`, which only a queue may do"),
+            Self::CumulativeWithoutAcknowledge => {
+                f.write_str("declares `Cumulative`, so it also needs `Acknowledge`")
+            }
 
             Self::AlsoInTable(name) => {
                 write!(f, "has `{name}`, and so has the table's `operator`: remove one of them")
@@ -176,6 +180,7 @@ pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Imp
         has_stale_reads,
         is_consecutive,
         redelivers,
+        is_cumulative: client.is_cumulative,
         invariants,
         client_settings: settings,
         setup_limit: engine.setup_limit(),
@@ -319,6 +324,9 @@ fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
     if client.is_ordered && !has_queue {
         return Err(OfferError::OrderedWithoutQueue);
     }
+    if client.is_cumulative && !has(Acknowledge) {
+        return Err(OfferError::CumulativeWithoutAcknowledge);
+    }
     if client.redelivers && !has_log && !has_queue {
         return Err(OfferError::RedeliversWithoutLog);
     }
@@ -334,6 +342,7 @@ fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription)
     let declarations = [
         (client.has_stale_reads, Recognition::STALE_READS),
         (offer.offers(ClientOperation::Acknowledge), Recognition::QUEUE_ACKNOWLEDGES),
+        (client.is_cumulative, Recognition::QUEUE_CUMULATIVE),
         (client.is_ordered, Recognition::QUEUE_ORDERED),
         (client.redelivers && offer.is_queue(), Recognition::QUEUE_REDELIVERS),
     ];

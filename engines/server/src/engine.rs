@@ -68,6 +68,8 @@ pub struct ClientDescription {
     pub redelivers: bool,
     /// Whether a queue first delivers its messages in the order of their enqueues.
     pub is_ordered: bool,
+    /// Whether an acknowledgement also removes all earlier messages of a queue.
+    pub is_cumulative: bool,
     /// Whether the server executes a write only once if it gets it again with the same identifier.
     pub deduplicates: bool,
     /// The most bytes in a value. 0 if it takes only short ones.

@@ -77,6 +77,7 @@ pub(crate) struct Knowledge {
 
     /// What the clients of the workload do. They take it when they begin, so it is no part of a shared start.
     pub(crate) workload: Workload,
+    pub(crate) backlog: crate::backlog::Backlog,
     /// The values with which the run begins, of the settings that the clients read.
     pub(crate) client_settings: NamedTexts,
     /// The clients whose programs have started, and are not ready for a task yet.

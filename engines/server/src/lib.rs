@@ -69,6 +69,7 @@
 //! result: in `protocol/` of `seaworthy-native`, `server/frames.rs` of `seaworthy-go-host`, and
 //! `go/client/frames.go`.
 
+mod backlog;
 pub mod call_log;
 mod client;
 mod cluster;

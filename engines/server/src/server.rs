@@ -180,6 +180,8 @@ pub(crate) struct ConnectedServer {
     pub(crate) is_consecutive: bool,
     /// Whether a watch may deliver an entry again, and out of order.
     pub(crate) redelivers: bool,
+    /// Whether an acknowledgement also removes all earlier messages.
+    pub(crate) is_cumulative: bool,
     /// The names of the client's invariants.
     pub(crate) invariants: Vec<String>,
     /// The names of the settings that the client reads.

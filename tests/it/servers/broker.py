@@ -1,5 +1,8 @@
 #!/usr/bin/python3 -S
-"""A queue on one node. Its argument names an injected bug, or `timeout` for a correct queue that ignores closed connections."""
+"""A queue on one node. Its argument names an injected bug, or `timeout` for a correct queue that ignores closed connections.
+
+With the prefix `all_`, an acknowledgement also removes all earlier messages.
+"""
 
 import os
 import select
@@ -7,12 +10,15 @@ import socket
 import sys
 import time
 
-MODE = sys.argv[1]
+MODE = sys.argv[1].removeprefix("all_")
+IS_CUMULATIVE = sys.argv[1].startswith("all_")
 
 log = os.open("/queue", os.O_RDWR | os.O_CREAT | os.O_APPEND)
 os.fsync(os.open("/", os.O_RDONLY))
 lines = os.read(log, 1 << 20).split()
 messages = [line[1:] for line in lines if line[:1] == b"+" and b"-" + line[1:] not in lines]
+if MODE == "forgets_one":
+    del messages[-1:]
 # The connection that holds each message, and since when.
 held: dict[bytes, tuple[socket.socket, float]] = {}
 
@@ -46,9 +52,11 @@ def answer(connection, verb, message=b""):
         messages.remove(message)
         messages.append(message)
     elif message in messages:
-        messages.remove(message)
-        if MODE != "forgets_ack":
-            store(b"-" + message)
+        end = messages.index(message) + 1
+        for removed in messages[:end] if IS_CUMULATIVE else [message]:
+            messages.remove(removed)
+            if MODE != "forgets_ack":
+                store(b"-" + removed)
     return b""
 
 

@@ -111,6 +111,42 @@ fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
     assert_eq!(run(), run());
 }
 
+/// Returns a project whose broker has cumulative acknowledgements, and whose client declares that.
+fn cumulative(mode: &str, fields: &str) -> Project {
+    let project = broker(&format!("all-{mode}"), &format!("all_{mode}"), fields);
+    let client = std::fs::read_to_string(project.path().join("client.py")).expect("it has a client");
+    project.write("client.py", &client.replace("ordered=True", "ordered=True, cumulative=True"));
+    project
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_queue_with_cumulative_acknowledgements_passes_only_if_its_client_declares_them() {
+    needs!(native_engine, system_python);
+    let undeclared = broker("undeclared", "all_correct", WORKLOAD);
+    undeclared.ends("run story.json --seed 1", 1, &["has lost a confirmed message"]);
+    undeclared.ends("check-node", 1, &["`Cumulative`"]);
+
+    for mode in ["correct", "timeout"] {
+        let output = cumulative(mode, WORKLOAD).ends("run story.json --seeds 1..4 -v", 0, &["PASS"]);
+        assert!(!output.contains("messages are missing") && !output.contains("never became"), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_cumulative_acknowledgement_of_a_workload_or_of_the_drain_hides_a_loss() {
+    needs!(native_engine, system_python);
+    cumulative("never_returns", STEPS).ends("run story.json --seed 1", 1, &["no client acknowledged it"]);
+
+    // The kill also leaves dequeues without an answer, which could have taken that message.
+    let project =
+        cumulative("forgets_one", &WORKLOAD.replace("40,", r#"40, "mix": { "get": 1, "put": 1 },"#));
+    for seed in 1..4 {
+        project.ends(&format!("run story.json --seed {seed}"), 1, &["has lost a confirmed message"]);
+    }
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {

@@ -259,6 +259,10 @@ mistakes! {
         "Return values as they were written, and never send a write twice. Set `StaleReads` if a read may \
          be old. If the log shows that a node has failed to join, set `start_interval`. Otherwise you \
          have found a bug in the server, and --skip goes on.";
+    LostMessage "wrong_answer"
+        "If an acknowledgement also removes all earlier messages, as a committed offset does, set \
+         `Cumulative`. Let `Enqueue` wait for the server's confirmation, and let `Dequeue` take only one \
+         message. Otherwise you have found a bug in the server, and --skip goes on.";
     LocalState "local_state"
         "Let `State` return only replicated data, in a fixed order, without names or times of the node.";
     NoRestart "no_restart"

@@ -124,6 +124,9 @@ impl Recognition {
     /// The phrase for a queue whose client declares `Redelivers`. Traces store it.
     pub const QUEUE_REDELIVERS: &str = "any message may come again, so duplicates are not checked";
 
+    /// The phrase for a queue whose client declares `Cumulative`. Traces store it.
+    pub const QUEUE_CUMULATIVE: &str = "an acknowledgement also removes all earlier messages";
+
     /// Returns whether it has one of these phrases.
     #[must_use]
     pub fn has(&self, phrase: &str) -> bool {

@@ -231,7 +231,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         AppendsReordered => ("The log has two appends in the wrong order",
             "An append follows all that were acknowledged before it began."),
         MessageLost => ("The queue has lost a confirmed message",
-            "A confirmed message stays in the queue until a consumer removes it."),
+            "A confirmed message stays in the queue until a consumer removes it. An acknowledgement removes \
+             only its own message, unless the client declares `Cumulative`."),
         MessageInvented => ("delivered a message that was not enqueued",
             "Every message comes from an enqueue that may have had an effect."),
         MessageDuplicated => ("The queue delivered a message again after its removal",

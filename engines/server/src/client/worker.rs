@@ -28,6 +28,9 @@ const IS_ABANDONED: u32 = 39;
 /// A client leaves one of this many messages unacknowledged.
 const ABANDON_ONE_IN: u64 = 8;
 
+/// The same with cumulative acknowledgements, which then stop until that message comes again.
+const CUMULATIVE_ABANDON_ONE_IN: u64 = 16;
+
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
 
@@ -117,14 +120,28 @@ impl Worker {
         self.begun += 1;
         if let Some((node, message)) = held
             && server.offer.offers(ClientOperation::Acknowledge)
-            && fx.draw(IS_ABANDONED, self.begun, ABANDON_ONE_IN) != 0
+            && self.acknowledges(&message, server, fx)
         {
             return Task::new(Job::Acknowledge(message), node, self.workload.give_up);
         }
 
         let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
         let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
+        if server.is_cumulative {
+            let now = fx.now();
+            knowledge(fx).backlog.begin(&job, now);
+        }
         Task::new(job, member(self.turn, fx), self.workload.give_up)
+    }
+
+    /// Draws whether it acknowledges a message.
+    fn acknowledges(&self, message: &Bytes, server: &ConnectedServer, fx: Fx<'_, '_>) -> bool {
+        let one_in = if server.is_cumulative { CUMULATIVE_ABANDON_ONE_IN } else { ABANDON_ONE_IN };
+        if fx.draw(IS_ABANDONED, self.begun, one_in) == 0 {
+            knowledge(fx).backlog.abandon(message);
+            return false;
+        }
+        !knowledge(fx).backlog.blocks(message)
     }
 
     fn job_of_mix(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Job {
@@ -180,6 +197,8 @@ impl Worker {
         self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);
         self.due = now.saturating_add(self.pause(fx).max(pause_min));
 
+        let time = fx.now();
+        knowledge(fx).backlog.end(job, reply, time);
         self.further.learn(job, reply);
         let Job::Key(call) = job else { return };
         let seen = match (records::returned(call, reply).outcome, &call.action) {

@@ -21,6 +21,12 @@ impl Judge {
         self.outside.as_deref().map_or((0, 0), |outside| outside.queue.missing())
     }
 
+    /// Returns whether a cumulative acknowledgement of this message would hide the loss of an earlier one.
+    #[must_use]
+    pub fn would_cover_missing(&self, message: &crate::record::Bytes) -> bool {
+        self.outside.as_deref().is_some_and(|outside| outside.queue.would_cover_missing(message))
+    }
+
     /// Returns whether the search for an order of the calls to a server's keys has given up.
     #[must_use]
     pub fn has_unchecked_transactions(&self) -> bool {

@@ -266,7 +266,7 @@ impl Outside {
             &Request::Dequeue { is_final } => {
                 (Stream::Log, Purpose::Queue(self.queue.dequeue(stamp, is_final)))
             }
-            Request::Acknowledge(value) => (Stream::Log, Purpose::Queue(self.queue.acknowledge(value))),
+            Request::Acknowledge(sent) => (Stream::Log, Purpose::Queue(self.queue.acknowledge(stamp, sent))),
             Request::State => (Stream::Log, Purpose::State),
             Request::Administer(_) => (Stream::Log, Purpose::Unchecked),
         };

@@ -3,6 +3,9 @@
 //! An acknowledgement *removes* a message. If the client has none, a dequeue does. A call with an unknown
 //! outcome may take effect at any later time, so each such dequeue may have taken any one message.
 //!
+//! A cumulative acknowledgement also *covers* each message that may be earlier in the queue. It removes one
+//! that a consumer has seen. It can have removed an unseen one only if an unanswered dequeue has taken that.
+//!
 //! Not asserted: that a dequeue finds a waiting message; the order of redeliveries; that only one consumer
 //! holds a message. Of a value that is enqueued several times, only one copy must arrive, and any number may.
 //!
@@ -32,6 +35,21 @@ struct Success {
     ended: u64,
 }
 
+/// What cumulative acknowledgements may have removed. The fields are numbers of records.
+#[derive(Clone, Copy, Debug, Default, Hash)]
+struct Cover {
+    /// An enqueue that began before this record may be earlier in the queue.
+    enqueues: u64,
+    /// A dequeue that began before this record may have taken such a message.
+    dequeues: u64,
+}
+
+impl Cover {
+    const fn includes(self, message: &Message) -> bool {
+        message.began < self.enqueues || (message.is_ambiguous && self.enqueues > 0)
+    }
+}
+
 #[derive(Clone, Debug, Default, Hash)]
 struct Message {
     text: String,
@@ -47,12 +65,25 @@ struct Message {
     deliveries: Vec<Success>,
     /// The number of calls after which it need not come again.
     releases: u32,
+    /// Its cumulative acknowledgements that were not refused, each with its first record.
+    covers: Vec<(u64, Cover)>,
     removed: Option<Success>,
 }
 
 impl Message {
-    const fn is_missing(&self) -> bool {
-        self.confirmed.is_some() && self.releases == 0
+    const fn is_missing(&self, cover: Cover) -> bool {
+        let is_removed = self.releases > 0 || (cover.includes(self) && !self.deliveries.is_empty());
+        self.confirmed.is_some() && !is_removed
+    }
+
+    /// Returns what an acknowledgement of its last delivery covers. A redelivered message keeps its position.
+    fn cover(&self) -> Cover {
+        let delivered = self.deliveries.last().map_or(0, |last| last.ended);
+        let stored = match self.confirmed.iter().chain(self.deliveries.first()).map(|it| it.ended).min() {
+            Some(first) if !self.is_ambiguous => first.min(delivered),
+            _ => delivered,
+        };
+        Cover { enqueues: stored, dequeues: delivered }
     }
 
     fn check_origin(&self) -> Check {
@@ -70,6 +101,7 @@ impl Message {
 #[derive(Clone, Debug, Default, Hash)]
 pub(in crate::oracles) struct Queue {
     acknowledges: bool,
+    is_cumulative: bool,
     is_ordered: bool,
     redelivers: bool,
     messages: Vec<Message>,
@@ -85,6 +117,7 @@ impl Queue {
     /// Takes the declarations of the client.
     pub(in crate::oracles) fn declare(&mut self, client: &Recognition) {
         self.acknowledges = client.has(Recognition::QUEUE_ACKNOWLEDGES);
+        self.is_cumulative = client.has(Recognition::QUEUE_CUMULATIVE);
         self.is_ordered = client.has(Recognition::QUEUE_ORDERED);
         self.redelivers = client.has(Recognition::QUEUE_REDELIVERS);
     }
@@ -112,9 +145,13 @@ impl Queue {
         QueueCall::Dequeue { is_final }
     }
 
-    pub(super) fn acknowledge(&mut self, value: &Bytes) -> QueueCall {
+    pub(super) fn acknowledge(&mut self, stamp: Stamp, value: &Bytes) -> QueueCall {
         let index = self.index_of(value);
-        self.messages[index].releases += 1;
+        let message = &mut self.messages[index];
+        message.releases += 1;
+        if self.is_cumulative {
+            message.covers.push((stamp.number, message.cover()));
+        }
         QueueCall::Acknowledge(index)
     }
 
@@ -147,7 +184,10 @@ impl Queue {
                 return message.check_origin();
             }
             (QueueCall::Enqueue(_), _) => message.confirmed = Some(success),
-            (QueueCall::Acknowledge(_), Answer::Refused) => message.releases -= 1,
+            (QueueCall::Acknowledge(_), Answer::Refused) => {
+                message.releases -= 1;
+                message.covers.retain(|(began, _)| *began != open.record);
+            }
             (QueueCall::Acknowledge(_), _) => {
                 message.removed.get_or_insert(success);
             }
@@ -178,11 +218,43 @@ impl Queue {
         Ok(())
     }
 
+    /// Returns what all cumulative acknowledgements cover together.
+    fn cover(&self) -> Cover {
+        let all = self.messages.iter().flat_map(|message| &message.covers);
+        all.fold(Cover::default(), |most, (_, one)| Cover {
+            enqueues: most.enqueues.max(one.enqueues),
+            dequeues: most.dequeues.max(one.dequeues),
+        })
+    }
+
+    /// Returns the confirmed messages that have yet to come, each with whether it may rightly be gone.
+    fn awaited(&self) -> impl Iterator<Item = (&Message, bool)> {
+        let cover = self.cover();
+        let has_takers = self.takers() > 0;
+        let missing = self.messages.iter().filter(move |message| message.is_missing(cover));
+        missing.map(move |message| (message, has_takers && cover.includes(message)))
+    }
+
+    /// Returns the number of unanswered dequeues whose messages a cumulative acknowledgement may cover.
+    fn takers(&self) -> usize {
+        let cover = self.cover();
+        self.unanswered.partition_point(|began| *began < cover.dequeues)
+    }
+
     /// Returns the number of confirmed messages that have yet to come, and how many may rightly be gone.
     pub(in crate::oracles) fn missing(&self) -> (u64, u64) {
-        let count = self.messages.iter().filter(|message| message.is_missing()).count();
-        let excused = if self.acknowledges { 0 } else { self.unanswered.len() };
-        (count as u64, excused as u64)
+        let covered = self.awaited().filter(|(_, may_be_gone)| *may_be_gone).count();
+        let excused = if self.acknowledges { covered.min(self.takers()) } else { self.unanswered.len() };
+        (self.awaited().count() as u64, excused as u64)
+    }
+
+    /// Returns whether an acknowledgement of this message would remove an earlier one that must still come.
+    pub(in crate::oracles) fn would_cover_missing(&self, value: &Bytes) -> bool {
+        let Some(began) = self.indexes.get(value).map(|index| self.messages[*index].began) else {
+            return false;
+        };
+        let is_earlier = |message: &Message| message.confirmed.as_ref().is_some_and(|it| it.ended < began);
+        self.is_cumulative && self.awaited().any(|(message, may_be_gone)| !may_be_gone && is_earlier(message))
     }
 
     /// Returns the loss of a drained queue. It prefers a message that no consumer has seen.
@@ -192,8 +264,8 @@ impl Queue {
             return None;
         }
 
-        let missing = self.messages.iter().filter(|message| message.is_missing());
-        let message = missing.min_by_key(|message| message.deliveries.len())?;
+        let (message, _) =
+            self.awaited().min_by_key(|(message, may_be_gone)| (*may_be_gone, message.deliveries.len()))?;
         let enqueue = message.confirmed.as_ref()?.call.clone();
         let delivery = message.deliveries.last().map(|last| Box::new(last.call.clone()));
         Some(Facts::MessageLost { enqueue, delivery, read: self.last_empty.clone()?, count, excused })

@@ -271,6 +271,7 @@ fn mistake(step: &Step, violation: &Violation) -> Mistake {
         (Some(RuleId::ServerAssertion), _) => Mistake::FailedAssertion,
         (_, Property::ReplicaConsistency) => Mistake::LocalState,
         _ if step.suspect == Mistake::NoRestart => step.suspect,
+        (Some(RuleId::MessageLost), _) => Mistake::LostMessage,
         (_, Property::NoPanic) => Mistake::ServerEnds,
         (Some(RuleId::ClientAssertion), _)
         | (_, Property::Linearizability | Property::StreamConsistency | Property::LeaseConsistency) => {

@@ -114,6 +114,7 @@ pub(super) fn read_description(frame: &Value<'_>) -> Option<ClientDescription> {
         is_consecutive: has("Consecutive"),
         redelivers: has("Redelivers"),
         is_ordered: has("Ordered"),
+        is_cumulative: has("Cumulative"),
         deduplicates: has("Deduplicates"),
         value_max: value_max.number(),
     })

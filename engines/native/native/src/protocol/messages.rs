@@ -57,6 +57,7 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, LineE
         is_consecutive: fields.optional("consecutive")?.unwrap_or(false),
         redelivers: fields.optional("redelivers")?.unwrap_or(false),
         is_ordered: fields.optional("ordered")?.unwrap_or(false),
+        is_cumulative: fields.optional("cumulative")?.unwrap_or(false),
         deduplicates: fields.optional("deduplicates")?.unwrap_or(false),
         value_max: fields.optional("value_max")?.unwrap_or(0),
     };

@@ -8,6 +8,7 @@ use sim_core::RandomStream;
 use std::collections::{BTreeSet, VecDeque};
 
 const ACKNOWLEDGES: &str = Recognition::QUEUE_ACKNOWLEDGES;
+const CUMULATIVE: &str = Recognition::QUEUE_CUMULATIVE;
 const ORDERED: &str = Recognition::QUEUE_ORDERED;
 const REDELIVERS: &str = Recognition::QUEUE_REDELIVERS;
 const DEQUEUE: Request = Request::Dequeue { is_final: false };
@@ -71,6 +72,34 @@ fn only_a_call_that_may_have_removed_a_message_excuses_its_loss() {
 }
 
 #[test]
+fn a_cumulative_acknowledgement_excuses_only_earlier_messages_that_a_consumer_may_have_taken() {
+    let declared = [ACKNOWLEDGES, CUMULATIVE];
+    let covered = [
+        "put:a put:b get:a get:b ack:b drained",
+        "put:a put:b get:a get:b ack:b? drained",
+        "put:a put:b get? get:b ack:b drained",
+        "put:a put:b open get:b ack:b close:a drained",
+    ];
+    expect(&declared, "", &covered);
+    expect(&[ACKNOWLEDGES], "message_lost unacknowledged", &covered[..2]);
+
+    let unseen = [
+        "put:a put:b get:b ack:b drained",
+        "put:a put:b get:b get? ack:b drained",
+        "put:a put:b get? final:b drained",
+        "put:a put:b get? get:a ack:a drained",
+        "put:a put:b put:c get? get:c ack:c drained",
+    ];
+    expect(&declared, "message_lost", &unseen);
+
+    let uncovered =
+        ["put:a put:b get:a get:b ack:b! final:b drained", "put:a put:b get:a get:b get:a ack:a drained"];
+    expect(&declared, "message_lost unacknowledged", &uncovered);
+    expect(&[ACKNOWLEDGES, CUMULATIVE, REDELIVERS], "message_lost unacknowledged", &uncovered);
+    expect(&declared, "message_duplicated", &["put:a get:a ack:a get:a"]);
+}
+
+#[test]
 fn a_waiver_or_a_recovery_excuses_a_lost_message_but_no_earlier_disorder() {
     let properties = Property::OUTSIDE.to_vec();
     let waiver = Directive::Waiver { properties, cause: Cause::WipedDisk, because: String::new() };
@@ -124,7 +153,10 @@ fn a_message_is_overtaken_only_if_no_dequeue_can_have_held_it() {
 #[derive(Default)]
 struct Broker {
     acknowledges: bool,
+    is_cumulative: bool,
     redelivers: bool,
+    /// All messages, in the order of the queue.
+    log: Vec<Bytes>,
     ready: VecDeque<Bytes>,
     held: Vec<Bytes>,
 }
@@ -132,7 +164,15 @@ struct Broker {
 impl Broker {
     fn serve(&mut self, request: &Request) -> Answer {
         match request {
-            Request::Enqueue(message) => self.ready.push_back(message.clone()),
+            Request::Enqueue(message) => {
+                self.log.push(message.clone());
+                self.ready.push_back(message.clone());
+            }
+            Request::Acknowledge(message) if self.is_cumulative => {
+                let end = self.log.iter().position(|other| other == message).map_or(0, |index| index + 1);
+                self.held.retain(|other| !self.log[..end].contains(other));
+                self.ready.retain(|other| !self.log[..end].contains(other));
+            }
             Request::Acknowledge(message) if self.redelivers || self.held.contains(message) => {
                 self.held.retain(|other| other != message);
             }
@@ -182,7 +222,9 @@ enum Consumer {
 fn random_history(seed: u64, is_damaged: bool) -> Run {
     let rng = &mut RandomStream::new(seed, "queue", 0);
     let mut broker = Broker { acknowledges: rng.coin(), redelivers: rng.coin(), ..Broker::default() };
+    broker.is_cumulative = broker.acknowledges && rng.coin();
     let mut declarations = vec![ORDERED];
+    declarations.extend(broker.is_cumulative.then_some(CUMULATIVE));
     declarations.extend(broker.acknowledges.then_some(ACKNOWLEDGES));
     declarations.extend(broker.redelivers.then_some(REDELIVERS));
 

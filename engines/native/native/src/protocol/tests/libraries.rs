@@ -87,6 +87,7 @@ fn check_probe(command: &mut Command) {
         is_consecutive: false,
         redelivers: false,
         is_ordered: true,
+        is_cumulative: true,
         deduplicates: true,
         value_max: 500,
     };

@@ -165,9 +165,11 @@ fn a_description_has_all_that_a_client_offers() {
         is_consecutive: true,
         redelivers: true,
         is_ordered: false,
+        is_cumulative: false,
         deduplicates: true,
         value_max: 100,
     };
+
     let lines = Conversation::begin(Layout::plain(8), &[], &[], &NamedTexts::new())
         .receive(format!("{line}\n").as_bytes());
     assert_eq!(lines, Ok(vec![Line::Description(expected)]));

@@ -58,7 +58,7 @@ fn with_keys() -> Client<u64> {
 }
 
 fn with_further_operations(client: Client<u64>) -> Client<u64> {
-    client
+    let client = client
         .range(async |_, prefix| {
             revision(7);
             Ok(Found::from([(prefix.into(), "now".into())]))
@@ -74,12 +74,15 @@ fn with_further_operations(client: Client<u64>) -> Client<u64> {
         .permit(
             async |_, user, is_allowed| if is_allowed { Ok(()) } else { Err(NoEffect(user.into()).into()) },
         )
-        .access(async |_, user| Ok(users() == [user]))
+        .access(async |_, user| Ok(users() == [user]));
+
+    client
         .publish(async |_, _| Ok(()))
         .enqueue(async |_, _| Ok(()))
         .dequeue(async |_| Ok(Some("job".into())))
         .acknowledge(async |_, _| Ok(()))
         .ordered(true)
+        .cumulative(true)
         .watch_from(async |_, position, watcher| {
             watcher.progress(position - 1);
             watcher.report(position, "k", None);

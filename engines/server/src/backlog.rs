@@ -1,0 +1,72 @@
+//! Keeps clients from acknowledging past a message that must still come, if acknowledgements are cumulative.
+//!
+//! Such an acknowledgement would remove that message, and so hide its loss. No verdict depends on this
+//! module: the oracle knows what each acknowledgement covers.
+
+use crate::task::{Job, Reply};
+use seaworthy_checker::record::Bytes;
+use sim_core::VirtualTime;
+use sim_core::small_map::{SmallMap, SmallSet};
+
+#[derive(Clone, Debug)]
+struct Message {
+    began: VirtualTime,
+    /// When its enqueue or its first delivery succeeded.
+    stored: Option<VirtualTime>,
+    /// Whether it is confirmed and not delivered yet, or a client has left it unacknowledged on purpose.
+    is_awaited: bool,
+}
+
+/// What the clients of a queue with cumulative acknowledgements tell each other.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Backlog {
+    /// The messages of the workload.
+    messages: SmallMap<Bytes, Message>,
+    /// The messages that the operator has left unacknowledged, since one last came again.
+    withheld: SmallSet<Bytes>,
+}
+
+impl Backlog {
+    /// Notes that a client of the workload begins a call.
+    pub(crate) fn begin(&mut self, job: &Job, now: VirtualTime) {
+        if let Job::Enqueue(value) = job {
+            self.messages.insert(value.clone(), Message { began: now, stored: None, is_awaited: false });
+        }
+    }
+
+    /// Notes the end of that call.
+    pub(crate) fn end(&mut self, job: &Job, reply: &Reply, now: VirtualTime) {
+        let (value, is_enqueue) = match (job, reply) {
+            (Job::Enqueue(value), Reply::Served(_)) => (Some(value.clone()), true),
+            (Job::Dequeue { .. }, Reply::Served(served)) => (served.value(), false),
+            _ => return,
+        };
+        if let Some(message) = value.and_then(|value| self.messages.get_mut(&value)) {
+            message.is_awaited = is_enqueue && (message.is_awaited || message.stored.is_none());
+            message.stored.get_or_insert(now);
+        }
+    }
+
+    /// Notes that a message must come again.
+    pub(crate) fn abandon(&mut self, value: &Bytes) {
+        if let Some(message) = self.messages.get_mut(value) {
+            message.is_awaited = true;
+        }
+    }
+
+    /// Returns whether a message that was stored before the enqueue of this one must still come.
+    pub(crate) fn blocks(&self, value: &Bytes) -> bool {
+        let Some(own) = self.messages.get(value) else { return false };
+        self.messages.values().any(|other| other.is_awaited && other.stored < Some(own.began))
+    }
+
+    /// Notes that the operator does not acknowledge a message. Returns false if it has come again, because a
+    /// queue may then offer the same messages for ever.
+    pub(crate) fn withhold(&mut self, value: Bytes) -> bool {
+        let is_new = self.withheld.insert(value);
+        if !is_new {
+            self.withheld = SmallSet::new();
+        }
+        is_new
+    }
+}
