@@ -22,11 +22,7 @@ pub(super) fn canonical(word: &str) -> Result<String, &'static str> {
 
     let size = number(unsigned).ok_or(NUMBER)?;
     let is_zero = ["0", "0.0", "0M"].contains(&size.as_str());
-    Ok(match size.as_str() {
-        _ if is_zero || !word.starts_with('-') => size,
-        "##Inf" => "##-Inf".to_string(),
-        _ => format!("-{size}"),
-    })
+    Ok(if is_zero || !word.starts_with('-') { size } else { format!("-{size}") })
 }
 
 /// Returns whether a word begins like a number, but is none: `08`, `1.2.3`, `5e1f` or `12e4567`.
@@ -34,7 +30,7 @@ pub(super) fn is_false_number(word: &str) -> bool {
     unsigned(word).is_some_and(|unsigned| number(unsigned).is_none() || is_hash(unsigned))
 }
 
-/// Returns whether a word is a hash in hexadecimal whose only letter is an `e`. As floats, many of those are
+/// Returns whether a word is a hash in hexadecimal whose only letter is an `e`. As floats, some of those are
 /// equal. Clojure prints every float with a point, and a person writes only short ones without it: `1e6`.
 fn is_hash(word: &str) -> bool {
     const LENGTH_MIN: usize = 6;
@@ -121,10 +117,17 @@ fn ratio(numerator: &str, denominator: &str) -> Option<String> {
     })
 }
 
+/// Spells a float as Rust does. A number that no float prints keeps its digits, because rounding would make
+/// different numbers equal.
 #[expect(clippy::disallowed_types, reason = "reading and writing a float is exact on every platform")]
 fn float(word: &str) -> Option<String> {
-    let float: f64 = word.parse().ok()?;
-    Some(if float.is_infinite() { "##Inf".to_string() } else { format!("{float:?}") })
+    let rounded = format!("{:?}", word.parse::<f64>().ok()?);
+    let exact = decimal(word)?;
+    if decimal(&rounded).as_ref() == Some(&exact) {
+        return Some(rounded);
+    }
+    let digits = exact.strip_suffix('M')?;
+    Some(if is_digits(digits) { format!("{digits}.0") } else { digits.to_string() })
 }
 
 /// Spells a decimal without the zeros at its ends: `1.50M` equals `1.5M`.

@@ -1,4 +1,4 @@
-//! Two values of a Jepsen history are equal if and only if Clojure's `=` says so.
+//! Two values of a Jepsen history are equal if and only if Clojure's `=` says so, but no float is rounded.
 //!
 //! This module writes each value in a canonical EDN, so that equal values have the same bytes: lists become
 //! vectors, maps and sets are sorted, and `atoms` gives each number and character one spelling. The text has
