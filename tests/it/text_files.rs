@@ -182,7 +182,9 @@ fn standard_input_is_read_in_every_form() {
 fn other_encodings_are_reported_with_a_position() {
     let latin =
         |text: &str| text.chars().map(|c| u8::try_from(u32::from(c)).unwrap_or(b'?')).collect::<Vec<u8>>();
-    let cases: [(&str, &[u8], &str); 6] = [
+    let cases: [(&str, &[u8], &str); 8] = [
+        ("jepsen", b"JEPSEN\0\0\0\x01\0\0\xc0", "this is Jepsen's binary file of a test"),
+        ("binary", b"\xc0\xed\0\x01", "line 1, column 1: byte 0xc0 is not UTF-8: this is a binary file"),
         ("gzip", b"\x1f\x8b\x08\0\0\0", "this is a gzip file, expected text: unpack it first"),
         ("zip", b"PK\x03\x04\x14\0", "this is a zip file"),
         ("utf32", b"\xff\xfe\0\0{\0\0\0", "this text is in UTF-32: save it as UTF-8"),

@@ -22,9 +22,10 @@ enum FileKind {
     Encoding(Encoding),
     Packed(&'static str),
     Utf32,
+    Jepsen,
 }
 
-const MARKS: [(&[u8], FileKind); 11] = [
+const MARKS: [(&[u8], FileKind); 12] = [
     (b"\xef\xbb\xbf", FileKind::Encoding(Encoding::Utf8)),
     (b"\xff\xfe\0\0", FileKind::Utf32),
     (b"\0\0\xfe\xff", FileKind::Utf32),
@@ -36,6 +37,7 @@ const MARKS: [(&[u8], FileKind); 11] = [
     (b"\xfd7zXZ\0", FileKind::Packed("xz")),
     (b"BZh9", FileKind::Packed("bzip2")),
     (b"7z\xbc\xaf\x27\x1c", FileKind::Packed("7z")),
+    (b"JEPSEN\0", FileKind::Jepsen),
 ];
 
 /// Returns whether more bytes could make these a mark.
@@ -53,6 +55,10 @@ impl Encoding {
                 format!("this is a {name} file, expected text: unpack it first")
             }
             Some((_, FileKind::Utf32)) => "this text is in UTF-32: save it as UTF-8".to_string(),
+            Some((_, FileKind::Jepsen)) => {
+                "this is Jepsen's binary file of a test, expected text: check the history.edn next to it"
+                    .into()
+            }
         };
 
         Err(std::io::Error::new(std::io::ErrorKind::InvalidData, why))

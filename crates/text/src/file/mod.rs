@@ -214,6 +214,7 @@ impl Text {
         }
         let byte = self.bytes[self.rest.start];
         let hint = match self.encoding == Encoding::Utf8 {
+            true if self.bytes[..self.rest.end].contains(&0) => ": this is a binary file, expected text",
             true => ": if the file has an older encoding, such as Windows-1252, save it as UTF-8",
             false => "",
         };
