@@ -260,6 +260,16 @@ fn replay_lines_work_with_a_short_name_and_a_named_file() {
 }
 
 #[test]
+fn an_empty_file_of_the_command_line_does_not_mean_the_builtin_node() {
+    for contents in ["", "\u{feff}", " \r\n\t", "# [node.mine]\n", "[node]"] {
+        let directory = project("empty", contents);
+        let output = printed(&directory, "fuzz --runs 1 --project seaworthy.toml", 2);
+        assert!(output.contains("seaworthy.toml is empty"), "{output}");
+    }
+    printed(&project("empty", ""), "run campaign.json --project seaworthy.toml --node builtin", 0);
+}
+
+#[test]
 fn the_search_for_the_file_ends_at_the_root_of_the_repository() {
     let directory = project("search", "[node.mock]\ncomand = 'x'\n");
     let below = directory.join("below");

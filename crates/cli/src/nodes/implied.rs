@@ -100,6 +100,10 @@ impl Implied {
                 [own_program.to_string()],
             );
         }
+        if project.is_named_and_empty() {
+            let why = format!("{} is empty: it has no `[node.NAME]`", project.name());
+            return Self::unclear(&why, ["--project with another file".to_string()]);
+        }
         project.other_subject().map_or(Self::Usual, |node| {
             let why = format!("{} accepts failures of {node}, which this program lacks", project.name());
             Self::unclear(&why, ["--node-command COMMAND", "--go DIR", own_program].map(String::from))

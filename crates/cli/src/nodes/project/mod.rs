@@ -35,6 +35,8 @@ pub(crate) struct Project {
     text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
+    /// Whether the command line names the file.
+    is_named: bool,
     /// The nearest file, if it is not read.
     pub(super) unread: Option<Unread>,
 }
@@ -176,7 +178,8 @@ impl Project {
         };
 
         let text = file::read_text(&path, FILE_SIZE_MAX).map_err(|error| Failure::file(&path, error))?;
-        read::project(&path, &text).map_err(|error| failure(&path, &error, output))
+        let project = read::project(&path, &text).map_err(|error| failure(&path, &error, output))?;
+        Ok(Self { is_named: named.is_some(), ..project })
     }
 
     /// Reads the file that a command in `directory` would find, if it has a server.
@@ -234,6 +237,11 @@ impl Project {
 
     pub(super) const fn exists(&self) -> bool {
         self.path.is_some()
+    }
+
+    /// Returns whether `--project` names a file without a node and without an entry.
+    pub(super) const fn is_named_and_empty(&self) -> bool {
+        self.is_named && self.nodes.is_empty() && self.findings.is_empty()
     }
 
     /// Returns the node of the first entry, unless an entry is for the built-in node.

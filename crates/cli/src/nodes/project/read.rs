@@ -33,7 +33,7 @@ const EVIDENCE: [EvidenceKind; 8] = {
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
     let (nodes, findings) = contents(text).map_err(|(span, message)| located(path, text, span, &message))?;
-    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, unread: None })
+    Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, ..Project::default() })
 }
 
 /// Gives an error its line and its column.
