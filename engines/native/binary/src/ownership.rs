@@ -175,11 +175,17 @@ pub(crate) fn of_go_function(module: &str, name: &str) -> Owner {
     }
 }
 
-/// Returns the path of the main module of a Go program, or else that of its main package.
-pub(crate) fn go_module(file: &File) -> Option<String> {
-    let text = String::from_utf8_lossy(&file.bytes[file.section(".go.buildinfo")?.range]);
-    let (_, rest) = text.split_once("\nmod\t").or_else(|| text.split_once("path\t"))?;
-    rest.split(['\t', '\n']).next().map(String::from)
+/// Returns the paths of the main modules in the build information of a Go program, or else that of its main
+/// package. After `go build main.go`, the main modules are listed as dependencies without a version.
+pub(crate) fn go_modules(information: &str) -> Vec<String> {
+    let paths = |kind: &str, is_meant: fn(&str) -> bool| {
+        let lines = information.split(kind).skip(1).filter_map(|rest| rest.lines().next());
+        let paths = lines.filter(|line| is_meant(line)).filter_map(|line| line.split('\t').next());
+        Vec::from_iter(paths.map(String::from))
+    };
+    let has_no_version = |line: &str| line.split('\t').nth(1) == Some("(devel)");
+    let all = [paths("\nmod\t", |_| true), paths("\ndep\t", has_no_version), paths("path\t", |_| true)];
+    all.into_iter().find(|paths| !paths.is_empty()).unwrap_or_else(|| vec!["main".into()])
 }
 
 /// What a file says about the owners of its functions without lines.
@@ -292,6 +298,18 @@ mod tests {
             assert_eq!(of_go_function("go.etcd.io/etcd/server/v3", name), owner, "{name}");
         }
         assert_eq!(of_go_function("store", "store/log.Append"), Program);
+    }
+
+    #[test]
+    fn a_go_program_has_its_module_also_if_it_is_built_from_a_file() {
+        let others = "dep\ta.org/b\tv1.0.0\th1:x\ndep\ta.org/c\tv0.0.0\n=>\t../c\t(devel)\t\n";
+        for start in [
+            "path\tcommand-line-arguments\ndep\ta.org/store\t(devel)\t\n",
+            "path\ta.org/store/cmd\nmod\ta.org/store\t(devel)\t\ndep\ta.org/d\t(devel)\t\n",
+            "path\ta.org/store\n",
+        ] {
+            assert_eq!(go_modules(&format!("{start}{others}")), ["a.org/store"], "{start}");
+        }
     }
 
     #[test]

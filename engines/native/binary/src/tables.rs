@@ -14,7 +14,7 @@ pub(crate) struct Tables {
     pub(crate) file: File,
     call_frames: OnceLock<Option<CallFrames>>,
     go: OnceLock<Option<pclntab::Table>>,
-    go_module: OnceLock<Option<String>>,
+    go_modules: OnceLock<Vec<String>>,
     symbols: OnceLock<Symbols>,
     debug_info: OnceLock<Option<DebugInfo>>,
     authorship: OnceLock<Authorship>,
@@ -26,7 +26,7 @@ impl Tables {
             file,
             call_frames: OnceLock::new(),
             go: OnceLock::new(),
-            go_module: OnceLock::new(),
+            go_modules: OnceLock::new(),
             symbols: OnceLock::new(),
             debug_info: OnceLock::new(),
             authorship: OnceLock::new(),
@@ -50,8 +50,14 @@ impl Tables {
     }
 
     pub(crate) fn go_owner(&self, function: &str) -> Owner {
-        let module = self.go_module.get_or_init(|| ownership::go_module(&self.file));
-        ownership::of_go_function(module.as_deref().unwrap_or("main"), function)
+        let modules = self.go_modules.get_or_init(|| {
+            let range = self.file.section(".go.buildinfo").map_or(0..0, |section| section.range);
+            ownership::go_modules(&String::from_utf8_lossy(&self.file.bytes[range]))
+        });
+        modules
+            .iter()
+            .map(|module| ownership::of_go_function(module, function))
+            .fold(Owner::System, Owner::max)
     }
 
     pub(crate) fn symbols(&self) -> &Symbols {
