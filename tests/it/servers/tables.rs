@@ -142,3 +142,38 @@ fn a_client_that_does_not_describe_itself_is_refused_with_its_log() {
     ];
     refuses(&project, &errors);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_program_is_looked_up_in_the_path_of_the_table() {
+    needs!(native_engine);
+    let keys = "program = 'serve'\nbefore = [['mkdir', '/data'], ['serve', 'format', '/data']]\n\
+                folders = ['store', 'app']\nenvironment.PATH = '/absent:/opt/app/bin/'";
+    let project = Project::new("path", keys);
+    project.write_program("app/bin/serve", "#!/bin/sh\nexec /opt/store \"$@\"\n");
+    project.write_program("app/bin/ls", "#!/bin/sh\necho of the table\n");
+    project.write_scenario(r#""steps": []"#);
+
+    project.ends("run story.json --seed 1", 0, &["PASS"]);
+    project.ends("exec --node store -- ls", 0, &["of the table"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_import_names_what_is_wrong_with_the_virtual_environment() {
+    needs!(native_engine, system_python);
+    let project =
+        Project::new("venv-causes", "client = ['python3', '-Sc', 'import zmq']\nclient_venv = 'env'");
+    let python = std::fs::canonicalize("/usr/bin/python3").unwrap();
+    let packages = format!("env/lib/{}/site-packages", python.file_name().unwrap().to_str().unwrap());
+    project.write(&format!("{packages}/zmq/__init__.py"), "import zmq.backend");
+    let output = project.ends("check-node", 3, &["sees only `site-packages`"]);
+    assert!(!output.contains("conda") && !output.contains("adds a virtual environment"), "{output}");
+
+    project.write("env/conda-meta/history", "");
+    project.write("cache/backend.py", "");
+    project.write(&format!("{packages}/own.pth"), "/src/own\n");
+    let link = project.path().join(packages).join("zmq/backend.py");
+    std::os::unix::fs::symlink(project.path().join("cache/backend.py"), link).unwrap();
+    project.ends("check-node", 3, &["conda keeps", "zmq/backend.py is a symbolic link", "not read own.pth"]);
+}

@@ -2,7 +2,7 @@
 
 use crate::installation::{Installation, Position};
 use crate::protocol::{Conversation, Line, SILENT};
-use crate::python::CompiledModules;
+use crate::python::{CompiledModules, packages};
 use crate::refusals::{Change, hinders_client};
 use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
@@ -61,9 +61,9 @@ impl NativeClient {
             }
             Some(Death { message, .. }) => format!(
                 "ends before it describes itself: {}\n\
-                 it sees only the system, the files in `client`, and `client_folders`\n\
-                 `client_venv` adds a virtual environment, and `client_root` replaces the system",
-                escaped(message)
+                 it sees only the system, the files in `client`, and `client_folders`\n{}",
+                escaped(message),
+                packages::advice(&self.installation)
             ),
             None => SILENT.to_string(),
         };

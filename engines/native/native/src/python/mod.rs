@@ -5,6 +5,8 @@
 //! interpreter compiles them on a simulated machine. So the result depends only on the sources, and not on
 //! the user, the real clock or a real `__pycache__`.
 
+pub(crate) mod packages;
+
 use crate::installation::{Installation, Position};
 use crate::trial::Trial;
 use seaworthy_runner::{LoadedFile, LoadedFiles};
