@@ -26,6 +26,9 @@ use std::sync::Arc;
 /// The version of a server that has no other.
 const LOCAL: &str = "local";
 
+/// The most bytes that the templates of a node give together.
+const SIZE_MAX: usize = 1 << 20;
+
 /// A `[node.NAME]` table with a `program` or a `server`. `docs/server-reference.md` explains the keys.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]

@@ -1,8 +1,8 @@
 //! Fills in the arguments, the environment and the configuration files of a node.
 
-use super::outputs::Outputs;
+use super::outputs::{self, Outputs};
 use super::variables::{Variables, object, of_group, variables};
-use super::{ServerError, ServerTable, SettingValue, Template};
+use super::{SIZE_MAX, ServerError, ServerTable, SettingValue, Template};
 use crate::commands::NamedTexts;
 use crate::layout::{HostError, Layout};
 use crate::server::{Launch, LaunchError, Placement, tree};
@@ -14,13 +14,10 @@ use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use sim_core::small_map::SmallSet;
 use std::io;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 /// The most instructions that a template executes.
 const FUEL: u64 = 100_000;
-
-/// The most bytes that the templates of a node give together.
-const SIZE_MAX: usize = 1 << 20;
 
 /// The templates of a table, compiled. The name of each is its text.
 pub struct Templates {
@@ -80,6 +77,8 @@ impl Templates {
         compiled.set_undefined_behavior(UndefinedBehavior::Strict);
         compiled.set_fuel(Some(FUEL));
         compiled.set_debug(true);
+        compiled.add_filter("join", outputs::join);
+        compiled.add_filter("tojson", outputs::to_json);
         print_booleans_in_lower_case(table, &mut compiled);
 
         for template in table.templates() {
@@ -188,10 +187,9 @@ impl<'a> Filler<'a> {
 
     /// Returns what a template gives. That is nothing if it misses an output.
     fn render<'t>(&mut self, template: &'t Template) -> Result<String, Mistake<'t>> {
-        let missing = Arc::new(OnceLock::<String>::new());
-        let outputs = Outputs { texts: self.outputs.clone(), missing: missing.clone() };
+        let outputs = Outputs::new(self.outputs.clone());
         if let Some(variable) = self.variables.get_mut("outputs") {
-            *variable = Value::from_object(outputs);
+            *variable = Value::from_dyn_object(outputs.clone());
         }
 
         let context = object(self.variables.clone());
@@ -199,15 +197,21 @@ impl<'a> Filler<'a> {
         let result = compiled.and_then(|one| one.render_captured_to(&context, &mut self.text).map(drop));
         let text = self.text.take();
 
-        if let Some(name) = missing.get()
+        let reads = outputs.reads().clone();
+        if let Some(name) = reads.missing
             && self.templates.table.output_names().contains(&name.as_str())
         {
-            self.awaited.get_or_insert_with(|| name.clone());
+            self.awaited.get_or_insert(name);
             return Ok(String::new());
         }
         if let Err(error) = result {
             let Placement { node, layout, .. } = self.placement;
             let mut mistake = Mistake::new(template, &error);
+            if let Some(why) = reads.dead_end
+                && error.kind() == ErrorKind::UndefinedError
+            {
+                mistake.message += &format!(": {why}");
+            }
             mistake.message += &format!("\nthis is for node {node} of {}", layout.count());
             return Err(mistake);
         }
@@ -223,7 +227,7 @@ impl<'a> Filler<'a> {
     }
 }
 
-/// Lets the templates that read a boolean setting print `true` and `false`, as servers expect.
+/// Lets the templates that read a boolean setting or output print `true` and `false`, as servers expect.
 /// The others print `True` and `False`, as Jinja does, because existing tables rely on that.
 fn print_booleans_in_lower_case(table: &ServerTable, compiled: &mut Environment<'static>) {
     let mut affected = SmallSet::new();
@@ -233,15 +237,13 @@ fn print_booleans_in_lower_case(table: &ServerTable, compiled: &mut Environment<
             affected.extend(readers.map(|template| template.text.clone()));
         }
     }
-    if affected.is_empty() {
-        return;
-    }
 
     compiled.set_formatter(move |output, state, value| {
         if value.kind() == ValueKind::Bool && affected.contains(state.name()) {
             return escape_formatter(output, state, &value.is_true().to_string().into());
         }
-        escape_formatter(output, state, value)
+        let literal = outputs::literal(state, value);
+        escape_formatter(output, state, literal.as_ref().unwrap_or(value))
     });
 }
 

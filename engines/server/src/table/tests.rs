@@ -1,6 +1,7 @@
 //! What the templates give. `engines/go/go/tests/it/servers/project.rs` has their errors.
 
 use super::*;
+use crate::commands::{CommandRule, Occasion};
 use crate::server::{Launch, LaunchError, Placement};
 
 fn template(text: &str) -> Template {
@@ -48,9 +49,69 @@ fn each_variable_has_its_value() {
             "node0:1,node1:1",
         ),
         ("{% if id %}{% set a = range(2) %}{% endif %}{{ a | join }}", "01"),
+        ("{{ members | tojson }} {{ {'a': joining} | tojson }}", r#"["node0", "node2"] {"a": true}"#),
+        ("{{ [id] | tojson(indent=1) }}", "[\n 3\n]"),
         ("{% raw %}{{ .Name }}{% endraw %}\n", "{{ .Name }}\n"),
     ] {
         assert_eq!(launch(&table(&[text]), 3).expect("it starts").arguments, [result]);
+    }
+}
+
+/// Returns what a template gives if the output `x` has this text.
+fn with_output(text: &str, output: &str) -> Result<String, String> {
+    let rule = CommandRule {
+        occasion: Occasion::Setup,
+        output: Some("x".into()),
+        no_effect: Vec::new(),
+        timeout: Span::from_secs(1),
+    };
+    let operator = vec![OperatorCommand { run: Command::default(), rule }];
+    let native = Some(NativeTable { operator, ..NativeTable::default() });
+    let templates = Templates::checked(&ServerTable { native, ..table(&[text]) }).expect("it is right");
+
+    let (mut placement, _) = templates.first_launch(0);
+    placement.outputs.insert("x".into(), output.into());
+    templates.launch(&placement).map(|launch| launch.arguments.concat()).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_part_of_an_output_prints_as_its_command_wrote_it() {
+    let large = "340282366920938463463374607431768211455";
+    for part in
+        ["true", "false", "null", r#"["a", true]"#, r#"{"z":1,"a":null}"#, large, "1.50", "1e999", "-0"]
+    {
+        for text in ["{{ outputs.x.a }}", "{{ outputs.x.a | tojson }}", "{{ outputs.x.b | join }}"] {
+            let output = format!(r#"{{"a": {part}, "b": [{part}]}}"#);
+            assert_eq!(with_output(text, &output).as_deref(), Ok(part), "{text}");
+        }
+    }
+
+    let output = r#"{"on": true, "off": null, "n": 7, "list": ["a\n", "b"]}"#;
+    for (text, result) in [
+        ("{{ 1 if outputs.x.on == true and outputs.x.off is none }} {{ outputs.x.n + 1 }}", "1 8"),
+        ("{{ outputs.x.list[-1] }} {{ restart }} {{ outputs.x | length }}", "b False 4"),
+        ("{{ outputs.x.list[0] }}{{ outputs.x.list[0] | tojson }}", "a\n\"a\\n\""),
+    ] {
+        assert_eq!(with_output(text, output).as_deref(), Ok(result));
+    }
+}
+
+#[test]
+fn the_error_for_a_missing_part_says_what_the_output_has() {
+    for (text, output, why) in [
+        ("{{ outputs.x.token }}", "WARNING: old\n{\"token\":1}", "the output `x` is not JSON: `WARNING: old"),
+        ("{{ outputs.x.token }}", "7", "neither an object nor a list"),
+        ("{{ outputs.x.token | tojson }}", r#"{"b":1,"a":2}"#, "`outputs.x` has the fields: a, b"),
+        (
+            "{% for n in outputs.x %}{{ n.id.low }}{% endfor %}",
+            r#"[{"a":1}]"#,
+            "`outputs.x[0]` has the fields: a",
+        ),
+        ("{{ outputs.x.a[2] }}", r#"{"a":[1]}"#, "`outputs.x.a` is a list of length 1"),
+        ("{{ outputs.x.a.b }}", r#"{"a":null}"#, "`outputs.x.a` is `null`, which has no fields"),
+    ] {
+        let error = with_output(text, output).expect_err("the part is missing");
+        assert!(error.contains(why), "{error}");
     }
 }
 
