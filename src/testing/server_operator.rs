@@ -123,9 +123,15 @@ impl Server {
     pub fn operator(self, operator: ServerOperator) -> Self {
         let named = operator.administer.iter().map(|(name, command)| (name.as_str(), command));
         let mut keys = operator.others;
-        keys.insert("administer", table(named, String::clone));
-        keys.insert("setup", list(operator.setup));
-        keys.insert("after_start", list(operator.after_start));
+        // An empty key of a role would replace the one that all roles share.
+        if !operator.administer.is_empty() {
+            keys.insert("administer", table(named, String::clone));
+        }
+        for (key, series) in [("setup", operator.setup), ("after_start", operator.after_start)] {
+            if !series.is_empty() {
+                keys.insert(key, list(series));
+            }
+        }
         self.with("operator", table(keys, identity))
     }
 }

@@ -18,7 +18,8 @@ pub fn assign_roles(scenario: &mut Scenario, node: &Declaration, count_of: &dyn 
 
     let names = NodeRole::assign(roles_of(node), scenario.nodes, count_of);
     scenario.nodes = names.len().try_into().unwrap_or(u16::MAX);
-    scenario.roles = names.iter().map(|name| name.parse().expect("a table has only valid names")).collect();
+    let role = |name: &&str| seaworthy_scenario::Name::of_role(name).expect("a table has only valid names");
+    scenario.roles = names.iter().map(role).collect();
 }
 
 /// Returns why the `roles` of a scenario do not suit a node, as words that follow its name.

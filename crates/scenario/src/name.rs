@@ -48,7 +48,40 @@ impl Name {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// Reads the name of a role. It may be a reserved word, because a target has `role` before it.
+    ///
+    /// # Errors
+    ///
+    /// If it has other characters than a name, or is too long.
+    pub fn of_role(text: &str) -> Result<Self, String> {
+        if RESERVED.contains(&text) { Ok(Self(text.to_owned())) } else { text.parse() }
+    }
 }
+
+/// The name of a role in a file.
+pub(crate) struct RoleName(pub(crate) Name);
+
+impl FromStr for RoleName {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        Name::of_role(text).map(Self)
+    }
+}
+
+impl<'de> serde::Deserialize<'de> for RoleName {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        crate::form::read_text(deserializer, "a name, such as \"proxy\"")
+    }
+}
+
+schema!(RoleName, {
+    "type": "string",
+    "pattern": "^[a-z][a-z0-9_]*$",
+    "maxLength": Name::LENGTH_MAX,
+    "description": "The name of a role in the table of a server.",
+});
 
 impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

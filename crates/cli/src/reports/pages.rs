@@ -64,7 +64,8 @@ pub(crate) fn disks(header: &Header) -> Vec<(ProcessId, DiskState)> {
 
 /// Returns the role of each node of a traced run, if the trace holds a scenario with roles.
 pub(crate) fn roles(header: &Header) -> Vec<Name> {
-    serde_json::from_value(header.about["scenario"]["roles"].clone()).unwrap_or_default()
+    let names = header.about["scenario"]["roles"].as_array().into_iter().flatten();
+    names.map(|name| Name::of_role(name.as_str()?).ok()).collect::<Option<_>>().unwrap_or_default()
 }
 
 fn disks_of(scenario: &Scenario, header: &Header) -> Vec<(ProcessId, DiskState)> {

@@ -53,7 +53,8 @@ pub struct Scenario {
     pub nodes: u16,
     /// The role of each node, for a server whose table has roles. Default: `nodes` counts only the voters of
     /// such a server, and the nodes of its other roles follow them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "roles::names")]
+    #[schemars(with = "Vec<crate::name::RoleName>")]
     #[schemars(extend("examples" = [["master", "master", "master", "volume", "filer"]]))]
     pub roles: Vec<Name>,
     /// The seed of all random draws. Default 0.

@@ -1,10 +1,15 @@
 //! The role of each node, in a cluster of servers that has roles.
 
 use super::Scenario;
-use crate::name::Name;
+use crate::name::{Name, RoleName};
 use crate::target::Target;
 use seaworthy_record::record::wording::joined;
+use serde::{Deserialize, Deserializer};
 use sim_core::ProcessId;
+
+pub(super) fn names<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Name>, D::Error> {
+    Ok(Vec::deserialize(deserializer)?.into_iter().map(|RoleName(name)| name).collect())
+}
 
 impl Scenario {
     /// Returns the role of a node, if the nodes have roles.

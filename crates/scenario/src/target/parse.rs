@@ -145,7 +145,7 @@ fn number<T: FromStr>(rest: &mut &[&str], what: &str) -> Result<T, String> {
 }
 
 fn role(rest: &mut &[&str]) -> Result<Target, String> {
-    let name = rest[0].parse()?;
+    let name = crate::Name::of_role(rest[0])?;
     *rest = &rest[1..];
 
     let has_ordinal = rest.first().is_some_and(|next| next.starts_with(|c: char| c.is_ascii_digit()));

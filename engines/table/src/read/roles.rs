@@ -5,10 +5,11 @@ use crate::values::{SpannedError, Text, Value, boolean, fields, table};
 use seaworthy_node::NodeRole;
 use seaworthy_scenario::{NODES_MAX, Name};
 use seaworthy_server::ServerTable;
-use toml::de::DeTable;
+use toml::Spanned;
+use toml::de::{DeTable, DeValue};
 
 /// The keys of a role. The first [`OWN_KEYS`] belong to roles alone.
-const KEYS: [&str; 18] = [
+const KEYS: [&str; 19] = [
     "count",
     "votes",
     "serves_clients",
@@ -23,12 +24,16 @@ const KEYS: [&str; 18] = [
     "folders",
     "root",
     "working_directory",
+    "user",
     "host",
     "memory",
     "disk",
     "panics",
 ];
 const OWN_KEYS: usize = 5;
+
+/// The keys of an `operator` that only the roles that vote take from the table around them.
+const VOTERS_COMMANDS: [&str; 3] = ["leader", "join", "remove"];
 
 const ROLES_MAX: usize = 16;
 
@@ -100,22 +105,36 @@ fn role_table<'a>(value: &'a Value<'a>) -> Result<&'a DeTable<'a>, SpannedError>
 
 /// Finds the keys around the roles that would have no effect, or a surprising one.
 fn check_outer_keys(keys: Keys<'_>, roles: &[Written<'_>]) -> Result<(), SpannedError> {
-    for (key, remedy) in
-        [("sizes", "give each role a `count`"), ("operator", "move it to the role whose nodes run it")]
-    {
-        if let Some(value) = keys.get(key) {
+    let setup = keys.get("operator").and_then(|operator| operator.get_ref().get("setup"));
+    for (key, value, remedy) in [
+        ("sizes", keys.get("sizes"), "give each role a `count`"),
+        ("setup", setup, "move it to the `operator` of the role whose first node runs it"),
+    ] {
+        if let Some(value) = value {
             return Err((value.span(), format!("a table with `roles` has no `{key}`: {remedy}")));
         }
     }
 
-    for key in &KEYS[OWN_KEYS..] {
+    let unused = |key: &str, value: &Value<'_>| {
+        Err((value.span(), format!("this has no effect, because each role has its own `{key}`")))
+    };
+    for key in KEYS[OWN_KEYS..].iter().filter(|key| **key != "operator") {
         if let Some(value) = keys.own.get(*key)
             && roles.iter().all(|role| role.keys.of_role(key).is_some())
         {
-            return Err((value.span(), format!("this has no effect, because each role has its own `{key}`")));
+            return unused(key, value);
+        }
+    }
+    for (key, value) in commands(keys.own.get("operator"))? {
+        if !roles.iter().any(|role| role.inherits(key.get_ref())) {
+            return unused(key.get_ref(), &value);
         }
     }
     Ok(())
+}
+
+fn commands<'a>(operator: Option<&'a Value<'a>>) -> Result<DeTable<'a>, SpannedError> {
+    Ok(operator.map(|value| table(value, "a table of commands")).transpose()?.cloned().unwrap_or_default())
 }
 
 fn check_cluster(tables: &[ServerTable]) -> Result<(), String> {
@@ -139,12 +158,32 @@ fn check_cluster(tables: &[ServerTable]) -> Result<(), String> {
     Ok(())
 }
 
-impl Written<'_> {
+impl<'a> Written<'a> {
+    /// Returns whether it takes this key from the `operator` around it.
+    fn inherits(&self, key: &str) -> bool {
+        let votes = self.keys.of_role("votes").and_then(|votes| votes.get_ref().as_bool()) == Some(true);
+        let own = self.keys.of_role("operator").and_then(|operator| operator.get_ref().get(key));
+        own.is_none() && (votes || !VOTERS_COMMANDS.contains(&key))
+    }
+
+    /// Returns its keys, with an `operator` that also has the commands that it inherits.
+    fn with_shared_commands(&self) -> Result<DeTable<'a>, SpannedError> {
+        let mut all: DeTable<'a> =
+            self.keys.role.into_iter().rev().flatten().flat_map(Clone::clone).collect();
+        if let Some(shared) = (Keys { role: [None; 2], ..self.keys }).get("operator") {
+            let mut own = commands(self.keys.of_role("operator"))?;
+            own.extend(commands(Some(shared))?.into_iter().filter(|(key, _)| self.inherits(key.get_ref())));
+            let key = Spanned::new(shared.span(), "operator".into());
+            all.insert(key, Spanned::new(shared.span(), DeValue::Table(own)));
+        }
+        Ok(all)
+    }
+
     /// Reads the role. `has_voters` says whether an earlier one votes.
     fn read(&self, has_voters: bool) -> Result<ServerTable, SpannedError> {
         let Self { name, keys } = self;
         let error = |why: &str| (name.span.clone(), why.to_string());
-        name.text.parse::<Name>().map_err(|why| error(&why))?;
+        Name::of_role(name.text).map_err(|why| error(&why))?;
         if name.text.contains('{') {
             return Err(error("expected lower-case letters, digits and `_` in the name of a role"));
         }
@@ -171,7 +210,8 @@ impl Written<'_> {
             return Err((leader.span(), "only a role that `votes` is asked whether it leads".into()));
         }
 
-        let mut server = read_node(*keys)?;
+        let own = self.with_shared_commands()?;
+        let mut server = read_node(Keys { role: [Some(&own), None], ..*keys })?;
         server.role = role;
         Ok(server)
     }

@@ -1,6 +1,7 @@
 //! Clusters whose nodes have roles. Only the store does any work: the other roles are scripts.
 
 mod exits;
+mod tables;
 
 use super::Project;
 use test_host::needs;
@@ -298,7 +299,8 @@ fn a_mistake_in_the_roles_is_named() {
         ("count = [3, 1]", "host = 'node1'", "means another address"),
         ("count = [3, 1]", "host = 'a b'", "is no host name"),
         ("count = [3, 1]", "host = '{{ ip }}'", "`host` sees only"),
-        ("roles.master", "roles.leader", "reserved word"),
+        ("roles.master", "roles.Master", "is not a name"),
+        ("program = 'sh'", "program = 'sh'\noperator.setup = [['true']]", "whose first node runs it"),
         ("9999", "{{ roles.fron.hosts }}", "did you mean `front`"),
         ("9999", "{{ roles.front.host }}", "did you mean `hosts`"),
     ] {
