@@ -1,7 +1,12 @@
 //! The assertions of a server count. A script writes them as an SDK does, and then starts the store.
 
 use super::Project;
+use super::repetitions::eventually;
 use super::trials::results;
+use crate::support::program;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::process::Stdio;
 use test_host::needs;
 
 const KEYS: &str =
@@ -55,6 +60,56 @@ fn the_output_takes_the_calls_for_a_regular_file() {
 
 #[test]
 #[ignore = "slow"]
+fn a_false_always_arrives_by_every_way_of_the_sdks() {
+    needs!(native_engine);
+    let project = asserting("ways", "", "");
+    project.compile(include_str!("sdk.c"), "-o sdk -ldl");
+    project.compile("void fuzz_json_data(void) {}", "-shared -o libvoidstar.so");
+
+    let line = r#"'{"antithesis_assert":{"assert_type":"always","message":"one vote",'\
+        '"hit":true,"must_hit":true,"condition":false}}'"#;
+    let fallback = format!("echo {line} >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl");
+    for (script, library, variables) in [
+        ("sdk", "/opt/other", ""),
+        ("sdk", "/usr/lib/libvoidstar.so", ""),
+        ("env -i /opt/sdk", "/opt/other", ""),
+        ("ANTITHESIS_SDK_LOCAL_OUTPUT=/tmp/own sdk", "/opt/other", ""),
+        (&fallback, "/opt/other", ""),
+        (&fallback, "/opt/other", "ANTITHESIS_OUTPUT_DIR = '/data'"),
+    ] {
+        project.set(&format!(
+            "program = 'sh'\narguments = ['/opt/start']\nenvironment = {{ {variables} }}\n\
+             folders = {{ '/opt/store' = 'store', '/opt/start' = 'start', '/opt/sdk' = 'sdk', \
+             '{library}' = 'libvoidstar.so' }}"
+        ));
+        project.write("start", &format!("{script}\nexec store serve /data on"));
+        project.ends(RUN, 1, &["failed the assertion `one vote`"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_of_the_operator_does_not_get_the_variables_of_the_sdks() {
+    needs!(native_engine);
+    let project = asserting("command", "", "");
+    let setup = "operator.setup = [['sh', '-c', '! env | grep ANTITHESIS']]";
+    project.set(&format!("{KEYS}\n{setup}"));
+    project.ends(RUN, 0, &[]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn repeats_of_a_result_do_not_count_towards_the_limit() {
+    needs!(native_engine);
+    let script = r#"yes '{"antithesis_assert":{"assert_type":"always","message":"same",' \
+        '"hit":true,"must_hit":true,"condition":true}}' |
+        head -n 20001 >/dev/assertions; say sometimes true true true late"#;
+    let project = asserting("repeats", script, "");
+    project.ends("fuzz story.json --seed 1 --runs 1", 0, &["true in a passed run: 2 of 2"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_table_that_names_another_output_switches_the_check_off() {
     needs!(native_engine);
     let project = asserting("own", "say always false true false optional", "");
@@ -96,21 +151,34 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 
     let page = std::fs::read_to_string(project.path().join("all.html")).unwrap();
     assert!(page.contains("assertions never reached") && page.contains("unseen"));
-    let json: serde_json::Value = project.ends("merge all.ndjson --format json", 0, &[]).parse().unwrap();
-    assert_eq!(
-        json["tally"]["activity"]["assertions"]["rare"],
-        serde_json::json!({ "reached": 2, "held": 0 })
-    );
+    let json: Value = project.ends("merge all.ndjson --format json", 0, &[]).parse().unwrap();
+    assert_eq!(json["tally"]["activity"]["assertions"]["rare"], json!({ "reached": 2, "held": 0 }));
 }
 
 #[test]
 #[ignore = "slow"]
-fn an_assertion_is_a_moment() {
+fn an_assertion_is_a_moment_at_which_trials_aim_faults() {
     needs!(native_engine);
-    let script = "(sleep 0.5; say sometimes true true true 'a late step') &";
-    let project = asserting("moment", script, "");
-    let moments = project.json("fuzz --seed 1 --runs 1")["moments"].to_string();
-    assert!(moments.contains("the assertion `a late step`"), "{moments}");
+    let project = asserting("moment", "(sleep 0.5; say sometimes true true true 'a late step') &", "");
+    let tried_moment = |runs: u64| {
+        project.ends(&format!("fuzz --seed 1 --runs {runs} --results results"), 0, &[]);
+        let learned =
+            json!(results(&project, "results").chunks().next_back()?.trials.as_ref()?.aiming.learned());
+        let moment = &learned["all"]["the assertion `a late step`"];
+        (moment["tries"].is_object() && moment["skips"].is_null()).then(|| moment.clone())
+    };
+    let moment = (4..=40).step_by(4).find_map(tried_moment).expect("a trial aims at it");
+
+    // A fault at the place that the search has noted hits the node in the instant of the assertion.
+    let [seed, parent, place] =
+        ["seed", "parent", "place"].map(|key| moment["sightings"][0][key].as_str().unwrap());
+    project.ends(&format!("replay {seed} --trial {parent}+kill,0,{place} --trace trace"), 0, &[]);
+    let trace = std::fs::read_to_string(project.path().join("trace")).unwrap();
+    let times = |text: &str| {
+        let lines = trace.lines().filter(|line| line.contains(text));
+        Vec::from_iter(lines.filter_map(|line| line.parse::<Value>().unwrap()["t"].as_u64()))
+    };
+    assert!(times("\"crashed\"").iter().any(|time| times("a late step").contains(time)));
 }
 
 #[test]
@@ -122,8 +190,17 @@ fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
     let project = asserting("kinds", &script, "");
     let search = "fuzz --seed 1 --jobs 1 --no-trials --no-shrink --no-capsule --results results";
     project.ends(&format!("{search} --runs 1000"), 1, &["looking for up to 5 kinds"]);
-    let with_five = results(&project, "results").runs();
-    assert!((5..50).contains(&with_five));
-
+    let kinds = || BTreeSet::from_iter(results(&project, "results").failed().map(|it| &it.signature)).len();
+    assert!(kinds() >= 5 && results(&project, "results").runs() < 50);
     project.ends(&format!("{search} --time 1ms"), 1, &["until the time is up"]);
+
+    // With more time, the same campaign goes on to further kinds.
+    let found = kinds();
+    let mut command = program();
+    command.current_dir(project.path()).args(search.split(' ')).args(["--time", "10min"]);
+    let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    eventually(|| (kinds() > found || child.try_wait().unwrap().is_some()).then_some(()));
+    child.kill().unwrap();
+    child.wait().unwrap();
+    assert!(kinds() > found);
 }
