@@ -52,8 +52,8 @@ pub use seaworthy_fuzz as fuzz;
 pub use seaworthy_kv as kv;
 pub use seaworthy_node as node;
 pub use seaworthy_runner::{
-    Caveat, CaveatFacts, CaveatKind, IdleReason, IdleStep, Limits, Outcome, Run, Unavailable, Verdict, adapt,
-    skip_reason,
+    Caveat, CaveatFacts, CaveatKind, IdleReason, IdleStep, Limits, Outcome, Run, ServerWarning, Unavailable,
+    Verdict, WarningKind, adapt, skip_reason,
 };
 pub use seaworthy_scenario::{self as scenario, Scenario};
 pub use sim_core;

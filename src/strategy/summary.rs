@@ -7,7 +7,8 @@
 //! The summary of any search also counts the runs in which a check gave up, and fails the test if they are
 //! too many.
 
-use crate::execute::{Activity, Caveat, CaveatFacts, Outcome};
+use crate::WarningKind;
+use crate::execute::{Activity, Caveat, Outcome};
 use crate::fuzz::trials::{Reach, Trial};
 use crate::report;
 use crate::scenario::Scenario;
@@ -103,10 +104,9 @@ impl Summary {
     /// Returns whether a summary stands for this caveat of a run: it holds for every run, or only repeats
     /// that no call was served.
     pub(super) fn covers(outcome: &Outcome, caveat: &Caveat) -> bool {
-        let Some(run) = &outcome.happened.server else { return false };
-        let is_untested =
-            matches!(&caveat.facts, CaveatFacts::ServerProblem { what } if run.untested.contains(what));
-        caveat.kind().is_about_node() || (is_untested && is_unserved(outcome))
+        let is_repeated =
+            caveat.warning_kind() == Some(WarningKind::UnservedOperation) && is_unserved(outcome);
+        outcome.happened.server.is_some() && (caveat.kind().is_about_node() || is_repeated)
     }
 
     fn runs(&self) -> MutexGuard<'_, Runs> {

@@ -10,13 +10,11 @@ use crate::record::Cause;
 use crate::scenario::Scenario;
 use crate::text::escaped;
 use crate::violation::RuleId;
+use crate::{ServerWarning, WarningKind};
 use core::cell::Cell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
-
-/// How Linux words the errors of a full disk and of a failed one.
-const DISK_ERRORS: [&str; 2] = ["No space left on device", "Input/output error"];
 
 /// What tells the caveats of two runs apart, without their nodes and times.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -24,13 +22,16 @@ enum Subject {
     Kind(CaveatKind),
     Waiver(Cause),
     Note(Option<RuleId>),
-    /// A server has panicked at an error that the simulator gave its disk.
-    DiskError,
+    Warning(WarningKind, String),
     Text(String),
 }
 
 impl Subject {
     fn of(caveat: &Caveat, scenario: &Scenario) -> Self {
+        if let Some(warning) = &caveat.warning {
+            return Self::of_warning(warning);
+        }
+
         match &caveat.facts {
             CaveatFacts::Waiver { cause, .. } => Self::Waiver(*cause),
             CaveatFacts::Note { violation } => Self::Note(violation.rule_id()),
@@ -42,24 +43,19 @@ impl Subject {
             CaveatFacts::SkippedDrill { .. }
             | CaveatFacts::UnusedOption { .. }
             | CaveatFacts::NotChecked { .. } => Self::Text(caveat.to_string()),
-            CaveatFacts::ServerProblem { what } => Self::of_problem(what),
             CaveatFacts::RefusedCall { call } => Self::Text(call.clone()),
             _ => Self::Kind(caveat.kind()),
         }
     }
 
-    fn of_problem(what: &str) -> Self {
-        // Details, such as the last error or a stack, follow a semicolon.
-        let problem = what.split(';').next().unwrap_or(what);
-        if problem.contains(Caveat::PANICKED) && DISK_ERRORS.iter().any(|error| problem.contains(error)) {
-            return Self::DiskError;
-        }
-
-        // The message of a panic may quote other data each time.
-        match without_callers(what).rsplit_once(Caveat::FIRST_FRAME) {
-            Some((_, place)) => Self::Text(place.to_string()),
-            None => Self::Text(problem.replace(char::is_numeric, "")),
-        }
+    fn of_warning(ServerWarning { kind, subject, .. }: &ServerWarning) -> Self {
+        let subject = match kind {
+            WarningKind::AfterDiskFault => String::new(),
+            // Its subject is a line of code.
+            WarningKind::SurvivedPanic => subject.clone(),
+            _ => subject.replace(char::is_numeric, ""),
+        };
+        Self::Warning(*kind, subject)
     }
 }
 
@@ -70,11 +66,10 @@ fn without_callers(sentence: &str) -> &str {
 
 /// Returns whether a caveat comes from the node or its client, so that all tests on it have the same.
 fn is_of_node(caveat: &Caveat) -> bool {
-    match &caveat.facts {
-        CaveatFacts::RefusedCall { .. } => true,
-        CaveatFacts::ServerProblem { what } => what == Caveat::NO_STATE,
-        _ => caveat.kind().is_about_node(),
-    }
+    let kind = caveat.kind();
+    kind.is_about_node()
+        || kind == CaveatKind::RefusedCall
+        || caveat.warning_kind() == Some(WarningKind::LimitedClient)
 }
 
 /// Those of them that a test of this program has shown, each with its node.
@@ -179,8 +174,7 @@ pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&C
         // Most tests of elections and logs have no client.
         let is_usual =
             kind == CaveatKind::NoCalls || (!scenario.origin.is_written() && kind.is_usual_if_drawn());
-        // A test has no summary that would count these, and one may be a panic.
-        (!is_usual || kind == CaveatKind::ServerProblem) && !is_known(caveat)
+        !is_usual && !is_known(caveat)
     };
 
     let news = outcome.caveats.iter().filter(|caveat| is_news(caveat));
@@ -242,26 +236,28 @@ mod tests {
         let drawn = crate::fuzz::draw(1);
         let passed = Run::new(&Scenario::new("story", 3)).run().unwrap();
         let news = |what: &str| {
-            let caveats = vec![Caveat::new(CaveatFacts::ServerProblem { what: what.into() }, &[])];
+            let caveats = vec![Caveat::of_server(WarningKind::SupervisedExit, None, what)];
             lines(&drawn, &Outcome { caveats, ..passed.clone() }, |_| false).news.len()
         };
-        assert_eq!(["node 1 panicked: a", "node 2 panicked: a", "node 1 panicked: b"].map(news), [1, 0, 1]);
+        assert_eq!(["node 1 ended: a", "node 2 ended: a", "node 1 ended: b"].map(news), [1, 0, 1]);
     }
 
     #[test]
     fn the_panics_of_one_place_or_of_a_full_disk_get_one_line_without_a_stack() {
         let scenario = Scenario::new("story", 3);
         let panics = [
-            "node 1 panicked: key a; at a.rs:1, called from b.rs:2",
-            "node 2 panicked: key b; at a.rs:1, called from c.rs:3",
-            "node 1 panicked: log: No space left on device; at a.rs:5",
-            "node 1 panicked: vote: No space left on device; at a.rs:9",
+            (WarningKind::SurvivedPanic, "a.rs:1", "node 1 panicked: key a; at a.rs:1, called from b.rs:2"),
+            (WarningKind::SurvivedPanic, "a.rs:1", "node 2 panicked: key b; at a.rs:1, called from c.rs:3"),
+            (WarningKind::SurvivedPanic, "a.rs:2", "node 2 panicked: key b; at a.rs:2"),
+            (WarningKind::AfterDiskFault, "a.rs:5", "node 1 panicked: no log; at a.rs:5"),
+            (WarningKind::AfterDiskFault, "a.rs:9", "node 1 panicked: no vote; at a.rs:9"),
         ];
-        let caveats = panics.map(|what| Caveat::new(CaveatFacts::ServerProblem { what: what.into() }, &[]));
+        let caveats =
+            panics.map(|(kind, line, what)| Caveat::of_server(kind, None, what).with_subject(line.into()));
         let outcome = Outcome { caveats: caveats.into(), ..Run::new(&scenario).run().unwrap() };
         assert_eq!(
             lines(&scenario, &outcome, |_| false).news,
-            ["node 1 panicked: key a; at a.rs:1", panics[2]]
+            ["node 1 panicked: key a; at a.rs:1", panics[2].2, panics[3].2]
         );
     }
 

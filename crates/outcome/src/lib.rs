@@ -24,7 +24,9 @@ mod stats;
 mod sum;
 
 pub use audit::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall};
-pub use caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, gather, some_names};
+pub use caveat::{
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, ServerWarning, WarningKind, gather, some_names,
+};
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
 pub use stats::{Activity, AssertionCounts, CallCounts, LogExcerpt, PowerLosses, ServerObserver, ServerRun};

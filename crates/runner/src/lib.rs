@@ -87,7 +87,7 @@ pub use run::Run;
 pub use seaworthy_outcome::{
     Activity, CallCounts, Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate,
     IdleReason, IdleStep, IdleSteps, Latencies, LogExcerpt, Outcome, PowerLosses, RunStats, Runs, ServerRun,
-    ServiceFigures, Situations, Verdict, Warnings, some_names,
+    ServerWarning, ServiceFigures, Situations, Verdict, WarningKind, Warnings, some_names,
 };
 #[doc(inline)]
 pub use seaworthy_scenario::resolved;

@@ -5,7 +5,7 @@
 
 use crate::task::{Job, Reply};
 use core::fmt;
-use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_runner::{Caveat, WarningKind};
 use seaworthy_text::escaped;
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span, VirtualTime};
@@ -69,6 +69,8 @@ pub(crate) struct Obstacle {
     pub(crate) first_error: Option<String>,
     /// Whether the table or the simulator may be the cause, and not the server.
     pub(crate) is_doubtful: bool,
+    /// Whether the simulator has refused its command a call, or a signal has ended that.
+    pub(crate) may_be_limit: bool,
     /// Whether it ends as soon as an output exists.
     pub(crate) awaits_output: bool,
 }
@@ -87,6 +89,12 @@ impl Obstacle {
     pub(crate) fn describe(&self, node: ProcessId) -> String {
         format!("on node {node}, {}", self.text)
     }
+
+    pub(crate) fn caveat(&self, node: ProcessId) -> Caveat {
+        let caveat = Caveat::of_server(WarningKind::UnfinishedCommand, node, escaped(&self.describe(node)));
+        // Its errors differ between runs.
+        caveat.with_subject(String::new())
+    }
 }
 
 /// The `setup` of one role, until its last command has succeeded.
@@ -97,7 +105,7 @@ pub(crate) struct OpenSetup {
     pub(crate) obstacle: Obstacle,
 }
 
-/// The page of the run's notebook for commands.
+/// What the commands of a run have done.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandLog {
     pub(crate) outputs: NamedTexts,
@@ -106,11 +114,6 @@ pub(crate) struct CommandLog {
 
     /// The nodes that have not finished the `setup` of their roles.
     pub(crate) open_setups: SmallMap<ProcessId, OpenSetup>,
-    /// What holds up the latest start of each node, or its `after_start`.
-    pub(crate) obstacles: SmallMap<ProcessId, Obstacle>,
-    /// The nodes on which all commands of `after_start` have succeeded since their latest start, and when.
-    /// A node that has ended by itself is not among them.
-    pub(crate) ready: SmallMap<ProcessId, VirtualTime>,
     /// The names of the commands of `setup` and `after_start` that have ever succeeded.
     pub(crate) succeeded: SmallSet<String>,
     /// The refused calls despite which a command has succeeded.
@@ -121,10 +124,6 @@ pub(crate) struct CommandLog {
     pub(crate) reply: Option<Reply>,
     /// The refused call that may have made a command of the current step fail.
     pub(crate) missed_call: Option<String>,
-}
-
-pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
-    page(fx)
 }
 
 impl CommandLog {
@@ -141,12 +140,6 @@ impl CommandLog {
     /// Returns the last of these refused calls that no successful command has done without.
     pub(crate) fn missed_among(&self, refusals: &[String]) -> Option<String> {
         refusals.iter().rfind(|call| !self.harmless_refusals.contains(call.as_str())).cloned()
-    }
-
-    /// Describes what the table may still hold up at the end of the run.
-    pub(crate) fn caveats(&self) -> Vec<String> {
-        let doubtful = self.obstacles.iter().filter(|(_, it)| it.is_doubtful);
-        doubtful.map(|(node, it)| escaped(&it.describe(*node))).collect()
     }
 }
 

@@ -6,13 +6,13 @@
 //!
 //! Times are nanoseconds on the clock of the node.
 
-use crate::commands::{CommandRule, Obstacle, Occasion, OpenSetup, Order, command_log, first_and_last};
-use crate::knowledge::knowledge;
-use crate::node::ServerNode;
+use crate::commands::{CommandRule, Obstacle, Occasion, OpenSetup, Order, first_and_last};
+use crate::node::{ServerNode, blame_table};
+use crate::state::{command_log, own_state, state};
 use crate::task::{Reply, Served, bytes, line};
 use core::mem::take;
 use seaworthy_checker::record::Observation;
-use seaworthy_runner::adapter::program::{Fx, beyond_limit};
+use seaworthy_runner::adapter::program::Fx;
 
 /// The first and the longest pause before an attempt.
 const PAUSE_MIN: u64 = 100_000_000;
@@ -263,7 +263,7 @@ impl Duties {
                 let node = fx.id();
                 let leads = matches!(&reply, Reply::Served(served) if served.is_true());
                 self.claims.push(Observation::Claim { node, leads });
-                knowledge(fx).claims.insert(node, reply);
+                state(fx).leaders.replies.insert(node, reply);
             }
             _ if command_log(fx).orders == order.number => command_log(fx).reply = Some(reply),
             _ => {}
@@ -308,46 +308,43 @@ impl Duties {
 
         let log = command_log(fx);
         let missed = log.missed_among(&end.refusals);
-        let is_doubtful = missed.is_some() || end.signal.is_some() || !log.succeeded.contains(&name);
+        let may_be_limit = missed.is_some() || end.signal.is_some();
+        let is_doubtful = may_be_limit || !log.succeeded.contains(&name);
         let refusal = missed.map(|call| format!("; Seaworthy has refused it `{call}`")).unwrap_or_default();
 
         let obstacle = obstacle_of(&node.rules()[index], fx);
         let errors = first_and_last(obstacle.first_error.get_or_insert_with(|| error.clone()), &error);
         obstacle.text = format!("{name} fails: {errors}{refusal}");
         obstacle.is_doubtful = is_doubtful;
+        obstacle.may_be_limit = may_be_limit;
     }
 }
 
 fn note_ready(fx: Fx<'_, '_>) {
-    let id = fx.id();
-    let now = fx.now();
-    command_log(fx).ready.insert(id, now);
+    own_state(fx).ready_since = Some(fx.now());
 }
 
 fn has_awaited_output(rule: &CommandRule, fx: Fx<'_, '_>) -> bool {
-    let id = fx.id();
     match rule.occasion {
         Occasion::Setup => open_setup(fx).obstacle.awaits_output,
-        Occasion::AfterStart => command_log(fx).obstacles.get(&id).is_some_and(|it| it.awaits_output),
+        Occasion::AfterStart => own_state(fx).obstacle.as_ref().is_some_and(|it| it.awaits_output),
         _ => false,
     }
 }
 
 fn clear_obstacle(rule: &CommandRule, fx: Fx<'_, '_>) {
-    let id = fx.id();
     if rule.occasion == Occasion::Setup {
         open_setup(fx).obstacle = Obstacle::new("`setup` has not ended");
     } else {
-        command_log(fx).obstacles.remove(&id);
+        own_state(fx).obstacle = None;
     }
 }
 
 fn obstacle_of<'a>(rule: &CommandRule, fx: Fx<'a, '_>) -> &'a mut Obstacle {
-    let id = fx.id();
     if rule.occasion == Occasion::Setup {
         &mut open_setup(fx).obstacle
     } else {
-        command_log(fx).obstacles.get_or_default(id)
+        own_state(fx).obstacle.get_or_insert_default()
     }
 }
 
@@ -372,10 +369,10 @@ fn name_of(index: usize, node: &ServerNode) -> String {
 
 fn keep_output(name: &str, output: &[u8], fx: Fx<'_, '_>) {
     if output.len() > CommandEnd::OUTPUT_MAX {
-        beyond_limit(&format!("the output `{name}` has more than {} bytes", CommandEnd::OUTPUT_MAX), fx);
+        blame_table(&format!("the output `{name}` has more than {} bytes", CommandEnd::OUTPUT_MAX), fx);
     }
     let Ok(text) = String::from_utf8(output.to_vec()) else {
-        beyond_limit(&format!("the output `{name}` is not UTF-8: let its command encode it"), fx)
+        blame_table(&format!("the output `{name}` is not UTF-8: let its command encode it"), fx)
     };
     command_log(fx).outputs.insert(name.into(), text.trim_end_matches(['\r', '\n']).into());
 }

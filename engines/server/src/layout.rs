@@ -182,6 +182,11 @@ impl Layout {
         nodes.iter().copied().filter(|node| self[*node].role.votes).collect()
     }
 
+    /// Returns whether the voters in `part` are more than half of those in `all`.
+    pub(crate) fn is_majority(&self, part: &[ProcessId], all: &[ProcessId]) -> bool {
+        self.voters(part).len() * 2 > self.voters(all).len()
+    }
+
     /// Returns those that take the calls of clients.
     pub(crate) fn endpoints(&self, nodes: &[ProcessId]) -> Vec<ProcessId> {
         nodes.iter().copied().filter(|node| self[*node].role.serves_clients).collect()

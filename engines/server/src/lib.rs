@@ -22,8 +22,9 @@
 //!
 //! It implements [`Engine`], and passes that to [`implementation`] with the [`Server`] of a [`ServerTable`].
 //! Each of its programs has a [`Machine`] for its files, sockets and clocks. A [`NodeProgram`] asks its
-//! [`ServerNode`] what to launch and which exits are no failure. A [`ClientProgram`] passes the [`Task`]s of
-//! its [`Caller`] to the user's client, and returns each [`ClientOutput`].
+//! [`ServerNode`] what to launch, and reports each [`ProcessEnd`] to it. An engine decides no verdict. A
+//! [`ClientProgram`] passes the [`Task`]s of its [`Caller`] to the user's client, and returns each
+//! [`ClientOutput`].
 //!
 //! | module | job |
 //! |---|---|
@@ -32,10 +33,12 @@
 //! | `layout.rs` | the role and the host name of each node |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
-//! | `node.rs` | how a node starts and ends |
+//! | `state.rs` | the phase of the cluster, and the state of each node |
+//! | `verdict/` | what an exit, a crash or an outage means for the run |
+//! | `node/` | how a node starts and ends |
 //! | `commands.rs`, `duties.rs` | the commands of a table's `operator` and their outputs; which of them a node runs |
 //! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
-//! | `knowledge.rs` | what the clients of a run have learnt: members, leaders, keys and positions |
+//! | `knowledge.rs` | what the clients of a run have called and seen: keys, positions and watches |
 //! | `tallies.rs`, `served.rs` | how the calls of each operation have ended; which kinds each node has served |
 //! | `exec.rs`, `call_log.rs` | a single command outside any run; the log of system calls |
 //! | `cluster/` | the runner's `ClusterKind`: start, leaders, administration, shutdown and the liveness check |
@@ -85,10 +88,12 @@ mod node;
 mod process;
 mod served;
 mod server;
+mod state;
 mod table;
 mod tallies;
 mod task;
 mod unused;
+mod verdict;
 
 pub use client::Caller;
 pub use commands::{CommandRule, NamedTexts, Occasion};
@@ -97,10 +102,11 @@ pub use duties::{CommandEnd, CommandStart, Duties};
 pub use engine::{ClientDescription, Engine, NoDescription};
 pub use layout::{Identity, Layout, Roster};
 pub use machine::{Machine, MachineHost, stalls};
-pub use node::ServerNode;
+pub use node::{NodeProcessKind, ProcessEnd, ServerNode};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 #[doc(hidden)]
 pub use seaworthy_program::coverage;
+pub use seaworthy_runner::WarningKind;
 pub use server::{CommandLauncher, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{
     BuiltClient, Command, Folder, NativeTable, OperatorCommand, ServerError, ServerTable, SettingValue,

@@ -6,15 +6,15 @@
 //! A program may wake up a thousand times a second only to sleep again. Few of those idle wake-ups count as
 //! events. If the machine [hides](Machine::hide_idle_wake_ups) them, the others have no record either.
 
-use crate::knowledge::knowledge;
+use crate::state::{Phase, state};
+use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Note, ProgramNote};
 use seaworthy_linux::{Clock, FileRecord, Files, Host, Notebook, Sockets};
 use seaworthy_program::{Death, DeathKind, Stalls};
 use seaworthy_runner::adapter::program::{self, Fx, die, page};
 use seaworthy_runner::adapter::{AnyProcess, LOG};
-use sim_core::small_map::SmallSet;
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{Span, VirtualTime};
 
 /// The purpose of the draw for a step.
 const RANDOM: u32 = 19;
@@ -23,10 +23,6 @@ const RANDOM: u32 = 19;
 /// counted, a program that polls would reach the limit of a run, and get few runs in a shrink.
 const IDLE_COUNTED: u64 = 2;
 const IDLE_ONE_IN: u64 = 16;
-
-/// The page of the run's notebook with the nodes that have started from a damaged or wiped disk.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct DamagedNodes(pub(crate) SmallSet<ProcessId>);
 
 /// The [`Host`] of every program in a run. It turns what a machine reports into the records of its process.
 #[derive(Clone, Debug)]
@@ -41,7 +37,13 @@ impl Host for MachineHost {
                 program::visit_site(&operation, fx);
                 ProgramNote::File(operation)
             }
-            FileRecord::Failed(operation) => ProgramNote::FileFailed(operation),
+            FileRecord::Failed(operation) => {
+                let process = fx.id();
+                if let Some(node) = state(fx).nodes.get_mut(process.index()) {
+                    node.disk_errors += 1;
+                }
+                ProgramNote::FileFailed(operation)
+            }
             FileRecord::Unsynced(operations) => ProgramNote::Unsynced(operations),
             FileRecord::WrittenBack(path) => return fx.notebook::<program::Notebook>().note_write_back(path),
         };
@@ -213,37 +215,53 @@ impl<T> Machine<T> {
         (excuses == self.files.excuses()).then_some(time)
     }
 
-    /// Returns whether the program has had an error of its disk, and has not both stored data and served a
-    /// new write since. A storage engine may keep its error until the next write, and serve reads until then.
-    pub fn has_open_disk_error(&self, fx: Fx<'_, '_>) -> bool {
+    /// Returns the exemptions that its disk gives the program. An error or a lack of space counts until the
+    /// program has both stored data and served a new write: a storage engine may keep its error until the next
+    /// write, and serve reads until then.
+    pub(crate) fn exemptions(&self, fx: Fx<'_, '_>) -> Vec<Exemption> {
         let id = fx.id();
-        let has_served = |time| knowledge(fx).served.has_written_since(id, time);
-        self.files.excuses_exit() && !self.stored_again_at().is_some_and(has_served)
-    }
+        let has_damage = fx.tree().is_damaged();
+        let cluster = state(fx);
+        let is_damaged = has_damage || cluster.nodes.get(id.index()).is_some_and(|node| node.is_damaged);
+        let has_served = |time| cluster.knowledge.served.has_written_since(id, time);
 
-    /// Returns whether its disk has given the program a reason to end in this way.
-    pub fn excuses(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
-        let id = fx.id();
-        let is_damaged = fx.tree().is_damaged() || page::<DamagedNodes>(fx).0.contains(&id);
-        let has_reason = is_damaged || (self.has_open_disk_error(fx) && death.kind.is_on_purpose());
-        has_reason && death.kind != DeathKind::Unsupported
-    }
-
-    /// Ends the process after the program has ended. That is a failure, unless its disk excuses it.
-    pub fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
-        if !self.excuses(&death, fx) {
-            die(death, fx);
+        let mut exemptions = Vec::from_iter(is_damaged.then_some(Exemption::Damaged));
+        if self.files.excuses_exit() && !self.stored_again_at().is_some_and(has_served) {
+            exemptions.push(if self.files.has_failed() { Exemption::DiskError } else { Exemption::LowSpace });
         }
-        self.stop_after_disk_error(&death, fx);
+        exemptions
     }
 
-    /// Stops the process after an end of the program that its disk excuses.
-    pub fn stop_after_disk_error(&self, death: &Death, fx: Fx<'_, '_>) {
-        let why = if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" };
-        let what = format!("the program ended after {why}: {}", death.message);
+    /// Names the fault behind those exemptions.
+    pub(crate) const fn disk_fault(&self) -> &'static str {
+        if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" }
+    }
+
+    /// Ends the process after the program of a library has ended. That is a failure, unless its disk excuses
+    /// it. A whole server reports to [its node](crate::ServerNode::on_end).
+    pub fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
+        let status = Status { exemptions: self.exemptions(fx), doubts: Vec::new() };
+        match rule(incident_of(death.kind), Phase::Serving, &status) {
+            Ruling::Warn(_) => self.stop_after_disk_fault(&death, fx),
+            _ => die(death, fx),
+        }
+    }
+
+    pub(crate) fn stop_after_disk_fault(&self, death: &Death, fx: Fx<'_, '_>) {
+        let what = format!("the program ended after {}: {}", self.disk_fault(), death.message);
         fx.note(Note::StorageFailed { what: what.into() });
         fx.keep_machine_running();
         fx.stop();
+    }
+}
+
+/// Returns what a death of this kind is, if nothing else is known about it.
+pub(crate) const fn incident_of(kind: DeathKind) -> Incident {
+    match kind {
+        DeathKind::Unsupported => Incident::Limit,
+        DeathKind::Exit => Incident::Exit,
+        DeathKind::Panic => Incident::Panic,
+        _ => Incident::Crash,
     }
 }
 

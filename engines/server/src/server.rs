@@ -5,6 +5,7 @@ use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, IdleChoice, ServerOffer, Setting, TimeoutRange};
+use seaworthy_runner::WarningKind;
 use seaworthy_scenario::Name;
 use seaworthy_text::short;
 use sim_core::{ProcessId, Span};
@@ -30,6 +31,8 @@ pub struct Server {
     pub timing: (u64, TimeoutRange),
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// The kinds of warning that fail a run.
+    pub fail_on: Vec<WarningKind>,
     /// The roles of its nodes.
     pub roster: Roster,
     /// Returns what a node starts with. An error ends the run without a verdict.

@@ -3,7 +3,7 @@
 use crate::task::Job;
 use seaworthy_node::operations::Counted;
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_runner::{Activity, CallCounts};
+use seaworthy_runner::{Activity, CallCounts, Caveat, WarningKind};
 use seaworthy_text::escaped;
 use sim_core::small_map::SmallMap;
 
@@ -67,12 +67,12 @@ impl Tallies {
     }
 
     /// Describes the operations that have never succeeded.
-    pub(crate) fn caveats(&self) -> Vec<String> {
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
         let has_success = self.clients.values().any(|tally| tally.successes > 0);
         let mut caveats = Vec::new();
         for (name, Tally { successes, failures, last_error }) in &self.clients {
             if !has_success || (*successes == 0 && *failures >= FAILURES_MIN) {
-                caveats.push(format!("no call of the client's `{name}` succeeded{last_error}"));
+                caveats.push(unserved(&format!("no call of the client's `{name}` succeeded"), last_error));
             }
         }
         caveats
@@ -113,6 +113,11 @@ fn not_offered(offer: &ServerOffer) -> Vec<String> {
     let missing = others.into_iter().filter(|(_, is_offered)| !is_offered).map(|(name, _)| name);
     let operations = offer.missing_operations().into_iter().map(ClientOperation::name);
     operations.chain(missing).map(String::from).collect()
+}
+
+/// Returns the caveat about something that no call has tested.
+pub(crate) fn unserved(what: &str, detail: &str) -> Caveat {
+    Caveat::of_server(WarningKind::UnservedOperation, None, what).with_detail(detail)
 }
 
 /// Returns the end of a caveat.

@@ -1,6 +1,6 @@
 //! The caveats of a run or of many, in the shapes that reports need. The runner has their sentences.
 
-use seaworthy_runner::{CaveatKind, CaveatLine, Outcome, Verdict};
+use seaworthy_runner::{CaveatKind, CaveatLine, Outcome, Verdict, WarningKind};
 use seaworthy_scenario::Scenario;
 
 /// Returns the lines that go below the verdict of a run. A failure has only those that may explain it.
@@ -8,8 +8,11 @@ use seaworthy_scenario::Scenario;
 /// Those about the node are left to [`recognition`](super::text::recognition), which a report has once.
 pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<CaveatLine> {
     let shows_all = outcome.verdict.as_expected() || outcome.verdict == Verdict::Undecided;
+    let may_explain = |line: &CaveatLine| {
+        line.kind.explains_failure() || line.warning.is_some_and(WarningKind::is_suspicious)
+    };
     let mut lines = outcome.caveat_lines(Some(scenario));
-    lines.retain(|line| !line.kind.is_about_node() && (shows_all || line.kind.explains_failure()));
+    lines.retain(|line| !line.kind.is_about_node() && (shows_all || may_explain(line)));
     lines
 }
 

@@ -295,7 +295,8 @@ impl Accepted {
         minimal: Option<&FailedRun>,
         results: Option<&CampaignResults>,
     ) -> Option<String> {
-        if run.fails_check_steps || lacks_evidence(run) {
+        let blames_table = run.signature.as_ref().is_some_and(Signature::blames_table);
+        if run.fails_check_steps || lacks_evidence(run) || blames_table {
             return None;
         }
         let node = self.node.as_ref()?;

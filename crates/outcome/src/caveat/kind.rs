@@ -1,6 +1,7 @@
 //! A caveat, and the table of its kinds.
 #![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
+use super::ServerWarning;
 use crate::idle::{IdleReason, IdleStep};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, Violation};
@@ -20,13 +21,16 @@ pub struct Caveat {
     /// The path of its step in the scenario: `steps[3].then[0]`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
+    /// Its type and node, if it is about a whole server. Older results lack that.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub warning: Option<ServerWarning>,
 }
 
 impl Caveat {
     /// Creates a caveat without a step.
     #[must_use]
     pub fn new(facts: CaveatFacts, properties: &[Property]) -> Self {
-        Self { facts, properties: properties.to_vec(), step: None }
+        Self { facts, properties: properties.to_vec(), step: None, warning: None }
     }
 
     /// Returns its kind.
@@ -45,7 +49,7 @@ impl Caveat {
 
 impl From<IdleStep> for Caveat {
     fn from(IdleStep { step, verb, reason }: IdleStep) -> Self {
-        Self { facts: CaveatFacts::IdleStep { verb, reason }, properties: Vec::new(), step: Some(step) }
+        Self { step: Some(step), ..Self::new(CaveatFacts::IdleStep { verb, reason }, &[]) }
     }
 }
 
@@ -248,7 +252,6 @@ impl CaveatKind {
             | Self::SkippedRequest
             | Self::SkippedDrill
             | Self::MissedStall
-            | Self::ServerProblem
             | Self::ExcusedExit
             | Self::OpenCall => true,
             Self::LostWrite
@@ -260,6 +263,7 @@ impl CaveatKind {
             | Self::Undecided
             | Self::Note
             | Self::OpaqueEntries
+            | Self::ServerProblem
             | Self::WrittenBack
             | Self::RefusedCall
             | Self::UnusedOption

@@ -3,25 +3,21 @@
 //! Everything that qualifies a pass is a [`Caveat`] of its [`Outcome`](crate::Outcome). A report takes all of
 //! them, or their sum over runs, and gets its sentences here. It may shorten a kind, but not leave it out.
 //!
-//! `kind` lists the kinds, `gather` finds the caveats of a run, and `print` has the sentences.
+//! `kind` lists the kinds, `gather` finds the caveats of a run, and `print` has the sentences. `warning`
+//! has the types of those about a whole server.
 
 pub mod gather;
 mod kind;
 pub(crate) mod print;
+mod warning;
 
 pub use kind::{Caveat, CaveatFacts, CaveatKind};
 pub use print::{CaveatLine, some_names};
+pub use warning::{ServerWarning, WarningKind};
 
-/// Texts in [`CaveatFacts::ServerProblem`], which has only a sentence. Engines write them, and a Rust test
-/// needs them to print each problem once.
+/// Layout of the sentence about a panic, which a Rust test prints without the callers.
 #[doc(hidden)]
 impl Caveat {
-    /// What stands before the message of a panic.
-    pub const PANICKED: &str = " panicked: ";
-    /// What stands before the innermost frame of its stack.
-    pub const FIRST_FRAME: &str = "; at ";
-    /// What stands before each further frame.
+    /// What stands before each frame but the innermost.
     pub const CALLER: &str = ", called from ";
-    /// The problem that all tests with the same client share.
-    pub const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";
 }

@@ -1,5 +1,6 @@
 //! The sentence about each caveat. It may contain text of a user or a node, so a report must escape it.
 
+use super::WarningKind;
 use super::kind::{Caveat, CaveatFacts, CaveatKind};
 use crate::idle::IdleStep;
 use core::fmt;
@@ -22,6 +23,8 @@ const REFUSED: &str = "system calls that the simulated Linux does not offer";
 pub struct CaveatLine {
     /// The kind.
     pub kind: CaveatKind,
+    /// The kind of its warning, if it is about a whole server.
+    pub warning: Option<WarningKind>,
     /// The properties that the line concerns.
     pub properties: Vec<Property>,
     /// What it says, without its share of the runs.
@@ -35,7 +38,7 @@ pub struct CaveatLine {
 
 impl CaveatLine {
     pub(crate) fn new(kind: CaveatKind, properties: &[Property], sentence: String) -> Self {
-        Self { kind, properties: properties.to_vec(), sentence, runs: 1, share: String::new() }
+        Self { kind, warning: None, properties: properties.to_vec(), sentence, runs: 1, share: String::new() }
     }
 
     /// Returns the line of a caveat, which begins with the file and the line of an idle step.
@@ -44,7 +47,7 @@ impl CaveatLine {
             Some(location) => format!("{location}: {caveat}"),
             None => caveat.to_string(),
         };
-        Self::new(caveat.kind(), &caveat.properties, sentence)
+        Self { warning: caveat.warning_kind(), ..Self::new(caveat.kind(), &caveat.properties, sentence) }
     }
 
     /// Returns the one line about all refused calls among these caveats, unless there is none.

@@ -6,7 +6,7 @@ use crate::caveat::{CaveatKind, CaveatLine, some_names};
 use core::cmp::Reverse;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
-use sim_core::order::sort_by_key;
+use sim_core::order::{set_of, sort_by_key};
 
 impl Caveats {
     /// Returns the lines about all caveats of `total` runs, the worst first. With the scenario, those of
@@ -88,6 +88,8 @@ impl Caveats {
         if self.runs(CaveatKind::NodeStayedDown) > 0 {
             parts.push(CaveatKind::NodeStayedDown.summary().to_string());
         }
+        let of_server = set_of(self.suspicions().filter_map(|(caveat, _)| caveat.warning_kind()));
+        parts.extend(of_server.iter().map(ToString::to_string));
         (!parts.is_empty()).then(|| parts.join("; "))
     }
 

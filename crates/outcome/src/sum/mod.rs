@@ -12,7 +12,7 @@ mod tests;
 pub use example::ExampleRun;
 pub use older::{IdleSteps, Warnings};
 
-use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind, ServerWarning, WarningKind};
 use crate::outcome::Outcome;
 use crate::stats::add_counts;
 use seaworthy_checker::record::Cause;
@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
-/// The most cases of one kind, except those of steps, which the scenario bounds.
+/// The most cases of one kind, or of one kind of warning. Those of steps are bounded by the scenario.
 const CASES_MAX: usize = 12;
 
 /// A number of runs, and an example.
@@ -86,6 +86,7 @@ impl Case {
 /// What tells two caveats of one kind apart.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Key<'a> {
+    warning: Option<&'a ServerWarning>,
     /// The indexes in the path of the step, so that `steps[10]` comes after `steps[9]`.
     indexes: Vec<usize>,
     step: Option<&'a str>,
@@ -97,6 +98,10 @@ struct Key<'a> {
 impl<'a> Key<'a> {
     /// Returns the key of a caveat, or `None` if its kind is only counted: it differs in almost every run.
     fn of(caveat: &'a Caveat) -> Option<Self> {
+        if let Some(warning) = &caveat.warning {
+            return Some(Self { warning: Some(warning), ..Self::default() });
+        }
+
         let step = caveat.step.as_deref();
         let indexes = step.iter().flat_map(|it| it.split(['[', ']'])).filter_map(|part| part.parse().ok());
         let key = Self { indexes: indexes.collect(), step, ..Self::default() };
@@ -166,9 +171,14 @@ impl KindSum {
 
     fn insert(&mut self, index: usize, case: Case) {
         let is_bounded = case.caveat.step.is_some();
+        let warning = case.caveat.warning_kind();
         self.cases.insert(index, case);
-        if !is_bounded && self.cases.len() > CASES_MAX {
-            self.cases.truncate(CASES_MAX);
+
+        // Many warnings of one kind must not push out those of another.
+        let first = self.cases.partition_point(|case| case.caveat.warning_kind() < warning);
+        let end = self.cases.partition_point(|case| case.caveat.warning_kind() <= warning);
+        if !is_bounded && end - first > CASES_MAX {
+            self.cases.drain(first + CASES_MAX..end);
             self.has_more = true;
         }
     }
@@ -305,7 +315,16 @@ impl Caveats {
     /// Returns whether even a quiet report has the caveats.
     #[must_use]
     pub fn is_urgent(&self) -> bool {
-        self.kinds().any(CaveatKind::is_urgent)
+        self.kinds().any(CaveatKind::is_urgent) || self.suspicions().next().is_some()
+    }
+
+    /// Returns the warnings that may show a fault of a server, each with its best example.
+    #[doc(hidden)]
+    pub fn suspicions(&self) -> impl Iterator<Item = (&Caveat, ExampleRun<'_>)> {
+        let cases = self.0.values().flat_map(|sum| &sum.cases);
+        let suspicious =
+            cases.filter(|case| case.caveat.warning_kind().is_some_and(WarningKind::is_suspicious));
+        suspicious.map(|case| (&case.caveat, case.example()))
     }
 
     /// Returns whether the numbers and the examples can be true of `runs` runs.

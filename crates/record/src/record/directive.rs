@@ -110,6 +110,9 @@ pub enum Directive {
     CompareReplicas(Vec<ProcessId>),
     /// The queue is drained and no consumer holds a message, so those that are missing are lost.
     QueueDrained,
+    /// Whether a healed cluster of servers has settled. Until it has, a read may reach a deposed leader, and
+    /// proves no lost write. Older traces lack this record, and their last reads count as settled.
+    Settled(bool),
     /// The run is over. This is its last record.
     End {
         /// The violation that the runner has found itself: in a step, the liveness check or a drill.
@@ -341,6 +344,7 @@ impl Encode for Directive {
                 }
             }
             Self::QueueDrained => digest.word(27),
+            Self::Settled(has_settled) => digest.pair(28, u64::from(*has_settled)),
             Self::End { failure: None } => digest.word(6),
             Self::End { failure: Some(violation) } => {
                 digest.pair(

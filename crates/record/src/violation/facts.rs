@@ -338,6 +338,8 @@ rules! {
         TestFailed "test_failed" Requested { message: String }
         /// The assertion with this `name`, in the client of an opaque server, fails with `details`.
         ClientAssertion "client_assertion" Requested { name: String, details: String }
+        /// A server has got a `warning` that its table names in `fail_on`. `what` is its sentence.
+        ServerWarning "server_warning" Requested { warning: String, what: String }
     }
     CandidateIsVoter {
         /// The node campaigns in `term`, but is no voter in its committed configuration at `index`.

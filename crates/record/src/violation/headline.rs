@@ -256,6 +256,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NeverDelivered => ("A watch never delivers an entry",
             "In a healed cluster, a watch delivers each entry at least once."),
         ClientAssertion => ("An assertion of the client does not hold", "The assertions of the client hold."),
+        ServerWarning => ("A warning counts as a failure", "A server gets no warning that `fail_on` names."),
     }
 }
 

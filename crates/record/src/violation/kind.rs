@@ -140,6 +140,7 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
         | Facts::OperationFails { error: text, .. }
         | Facts::WatchSilent { error: text, .. }
         | Facts::ClientAssertion { name: text, .. }
+        | Facts::ServerWarning { warning: text, .. }
         | Facts::ClientsNotDone { reason: text, .. }
         | Facts::UnexpectedReadResult { result: text, .. }
         | Facts::UnexpectedResponse { request: text, .. }

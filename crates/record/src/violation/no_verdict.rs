@@ -12,6 +12,9 @@ const LAST_LINE: &str = "; its last line: ";
 /// What they put before the code at which it has stopped.
 const LOCATION: &str = " (at ";
 
+/// The second part of the signature of a mistake in a table.
+const TABLE: &str = "table";
+
 impl Hindrance {
     /// Says why the run is no failure.
     #[must_use]
@@ -22,6 +25,9 @@ impl Hindrance {
             }
             Self::Client(_) => "this is an error of the client, so it counts as no failure of the server",
             Self::Replay => "a run that cannot be repeated counts as no failure of the server",
+            Self::Table => {
+                "this points to a mistake in the server's table, so it counts as no failure of the server"
+            }
         }
     }
 
@@ -30,6 +36,7 @@ impl Hindrance {
             Self::Node => format!("cannot simulate {node}: {what}"),
             Self::Client(_) => format!("the client ended: {what}"),
             Self::Replay => what.to_string(),
+            Self::Table => format!("the table does not work on {node}: {what}"),
         }
     }
 
@@ -42,6 +49,7 @@ impl Hindrance {
             Self::Node => format!("node: {}", with_names_of_calls(reason)),
             Self::Client(_) => format!("client: {}", without_numbers(reason)),
             Self::Replay => "replay".to_string(),
+            Self::Table => format!("{TABLE}: {}", with_names_of_calls(reason)),
         };
 
         // Only a program that exits has had the time to say why.
@@ -83,5 +91,11 @@ impl Signature {
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {
         self.as_str().split_once(": ").is_some_and(|(first, _)| first == RuleId::NoVerdict.name())
+    }
+
+    /// Returns whether it is that of a mistake in a server's table.
+    #[must_use]
+    pub fn blames_table(&self) -> bool {
+        self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(TABLE)
     }
 }

@@ -350,4 +350,6 @@ pub enum Hindrance {
     Client(ProcessId),
     /// A replay has given another run.
     Replay,
+    /// The server's table has a mistake.
+    Table,
 }

@@ -465,7 +465,7 @@ impl Facts {
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
             | MessageLost { .. } | MessageInvented { .. } | MessageDuplicated { .. }
             | MessagesReordered { .. }
-            | ClientAssertion { .. } | ServerAssertion { .. } => self.outside_sentence(subject),
+            | ClientAssertion { .. } | ServerAssertion { .. } | ServerWarning { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }

@@ -87,7 +87,7 @@ pub(crate) fn start_or_copy(
     let copy = start.copy_for(run).get_or_init(|| {
         let (started, records) = form(executor, steps);
         let driver = &mut executor.driver;
-        let has_verdict = driver.sim.notebook_mut::<Notebook>().unsupported.is_none();
+        let has_verdict = driver.sim.notebook_mut::<Notebook>().withheld.is_none();
         let is_usable = started.is_ok() && has_verdict && can_skip(driver, progress(&driver.sim));
         own = Some(started);
 

@@ -16,7 +16,7 @@ use crate::driver::{Driver, Halt};
 use crate::observers::Cluster;
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_outcome::Activity;
+use seaworthy_outcome::{Activity, Caveat, WarningKind};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step};
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
@@ -141,8 +141,13 @@ pub trait ClusterKind: Send + Sync {
     fn why_drills_are_skipped(&self) -> &'static str;
 
     /// Describes what the clients of the run have not tested.
-    fn untested(&self, _: &Cluster<'_>) -> Vec<String> {
+    fn untested(&self, _: &Cluster<'_>) -> Vec<Caveat> {
         Vec::new()
+    }
+
+    /// Returns whether the project has turned a kind of warning into a failure.
+    fn fails_on(&self, _: WarningKind) -> bool {
+        false
     }
 
     /// Counts the calls of whole servers' clients, by operation.

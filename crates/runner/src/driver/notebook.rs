@@ -6,7 +6,7 @@ use crate::driver::Driver;
 use crate::driver::cluster_kind::ClusterKind;
 use crate::observers::{Cluster, all_nodes};
 use seaworthy_checker::violation::Property;
-use seaworthy_outcome::{Caveat, CaveatFacts};
+use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
 use seaworthy_program::{PlannedStall, Stalls};
 use seaworthy_scenario::{Jump, Scenario};
 use sim_core::ProcessId;
@@ -35,12 +35,7 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &S
         let properties = [Property::LogMatching, Property::LeaderCompleteness];
         caveats.push(Caveat::new(CaveatFacts::OpaqueEntries, &properties));
     }
-    for what in cluster.untested(sim).into_iter().chain(notebook.warnings.iter().cloned()) {
-        caveats.push(Caveat::new(CaveatFacts::ServerProblem { what }, &[]));
-    }
-    if let Some(what) = sim.observer().stats.lines.caveat(scenario, &notebook.cut_logs) {
-        caveats.push(Caveat::new(CaveatFacts::ServerProblem { what: what.to_string() }, &[]));
-    }
+    caveats.extend(warnings(sim, cluster, scenario));
     for path in notebook.written_back.iter().cloned() {
         caveats.push(Caveat::new(CaveatFacts::WrittenBack { path }, &[]));
     }
@@ -50,10 +45,21 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &S
     caveats
 }
 
+/// Returns the warnings about the programs of a run, the most suspicious first.
+pub(crate) fn warnings(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &Scenario) -> Vec<Caveat> {
+    let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
+    let mut warnings = Vec::from_iter(notebook.warnings.values().cloned());
+    warnings.extend(cluster.untested(sim));
+
+    let missed_lines = sim.observer().stats.lines.caveat(scenario, &notebook.cut_logs);
+    warnings.extend(missed_lines.map(|what| Caveat::of_server(WarningKind::PartialCheck, None, what)));
+    warnings
+}
+
 impl Driver<'_> {
-    /// Adds a caveat about something that was excused or left out.
-    pub fn warn(&mut self, warning: String) {
-        self.sim.notebook_mut::<Notebook>().warnings.insert(warning);
+    /// Adds a caveat from [`Caveat::of_server`] about something that was excused or left out.
+    pub fn warn(&mut self, caveat: Caveat) {
+        self.sim.notebook_mut::<Notebook>().warn(caveat);
     }
 
     /// Gives the nodes a way to repeat their run, if they need one.

@@ -10,6 +10,7 @@ use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_kv as kv;
 use seaworthy_node::{Implementation, ServerOffer};
+use seaworthy_outcome::{Caveat, WarningKind};
 use seaworthy_scenario::{Key, Scenario, TestCode};
 use sim_core::ProcessId;
 use std::sync::Arc;
@@ -108,7 +109,8 @@ impl Driver<'_> {
         }
 
         let Some(calls) = self.sim.observer().judge.clients().service_calls() else {
-            self.warn("the commands and queries were not checked: a recovery has undone some".into());
+            let what = "the commands and queries were not checked: a recovery has undone some";
+            self.warn(Caveat::of_server(WarningKind::PartialCheck, None, what));
             return false;
         };
         match check(&calls) {

@@ -19,7 +19,7 @@ use drills::Drills;
 use requests::Requests;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Property, RuleId};
-use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, gather};
+use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, WarningKind, gather};
 use seaworthy_scenario::{End, Live, Scenario};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -57,6 +57,7 @@ pub(crate) fn conclude(
     let ended = driver.tolerate(ended);
     ending.idle_steps = driver.idle_steps(scenario, ended.is_ok());
 
+    let is_complete = ended.is_ok();
     let failure = match ended {
         // This happened before any waiver.
         Ok(()) => {
@@ -87,11 +88,17 @@ pub(crate) fn conclude(
         ending.undecided.push(verdict::UNDECIDED_COMMANDS);
     }
 
-    let failure = verdict::hindrance(driver).or(failure);
-    driver.direct(Directive::End { failure });
-    for caveat in driver.sim.observer().judge.suspicious_answers() {
-        driver.warn(caveat);
+    for what in driver.sim.observer().judge.suspicious_answers() {
+        driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
     }
+    let hindrance = verdict::hindrance(driver);
+    if hindrance.is_none() {
+        for violation in verdict::failing_warnings(driver, is_complete) {
+            driver.direct(Directive::Found(violation));
+        }
+    }
+
+    driver.direct(Directive::End { failure: hindrance.or(failure) });
     if driver.sim.observer().judge.has_unchecked_transactions()
         && !driver.is_waived(Property::Linearizability)
     {
@@ -217,9 +224,9 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let mut program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster, whole);
+        let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster, whole);
         let calls = kinds.cluster.calls(&sim);
-        let untested = kinds.cluster.untested(&sim);
+        let untested = kinds.cluster.untested(&sim).iter().map(ToString::to_string).collect();
         let notebook = sim.notebook::<Notebook>();
         let system_calls = notebook.map(|it| it.system_calls.clone()).unwrap_or_default();
         let loaded = notebook.map(|it| it.files.clone()).unwrap_or_default();
@@ -239,9 +246,6 @@ impl Ending {
         let verdict = verdict::of(scenario.expect, &violations, !self.undecided.is_empty());
 
         let server = collector.server.take();
-        for what in server.iter().flat_map(|server| server.excused_ends.clone()) {
-            program_caveats.push(Caveat::new(CaveatFacts::ExcusedExit { what }, &[]));
-        }
         let mut happened = collector.conclude(&judge, misdirected, at);
         let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));
         happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));

@@ -4,14 +4,15 @@
 //! hides and which may have caused any violation, except for the wrong answers of a whole server. A violation
 //! counts even if another check has given up.
 
-use crate::adapter::program::Notebook;
-use crate::driver::Driver;
+use crate::adapter::program::{Notebook, Withheld};
+use crate::driver::{Driver, notebook};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
-use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 use sim_core::Stamp;
+use sim_core::small_map::SmallMap;
 
 /// The caveats about each search that can give up.
 pub(super) const UNDECIDED_KEYS: &str = "the search for an order of the calls gave up";
@@ -37,15 +38,36 @@ pub(super) fn raise_own_panic(driver: &Driver<'_>) {
 
 /// Returns the finding that the run has no verdict, if a node has met a limit or a client has ended.
 pub(super) fn hindrance(driver: &Driver<'_>) -> Option<Violation> {
-    let (process, what) = driver.sim.notebook::<Notebook>()?.unsupported.clone()?;
+    let Withheld { process, what, is_of_table } = driver.sim.notebook::<Notebook>()?.withheld.clone()?;
     let is_node = process.0 < driver.scenario.nodes;
-    let hindrance = if is_node { Hindrance::Node } else { Hindrance::Client(process) };
+    let hindrance = match (is_of_table, is_node) {
+        (true, _) => Hindrance::Table,
+        (false, true) => Hindrance::Node,
+        (false, false) => Hindrance::Client(process),
+    };
 
     // Views find the stack of a death by its record.
     let mut found = driver.sim.observer().judge.violations().iter();
     let death = found.find(|it| it.node == Some(process) && it.death_kind().is_some());
     let stamp = death.map_or_else(|| driver.now(), |death| Stamp { number: death.record, at: death.at });
     Some(Violation::of(Facts::NoVerdict { hindrance, what }, stamp, is_node.then_some(process)))
+}
+
+/// Returns a violation for the first warning of each kind that the project has turned into a failure. A run
+/// that has not reached its end has left much untested, so only its suspicious warnings count.
+pub(super) fn failing_warnings(driver: &Driver<'_>, is_complete: bool) -> Vec<Violation> {
+    let cluster = driver.cluster_kind();
+    let mut violations = SmallMap::new();
+    for caveat in notebook::warnings(&driver.sim, &*cluster, &driver.scenario) {
+        if let Some(ServerWarning { kind, node, .. }) = caveat.warning
+            && cluster.fails_on(kind)
+            && (is_complete || kind.is_suspicious())
+        {
+            let facts = Facts::ServerWarning { warning: kind.name().into(), what: caveat.to_string() };
+            violations.get_or_insert(kind, Violation::of(facts, driver.now(), node));
+        }
+    }
+    violations.into_values().collect()
 }
 
 /// Compares the violations of a run with its expectation.
@@ -70,8 +92,11 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
     let Some(finding) = outcome.violation() else { return Ok(()) };
     let Some(Facts::NoVerdict { hindrance, what }) = finding.facts.as_deref() else { return Ok(()) };
 
-    let event =
-        finding.node.map_or_else(|| "the client ended".into(), |node| format!("cannot simulate node {node}"));
+    let event = match (hindrance, finding.node) {
+        (_, None) => "the client ended".into(),
+        (Hindrance::Table, Some(node)) => format!("the table does not work on node {node}"),
+        (_, Some(node)) => format!("cannot simulate node {node}"),
+    };
     let seed = outcome.seed;
     let message =
         format!("{event} in the run with seed {seed:#x}: {}\n{}", escaped(what), hindrance.excuse());

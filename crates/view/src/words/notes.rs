@@ -232,6 +232,8 @@ fn describe(directive: &Directive) -> String {
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::CompareReplicas(_) => "the replicas are compared".to_string(),
         Directive::QueueDrained => "the queue is drained".to_string(),
+        Directive::Settled(false) => "the cluster has not settled yet".to_string(),
+        Directive::Settled(true) => "the cluster has settled".to_string(),
         Directive::Found(violation) => violation.first_line(),
         Directive::Noted(note) => format!("note: {}", note.first_line()),
         Directive::End { .. } => "the checks end".to_string(),

@@ -380,10 +380,7 @@ impl Kernel {
     /// Returns the same as a shell reports it: after a signal, that is 128 plus its number.
     #[must_use]
     pub fn shell_status(&self) -> Option<u8> {
-        match self.end? {
-            End::Exited(status) => Some(status),
-            End::Killed(signal) => u8::try_from(128 + signal.number()).ok(),
-        }
+        self.end.map(End::shell_status)
     }
 
     fn current<'a>(&'a mut self, thread: TaskId, world: &'a mut dyn World) -> Current<'a> {

@@ -112,8 +112,10 @@ pub enum Report<'a> {
     ChildFailed {
         /// How it has ended.
         death: Death,
-        /// The status of its exit, unless a signal has ended it.
-        status: Option<u8>,
+        /// The status that a shell would report.
+        shell_status: u8,
+        /// Whether it has exited. Otherwise a signal has ended it.
+        has_exited: bool,
     },
     /// A thread stalls.
     Stalled(Stall),

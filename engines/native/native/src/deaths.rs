@@ -36,8 +36,9 @@ const CRASHED: [u8; 3] = [132, 136, 139];
 /// The status with which a panic ends a program in Rust.
 const PANIC_STATUS_OF_RUST: u8 = 101;
 
-/// The signals with which a program crashes. The others come from outside, such as SIGKILL and SIGPIPE.
-const CRASH_SIGNALS: [&str; 6] = ["SIGSEGV", "SIGABRT", "SIGBUS", "SIGILL", "SIGFPE", "SIGTRAP"];
+/// The statuses of a shell for the signals with which a program crashes: SIGILL, SIGTRAP, SIGABRT, SIGBUS,
+/// SIGFPE and SIGSEGV. The others come from outside, such as SIGKILL and SIGPIPE.
+const CRASH_SIGNALS: [u8; 6] = [132, 133, 134, 135, 136, 139];
 
 /// What Rust prints between the thread of a panic and its line.
 const PANICKED: &str = " panicked at ";
@@ -155,14 +156,24 @@ impl LastPanic {
 
     /// Returns the death of a child process, if it has crashed. Its status alone shows no crash, because
     /// scripts and tools use any status for their answers.
-    pub(crate) fn crash_of_child(&self, death: Death, status: Option<u8>, now: u64) -> Option<Death> {
+    pub(crate) fn crash_of_child(
+        &self,
+        death: Death,
+        shell_status: u8,
+        has_exited: bool,
+        now: u64,
+    ) -> Option<Death> {
+        if !has_exited {
+            return CRASH_SIGNALS.contains(&shell_status).then(|| self.word(death, None, now));
+        }
+
         // Only a panic in Rust has a stack here, and another process may have survived it.
         let is_in_rust = self.recent(now).is_some_and(|reason| !reason.stack.is_empty());
         let of_panic = if is_in_rust { PANIC_STATUS_OF_RUST } else { FATAL_STATUS_OF_GO };
-        if status.is_some_and(|status| status != of_panic) {
+        if shell_status != of_panic {
             return None;
         }
-        Some(self.word(death, status, now)).filter(is_crash)
+        Some(self.word(death, Some(shell_status), now)).filter(is_crash)
     }
 }
 
@@ -221,17 +232,9 @@ fn kind_of_exit(status: u8) -> DeathKind {
     }
 }
 
-/// Returns whether a program has ended with a panic, or with the signal of a crash.
-pub(crate) fn is_crash(death: &Death) -> bool {
-    match death.message.strip_prefix("the program was ended by ") {
-        Some(signal) => CRASH_SIGNALS.iter().any(|name| signal.starts_with(name)),
-        None => !matches!(death.kind, DeathKind::Exit | DeathKind::Unsupported),
-    }
-}
-
-/// Returns whether SIGBUS has ended a program.
-pub(crate) fn is_bus_error(death: &Death) -> bool {
-    death.kind == DeathKind::Fatal && death.message.contains("SIGBUS")
+/// Returns whether a program has neither exited nor met a limit of the simulator.
+pub(crate) const fn is_crash(death: &Death) -> bool {
+    !matches!(death.kind, DeathKind::Exit | DeathKind::Unsupported)
 }
 
 #[cfg(test)]

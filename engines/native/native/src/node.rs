@@ -8,28 +8,14 @@
 //!
 //! Nothing runs while a template of the node misses an output of the `operator`.
 //!
-//! # Other processes
+//! # Ends
 //!
-//! The crash of any process of a server counts like that of its first. Other ends of a child are the
-//! business of its parent. The commands of the `operator` are no processes of the server.
-//!
-//! # Deaths without a verdict
-//!
-//! Our kernel lacks parts of Linux, and a program that misses one may simply exit, at once or much later. So
-//! a death counts only if the run has shown that the server can do without all that it has missed. These end
-//! the run without a verdict, unless the disk excuses them:
-//!
-//! - that of a command;
-//! - that of a server before the cluster has served, unless it is a crash and the cluster serves later;
-//! - that of a server whose node was refused a new call after the cluster had served, and has not worked
-//!   around it. A restart does not change that, because the refusal may have left wrong files.
-//!
-//! Most servers probe for features when they start. The cluster has served without those, so they excuse
-//! nothing, also after a restart. By the same rule, `seaworthy-server` doubts a cluster that does not serve.
+//! This module reports how each process of the server has ended, and which calls the kernel has refused.
+//! `seaworthy-server` decides what that means. The commands of the `operator` are no processes of the server.
 
 use crate::assertions;
 use crate::commands::Commands;
-use crate::deaths::{is_bus_error, is_crash};
+use crate::deaths::is_crash;
 use crate::installation::{Installation, Position};
 use crate::refusals::Change;
 use crate::running::{RunningKernel, State};
@@ -40,9 +26,10 @@ use seaworthy_kernel::{Kernel, Setup};
 use seaworthy_linux::{FileCall, Files, Handle, SyncCall};
 use seaworthy_program::coverage::FunctionCoverage;
 use seaworthy_program::{Death, DeathKind};
-use seaworthy_runner::adapter::program::{Fx, Notebook, die, page, withhold_verdict};
-use seaworthy_server::{Duties, Launch, Machine, MachineHost, NodeProgram, ServerNode};
-use seaworthy_text::escaped;
+use seaworthy_runner::adapter::program::{Fx, page};
+use seaworthy_server::{
+    Duties, Launch, Machine, MachineHost, NodeProcessKind, NodeProgram, ProcessEnd, ServerNode,
+};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallSet;
 use std::collections::VecDeque;
@@ -76,7 +63,6 @@ struct History {
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     server: Arc<NativeServer>,
-    is_new_disk: bool,
     /// Whether its templates miss an output. Nothing is `waiting` until they have it.
     awaits_output: bool,
     commands: Commands,
@@ -111,7 +97,6 @@ impl NativeServer {
 
         let mut role = Node {
             server: self.clone(),
-            is_new_disk,
             awaits_output: false,
             commands: Commands::new(self.operator.clone()),
             waiting: VecDeque::new(),
@@ -140,10 +125,8 @@ impl Node {
             ..native.installation.setup(program, arguments, launch, at)
         };
 
-        if self.is_new_disk {
-            for (program, arguments) in native.before.iter().zip(&launch.before) {
-                self.waiting.push_back(Arc::new(setup(program, arguments)));
-            }
+        for (program, arguments) in native.before.iter().zip(&launch.before) {
+            self.waiting.push_back(Arc::new(setup(program, arguments)));
         }
         let mut server = setup(&native.program, &launch.arguments);
         assertions::set_output(&mut server, fx);
@@ -156,11 +139,11 @@ impl NodeProgram for RunningKernel<Node> {
         if self.role.is_cancelled {
             let what =
                 if self.role.awaits_output { "the wait for an output" } else { "the commands of `before`" };
-            return self.end(exit(&format!("SIGTERM has ended {what}")), node, fx);
+            return self.end(exit(&format!("SIGTERM has ended {what}")), None, node, fx);
         }
         if self.role.awaits_output {
             self.machine.show_wake_up(fx);
-            let launch = node.fill_launch(self.role.is_new_disk, fx);
+            let launch = node.fill_launch(fx);
             self.role.plan(&launch, node, fx);
             if self.role.awaits_output {
                 let next = self.machine.now().saturating_add(ServerNode::OUTPUT_POLL.nanos());
@@ -172,7 +155,7 @@ impl NodeProgram for RunningKernel<Node> {
                 return;
             }
             if self.machine.files.has_failed() {
-                return self.end(exit("the commands of `before` cannot prepare the disk"), node, fx);
+                return self.end(exit("the commands of `before` cannot prepare the disk"), None, node, fx);
             }
             self.begin_next(node, fx);
         }
@@ -191,16 +174,17 @@ impl NodeProgram for RunningKernel<Node> {
             // A start script passes the crash of its server on, which is then reported only once.
             let is_passed_on = matches!(&state, State::Ended { death, .. } if is_crash(death));
             if !is_passed_on && !fx.has_stopped() {
-                for crash in seen.crashes {
-                    self.on_crash_of_child(crash, fx);
+                for (death, status) in seen.crashes {
+                    self.report_end(NodeProcessKind::Child, death, Some(status), node, fx);
                 }
             }
 
+            let is_fatal = self.role.server.fails_on_panic || node.fails_on_panic();
             match panic {
-                Some(panic) if self.role.server.fails_on_panic && !fx.has_stopped() => {
-                    return self.end(panic, node, fx);
-                }
-                Some(panic) => ServerNode::warn_of_panic(&panic, fx),
+                Some(panic) if is_fatal && !fx.has_stopped() => return self.end(panic, None, node, fx),
+                // A panic that ends the node is reported as that end.
+                Some(_) if is_passed_on => {}
+                Some(panic) => ServerNode::on_survived_panic(&panic, &self.machine, fx),
                 None => {}
             }
         }
@@ -213,7 +197,7 @@ impl NodeProgram for RunningKernel<Node> {
                 self.machine.set_wake(next, fx);
             }
             State::Ended { has_succeeded: true, .. } if self.is_preparing() => self.sync_disk(fx),
-            State::Ended { death, .. } => self.end(death, node, fx),
+            State::Ended { death, shell_status, .. } => self.end(death, shell_status, node, fx),
         }
     }
 
@@ -283,72 +267,26 @@ impl RunningKernel<Node> {
         assert!(result.is_none(), "a sync of the root waits for the disk");
     }
 
-    /// Ends the process after a command or the server has ended.
-    fn end(&self, death: Death, node: &ServerNode, fx: Fx<'_, '_>) {
-        let is_excused = self.is_excused(&death, fx);
-        if !self.is_preparing() && is_crash(&death) && !is_excused && node.defer_crash(&death, fx) {
-            return;
-        }
-
-        let has_failed_command = self.is_preparing() && !self.role.is_cancelled;
-        if !has_failed_command && node.accept_end(&death, fx) {
-            return;
-        }
-        if is_excused {
-            return self.machine.stop_after_disk_error(&death, fx);
-        }
-        self.fail(death, fx)
+    /// Reports the end of a command of `before`, or of the server.
+    fn end(&self, death: Death, shell_status: Option<u8>, node: &ServerNode, fx: Fx<'_, '_>) {
+        let process = if self.is_preparing() && !self.role.is_cancelled {
+            NodeProcessKind::Preparation(self.role.current.clone())
+        } else {
+            NodeProcessKind::Server
+        };
+        self.report_end(process, death, shell_status, node, fx);
     }
 
-    fn on_crash_of_child(&self, crash: Death, fx: Fx<'_, '_>) {
-        let is_excused = self.is_excused(&crash, fx);
-        let when = if is_excused { "after a fault of its disk" } else { "while the cluster formed" };
-        let warning = format!("a child process of node {} crashed {when}: {}", fx.id(), crash.message);
-
-        if !is_excused {
-            let death = Death { message: format!("{}, in a child process", crash.message), ..crash };
-            if ServerNode::has_cluster_served(fx) {
-                self.fail(death, fx);
-            }
-            ServerNode::note_early_crash(&death, fx);
-        }
-        fx.note(ProgramNote::Printed(format!("({warning})").into()).into());
-        fx.notebook::<Notebook>().warnings.insert(escaped(&warning));
-    }
-
-    /// Returns whether the disk has given a process a reason to end in this way.
-    fn is_excused(&self, death: &Death, fx: Fx<'_, '_>) -> bool {
-        // A full disk ends a program with SIGBUS if it stores to a mapped file. A command is not under
-        // test, so it may end in any way.
-        let may_crash = is_bus_error(death) || (self.is_preparing() && death.kind != DeathKind::Unsupported);
-        (may_crash && self.machine.has_open_disk_error(fx)) || self.machine.excuses(death, fx)
-    }
-
-    /// Ends the run with a death. It has no verdict if the server may not be at fault.
-    fn fail(&self, death: Death, fx: Fx<'_, '_>) -> ! {
-        if let Some(doubt) = self.doubt(&death, fx) {
-            let message = format!("{doubt}: {}{}", death.message, self.log.last_words());
-            withhold_verdict(&Death { message, ..death.clone() }, fx);
-        }
-        die(death, fx)
-    }
-
-    /// Returns why a death may not be the fault of the server.
-    fn doubt(&self, death: &Death, fx: Fx<'_, '_>) -> Option<String> {
-        if self.is_preparing() {
-            return Some(format!("`{}` of `before` has failed", self.role.current));
-        }
-        if death.kind == DeathKind::Unsupported {
-            return None;
-        }
-
-        if !ServerNode::has_cluster_served(fx) {
-            let is_success = death.message == "exit with status 0";
-            let hint = if is_success { ", as a daemon does" } else { ", so check its `arguments` first" };
-            return Some(format!("it ended before the cluster had served{hint}"));
-        }
-        let call = ServerNode::missed_call(fx)?;
-        Some(format!("it ended after Seaworthy had refused `{call}`"))
+    fn report_end(
+        &self,
+        process: NodeProcessKind,
+        death: Death,
+        shell_status: Option<u8>,
+        node: &ServerNode,
+        fx: Fx<'_, '_>,
+    ) {
+        let end = ProcessEnd { process, death, shell_status, last_words: self.log.last_words() };
+        node.on_end(end, &self.machine, fx);
     }
 }
 

@@ -27,8 +27,8 @@ pub(crate) struct Seen {
     pub(crate) refusals: Vec<Change>,
     /// The calls that it has refused the operator's commands, each with the number of its command.
     pub(crate) command_refusals: Vec<(u64, String)>,
-    /// The crashes of other processes than the first.
-    pub(crate) crashes: Vec<Death>,
+    /// The crashes of other processes than the first, each with the status that a shell would report.
+    pub(crate) crashes: Vec<(Death, u8)>,
 }
 
 /// The world of a kernel during one step.
@@ -161,10 +161,12 @@ impl World for ProcessWorld<'_, '_> {
                 None => self.refusals.on_refusal(call),
             },
             Report::Called(call) => self.refusals.on_call(&call),
-            Report::ChildFailed { death, status } => {
-                if let Some(crash) = self.log.last_panic.crash_of_child(death, status, self.machine.now()) {
+            Report::ChildFailed { death, shell_status, has_exited } => {
+                let now = self.machine.now();
+                if let Some(crash) = self.log.last_panic.crash_of_child(death, shell_status, has_exited, now)
+                {
                     self.note_activity();
-                    self.seen.crashes.push(crash);
+                    self.seen.crashes.push((crash, shell_status));
                 }
             }
             Report::Stalled(stall) => self.fx.note(ProgramNote::Stalled(stall).into()),

@@ -2,8 +2,8 @@
 //! administrative operations that commands do, like its own.
 
 use super::{Attempt, Caller};
-use crate::commands::{NamedTexts, command_log};
-use crate::knowledge::knowledge;
+use crate::commands::NamedTexts;
+use crate::state::{command_log, knowledge};
 use seaworthy_runner::adapter::program::Fx;
 
 /// The least time between two looks for the reply of a command, in nanoseconds. Only a message could wake the

@@ -2,8 +2,8 @@
 //!
 //! Transactions and leases have keys of their own. Ranges read those, and the keys of the workload.
 
-use crate::knowledge::knowledge;
 use crate::server::ConnectedServer;
+use crate::state::knowledge;
 use crate::task::{Job, LEASE_PREFIX, Reply, TRANSACTION_KEYS, USERS, bytes};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
 use seaworthy_kv::Workload;

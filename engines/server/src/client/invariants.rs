@@ -4,7 +4,7 @@
 //! checks run next to the operator's open task, and have no records of their own.
 
 use super::Caller;
-use crate::knowledge::knowledge;
+use crate::state::{knowledge, state};
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::small_map::SmallMap;
@@ -38,7 +38,8 @@ impl Caller {
         let limit = self.server.election_timeout_min();
         self.invariants.due = Some(now.saturating_add(limit.nanos()));
 
-        let nodes = knowledge(fx).voters();
+        let cluster = state(fx);
+        let nodes = cluster.layout.voters(&cluster.members());
         let Some(&node) = nodes.first() else { return };
         for name in self.server.invariants.clone() {
             let job = Job::Invariant { name: name.clone(), nodes: nodes.clone() };

@@ -17,11 +17,10 @@ mod worker;
 
 pub(crate) use worker::append;
 
-use crate::commands::command_log;
-use crate::knowledge::{Standing, knowledge};
 use crate::layout::Layout;
 use crate::served::Success;
 use crate::server::ConnectedServer;
+use crate::state::{Standing, command_log, knowledge, state};
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
@@ -161,12 +160,12 @@ impl Caller {
 
     /// Returns all nodes, members or not.
     pub fn layout(fx: Fx<'_, '_>) -> Layout {
-        knowledge(fx).layout.clone()
+        state(fx).layout.clone()
     }
 
     /// Returns the nodes with which the cluster begins.
     pub fn founders(&self, fx: Fx<'_, '_>) -> Vec<ProcessId> {
-        knowledge(fx).layout.founders(&self.surroundings.founders)
+        state(fx).layout.founders(&self.surroundings.founders)
     }
 
     /// Returns the users that the setup of the cluster must create. Only a run with permissions has some.
@@ -226,7 +225,7 @@ impl Caller {
     pub fn on_request(&mut self, request: Request, now: u64, fx: Fx<'_, '_>) {
         match (request, &mut self.source) {
             // A client that was paused gets this request late, and must not write during the final reads.
-            (Request::Start, Source::Workload(_)) if knowledge(fx).is_ending => {}
+            (Request::Start, Source::Workload(_)) if knowledge(fx).workload.is_none() => {}
             (Request::Start, Source::Workload(worker)) => {
                 worker.start(now, &self.server, fx);
                 self.start_watches(now);
@@ -409,7 +408,7 @@ impl Caller {
             knowledge(fx).served.add(&job, success);
         }
 
-        let standing = &mut knowledge(fx).standings[node.index()];
+        let standing = &mut state(fx).node(node).standing;
         match reply {
             Reply::Served(_) if has_served && *standing == Standing::Joining => *standing = Standing::Member,
             Reply::Unknown(_) => self.process += u64::from(self.surroundings.clients),
@@ -432,7 +431,7 @@ impl Caller {
             }
         }
         if reply.error().is_none() {
-            knowledge(fx).note_service();
+            state(fx).note_service();
         }
         knowledge(fx).tallies.count(&job, reply.error());
     }
@@ -467,7 +466,7 @@ impl Caller {
             ClientOutput::Result(number, reply) => {
                 let poll = self.polls.iter().find(|(_, poll)| **poll == number);
                 match poll {
-                    Some((node, _)) => drop(knowledge(fx).claims.insert(*node, reply)),
+                    Some((node, _)) => drop(state(fx).leaders.replies.insert(*node, reply)),
                     None => self.on_result(number, reply, now, fx),
                 }
             }

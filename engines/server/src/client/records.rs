@@ -1,6 +1,6 @@
 //! Records the tasks of a client, and their results.
 
-use crate::knowledge::knowledge;
+use crate::state::knowledge;
 use crate::task::{Job, Reply, Served};
 use seaworthy_checker::record::{
     Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return, StreamEntry,

@@ -10,8 +10,8 @@
 
 use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};
-use crate::knowledge::knowledge;
 use crate::served::Success;
+use crate::state::knowledge;
 use crate::task::{Job, Reply, Served, Task};
 use seaworthy_checker::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_node::ClientOperation;

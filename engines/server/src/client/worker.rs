@@ -5,8 +5,8 @@
 
 use super::further_calls::{FurtherCalls, Turn};
 use super::{large_values, records};
-use crate::knowledge::{Standing, knowledge};
 use crate::server::ConnectedServer;
+use crate::state::{knowledge, state};
 use crate::task::{Job, Reply, Task};
 use core::mem::take;
 use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
@@ -82,7 +82,7 @@ impl Worker {
 
     pub(super) fn start(&mut self, now: u64, server: &ConnectedServer, fx: Fx<'_, '_>) {
         if !self.has_started {
-            self.workload = offered(knowledge(fx).workload.clone(), server);
+            self.workload = offered(knowledge(fx).workload.clone().unwrap_or_default(), server);
         }
         if !self.is_running {
             let delay = if self.has_started { 0 } else { self.workload.start.nanos() };
@@ -228,8 +228,8 @@ fn offered(mut workload: Workload, server: &ConnectedServer) -> Workload {
 
 /// Returns the member whose turn it is, among those that serve clients.
 pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
-    let known = knowledge(fx);
-    let members = known.layout.endpoints(&known.nodes(Standing::may_be_member));
+    let cluster = state(fx);
+    let members = cluster.layout.endpoints(&cluster.members());
     members[turn % members.len()]
 }
 

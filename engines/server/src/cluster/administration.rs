@@ -4,12 +4,12 @@
 //! it need not serve, may exit, and blocks every later `join`.
 
 use super::damage;
-use super::operator::{ask_last, assign, doubt, knowledge, operate, page, reachable};
-use crate::commands::CommandLog;
-use crate::knowledge::Standing;
+use super::operator::{ask_last, assign, operate, reachable, state};
+use crate::state::Standing;
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::StepRefusal;
 use seaworthy_node::ServerOffer;
+use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_scenario::Administer;
 use seaworthy_text::escaped;
@@ -34,7 +34,7 @@ impl Answered {
 pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
     let name = step.operation.as_str();
     let limit = step.within;
-    page::<CommandLog>(driver).missed_call = None;
+    state(driver).commands.missed_call = None;
     let task = Task::new(Job::Administer { name: name.into(), subject: None }, node, limit);
     let Answered { by, reply } = match name {
         ServerOffer::JOIN => add_server(driver, node, limit)?,
@@ -50,9 +50,9 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
     match reply {
         Reply::Served(_) => driver.result.add_effect(true),
         Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) if !step.may_fail => {
-            if let Some(call) = page::<CommandLog>(driver).missed_call.take() {
+            if let Some(call) = state(driver).commands.missed_call.take() {
                 let why = format!("`{name}` has failed after Seaworthy had refused it `{call}`: {error}");
-                doubt(driver, by.unwrap_or(node), why);
+                driver.sim.notebook_mut::<Notebook>().withhold_verdict(by.unwrap_or(node), why);
             }
             return Err(driver.impossible(format!("`{name}` failed: {}", escaped(&error))));
         }
@@ -63,23 +63,24 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
 }
 
 fn remove_server(driver: &mut Driver<'_>, node: ProcessId, within: Span) -> Result<Answered, Halt> {
-    let known = knowledge(driver);
-    let before = known.standings[node.index()];
+    let cluster = state(driver);
+    let before = cluster.node(node).standing;
     if !before.may_be_member() {
         return Ok(Answered::unasked(format!("node {node} is no member")));
     }
-    let has_its_role = |other: &ProcessId| known.layout[*other].table == known.layout[node].table;
-    let is_last =
-        |is_meant: fn(Standing) -> bool| known.nodes(is_meant).into_iter().filter(has_its_role).eq([node]);
+    let has_its_role = |other: &ProcessId| cluster.layout[*other].table == cluster.layout[node].table;
+    let is_last = |is_meant: fn(Standing) -> bool| {
+        cluster.nodes_where(|it| is_meant(it.standing)).into_iter().filter(has_its_role).eq([node])
+    };
     if is_last(|standing| standing == Standing::Member) || is_last(Standing::may_be_member) {
         let role = driver.scenario.role_of(node.0).map_or("", |_| " with its role");
         return Ok(Answered::unasked(format!("node {node} may be the last member{role}")));
     }
 
     // It may exit before the answer comes.
-    known.standings[node.index()] = Standing::Uncertain;
+    cluster.node(node).standing = Standing::Uncertain;
     let answered = change_members(driver, ServerOffer::REMOVE, node, within)?;
-    knowledge(driver).standings[node.index()] = match answered.reply {
+    state(driver).node(node).standing = match answered.reply {
         Reply::Served(_) if before != Standing::Uncertain => Standing::Removed,
         Reply::NoEffect(_) | Reply::Unconnected(_) => before,
         _ => Standing::Uncertain,
@@ -88,17 +89,18 @@ fn remove_server(driver: &mut Driver<'_>, node: ProcessId, within: Span) -> Resu
 }
 
 fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Result<Answered, Halt> {
-    let known = knowledge(driver);
-    if known.standings[process.index()].may_be_member() {
+    let cluster = state(driver);
+    if cluster.node(process).standing.may_be_member() {
         return Ok(Answered::unasked(format!("node {process} may still be a member: `remove` it first")));
     }
     // Two empty disks and one old log could form a quorum of an old configuration.
-    if let Some(other) = known.nodes(|it| matches!(it, Standing::Joining | Standing::Uncertain)).first() {
+    let changing = cluster.nodes_where(|it| matches!(it.standing, Standing::Joining | Standing::Uncertain));
+    if let Some(other) = changing.first() {
         return Ok(Answered::unasked(format!("the `join` or `remove` of node {other} has not ended")));
     }
 
-    if known.standings[process.index()] == Standing::Removed {
-        known.standings[process.index()] = Standing::Spare;
+    if cluster.node(process).standing == Standing::Removed {
+        cluster.node(process).standing = Standing::Spare;
         driver.inject(&Fault::Crash { process })?;
         driver.inject(&Fault::WipeDisk { process })?;
     }
@@ -106,12 +108,12 @@ fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Resu
     damage::prepare_join(driver, process);
 
     let answered = change_members(driver, ServerOffer::JOIN, process, within)?;
-    knowledge(driver).standings[process.index()] = match answered.reply {
+    state(driver).node(process).standing = match answered.reply {
         Reply::Served(_) => Standing::Joining,
         Reply::Unknown(_) => Standing::Uncertain,
         Reply::NoEffect(_) | Reply::Unconnected(_) => return Ok(answered),
     };
-    knowledge(driver).joined.insert(process);
+    state(driver).node(process).has_joined = true;
     driver.inject(&Fault::Restart { process })?;
     Ok(answered)
 }
@@ -125,7 +127,7 @@ fn change_members(
 ) -> Result<Answered, Halt> {
     let deadline = driver.sim.now().after(within);
     let mut nodes = reachable(driver);
-    nodes.retain(|node| knowledge(driver).layout[*node].role.administers(name));
+    nodes.retain(|node| state(driver).layout[*node].role.administers(name));
     ask_last(&mut nodes, &|node| node == subject);
 
     let mut answered = Answered::unasked("no member can be reached".into());

@@ -14,15 +14,14 @@
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
 
-use super::operator::{knowledge, layout, page};
+use super::operator::{layout, state};
 use super::service::{Outage, Service};
-use crate::knowledge::Standing;
-use crate::machine::DamagedNodes;
 use crate::server::ConnectedServer;
+use crate::state::Standing;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, node_list};
-use seaworthy_runner::adapter;
 use seaworthy_runner::internals::{Confinement, Driver, Halt, all_nodes};
+use seaworthy_runner::{Caveat, WarningKind, adapter};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 
@@ -35,9 +34,9 @@ pub(super) fn confine(
     server: &ConnectedServer,
     node: ProcessId,
 ) -> Result<Confinement, Halt> {
-    page::<DamagedNodes>(driver).0.insert(node);
+    state(driver).node(node).is_damaged = true;
 
-    let mut others = knowledge(driver).serving();
+    let mut others = state(driver).serving();
     let is_wiped = driver.damages.losses.get(&node) == Some(&Cause::WipedDisk);
     let may_found = is_wiped && layout(driver).voters(&others).first() == Some(&node);
     // With `check_anyway`, a scenario asks for the harm of a start at this very moment.
@@ -53,7 +52,7 @@ pub(super) fn confine(
     let within = server.election_timeout_max().times(WRITE_TIMEOUTS);
     match Service::new(driver, server, others, within).await_write() {
         Ok(_) => {
-            knowledge(driver).note_service();
+            state(driver).note_service();
             let what = format!("waited until the cluster takes a write without the damaged node {node}");
             driver.annotate(MarkKind::Check, what);
             Ok(Confinement::Confined)
@@ -61,7 +60,7 @@ pub(super) fn confine(
         Err(Outage::Unserved { .. }) => {
             let what = format!("the damaged node {node} stayed down: the others took no write without it");
             driver.annotate(MarkKind::Check, &what);
-            driver.warn(what);
+            driver.warn(Caveat::of_server(WarningKind::PartialCheck, node, what));
             Ok(Confinement::NotYet)
         }
         Err(Outage::Halted(halt)) => Err(halt),
@@ -79,10 +78,11 @@ pub(super) fn leave_down(driver: &mut Driver<'_>, server: &ConnectedServer) -> R
     if !nodes.is_empty() {
         let what = format!("end: the cluster must serve without the damaged {}", node_list(&nodes));
         driver.annotate(MarkKind::Liveness, what);
-        driver.warn(format!("the liveness check has left out the damaged {}", node_list(&nodes)));
+        let what = format!("the liveness check has left out the damaged {}", node_list(&nodes));
+        driver.warn(Caveat::of_server(WarningKind::PartialCheck, None, what));
     }
     for process in nodes.iter().copied() {
-        knowledge(driver).supervised_exits.remove(&process);
+        state(driver).node(process).supervised_exit = None;
         driver.inject(&Fault::Kill { process })?;
     }
     Ok(nodes)
@@ -92,9 +92,8 @@ pub(super) fn leave_down(driver: &mut Driver<'_>, server: &ConnectedServer) -> R
 pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
     driver.damages.losses.remove(&node);
 
-    let damaged = &mut page::<DamagedNodes>(driver).0;
-    damaged.remove(&node);
-    if let Some(other) = damaged.first().copied() {
+    state(driver).node(node).is_damaged = false;
+    if let Some(other) = state(driver).nodes_where(|node| node.is_damaged).first().copied() {
         driver.waive_for_damage(other);
     }
 }
@@ -104,14 +103,16 @@ pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
 fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
     let layout = layout(driver);
     let founders = layout.founders(&adapter::members(&driver.founders()).voters);
-    let known = knowledge(driver);
-    let has_founders = known.joined.is_empty() && known.nodes(|it| it == Standing::Member) == founders;
+    let cluster = state(driver);
+    let has_founders = cluster.nodes.iter().all(|node| !node.has_joined)
+        && cluster.nodes_where(|node| node.standing == Standing::Member) == founders;
 
-    let started = page::<DamagedNodes>(driver).0.clone();
+    let started = cluster.nodes_where(|node| node.is_damaged);
     let is_damaged = |node: &ProcessId| started.contains(node) || driver.damages.affects(*node);
     let damaged: Vec<ProcessId> = all_nodes(&driver.sim).filter(is_damaged).collect();
 
     let have_replicas = server.offer.voters_hold_all_data() && layout.voters(&damaged) == damaged;
-    let is_minority = has_founders && have_replicas && damaged.len() * 2 < layout.voters(&founders).len();
+    let healthy = Vec::from_iter(founders.iter().copied().filter(|node| !damaged.contains(node)));
+    let is_minority = has_founders && have_replicas && layout.is_majority(&healthy, &founders);
     if is_minority && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
 }

@@ -1,8 +1,6 @@
 //! Decides whether the machines and links of a cluster are so healthy that its servers have no excuse.
 
-use super::operator::{knowledge, layout, page};
-use crate::knowledge::Standing;
-use crate::machine::DamagedNodes;
+use super::operator::{layout, state};
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::adapter::program::Notebook;
@@ -55,7 +53,7 @@ pub(super) fn is_without_faults(
     server: &ConnectedServer,
     stopping: &[ProcessId],
 ) -> bool {
-    let members = knowledge(driver).nodes(Standing::may_be_member);
+    let members = state(driver).members();
     let (mut up, down): (Vec<_>, Vec<_>) = members.into_iter().partition(|node| driver.sim.is_up(*node));
     let layout = layout(driver);
     let may_be_down = layout.voters(stopping);
@@ -80,7 +78,7 @@ pub(super) fn is_without_faults(
 }
 
 fn has_healthy_disk(driver: &mut Driver<'_>, server: &ConnectedServer, node: ProcessId) -> bool {
-    let is_damaged = driver.damages.affects(node) || page::<DamagedNodes>(driver).0.contains(&node);
+    let is_damaged = driver.damages.affects(node) || state(driver).node(node).is_damaged;
     let disk = driver.sim.disk_status(node);
     let delays = [disk.quality.write, disk.quality.sync, disk.quality.notice];
 

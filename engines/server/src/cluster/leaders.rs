@@ -3,7 +3,7 @@
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::operator::{knowledge, layout, poll, reachable, supervise};
+use super::operator::{layout, poll, reachable, state, supervise};
 use crate::server::ConnectedServer;
 use crate::task::Reply;
 use seaworthy_runner::Evaluator;
@@ -12,7 +12,7 @@ use sim_core::{Span, VirtualTime};
 
 /// Finds the leaders among the reachable voters. All steps of one instant share an answer.
 pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    if Some(driver.sim.now()) == knowledge(driver).polled_at {
+    if Some(driver.sim.now()) == state(driver).leaders.polled_at {
         return Ok(());
     }
 
@@ -24,13 +24,13 @@ pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) ->
     });
 
     let now = driver.sim.now();
-    let known = knowledge(driver);
+    let leaders = &mut state(driver).leaders;
     // A new claim comes first, because an old leader may not know yet that it was replaced.
-    known.leaders.retain(|old| nodes.contains(old));
-    nodes.retain(|node| !known.leaders.contains(node));
-    nodes.append(&mut known.leaders);
-    known.leaders = nodes;
-    known.polled_at = Some(now);
+    leaders.claimants.retain(|old| nodes.contains(old));
+    nodes.retain(|node| !leaders.claimants.contains(node));
+    nodes.append(&mut leaders.claimants);
+    leaders.claimants = nodes;
+    leaders.polled_at = Some(now);
     Ok(())
 }
 

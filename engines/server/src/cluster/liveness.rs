@@ -5,12 +5,11 @@
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
 use super::damage;
-use super::health::may_have_faults;
-use super::operator::{knowledge, layout, page, with_obstacle};
-use super::service::{Breach, Outage, Service, doubt_outage, patience};
-use crate::commands::CommandLog;
-use crate::knowledge::Standing;
+use super::operator::{knowledge, layout, state, with_obstacle};
+use super::outage::{Past, rule_on};
+use super::service::{Breach, Outage, Service, patience};
 use crate::server::ConnectedServer;
+use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::violation::{Facts, Property, node_list};
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
@@ -32,9 +31,9 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         liveness.note_all_healed("no client sees which servers form one");
     }
     liveness.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
-    knowledge(liveness.driver).is_ending = true;
+    knowledge(liveness.driver).workload = None;
 
-    let members = knowledge(liveness.driver).nodes(Standing::may_be_member);
+    let members = state(liveness.driver).members();
     kill_damaged(liveness.driver, &members)?;
     let excused = damage::leave_down(liveness.driver, server)?;
     let healed: Vec<ProcessId> = members.iter().copied().filter(|node| !excused.contains(node)).collect();
@@ -53,16 +52,15 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let usual = Span::from_nanos(patience(driver, server).nanos() / divisor).plus(stragglers);
     let within = liveness.live.within.unwrap_or(usual);
 
-    let mut serving = knowledge(driver).serving();
+    let mut serving = state(driver).serving();
     serving.retain(|node| !excused.contains(node));
-    let layout = layout(driver);
-    let has_quorum = layout.voters(&serving).len() * 2 > layout.voters(&members).len();
+    let has_quorum = layout(driver).is_majority(&serving, &members);
 
     let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
         service.driver.note_recovery();
-        knowledge(service.driver).note_service();
+        state(service.driver).note_service();
     }
     let has_quorum = has_quorum || written.is_ok();
 
@@ -72,31 +70,32 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     }
     let operation = service.last_operation;
 
-    let has_lost_setup = !page::<CommandLog>(driver).open_setups.is_empty()
-        && knowledge(driver).false_start.is_none()
-        && may_have_faults(&driver.scenario, server);
-
-    match found {
-        Ok(None) if server.invariants.is_empty() => Ok(()),
+    let past = Past::after_steps(driver, server);
+    let (node, error) = match found {
+        Ok(None) if server.invariants.is_empty() => return Ok(()),
         // The operator begins and ends one more check of the invariants in this time.
-        Ok(None) => driver.advance(server.election_timeout_min().times(2)),
+        Ok(None) => return driver.advance(server.election_timeout_min().times(2)),
         Ok(Some(Breach { node, facts, error })) => {
-            doubt_outage(driver, &error);
-            Err(driver.failed(node, facts))
+            rule_on(driver, Incident::BrokenPromise, Vec::new(), past, &error);
+            return Err(driver.failed(node, facts));
         }
-        Err(Outage::Halted(halt)) => Err(halt),
-        Err(Outage::Unserved { .. }) if !has_quorum => {
-            let why = "a quorum may need a node whose `join` or `remove` has an unknown outcome";
-            liveness.note_excuse(why.into());
-            Ok(())
+        Err(Outage::Halted(halt)) => return Err(halt),
+        Err(Outage::Unserved { node, error }) => (node, error),
+    };
+
+    let cluster = state(driver);
+    let has_open_setup = !cluster.commands.open_setups.is_empty() && cluster.false_start.is_none();
+    let mut exemptions = Vec::from_iter((!has_quorum).then_some(Exemption::UncertainQuorum));
+    exemptions.extend((has_open_setup && past == Past::Faulty).then_some(Exemption::InterruptedSetup));
+
+    let why = match rule_on(driver, Incident::Outage, exemptions, past, &error) {
+        Ruling::Unchecked(Exemption::InterruptedSetup) => {
+            format!("a fault may have interrupted a `setup` that works only once: {}", escaped(&error))
         }
-        Err(Outage::Unserved { error, .. }) if has_lost_setup => {
-            let why = "a fault may have interrupted a `setup` that works only once";
-            liveness.note_excuse(format!("{why}: {}", escaped(&error)));
-            Ok(())
+        Ruling::Unchecked(_) => {
+            "a quorum may need a node whose `join` or `remove` has an unknown outcome".into()
         }
-        Err(Outage::Unserved { node, error }) => {
-            doubt_outage(driver, &error);
+        _ => {
             let error = with_obstacle(driver, error);
             let was_down = node.is_some_and(|node| down.contains(&node));
             let facts = if was_down {
@@ -104,9 +103,11 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
             } else {
                 Facts::NoService { within, error, operation }
             };
-            Err(driver.failed(node, facts))
+            return Err(driver.failed(node, facts));
         }
-    }
+    };
+    liveness.note_excuse(why);
+    Ok(())
 }
 
 /// Heals the cluster and gives calls to its `failed` nodes, if it has any. Returns how long messages and
@@ -117,10 +118,10 @@ fn ask_failed_nodes(
     healed: &[ProcessId],
     failed: &[ProcessId],
 ) -> Result<Span, Halt> {
-    let mut serving = knowledge(liveness.driver).serving();
+    let mut serving = state(liveness.driver).serving();
     serving.retain(|node| healed.contains(node));
     let asked = Vec::from_iter(failed.iter().copied().filter(|node| serving.contains(node)));
-    if asked.is_empty() || !knowledge(liveness.driver).has_served {
+    if asked.is_empty() || !state(liveness.driver).has_served() {
         return Ok(Span::ZERO);
     }
 

@@ -9,24 +9,24 @@ mod health;
 mod leaders;
 mod liveness;
 mod operator;
+mod outage;
 mod service;
 mod shutdown;
 mod start;
 
 use crate::call_log;
 use crate::client::{Caller, Surroundings};
-use crate::commands::CommandLog;
 use crate::engine::{Engine, OnEngine};
-use crate::knowledge::{Knowledge, Standing};
 use crate::server::ConnectedServer;
-use operator::{knowledge, known, layout, reachable, supervise};
+use crate::state::{ClusterState, Standing};
+use operator::{knowledge, layout, reachable, state, state_in, supervise};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
-use seaworthy_runner::adapter::program::{KeptStarts, Notebook};
+use seaworthy_runner::adapter::program::KeptStarts;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
-use seaworthy_runner::{Activity, Cluster, Evaluator};
+use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
@@ -47,7 +47,7 @@ impl ThroughClients {
 
 /// Returns the nodes that are up, and have said in the last poll that they lead. The latest comes first.
 fn leaders(sim: &Cluster<'_>) -> Vec<ProcessId> {
-    let claimants = known(sim).into_iter().flat_map(|known| &known.leaders);
+    let claimants = state_in(sim).into_iter().flat_map(|cluster| &cluster.leaders.claimants);
     claimants.copied().filter(|node| sim.is_up(*node)).collect()
 }
 
@@ -91,7 +91,8 @@ impl ClusterKind for ThroughClients {
         let work = driver.scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
         let lacking = self.server.not_offered(work).join(", ");
         if !lacking.is_empty() {
-            driver.warn(format!("the client offers less than `workload.server` asks for: {lacking}"));
+            let what = format!("the client offers less than `workload.server` asks for: {lacking}");
+            driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, what));
         }
         start::start(driver, &self.server)
     }
@@ -130,15 +131,15 @@ impl ClusterKind for ThroughClients {
 
     /// The members of a role that does not vote count as learners.
     fn in_force<'a>(&self, sim: &'a Cluster<'_>) -> Cow<'a, Members> {
-        let Some(known) = known(sim) else { return Cow::default() };
-        let members = known.nodes(Standing::may_be_member).into_iter();
-        let (voters, learners) = members.partition(|node| known.layout[*node].role.votes);
+        let Some(cluster) = state_in(sim) else { return Cow::default() };
+        let (voters, learners) =
+            cluster.members().into_iter().partition(|node| cluster.layout[*node].role.votes);
         Cow::Owned(Members { voters, learners, ..Members::default() })
     }
 
     /// A client keeps trying after a refusal, because that may also mean that the node is starting.
     fn may_mean_not_leader(&self, sim: &Cluster<'_>, client: ProcessId, call: u64) -> bool {
-        known(sim).is_some_and(|known| !known.unconnected.contains(&(client, call)))
+        state_in(sim).is_some_and(|cluster| !cluster.knowledge.unconnected.contains(&(client, call)))
     }
 
     fn prepare_step(&self, driver: &mut Driver<'_>, step: &Step) -> Result<(), Halt> {
@@ -174,10 +175,10 @@ impl ClusterKind for ThroughClients {
 
     /// Forgets that the node has led. One without a cluster needs a `join` to start.
     fn prepare_start(&self, driver: &mut Driver<'_>, node: ProcessId) -> bool {
-        let known = knowledge(driver);
-        known.leaders.retain(|leader| *leader != node);
-        known.supervised_exits.remove(&node);
-        known.standings[node.index()] != Standing::Spare
+        let cluster = state(driver);
+        cluster.leaders.claimants.retain(|leader| *leader != node);
+        cluster.node(node).supervised_exit = None;
+        cluster.node(node).standing != Standing::Spare
     }
 
     fn terminate(&self, driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
@@ -202,7 +203,7 @@ impl ClusterKind for ThroughClients {
     }
 
     fn may_forget(&self, driver: &Driver<'_>, node: ProcessId) -> bool {
-        known(&driver.sim).is_some_and(|known| !known.standings[node.index()].may_be_member())
+        state_in(&driver.sim).is_some_and(|cluster| !cluster.nodes[node.index()].standing.may_be_member())
     }
 
     fn confine_damage(&self, driver: &mut Driver<'_>, node: ProcessId) -> Result<Confinement, Halt> {
@@ -215,7 +216,7 @@ impl ClusterKind for ThroughClients {
     }
 
     fn check_last(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        start::check_early_crash(driver)
+        start::check_early_crash(driver, &self.server)
     }
 
     fn deferred_violations(&self, driver: &mut Driver<'_>) -> Vec<Violation> {
@@ -226,14 +227,15 @@ impl ClusterKind for ThroughClients {
         "it needs to see the Raft inside the server"
     }
 
-    fn untested(&self, sim: &Cluster<'_>) -> Vec<String> {
-        let mut caveats = known(sim).map(Knowledge::caveats).unwrap_or_default();
-        let log = sim.notebook::<Notebook>().and_then(Notebook::page::<CommandLog>);
-        caveats.extend(log.map(CommandLog::caveats).unwrap_or_default());
-        caveats
+    fn untested(&self, sim: &Cluster<'_>) -> Vec<Caveat> {
+        state_in(sim).map(ClusterState::caveats).unwrap_or_default()
+    }
+
+    fn fails_on(&self, kind: WarningKind) -> bool {
+        self.server.server.fail_on.contains(&kind)
     }
 
     fn calls(&self, sim: &Cluster<'_>) -> Activity {
-        known(sim).map(|known| known.tallies.activity(&self.server.offer)).unwrap_or_default()
+        state_in(sim).map(|it| it.knowledge.tallies.activity(&self.server.offer)).unwrap_or_default()
     }
 }

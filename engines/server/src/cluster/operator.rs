@@ -1,10 +1,10 @@
 //! Gives tasks to the operator, which is the last process, and reads what the clients have learnt.
 
-use crate::commands::{CommandLog, Obstacle, Occasion, Order};
-use crate::knowledge::{Knowledge, Standing};
+use crate::commands::{Obstacle, Occasion, Order};
+use crate::knowledge::Knowledge;
 use crate::layout::Layout;
+use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
-use core::any::Any;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::Request;
 use seaworthy_runner::adapter::program::Notebook;
@@ -13,27 +13,34 @@ use sim_core::small_map::SmallMap;
 use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
-/// Returns what is known about the servers, once the cluster has started.
-pub(super) fn known<'a>(sim: &'a Cluster<'_>) -> Option<&'a Knowledge> {
+/// Returns the state of the cluster, once that has started.
+pub(super) fn state_in<'a>(sim: &'a Cluster<'_>) -> Option<&'a ClusterState> {
     sim.notebook::<Notebook>()?.page()
 }
 
-/// Returns what is known about the servers, to change it.
+/// Returns the state of the cluster, to change it.
+pub(super) fn state<'a>(driver: &'a mut Driver<'_>) -> &'a mut ClusterState {
+    driver.sim.notebook_mut::<Notebook>().page_mut()
+}
+
+/// Returns what the clients have learnt, to change it.
 pub(super) fn knowledge<'a>(driver: &'a mut Driver<'_>) -> &'a mut Knowledge {
-    page(driver)
+    &mut state(driver).knowledge
 }
 
 /// Returns the role and the host name of each node.
 pub(super) fn layout(driver: &mut Driver<'_>) -> Layout {
-    knowledge(driver).layout.clone()
+    state(driver).layout.clone()
 }
 
 /// Starts the members again that have exited as their roles allow, as a supervisor would.
 pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
     // These starts are no effect of the current step.
     let result = driver.result;
-    for process in core::mem::take(&mut knowledge(driver).supervised_exits).into_keys() {
-        if knowledge(driver).standings[process.index()].may_be_member() {
+    for process in state(driver).nodes_where(|node| node.supervised_exit.is_some()) {
+        let node = state(driver).node(process);
+        node.supervised_exit = None;
+        if node.standing.may_be_member() {
             driver.inject(&Fault::Restart { process })?;
         }
     }
@@ -52,25 +59,21 @@ pub(super) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), 
 
 /// Returns whether [`supervise_with_new_members`] has work to do.
 pub(super) fn needs_supervision(sim: &Cluster<'_>) -> bool {
-    let has_exit = known(sim).is_some_and(|known| !known.supervised_exits.is_empty());
+    let has_exit =
+        state_in(sim).is_some_and(|cluster| cluster.nodes.iter().any(|node| node.supervised_exit.is_some()));
     has_exit || !stopped_new_members(sim).is_empty()
 }
 
 fn stopped_new_members(sim: &Cluster<'_>) -> Vec<ProcessId> {
-    let Some(known) = known(sim) else { return Vec::new() };
-    let mut nodes = known.nodes(|standing| standing == Standing::Joining);
+    let Some(cluster) = state_in(sim) else { return Vec::new() };
+    let mut nodes = cluster.nodes_where(|node| node.standing == Standing::Joining);
     nodes.retain(|node| !sim.is_up(*node));
     nodes
 }
 
-/// Returns a page of the run's notebook, to change it.
-pub(super) fn page<'a, T: Any + Clone + Default + Send + Sync>(driver: &'a mut Driver<'_>) -> &'a mut T {
-    driver.sim.notebook_mut::<Notebook>().page_mut()
-}
-
 /// Returns the members that are up, and neither paused nor isolated.
 pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
-    let mut nodes = knowledge(driver).nodes(Standing::may_be_member);
+    let mut nodes = state(driver).members();
     let sim = &driver.sim;
     nodes.retain(|node| sim.is_up(*node) && !sim.is_paused(*node) && !sim.is_isolated(*node));
     nodes
@@ -78,7 +81,7 @@ pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
 
 /// Gives the operator a task. If the table has a command for it, the task's node runs that.
 pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
-    let Some(occasion) = page::<CommandLog>(driver).occasion_of(&task.job) else {
+    let Some(occasion) = state(driver).commands.occasion_of(&task.job) else {
         driver.request(operator(driver), Request::Operate(Arc::new(task)));
         return;
     };
@@ -90,32 +93,28 @@ pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
     if !is_poll {
         // The operator still records the task, and keeps its time limit.
         driver.request(operator(driver), Request::Operate(Arc::new(task)));
-        page::<CommandLog>(driver).orders += 1;
+        state(driver).commands.orders += 1;
     }
 
-    let order = Order { occasion, subject, deadline, number: page::<CommandLog>(driver).orders };
+    let order = Order { occasion, subject, deadline, number: state(driver).commands.orders };
     let is_up = driver.request(node, Request::Operate(Arc::new(order)));
     if !is_up && !is_poll {
-        page::<CommandLog>(driver).reply = Some(Reply::Unconnected(format!("node {node} is down")));
+        state(driver).commands.reply = Some(Reply::Unconnected(format!("node {node} is down")));
     }
-}
-
-/// Leaves the run without a verdict, because the table or the simulator may be the cause.
-pub(super) fn doubt(driver: &mut Driver<'_>, node: ProcessId, why: String) {
-    driver.sim.notebook_mut::<Notebook>().unsupported.get_or_insert((node, why));
 }
 
 /// Returns what holds up the nodes that run and must serve.
 pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
-    let mut nodes = knowledge(driver).serving();
+    let mut nodes = state(driver).serving();
     nodes.retain(|node| driver.sim.is_up(*node));
-    let log = page::<CommandLog>(driver);
-    nodes.into_iter().filter_map(|node| Some((node, log.obstacles.get(&node)?.clone()))).collect()
+    let cluster = state(driver);
+    nodes.into_iter().filter_map(|node| Some((node, cluster.node(node).obstacle.clone()?))).collect()
 }
 
 /// Adds the first of those obstacles to the error of an outage, and a node that has exited by itself.
 pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> String {
-    if let Some((node, why)) = knowledge(driver).supervised_exits.iter().next() {
+    let mut nodes = state(driver).nodes.iter().enumerate();
+    if let Some((node, why)) = nodes.find_map(|(node, it)| Some((node, it.supervised_exit.as_ref()?))) {
         error += &format!("; node {node} has ended: {why}");
     }
     match obstacles(driver).first() {
@@ -138,7 +137,7 @@ fn operator(driver: &Driver<'_>) -> ProcessId {
 pub(super) fn operate(driver: &mut Driver<'_>, task: Task) -> Result<Reply, Halt> {
     let within = task.duration_max();
     assign(driver, task);
-    driver.await_state(within, &|sim| known(sim).is_some_and(|known| known.reply.is_some()))?;
+    driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.knowledge.reply.is_some()))?;
     Ok(knowledge(driver).reply.take().unwrap_or_else(Reply::timeout))
 }
 
@@ -148,14 +147,15 @@ pub(super) fn poll(
     nodes: &[ProcessId],
     limit: Span,
 ) -> Result<SmallMap<ProcessId, Reply>, Halt> {
-    knowledge(driver).claims.clear();
+    state(driver).leaders.replies.clear();
     for node in nodes.iter().copied() {
         assign(driver, Task::new(Job::Leader, node, limit));
     }
 
-    let have_all_replied = |known: &Knowledge| nodes.iter().all(|node| known.claims.contains_key(node));
-    driver.await_state(limit, &|sim| known(sim).is_some_and(have_all_replied))?;
-    Ok(core::mem::take(&mut knowledge(driver).claims))
+    let have_all_replied =
+        |cluster: &ClusterState| nodes.iter().all(|node| cluster.leaders.replies.contains_key(node));
+    driver.await_state(limit, &|sim| state_in(sim).is_some_and(have_all_replied))?;
+    Ok(core::mem::take(&mut state(driver).leaders.replies))
 }
 
 /// Moves some nodes to the end of a list, and otherwise keeps the order. A sort would be much more code.

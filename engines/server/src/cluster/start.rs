@@ -6,12 +6,13 @@
 //! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
 
 use super::health::begins_healthy;
-use super::operator::{knowledge, known, layout, page, start_invariants, with_obstacle};
-use super::service::{Outage, Service, doubt_outage, patience};
-use crate::commands::{CommandLog, Obstacle, Occasion, OpenSetup};
-use crate::knowledge::Standing;
-use crate::node::Forming;
+use super::operator::{knowledge, layout, start_invariants, state, state_in, with_obstacle};
+use super::outage::{Past, rule_on};
+use super::service::{Outage, Service, patience};
+use crate::commands::{Obstacle, Occasion, OpenSetup};
 use crate::server::ConnectedServer;
+use crate::state::{NodeState, Phase, Standing};
+use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
@@ -26,13 +27,11 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     let is_forming = driver.scenario.program.while_forming;
     let of_founder = if is_forming { Standing::Joining } else { Standing::Member };
     let standing = |node| if founders.contains(&node) { of_founder } else { Standing::Spare };
-    knowledge(driver).standings = all_nodes(&driver.sim).map(standing).collect();
-    knowledge(driver).layout = layout.clone();
+    let new_node = |node| NodeState { standing: standing(node), ..NodeState::default() };
+    state(driver).nodes = all_nodes(&driver.sim).map(new_node).collect();
+    state(driver).layout = layout.clone();
+    state(driver).phase = if is_forming { Phase::Forming { has_waited: false } } else { Phase::Starting };
     note_table(driver, server);
-
-    if is_forming {
-        *page(driver) = Forming::InSteps;
-    }
 
     for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
         driver.inject(&Fault::Restart { process })?;
@@ -40,10 +39,10 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     // The start ends before any call, and should still spare its runs the loading of their clients.
     if is_forming {
         let within = patience(driver, server);
-        driver.await_state(within, &|sim| known(sim).is_some_and(|known| known.loading.is_empty()))?;
+        driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.knowledge.loading.is_empty()))?;
     }
 
-    let mut starting = knowledge(driver).serving();
+    let mut starting = state(driver).serving();
     starting.retain(|node| !driver.scenario.down.contains(&node.0));
     let interval = server.server.start_interval;
     sort_by_key(&mut starting, |node| (layout[*node].table, *node));
@@ -58,7 +57,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         return Ok(());
     }
 
-    if layout.voters(&starting).len() * 2 > layout.voters(&founders).len() {
+    if layout.is_majority(&starting, &founders) {
         let must_serve = starting.len() == founders.len() && begins_healthy(&driver.scenario, server);
         await_first_write(driver, server, starting.clone(), must_serve)?;
 
@@ -82,8 +81,8 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
     }
 
     let layout = layout(driver);
-    let founders = knowledge(driver).serving();
-    let log = page::<CommandLog>(driver);
+    let founders = state(driver).serving();
+    let log = &mut state(driver).commands;
     log.offered = server.server.rules().map(|rule| rule.occasion.clone()).collect();
 
     for node in founders {
@@ -97,7 +96,7 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
 
 /// Gives the clients the workload of this run, and starts it unless a step must do that.
 pub(super) fn start_workload(driver: &mut Driver<'_>) -> Result<(), Halt> {
-    knowledge(driver).workload = driver.scenario.workload.clone().unwrap_or_default();
+    knowledge(driver).workload = Some(driver.scenario.workload.clone().unwrap_or_default());
     if driver.scenario.program.while_forming {
         return Ok(());
     }
@@ -111,24 +110,21 @@ pub(super) fn start_workload(driver: &mut Driver<'_>) -> Result<(), Halt> {
 /// Waits for the first write, if the steps have begun without it. Faults may go on, so only the liveness
 /// check decides whether the cluster must serve.
 pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    let forming = page::<Forming>(driver);
-    if *forming != Forming::InSteps {
-        return Ok(());
-    }
-    *forming = Forming::Waited;
+    let Phase::Forming { has_waited: has_waited @ false } = &mut state(driver).phase else { return Ok(()) };
+    *has_waited = true;
 
-    let nodes = knowledge(driver).serving();
+    let nodes = state(driver).serving();
     let within = patience(driver, server);
     let written = Service::new(driver, server, nodes.clone(), within).await_write();
     let served = written.and_then(|probe| {
-        knowledge(driver).note_service();
+        state(driver).note_service();
         Service::new(driver, server, nodes.clone(), within).await_nodes(&probe)
     });
 
     match served {
         Ok(()) => {
             for node in nodes {
-                knowledge(driver).standings[node.index()] = Standing::Member;
+                state(driver).node(node).standing = Standing::Member;
             }
             driver.annotate(MarkKind::Check, "waited until the cluster serves");
         }
@@ -142,13 +138,13 @@ pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) 
 }
 
 /// Fails the run if a process has crashed while the cluster formed, and the cluster has served since.
-pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
-    let known = knowledge(driver);
-    let Some((node, facts)) = known.early_crashes.first().cloned() else { return Ok(()) };
-    if !known.has_served {
+pub(super) fn check_early_crash(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+    let cluster = state(driver);
+    let Some((node, facts)) = cluster.early_crashes.first().cloned() else { return Ok(()) };
+    if !cluster.has_served() {
         // Only `while_forming` lets a run pass in which a founder has ended before any service.
-        if !known.crashed_founders.is_empty() {
-            doubt_outage(driver, "");
+        if cluster.has_crash_at_start() {
+            rule_on(driver, Incident::Outage, Vec::new(), Past::after_steps(driver, server), "");
         }
         return Ok(());
     }
@@ -162,12 +158,12 @@ pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
 /// Returns each crash while the cluster formed, if the cluster has served since.
 pub(super) fn early_crashes(driver: &mut Driver<'_>) -> Vec<Violation> {
     let stamp = driver.now();
-    let known = knowledge(driver);
-    if !known.has_served {
+    let cluster = state(driver);
+    if !cluster.has_served() {
         return Vec::new();
     }
 
-    let crashes = known.early_crashes.iter();
+    let crashes = cluster.early_crashes.iter();
     crashes.map(|(node, facts)| Violation::of(facts.clone(), stamp, Some(*node))).collect()
 }
 
@@ -182,7 +178,7 @@ fn await_first_write(
     let written = service.await_write();
     let has_written = written.is_ok();
     let answered = match written {
-        Ok(probe) if knowledge(service.driver).crashed_founders.is_empty() => service.await_nodes(&probe),
+        Ok(probe) if !state(service.driver).has_crash_at_start() => service.await_nodes(&probe),
         other => other.map(drop),
     };
     if let Err(Outage::Halted(halt)) = answered {
@@ -190,25 +186,25 @@ fn await_first_write(
     }
 
     // The steps must not begin without a founder, and the others have shown that the server can run.
-    if has_written && !knowledge(service.driver).crashed_founders.is_empty() {
-        knowledge(driver).note_service();
-        return check_early_crash(driver);
+    if has_written && state(service.driver).has_crash_at_start() {
+        state(driver).note_service();
+        return check_early_crash(driver, server);
     }
 
     let served = answered.and_then(|()| {
-        knowledge(service.driver).note_service();
+        state(service.driver).note_service();
         service.try_further_operations()
     });
 
     match served {
         Ok(()) => driver.annotate(MarkKind::Check, "waited until the cluster serves"),
         Err(Outage::Halted(halt)) => return Err(halt),
-        Err(Outage::Unserved { node, error }) if must_serve => {
-            doubt_outage(driver, &error);
-            let error = with_obstacle(driver, error);
-            return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));
-        }
-        Err(Outage::Unserved { .. }) => {
+        Err(Outage::Unserved { node, error }) => {
+            let exemptions = Vec::from_iter((!must_serve).then_some(Exemption::ActiveFault));
+            if rule_on(driver, Incident::Outage, exemptions, Past::Calm, &error) != Ruling::Expected {
+                let error = with_obstacle(driver, error);
+                return Err(driver.failed_at("", node, Facts::NoFirstWrite { within, error }));
+            }
             driver.annotate(MarkKind::Action, "the cluster does not serve with its initial faults");
         }
     }

@@ -18,6 +18,7 @@ use crate::server::{Operator, Server};
 use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{NodeRole, Setting, TimeoutRange};
+use seaworthy_runner::WarningKind;
 use serde_json::json;
 use sim_core::Span;
 use sim_core::small_map::SmallMap;
@@ -64,6 +65,8 @@ pub struct ServerTable {
     pub election_timeout_ns: [u64; 2],
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// The kinds of warning that fail a run, in order.
+    pub fail_on: Vec<WarningKind>,
     /// The most bytes on the disk of a node, in place of the default.
     pub disk: Option<u64>,
     /// The host name of each node, in place of the default.
@@ -125,14 +128,17 @@ impl ServerTable {
         let arguments: Vec<_> = self.arguments.iter().map(|template| &template.text).collect();
         let settings: Vec<_> = self.settings.iter().map(|setting| (&setting.name, &setting.values)).collect();
         let timing = (self.heartbeat_ns, self.election_timeout_ns, self.start_interval.nanos());
-        let essence =
+        let mut essence =
             json!([arguments, texts(&self.environment), texts(&self.files), settings, self.sizes, timing]);
 
-        // Stored results have the digest of a table without types.
-        if self.typed_values.is_empty() {
-            return essence.to_string();
+        // Stored results have the digest of a table without these.
+        if !self.typed_values.is_empty() {
+            essence = json!([essence, Vec::from_iter(self.typed_values.keys())]);
         }
-        json!([essence, Vec::from_iter(self.typed_values.keys())]).to_string()
+        if !self.fail_on.is_empty() {
+            essence = json!([essence, { "fail_on": self.fail_on }]);
+        }
+        essence.to_string()
     }
 
     /// Returns the server of this table. `built` is the version that its build shows, if any.
@@ -149,6 +155,7 @@ impl ServerTable {
             sizes: self.sizes.clone(),
             timing: self.timing(),
             start_interval: self.start_interval,
+            fail_on: self.fail_on.clone(),
             roster: self.roster(),
             operator: self.operator(templates.clone()),
             launch: Arc::new(move |placement| templates.launch(placement)),

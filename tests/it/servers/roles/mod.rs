@@ -233,7 +233,7 @@ fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_rea
 
         let output = project.ends(RUN, 0, &[]);
         assert_eq!(output.contains("node 3 has refused the last reads"), has_caveat, "{output}");
-        assert_eq!(output.contains(seaworthy::Caveat::NO_STATE), has_caveat, "{output}");
+        assert_eq!(output.contains("the client has no `State`"), has_caveat, "{output}");
     }
 }
 

@@ -98,7 +98,10 @@ impl Judge {
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
-            Directive::StepEnded { .. } | Directive::CompareReplicas(_) | Directive::QueueDrained => {}
+            Directive::StepEnded { .. }
+            | Directive::CompareReplicas(_)
+            | Directive::QueueDrained
+            | Directive::Settled(_) => {}
             Directive::Checked(property) => self.count_check(*property),
             Directive::End { failure } => {
                 self.conclude(before);
@@ -254,7 +257,9 @@ impl Judge {
         // explains no wrong answer that it has given before.
         if let Some(finding) = self.findings.failure.as_ref().filter(|it| it.hindrance().is_some()) {
             let mut wrong_answers = Vec::new();
-            if self.outside.is_some() && finding.hindrance() == Some(Hindrance::Node) {
+            if self.outside.is_some()
+                && matches!(finding.hindrance(), Some(Hindrance::Node | Hindrance::Table))
+            {
                 wrong_answers
                     .extend(self.violations().iter().filter(|it| it.property != Property::NoPanic).cloned());
             }

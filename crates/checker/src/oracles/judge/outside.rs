@@ -71,6 +71,7 @@ impl Judge {
             (Directive::CompareReplicas(nodes), Some(outside)) => {
                 outside.compare_replicas(nodes, stamp, &mut self.violations);
             }
+            (Directive::Settled(has_settled), Some(outside)) => outside.set_settled(*has_settled, stamp),
             (Directive::QueueDrained, Some(outside)) => outside.check_drained(stamp, &mut self.violations),
             (Directive::Restored | Directive::NewHistory { .. }, Some(outside)) => outside.forget_positions(),
             _ => {}

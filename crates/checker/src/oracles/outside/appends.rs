@@ -13,7 +13,11 @@ use std::collections::BTreeMap;
 
 /// The appends of each value.
 #[derive(Clone, Debug, Default, Hash)]
-pub(super) struct Appends(BTreeMap<Bytes, Append>);
+pub(super) struct Appends {
+    by_value: BTreeMap<Bytes, Append>,
+    /// Whether a complete read may still reach a deposed leader, which lacks the latest appends.
+    pub(super) is_unsettled: bool,
+}
 
 #[derive(Clone, Debug, Hash)]
 struct Append {
@@ -26,12 +30,12 @@ struct Append {
 
 impl Appends {
     pub(super) fn begin(&mut self, record: u64, value: &Bytes) {
-        let is_repeated = self.0.contains_key(value);
-        self.0.insert(value.clone(), Append { began: record, is_repeated, acknowledged: None });
+        let is_repeated = self.by_value.contains_key(value);
+        self.by_value.insert(value.clone(), Append { began: record, is_repeated, acknowledged: None });
     }
 
     pub(super) fn acknowledge(&mut self, record: u64, value: &Bytes, sighting: Sighting) {
-        if let Some(append) = self.0.get_mut(value).filter(|append| !append.is_repeated) {
+        if let Some(append) = self.by_value.get_mut(value).filter(|append| !append.is_repeated) {
             append.acknowledged = Some((record, sighting));
         }
     }
@@ -41,9 +45,12 @@ impl Appends {
         let placed = entries.iter().filter_map(|entry| Some((entry.value.as_ref()?, entry.position)));
         let placed = Vec::from_iter(placed);
         self.check_order(read, &placed)?;
+        if self.is_unsettled {
+            return Ok(());
+        }
 
         let positions = map_of(placed);
-        let missing = self.0.iter().filter(|(value, _)| !positions.contains_key(value));
+        let missing = self.by_value.iter().filter(|(value, _)| !positions.contains_key(value));
         let acknowledged = missing.filter_map(|(_, append)| append.acknowledged.as_ref());
         match acknowledged.filter(|(record, _)| *record < read.record).min_by_key(|(record, _)| *record) {
             Some((_, append)) => Err(Facts::AppendLost { append: append.clone(), read: read.clone() }.into()),
@@ -55,7 +62,9 @@ impl Appends {
         // Of the entries so far, the one whose append began last.
         let mut latest: Option<Sighting> = None;
         for &(value, position) in placed {
-            let Some(append) = self.0.get(value).filter(|append| !append.is_repeated) else { continue };
+            let Some(append) = self.by_value.get(value).filter(|append| !append.is_repeated) else {
+                continue;
+            };
             if let Some((record, acknowledged)) = &append.acknowledged
                 && let Some(first) = latest.take_if(|latest| *record < latest.record)
             {

@@ -45,6 +45,13 @@ impl Outside {
         violations.add(Property::ReplicaConsistency, stamp, node, || facts);
     }
 
+    /// Notes whether the reads from now on can prove that a write is lost.
+    pub(in crate::oracles) const fn set_settled(&mut self, has_settled: bool, stamp: Stamp) {
+        self.store.settled_at = if has_settled { stamp.number } else { u64::MAX };
+        self.log.is_unsettled = !has_settled;
+        self.appends.is_unsettled = !has_settled;
+    }
+
     /// Reports the messages that a drained queue has lost.
     pub(in crate::oracles) fn check_drained(&self, stamp: Stamp, violations: &mut Violations) {
         let check = self.queue.loss().map(Box::new).map_or(Ok(()), Err);

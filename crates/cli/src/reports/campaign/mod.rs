@@ -364,7 +364,8 @@ fn print_pass(
     // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
     let caveats = all_caveats(&tally, known);
     let is_news = |kind| campaign.scenario.is_some() || kind != CaveatKind::NodeStayedDown;
-    let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind));
+    let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind))
+        || caveats.suspicions().next().is_some();
     let weak = weak_pass_warnings(results, known);
     if output.quiet && !is_urgent && lost.is_none() && weak.is_empty() && known.warnings().is_empty() {
         return Ok(());

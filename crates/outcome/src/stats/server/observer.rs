@@ -9,7 +9,6 @@ use seaworthy_checker::record::{
     ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, StepResult, UnsyncedOperation,
 };
 use seaworthy_scenario::Scenario;
-use seaworthy_text::escaped;
 use sim_core::disk::tree::Survival;
 use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{
@@ -43,8 +42,6 @@ pub struct ServerObserver {
     is_healing: bool,
     /// Whether that check has announced its next crash, as it does for a node whose disk has failed.
     is_crash_announced: bool,
-    /// The ends of processes that their disks excuse, in words. Such an end may have another cause.
-    pub excused_ends: BTreeSet<String>,
     /// The deaths of processes that nothing has excused.
     pub deaths: Vec<(ProcessId, PanicReport)>,
 }
@@ -110,9 +107,6 @@ impl ServerObserver {
             Record::Booted { process, .. } => drop(self.run.logs.remove(process)),
             Record::Panicked { process, report, .. } => self.deaths.push((*process, (**report).clone())),
             Record::Noted { process, note: Note::Program(note) } => self.note(*process, note),
-            Record::Noted { note: Note::StorageFailed { what }, .. } => {
-                self.excused_ends.insert(escaped(what));
-            }
             Record::Noted { note: Note::Return(back), .. } => {
                 self.has_served |= !matches!(back.outcome, Outcome::Refused | Outcome::Unknown);
             }

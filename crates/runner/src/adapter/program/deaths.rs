@@ -34,7 +34,7 @@ pub fn panic_report(Death { kind, message, stack }: &Death) -> PanicReport {
 pub fn withhold_verdict(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
     let what = stack.first().map_or_else(|| message.clone(), |place| format!("{message} (at {place})"));
     let id = fx.id();
-    fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
+    fx.notebook::<Notebook>().withhold_verdict(id, what);
 }
 
 /// Returns the death of a program that has broken the protocol of its engine.

@@ -16,6 +16,7 @@ pub use super::service::{Reader, answer_to};
 pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
 pub(crate) use kept::Kept;
 pub use kept::{Footprint, KeptStarts};
+pub(crate) use notebook::Withheld;
 pub use notebook::{Installs, Notebook, Repeater, note_cut_log, page};
 pub use sites::visit_site;
 pub(crate) use sites::{SiteFault, SiteFaultKind, SiteFaults};

@@ -5,7 +5,7 @@
 
 use super::Fx;
 use core::any::Any;
-use seaworthy_outcome::{CallLog, LoadedFiles};
+use seaworthy_outcome::{CallLog, Caveat, LoadedFiles, ServerWarning};
 use seaworthy_program::{PlannedStall, Stalls};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -24,12 +24,12 @@ const WRITTEN_BACK_MAX: usize = 8;
 /// The [notebook](sim_core::Simulation::notebook) of a run of programs.
 #[derive(Clone, Default)]
 pub struct Notebook {
-    /// The first process that has left the run without a verdict, with the reason.
-    pub unsupported: Option<(ProcessId, String)>,
+    /// Why the run has no verdict.
+    pub(crate) withheld: Option<Withheld>,
     /// Whether the program may encode its commands, so that its calls say nothing about its logs.
     pub has_opaque_entries: bool,
-    /// What was excused or left out, in words.
-    pub warnings: BTreeSet<String>,
+    /// What was excused or left out. The first sentence about each warning stays.
+    pub(crate) warnings: BTreeMap<ServerWarning, Caveat>,
     /// The system calls that have failed as on a Linux that lacks them.
     pub refused_calls: BTreeSet<String>,
     /// The files and directories whose unsynced changes a limit has made durable.
@@ -49,6 +49,15 @@ pub struct Notebook {
     stalls: Vec<Stalls>,
     installs: SmallMap<ProcessId, Installs>,
     pages: Vec<Box<dyn Page>>,
+}
+
+/// The first reason for which a run has no verdict.
+#[derive(Clone, Debug)]
+pub(crate) struct Withheld {
+    pub(crate) process: ProcessId,
+    pub(crate) what: String,
+    /// Whether the server's table is the cause, and not the simulator or the client.
+    pub(crate) is_of_table: bool,
 }
 
 /// The snapshots that a node has restored since it last appended an entry.
@@ -105,6 +114,22 @@ impl Notebook {
             self.pages.push(Box::new(T::default()));
         }
         (&mut *self.pages[index] as &mut dyn Any).downcast_mut().expect("the page has this type")
+    }
+
+    /// Adds a caveat from [`Caveat::of_server`].
+    pub fn warn(&mut self, caveat: Caveat) {
+        let warning = caveat.warning.clone().expect("each warning about a program has a type");
+        self.warnings.entry(warning).or_insert(caveat);
+    }
+
+    /// Leaves the run without a verdict, because the simulator or the client may be at fault.
+    pub fn withhold_verdict(&mut self, process: ProcessId, what: String) {
+        self.withheld.get_or_insert(Withheld { process, what, is_of_table: false });
+    }
+
+    /// Leaves the run without a verdict, because of a mistake in the server's table.
+    pub fn blame_table(&mut self, node: ProcessId, what: String) {
+        self.withheld.get_or_insert(Withheld { process: node, what, is_of_table: true });
     }
 
     /// Notes that a limit has made unsynced changes of a file or directory durable.

@@ -6,6 +6,7 @@ use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::kind::running;
 use crate::observers::Cluster;
+use seaworthy_outcome::{Caveat, WarningKind};
 use seaworthy_scenario::{Administer, RestartWith, Step};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -69,7 +70,8 @@ impl Driver<'_> {
         for process in nodes.iter().copied() {
             if self.sim.is_up(process) {
                 self.annotate(MarkKind::Action, format!("node {process} still runs {grace} after {request}"));
-                self.warn(format!("node {process} did not exit after {request}, and was killed"));
+                let what = format!("node {process} did not exit after {request}, and was killed");
+                self.warn(Caveat::of_server(WarningKind::SlowShutdown, process, what));
                 self.inject(&Fault::Kill { process })?;
             }
         }

@@ -168,7 +168,7 @@ impl Program for RunningProgram {
             );
 
             let id = fx.id();
-            fx.notebook::<Notebook>().unsupported.get_or_insert((id, what));
+            fx.notebook::<Notebook>().withhold_verdict(id, what);
         }
         fx.note(Note::from(ProgramNote::Threads(threads)));
     }

@@ -5,9 +5,9 @@ use super::system_call;
 use crate::frames::ToProgram;
 use crate::program::{Role, RunningProgram, run_steps};
 use crate::value::Value;
-use seaworthy_program::{Death, DeathKind, Module};
+use seaworthy_program::{Death, Module};
 use seaworthy_runner::adapter::program::{Fx, die};
-use seaworthy_server::{NodeProgram, ServerNode};
+use seaworthy_server::{NodeProgram, ProcessEnd, ServerNode};
 
 const SIGTERM: u64 = 15;
 
@@ -56,14 +56,6 @@ impl Role for AsNode<'_> {
     }
 
     fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
-        let is_crash = !matches!(death.kind, DeathKind::Exit | DeathKind::Unsupported);
-        let is_early_crash =
-            is_crash && ServerNode::is_forming(fx) && !self.program.machine.excuses(&death, fx);
-        if is_early_crash && self.node.defer_crash(&death, fx) {
-            return;
-        }
-        if !self.node.accept_end(&death, fx) {
-            self.program.machine.on_death(death, fx);
-        }
+        self.node.on_end(ProcessEnd::of_server(death), &self.program.machine, fx);
     }
 }

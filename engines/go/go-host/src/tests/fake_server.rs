@@ -86,6 +86,7 @@ impl Fake {
             sizes: vec![3],
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
+            fail_on: Vec::new(),
             roster: Default::default(),
             operator: None,
             launch: Arc::new(move |placement| {

@@ -19,6 +19,7 @@ use crate::call::{Incomplete, PAGE, Result, fail_if, size};
 use crate::image::Image;
 use crate::library::open_unchanged;
 use crate::memory::{Contents, DiskFile, Region, Sharing};
+use crate::signals::{End, Signal};
 use crate::world::World;
 use crate::{Current, Kernel};
 use core::cmp::Reverse;
@@ -335,6 +336,7 @@ impl Current<'_> {
             Ok(_) | Err(Incomplete::Failed(_)) => {
                 let message =
                     "the program was ended by SIGBUS: its disk has no room for a store to a mapped file";
+                self.kernel.end.get_or_insert(End::Killed(Signal::BUS));
                 self.die(DeathKind::Fatal, message.into());
                 return Err(Incomplete::Leaves);
             }

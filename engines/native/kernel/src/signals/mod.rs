@@ -36,6 +36,7 @@ pub(crate) struct Signal(i32);
 
 impl Signal {
     pub(crate) const ALARM: Self = Self(libc::SIGALRM);
+    pub(crate) const BUS: Self = Self(libc::SIGBUS);
     pub(crate) const CHILD: Self = Self(libc::SIGCHLD);
     pub(crate) const KILL: Self = Self(libc::SIGKILL);
     pub(crate) const PIPE: Self = Self(libc::SIGPIPE);

@@ -18,6 +18,14 @@ impl End {
         }
     }
 
+    /// Returns the status that a shell reports.
+    pub(crate) fn shell_status(self) -> u8 {
+        match self {
+            Self::Exited(status) => status,
+            Self::Killed(signal) => u8::try_from(128 + signal.number()).expect("Linux has 64 signals"),
+        }
+    }
+
     /// Returns what it means for a program. Its message has no address, so equal deaths compare equal.
     fn death(self) -> (DeathKind, String) {
         match self {
@@ -80,8 +88,8 @@ impl Current<'_> {
         } else if end.status() != 0 && self.kernel.death.is_none() {
             let (kind, message) = end.death();
             let death = Death { kind, message, stack: self.stack() };
-            let status = if let End::Exited(status) = end { Some(status) } else { None };
-            self.world.report(Report::ChildFailed { death, status });
+            let has_exited = matches!(end, End::Exited(_));
+            self.world.report(Report::ChildFailed { death, shell_status: end.shell_status(), has_exited });
         }
 
         // Robust mutexes are in the memory of the process, so they come before it leaves its address space.

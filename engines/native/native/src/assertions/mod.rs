@@ -14,8 +14,8 @@ mod tests;
 use reader::{Event, Reader};
 use seaworthy_checker::record::{Assertion, ProgramNote};
 use seaworthy_kernel::{ASSERTION_VARIABLES, Setup};
-use seaworthy_program::{Death, DeathKind};
-use seaworthy_runner::adapter::program::{Fx, Notebook, withhold_verdict};
+use seaworthy_runner::adapter::program::{Fx, Notebook};
+use seaworthy_runner::{Caveat, WarningKind};
 use seaworthy_server::{Machine, ServerNode};
 use seaworthy_text::escaped;
 use sim_core::{Digest, Encode};
@@ -41,8 +41,8 @@ pub(crate) struct Assertions {
     reader: Reader,
     /// The hashes of the results that have a record.
     recorded: BTreeSet<u64>,
-    /// The first violation of this step, as a panic.
-    violation: Option<Death>,
+    /// The message of the first violation in this step.
+    violation: Option<Box<str>>,
 }
 
 impl Assertions {
@@ -80,32 +80,23 @@ impl Assertions {
     }
 
     fn add_broken(&mut self, assertion: Assertion, machine: &Machine, fx: Fx<'_, '_>) {
-        let message = format!("the assertion `{}` failed", assertion.message);
-        let panic = Death { kind: DeathKind::Panic, message, stack: Vec::new() };
-        let is_excused = machine.excuses(&panic, fx);
-        let note = ProgramNote::Assertion(Assertion { is_excused, ..assertion });
-
+        let is_excused = ServerNode::excuses_assertion(&assertion.message, machine, fx);
         if !is_excused && self.violation.is_none() {
-            self.violation = Some(panic);
-            return fx.note(note.into());
+            self.violation = Some(assertion.message.clone());
+            return fx.note(ProgramNote::Assertion(assertion).into());
         }
-        if is_excused && self.recorded.len() < EVENTS_MAX {
-            warn(&format!("{} on a node after a fault of its disk", panic.message), fx);
-        }
-        self.record(note, fx);
+        self.record(ProgramNote::Assertion(Assertion { is_excused, ..assertion }), fx);
     }
 
-    /// Withholds the verdict if a refused call may have caused a violation in this step.
+    /// Reports the violation of this step, now that the calls are known which the step was refused.
     pub(crate) fn end_step(&mut self, fx: Fx<'_, '_>) {
-        if let Some(panic) = self.violation.take()
-            && let Some(call) = ServerNode::missed_call(fx)
-        {
-            let message = format!("{} after Seaworthy had refused `{call}`", panic.message);
-            withhold_verdict(&Death { message, ..panic }, fx);
+        if let Some(message) = self.violation.take() {
+            ServerNode::on_failed_assertion(&message, fx);
         }
     }
 }
 
 fn warn(warning: &str, fx: Fx<'_, '_>) {
-    fx.notebook::<Notebook>().warnings.insert(escaped(warning));
+    let caveat = Caveat::of_server(WarningKind::UncheckedAssertions, None, escaped(warning));
+    fx.notebook::<Notebook>().warn(caveat);
 }

@@ -2,11 +2,11 @@
 
 use super::{PAUSE_MAX, Service, longer};
 use crate::cluster::operator::{
-    doubt, layout, needs_supervision, page, supervise_with_new_members, with_obstacle,
+    layout, needs_supervision, state, state_in, supervise_with_new_members, with_obstacle,
 };
-use crate::commands::{CommandLog, Obstacle, Occasion};
+use crate::cluster::outage::{Past, Reason};
+use crate::commands::{Obstacle, Occasion};
 use seaworthy_runner::Cluster;
-use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -22,7 +22,8 @@ impl Service<'_, '_> {
         let Some(node) = self.overdue.first().copied() else { return Ok(()) };
 
         let why = with_obstacle(self.driver, UNFINISHED.into());
-        doubt(self.driver, node, why.clone());
+        let obstacle = why_not_ready(self.driver, node);
+        Reason::of_command(node, why.clone(), &obstacle, Past::Calm).withhold_verdict(self.driver, "");
         Err(self.driver.impossible(escaped(&why)))
     }
 
@@ -92,15 +93,15 @@ impl Service<'_, '_> {
 
             // A doubtful obstacle has its caveat in each run, also without a liveness check.
             if !obstacle.is_doubtful {
-                self.driver.warn(escaped(&obstacle.describe(node)));
+                self.driver.warn(obstacle.caveat(node));
             }
         }
     }
 }
 
 /// Returns when the commands have succeeded on a node, if it has run ever since.
-pub(super) fn ready_since(sim: &Cluster<'_>, node: ProcessId) -> Option<VirtualTime> {
-    sim.notebook::<Notebook>()?.page::<CommandLog>()?.ready.get(&node).copied()
+fn ready_since(sim: &Cluster<'_>, node: ProcessId) -> Option<VirtualTime> {
+    state_in(sim)?.nodes[node.index()].ready_since
 }
 
 fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
@@ -108,5 +109,5 @@ fn is_ready(sim: &Cluster<'_>, node: ProcessId) -> bool {
 }
 
 fn why_not_ready(driver: &mut Driver<'_>, node: ProcessId) -> Obstacle {
-    page::<CommandLog>(driver).obstacles.get(&node).cloned().unwrap_or_else(|| Obstacle::new(UNFINISHED))
+    state(driver).node(node).obstacle.clone().unwrap_or_else(|| Obstacle::new(UNFINISHED))
 }

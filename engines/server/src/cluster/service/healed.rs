@@ -8,6 +8,7 @@ impl Service<'_, '_> {
     /// A proxy or a worker gets the time for its `after_start` before it is checked. A replica that serves
     /// clients gets that time afterwards, because its earliest answers are the likeliest to be stale.
     pub(in crate::cluster) fn check_healed(&mut self, probe: &Probe) -> Result<Option<Breach>, Outage> {
+        self.is_healed = true;
         let nodes = self.required_nodes();
         let mut first = nodes.clone();
         first.retain(|node| self.inner_nodes.contains(node) || !self.replicas.contains(node));

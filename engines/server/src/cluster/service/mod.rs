@@ -28,10 +28,10 @@ mod setup;
 pub(super) use promises::Breach;
 
 use super::operator::{
-    ask_last, doubt, knowledge, layout, obstacles, operate, page, poll, reachable, supervise_with_new_members,
+    ask_last, knowledge, layout, operate, poll, reachable, state, supervise_with_new_members,
 };
 use crate::client::append;
-use crate::commands::{CommandLog, Occasion};
+use crate::commands::Occasion;
 use crate::knowledge::Knowledge;
 use crate::served::CallKind;
 use crate::server::ConnectedServer;
@@ -135,6 +135,7 @@ pub(super) struct Service<'r, 's> {
     reads: SmallMap<ProcessId, Reads>,
     /// The nodes on which `after_start` has not succeeded in time.
     overdue: Vec<ProcessId>,
+    is_healed: bool,
 }
 
 impl<'r, 's> Service<'r, 's> {
@@ -167,6 +168,7 @@ impl<'r, 's> Service<'r, 's> {
             may_hold_message: false,
             reads: SmallMap::new(),
             overdue: Vec::new(),
+            is_healed: false,
         }
     }
 
@@ -192,7 +194,7 @@ impl<'r, 's> Service<'r, 's> {
         knowledge(self.driver).is_set_up = true;
 
         let probe = self.write()?;
-        knowledge(self.driver).false_start = None;
+        state(self.driver).false_start = None;
         Ok(probe)
     }
 
@@ -392,12 +394,12 @@ impl<'r, 's> Service<'r, 's> {
     /// Sees whether a node works that serves no clients.
     fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         self.last_operation = None;
-        if knowledge(self.driver).is_ending {
+        if self.is_healed {
             self.await_after_start(&[node])?;
         }
 
-        if let Some(start) = knowledge(self.driver).restarted.get(&node).copied() {
-            let ready = after_start::ready_since(&self.driver.sim, node);
+        if let Some(start) = state(self.driver).node(node).restarted_at {
+            let ready = state(self.driver).node(node).ready_since;
             let uptime = self.driver.sim.now().since(ready.unwrap_or(start));
             let rest = Span::from_nanos(UPTIME_MIN.nanos().saturating_sub(uptime.nanos()));
             self.driver.await_state(rest, &|sim| !sim.is_up(node))?;
@@ -446,38 +448,6 @@ pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
     let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
     let for_commands = server.server.time_for(&Occasion::AfterStart);
     server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off).plus(for_commands)
-}
-
-/// Leaves the run without a verdict if the cluster may fail to serve because a node has missed a system call,
-/// cannot start at all, or is held up by its table. `error` is the last one of the client.
-pub(super) fn doubt_outage(driver: &mut Driver<'_>, error: &str) {
-    let of_table = doubt_table(driver);
-    let known = knowledge(driver);
-    let (node, mut why) = match (known.missed_calls.last(), &known.false_start, &of_table) {
-        (_, None, Some((node, why))) => (node, why.clone()),
-        (Some((node, call)), ..) => {
-            (node, format!("Seaworthy has refused it `{call}`, and the cluster does not serve"))
-        }
-        (None, Some((node, death)), _) => {
-            (node, format!("{death}; it ended at its first start, and the cluster has never served"))
-        }
-        _ => return,
-    };
-    if !error.is_empty() {
-        why += &format!(": {error}");
-    }
-
-    let node = *node;
-    doubt(driver, node, why);
-}
-
-/// Returns a node on which the table's `operator` may be the cause of an outage, and why.
-fn doubt_table(driver: &mut Driver<'_>) -> Option<(ProcessId, String)> {
-    if let Some(node) = page::<CommandLog>(driver).open_setups.keys().next() {
-        return Some((*node, "the table's `setup` has not succeeded".into()));
-    }
-    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_doubtful)?;
-    Some((node, format!("{}; the cluster does not serve", obstacle.text)))
 }
 
 const fn half_as_long_again(span: Span) -> Span {

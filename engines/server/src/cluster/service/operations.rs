@@ -18,6 +18,7 @@ use seaworthy_checker::record::{Action, Bytes, LeaseAction, ReadKind, Transactio
 use seaworthy_checker::violation::Facts;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::ClientOperation;
+use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span};
 
@@ -116,7 +117,8 @@ impl Service<'_, '_> {
         for (node, Errors { operations, last }) in errors {
             let operations = Vec::from_iter(operations).join(", ");
             let what = format!("node {node} has served before, but after healing it gives only errors");
-            self.driver.warn(format!("{what} for {operations}{}", last_error(&last)));
+            let detail = format!(" for {operations}{}", last_error(&last));
+            self.driver.warn(Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&detail));
         }
         Ok(None)
     }
@@ -164,8 +166,9 @@ impl Service<'_, '_> {
         if errors.len() == self.nodes.len()
             && let Some(error) = errors.last()
         {
-            self.driver
-                .warn(format!("after healing, no node served the last command again{}", last_error(error)));
+            let what = "after healing, no node served the last command again";
+            let caveat = Caveat::of_server(WarningKind::UnservedOperation, None, what);
+            self.driver.warn(caveat.with_detail(&last_error(error)));
         }
         Ok(None)
     }

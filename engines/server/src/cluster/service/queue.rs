@@ -5,10 +5,11 @@
 //! whole wait without progress, in which no call can have taken a message unseen, shows a loss.
 
 use super::{Attempt, Outage, PATIENCE_MIN, PAUSE_MIN, Probe, Service, longer};
-use crate::cluster::operator::knowledge;
+use crate::cluster::operator::{knowledge, state};
 use crate::task::{Job, Served};
 use seaworthy_checker::record::Directive;
 use seaworthy_node::ClientOperation;
+use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 
@@ -20,8 +21,11 @@ const WAITS_MAX: u32 = 5;
 /// The most rounds of dequeues in a row that bring messages, but no missing one.
 const IDLE_ROUNDS_MAX: u32 = 300;
 
-/// The caveat for missing messages that are not known to be lost. The reason follows.
-const MISSING: &str = "confirmed messages are missing, but do not count as lost";
+/// Returns the warning about missing messages that are not known to be lost.
+fn not_lost(why: &str) -> Caveat {
+    let what = format!("confirmed messages are missing, but do not count as lost: {why}");
+    Caveat::of_server(WarningKind::MissingMessages, None, what)
+}
 
 impl Service<'_, '_> {
     /// Tries to take the operator's first messages out again, so that the steps begin with an empty queue.
@@ -42,14 +46,14 @@ impl Service<'_, '_> {
     pub(super) fn drain(&mut self, probe: &Probe) -> Result<(), Outage> {
         self.driver.annotate(MarkKind::Check, "end: drain the queue");
         if let Some(doubt) = self.await_messages(probe)? {
-            self.driver.warn(format!("{MISSING}: {doubt}"));
+            self.driver.warn(not_lost(doubt));
             return Ok(());
         }
 
         self.driver.direct(Directive::QueueDrained);
         let (missing, excused) = self.missing();
         if (1..=excused).contains(&missing) {
-            self.driver.warn(format!("{MISSING}: a `Dequeue` with an unknown outcome may have removed each"));
+            self.driver.warn(not_lost("a `Dequeue` with an unknown outcome may have removed each"));
         }
         Ok(self.driver.check()?)
     }
@@ -66,7 +70,8 @@ impl Service<'_, '_> {
     /// Waits for the missing messages. Returns why some of them could still come, if they could.
     fn await_messages(&mut self, probe: &Probe) -> Result<Option<&'static str>, Outage> {
         if !self.take_all()? {
-            self.driver.warn("the queue never became empty: removed messages kept coming again".into());
+            let what = "the queue never became empty: removed messages kept coming again";
+            self.driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
         }
         for _ in 0..WAITS_MAX {
             if !self.lacks_messages() {
@@ -115,7 +120,7 @@ impl Service<'_, '_> {
     /// vote, because a proxy holds messages for its own clients.
     fn client_links(&mut self) -> Vec<(ProcessId, ProcessId)> {
         let nodes = self.driver.scenario.nodes;
-        let proxies = knowledge(self.driver).layout.nodes(|node| !node.role.votes);
+        let proxies = state(self.driver).layout.nodes(|node| !node.role.votes);
         let clients = ProcessId::all(self.driver.sim.count()).skip(nodes.into()).chain(proxies);
         let pairs = clients.flat_map(|client| ProcessId::all(nodes).map(move |node| (client, node)));
         pairs.filter(|(client, node)| client != node).collect()

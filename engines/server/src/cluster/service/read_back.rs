@@ -1,11 +1,12 @@
 //! Reads back all that clients have written, and collects the states of the replicas.
 
 use super::{Attempt, BEHIND, Outage, Probe, Service, on_key};
-use crate::cluster::operator::knowledge;
+use crate::cluster::operator::{knowledge, state};
 use crate::task::{Job, USERS};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
+use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
 /// The reads that wait for one probe, before the operator writes another.
@@ -121,9 +122,9 @@ impl Service<'_, '_> {
         }
 
         // A proxy may pass the next read to a replica that has not caught up.
-        let may_lag = self.server.has_stale_reads && !knowledge(self.driver).layout[node].role.votes;
+        let may_lag = self.server.has_stale_reads && !state(self.driver).layout[node].role.votes;
         if may_lag {
-            self.driver.warn(LAGGING_PROXY.into());
+            self.driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
         }
         let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
 

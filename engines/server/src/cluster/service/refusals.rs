@@ -4,8 +4,10 @@ use super::Service;
 use crate::cluster::operator::layout;
 use crate::tallies::last_error;
 use crate::task::Reply;
-use seaworthy_runner::Caveat;
+use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
+
+const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";
 
 /// How a node has answered the reads and pings of the operator.
 #[derive(Default)]
@@ -35,19 +37,19 @@ impl Service<'_, '_> {
             let is_replica = self.replicas.contains(&node);
             let role = &layout[node].role.name;
 
-            let text = match &reads.refusal {
-                Some(_) if is_replica => Caveat::NO_STATE.into(),
+            let caveat = match &reads.refusal {
+                Some(_) if is_replica => Caveat::of_server(WarningKind::LimitedClient, None, NO_STATE),
                 Some(refusal) => caveat(node, role, refusal),
                 None if is_replica || reads.has_served => continue,
                 // Reading back meets no refusal if the run has no keys, as with a queue.
                 None => caveat(node, role, &reads.last_error),
             };
-            self.driver.warn(text);
+            self.driver.warn(caveat);
         }
     }
 }
 
-fn caveat(node: ProcessId, role: &str, error: &str) -> String {
-    let error = last_error(error);
-    format!("node {node} has refused the last reads, although the role {role} serves clients{error}")
+fn caveat(node: ProcessId, role: &str, error: &str) -> Caveat {
+    let what = format!("node {node} has refused the last reads, although the role {role} serves clients");
+    Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&last_error(error))
 }

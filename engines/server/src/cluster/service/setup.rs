@@ -1,8 +1,8 @@
 //! Sets a new cluster up: waits for the commands of the table's `setup`, and then runs the client's.
 
 use super::{Attempt, Outage, Service};
-use crate::cluster::operator::{operate, page};
-use crate::commands::{CommandLog, Occasion, first_and_last};
+use crate::cluster::operator::{operate, state};
+use crate::commands::{Occasion, first_and_last};
 use crate::task::{Job, Reply, Task};
 use seaworthy_node::ClientOperation;
 use sim_core::Span;
@@ -34,12 +34,13 @@ impl Service<'_, '_> {
 
     fn await_commands(&mut self) -> Result<(), Outage> {
         self.retry(None, |service| {
-            let log = page::<CommandLog>(service.driver);
+            let cluster = &*state(service.driver);
             let mut reasons = Vec::new();
-            for (node, setup) in &log.open_setups {
+            for (node, setup) in &cluster.commands.open_setups {
                 reasons.push(setup.obstacle.text.as_str());
                 // The setup may depend on the start of its node, or on its `after_start`.
-                reasons.extend(log.obstacles.get(node).map(|other| other.text.as_str()));
+                reasons
+                    .extend(cluster.nodes[node.index()].obstacle.as_ref().map(|other| other.text.as_str()));
             }
             Ok(if reasons.is_empty() { Attempt::Served(()) } else { Attempt::Failed(reasons.join("; ")) })
         })

@@ -78,7 +78,7 @@ impl Store {
             model: &model,
             context,
             is_right: vec![true; model.operations.len()],
-            final_reads: final_reads(&model, context.crashes),
+            final_reads: final_reads(&model, self.settled_at, context.crashes),
             conflicts: SmallMap::new(),
             findings: Findings::default(),
         };
@@ -86,16 +86,16 @@ impl Store {
     }
 }
 
-/// Returns the operator's first read of each key after the calls of the other clients. After a crash, it
-/// reads all keys back again.
-fn final_reads(model: &Model, crashes: &BTreeSet<u64>) -> BTreeSet<usize> {
+/// Returns the operator's first read of each key in the settled cluster, after the calls of the other
+/// clients. After a crash, it reads all keys back again.
+fn final_reads(model: &Model, settled_at: u64, crashes: &BTreeSet<u64>) -> BTreeSet<usize> {
     let access = |index: &usize| &model.operations[*index].access;
     let mut reads = BTreeSet::new();
     for all in model.keys.values() {
         let (mut first, others): (Vec<&usize>, Vec<&usize>) =
             all.iter().partition(|index| access(index).is_of_operator);
         let last_call = others.iter().map(|index| access(index).began.number).max();
-        first.retain(|index| Some(access(index).began.number) > last_call);
+        first.retain(|index| access(index).began.number > last_call.unwrap_or(0).max(settled_at));
         first.dedup_by_key(|index| crashes.range(..access(index).began.number).next_back());
         first.retain(|index| access(index).writes.is_empty() && access(index).prefix.is_none());
         reads.extend(first);

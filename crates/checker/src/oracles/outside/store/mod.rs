@@ -53,6 +53,8 @@ pub(super) struct Store {
     appended: BTreeSet<Bytes>,
     /// The process that reads the keys back at the end.
     operator: Option<ProcessId>,
+    /// The record before which no read of that process proves a loss.
+    pub(super) settled_at: u64,
     has_recovery: bool,
 }
 

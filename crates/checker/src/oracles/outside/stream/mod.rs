@@ -100,6 +100,8 @@ pub(super) struct StreamState {
     pub(super) replays: Replays,
     /// Whether a rule was broken, other than by a lag.
     pub(super) is_broken: bool,
+    /// Whether a complete read may still reach a deposed leader.
+    pub(super) is_unsettled: bool,
 }
 
 impl StreamState {
@@ -117,6 +119,7 @@ impl StreamState {
             lags: Lags::default(),
             replays: Replays::default(),
             is_broken: false,
+            is_unsettled: false,
         }
     }
 
@@ -266,7 +269,9 @@ impl StreamState {
         let mut lost = self.known.range(read.position..).map(|(_, known)| known).filter(is_lost);
         let Some(entry) = lost.next().map(|known| known.sighting.clone()) else { return Ok(()) };
         let count = 1 + lost.count() as u64;
-        if due == Some(read.position) {
+        // A deposed leader lacks the end of the log.
+        let is_at_end = entries.last().is_none_or(|last| last.position < entry.position);
+        if due == Some(read.position) || (is_at_end && self.is_unsettled) {
             self.lags.add(stamp, entry, read);
             return Ok(());
         }

@@ -1,0 +1,121 @@
+//! The types of the warnings about a whole server.
+
+use super::{Caveat, CaveatFacts};
+use seaworthy_checker::named_enum;
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
+use sim_core::ProcessId;
+
+named_enum! {
+    /// A kind of [`ServerWarning`]. Reports list them in this order, and a table names them in `fail_on`.
+    WarningKind "kind of warning" {
+        /// A thread has panicked, and its process has gone on.
+        SurvivedPanic "survived_panic" "a node has survived a panic";
+        /// Confirmed messages of a queue have not come, but they could still come.
+        MissingMessages "missing_messages" "messages may be lost";
+        /// Two nodes of one role still claim to lead at the end of the run.
+        SeveralLeaders "several_leaders" "several nodes claim to lead";
+        /// A healed node answers only with errors, although it should serve.
+        RefusingNode "refusing_node" "a healed node refuses calls";
+        /// A client has got an answer that a correct server rarely gives.
+        SuspiciousAnswer "suspicious_answer" "an answer is suspicious";
+        /// A node whose role has `may_exit` has exited while the cluster served.
+        SupervisedExit "supervised_exit" "a node has exited by itself";
+        /// A node has ended before the cluster had served.
+        EarlyExit "early_exit" "a node has ended while the cluster formed";
+        /// A node has not exited at its first SIGTERM, during a fault or after a disk error.
+        SlowShutdown "slow_shutdown" "a node has not exited at its first SIGTERM";
+        /// A node has exited, crashed or failed an assertion after a fault of its disk.
+        AfterDiskFault "after_disk_fault" "a node has failed after a fault of its disk";
+        /// The server's own assertions may not have arrived.
+        UncheckedAssertions "unchecked_assertions" "assertions were not checked";
+        /// A command of the table has not succeeded, or waits for an output.
+        UnfinishedCommand "unfinished_command" "a command of the table has not succeeded";
+        /// No call of an operation has succeeded, so the run has not tested it.
+        UnservedOperation "unserved_operation" "an operation has never succeeded";
+        /// The client lacks something that a check or the workload needs.
+        LimitedClient "limited_client" "the client offers too little";
+        /// A check has left something out, such as a damaged node.
+        PartialCheck "partial_check" "a check has left something out";
+    }
+}
+
+impl WarningKind {
+    /// Returns whether the server may have done something wrong, so that every report has the warning.
+    #[must_use]
+    pub const fn is_suspicious(self) -> bool {
+        match self {
+            Self::SurvivedPanic
+            | Self::MissingMessages
+            | Self::SeveralLeaders
+            | Self::RefusingNode
+            | Self::SuspiciousAnswer
+            | Self::SupervisedExit
+            | Self::EarlyExit
+            | Self::SlowShutdown
+            | Self::UncheckedAssertions => true,
+            Self::AfterDiskFault
+            | Self::UnfinishedCommand
+            | Self::UnservedOperation
+            | Self::LimitedClient
+            | Self::PartialCheck => false,
+        }
+    }
+}
+
+impl Serialize for WarningKind {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.name())
+    }
+}
+
+impl<'de> Deserialize<'de> for WarningKind {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(de::Error::custom)
+    }
+}
+
+/// What identifies a warning about a whole server. A run or a campaign has one line for each.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ServerWarning {
+    /// Its kind.
+    pub kind: WarningKind,
+    /// What it is about, without the details that differ between runs.
+    pub subject: String,
+    /// Its node, if it concerns one.
+    pub node: Option<ProcessId>,
+}
+
+impl Caveat {
+    /// Creates a warning about a whole server. `what` is its sentence and its subject.
+    #[must_use]
+    pub fn of_server(kind: WarningKind, node: impl Into<Option<ProcessId>>, what: impl Into<String>) -> Self {
+        let what = what.into();
+        let warning = ServerWarning { kind, subject: what.clone(), node: node.into() };
+        Self { warning: Some(warning), ..Self::new(CaveatFacts::ServerProblem { what }, &[]) }
+    }
+
+    /// Adds to the sentence of such a warning, and keeps its subject.
+    #[must_use]
+    pub fn with_detail(mut self, detail: &str) -> Self {
+        if let CaveatFacts::ServerProblem { what } = &mut self.facts {
+            what.push_str(detail);
+        }
+        self
+    }
+
+    /// Replaces the subject of such a warning.
+    #[must_use]
+    pub fn with_subject(mut self, subject: String) -> Self {
+        if let Some(warning) = &mut self.warning {
+            warning.subject = subject;
+        }
+        self
+    }
+
+    /// Returns the kind of its warning, if it is about a whole server.
+    #[must_use]
+    pub fn warning_kind(&self) -> Option<WarningKind> {
+        self.warning.as_ref().map(|warning| warning.kind)
+    }
+}

@@ -1,0 +1,103 @@
+//! Collects what may explain an outage, and carries out the [ruling](rule) on it.
+
+use super::health::may_have_faults;
+use super::operator::{obstacles, state};
+use crate::commands::Obstacle;
+use crate::server::ConnectedServer;
+use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
+use seaworthy_runner::adapter::program::Notebook;
+use seaworthy_runner::internals::Driver;
+use sim_core::ProcessId;
+
+/// Whether faults can have hit the cluster so far. Without any, each run has the same trouble.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Past {
+    Calm,
+    Faulty,
+}
+
+impl Past {
+    /// Returns that of a run whose steps have ended.
+    pub(super) fn after_steps(driver: &Driver<'_>, server: &ConnectedServer) -> Self {
+        if may_have_faults(&driver.scenario, server) { Self::Faulty } else { Self::Calm }
+    }
+}
+
+/// A doubt, with its node and its words.
+pub(super) struct Reason {
+    doubt: Doubt,
+    node: ProcessId,
+    text: String,
+    /// Whether neither a fault nor the simulator seems to be the cause, which leaves the table.
+    is_mistake: bool,
+}
+
+impl Reason {
+    /// Returns the doubt that an obstacle gives.
+    pub(super) fn of_command(node: ProcessId, text: String, obstacle: &Obstacle, past: Past) -> Self {
+        Self {
+            doubt: Doubt::TableCommand,
+            node,
+            text,
+            is_mistake: past == Past::Calm && !obstacle.may_be_limit,
+        }
+    }
+
+    /// Leaves the run without a verdict. `error` is the last one of the client.
+    pub(super) fn withhold_verdict(self, driver: &mut Driver<'_>, error: &str) {
+        let why = if error.is_empty() { self.text } else { format!("{}: {error}", self.text) };
+        let notebook = driver.sim.notebook_mut::<Notebook>();
+        if self.is_mistake {
+            notebook.blame_table(self.node, why);
+        } else {
+            notebook.withhold_verdict(self.node, why);
+        }
+    }
+}
+
+/// Returns the ruling on an outage or a broken promise. If that is a doubt, the run now has no verdict.
+pub(super) fn rule_on(
+    driver: &mut Driver<'_>,
+    incident: Incident,
+    exemptions: Vec<Exemption>,
+    past: Past,
+    error: &str,
+) -> Ruling {
+    let reasons = reasons(driver, past);
+    let status = Status { exemptions, doubts: reasons.iter().map(|reason| reason.doubt).collect() };
+    let ruling = rule(incident, state(driver).phase, &status);
+
+    if let Some(reason) = reasons.into_iter().find(|reason| ruling == Ruling::Inconclusive(reason.doubt)) {
+        reason.withhold_verdict(driver, error);
+    }
+    ruling
+}
+
+fn reasons(driver: &mut Driver<'_>, past: Past) -> Vec<Reason> {
+    let cluster = state(driver);
+    let mut reasons = Vec::new();
+    if let Some((node, call)) = cluster.missed_calls.open.last() {
+        let text = format!("Seaworthy has refused it `{call}`, and the cluster does not serve");
+        reasons.push(Reason { doubt: Doubt::MissedCall, node: *node, text, is_mistake: false });
+    }
+
+    // The commands of the table cannot succeed on a server that does not start.
+    match &cluster.false_start {
+        Some((node, death)) => {
+            let text = format!("{death}; it ended at its first start, and the cluster has never served");
+            reasons.push(Reason { doubt: Doubt::FalseStart, node: *node, text, is_mistake: false });
+        }
+        None => reasons.extend(unfinished_command(driver, past)),
+    }
+    reasons
+}
+
+fn unfinished_command(driver: &mut Driver<'_>, past: Past) -> Option<Reason> {
+    if let Some((node, setup)) = state(driver).commands.open_setups.iter().next() {
+        let text = "the table's `setup` has not succeeded".into();
+        return Some(Reason::of_command(*node, text, &setup.obstacle, past));
+    }
+
+    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_doubtful)?;
+    Some(Reason::of_command(node, format!("{}; the cluster does not serve", obstacle.text), &obstacle, past))
+}

@@ -1,0 +1,267 @@
+//! Takes what an engine reports about the processes of a node, and carries out the [ruling](rule) on it.
+
+use super::ServerNode;
+use crate::machine::{Machine, incident_of};
+use crate::state::{Phase, Standing, own_state, state};
+use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
+use seaworthy_checker::record::ProgramNote;
+use seaworthy_checker::violation::Facts;
+use seaworthy_program::{Death, DeathKind};
+use seaworthy_runner::adapter::program::{Fx, Notebook, die, panic_report, withhold_verdict};
+use seaworthy_runner::{Caveat, CaveatFacts, WarningKind};
+use seaworthy_text::escaped;
+
+/// The most frames in the warning about a panic.
+const FRAMES_MAX: usize = 8;
+
+/// The status with which a shell reports SIGBUS.
+const BUS_ERROR: u8 = 135;
+
+/// Which process of a node has ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NodeProcessKind {
+    /// The first process of the server, with which the node stops.
+    Server,
+    /// Another process of the server. An engine reports only its crash: its exit concerns only its parent.
+    Child,
+    /// This program of the table's `before`. An engine reports only its failure.
+    Preparation(String),
+}
+
+/// The facts about the end of a process.
+#[derive(Clone, Debug)]
+pub struct ProcessEnd {
+    /// Which process it is.
+    pub process: NodeProcessKind,
+    /// How it has ended.
+    pub death: Death,
+    /// The status that a shell would report, if the engine knows it.
+    pub shell_status: Option<u8>,
+    /// The end of the node's log, which a run without a verdict quotes.
+    pub last_words: String,
+}
+
+impl ProcessEnd {
+    /// Returns the end of the server's first process, without a status or a log.
+    #[must_use]
+    pub const fn of_server(death: Death) -> Self {
+        Self { process: NodeProcessKind::Server, death, shell_status: None, last_words: String::new() }
+    }
+
+    fn incident(&self) -> Incident {
+        match incident_of(self.death.kind) {
+            Incident::Limit => Incident::Limit,
+            _ if matches!(self.process, NodeProcessKind::Preparation(_)) => Incident::FailedPreparation,
+            Incident::Crash if self.shell_status == Some(BUS_ERROR) => Incident::BusError,
+            other => other,
+        }
+    }
+
+    /// Words a doubt about it, unless its own message does that.
+    fn reason(&self, doubt: Doubt, fx: Fx<'_, '_>) -> Option<String> {
+        if let NodeProcessKind::Preparation(program) = &self.process {
+            return Some(format!("`{program}` of `before` has failed"));
+        }
+        match doubt {
+            Doubt::Limit | Doubt::TableCommand => None,
+            Doubt::MissedCall => Some(format!("it ended after Seaworthy had refused `{}`", missed_call(fx)?)),
+            Doubt::FalseStart | Doubt::NoMajority => {
+                let is_success = self.shell_status == Some(0);
+                let hint = if is_success { "as a daemon does" } else { "so check its `arguments` first" };
+                Some(format!("it ended before the cluster had served, {hint}"))
+            }
+        }
+    }
+}
+
+impl ServerNode {
+    /// Takes the end of a process. Unless that is a child, the node stops. The run may end too.
+    pub fn on_end<T>(&self, mut end: ProcessEnd, machine: &Machine<T>, fx: Fx<'_, '_>) {
+        let is_child = end.process == NodeProcessKind::Child;
+        let mut status = Self::status_of_machine(machine, fx);
+        if !is_child {
+            self.add_status_of_node(&mut status, fx);
+        }
+
+        let ruling = rule(end.incident(), state(fx).phase, &status);
+        let own_message = end.death.message.clone();
+        if is_child {
+            end.death.message += ", in a child process";
+        }
+
+        match ruling {
+            Ruling::Fail => die(end.death, fx),
+            Ruling::Inconclusive(doubt) => {
+                if let Some(reason) = end.reason(doubt, fx) {
+                    let message = format!("{reason}: {}{}", end.death.message, end.last_words);
+                    withhold_verdict(&Death { message, ..end.death.clone() }, fx);
+                }
+                die(end.death, fx)
+            }
+            Ruling::Defer => note_early_crash(&end.death, fx),
+            _ => {}
+        }
+
+        match ruling {
+            _ if is_child => warn_of_child(&own_message, ruling, fx),
+            Ruling::Warn(WarningKind::AfterDiskFault) => stop_after_disk_fault(&end.death, machine, fx),
+            _ => self.stop(&end.death, ruling, fx),
+        }
+    }
+
+    /// Returns whether its table makes a panic end the node, even if its server would survive that.
+    #[must_use]
+    pub fn fails_on_panic(&self) -> bool {
+        self.server.server.fail_on.contains(&WarningKind::SurvivedPanic)
+    }
+
+    /// Takes a panic that the process may survive.
+    pub fn on_survived_panic<T>(Death { message, stack, .. }: &Death, machine: &Machine<T>, fx: Fx<'_, '_>) {
+        let status = Self::status_of_machine(machine, fx);
+        let Ruling::Warn(kind) = rule(Incident::SurvivedPanic, state(fx).phase, &status) else { return };
+
+        let reason = message.strip_prefix("panic: ").unwrap_or(message);
+        let mut what = format!("a thread of node {} panicked: {reason}", fx.id());
+        for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
+            what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
+        }
+
+        // The message may quote other data each time.
+        let subject = stack.first().map_or_else(|| reason.replace(char::is_numeric, ""), ToString::to_string);
+        warn(Caveat::of_server(kind, fx.id(), escaped(&what)).with_subject(subject), fx);
+    }
+
+    /// Returns whether a failed assertion of the server is excused, and warns of it if so.
+    pub fn excuses_assertion<T>(message: &str, machine: &Machine<T>, fx: Fx<'_, '_>) -> bool {
+        let status = Self::status_of_machine(machine, fx);
+        let Ruling::Warn(kind) = rule(Incident::FailedAssertion, state(fx).phase, &status) else {
+            return false;
+        };
+
+        let what = format!("the assertion `{message}` failed on node {} after a fault of its disk", fx.id());
+        warn(Caveat::of_server(kind, fx.id(), escaped(&what)), fx);
+        true
+    }
+
+    /// Takes one that is not excused. The checker fails the run for its record, unless that has no verdict.
+    pub fn on_failed_assertion(message: &str, fx: Fx<'_, '_>) {
+        let status = Status { exemptions: Vec::new(), doubts: doubts(fx) };
+        if let Ruling::Inconclusive(_) = rule(Incident::FailedAssertion, state(fx).phase, &status) {
+            let node = fx.id();
+            let call = missed_call(fx).unwrap_or_default();
+            let why = format!("the assertion `{message}` failed after Seaworthy had refused `{call}`");
+            fx.notebook::<Notebook>().withhold_verdict(node, why);
+        }
+    }
+
+    /// Returns what holds for each process of the current node.
+    fn status_of_machine<T>(machine: &Machine<T>, fx: Fx<'_, '_>) -> Status {
+        Status { exemptions: machine.exemptions(fx), doubts: doubts(fx) }
+    }
+
+    /// Adds what holds for the node as a whole, which is about to stop.
+    fn add_status_of_node(&self, status: &mut Status, fx: Fx<'_, '_>) {
+        let cluster = state(fx);
+        let is_supervised = self.identity().role.may_exit && cluster.serving().contains(&self.id);
+        let is_member = cluster.node(self.id).standing == Standing::Member;
+        status.exemptions.extend(self.is_terminating.then_some(Exemption::AskedToStop));
+        status.exemptions.extend(is_supervised.then_some(Exemption::Supervised));
+        status.exemptions.extend((!is_member).then_some(Exemption::NotMember));
+
+        let mut running = self.founders.clone();
+        running.retain(|node| *node != self.id && !cluster.node(*node).has_crashed_at_start);
+        let can_write = self.layout.is_majority(&running, &self.founders);
+        let has_written = !cluster.knowledge.served.kinds().is_empty();
+        if cluster.phase == Phase::Starting && !can_write && !has_written {
+            status.doubts.push(Doubt::NoMajority);
+        }
+    }
+
+    /// Stops the node after an end that fails nothing, or not yet.
+    fn stop(&self, death: &Death, ruling: Ruling, fx: Fx<'_, '_>) {
+        let node = self.id;
+        let role = &self.identity().role;
+        let is_asked = self.is_terminating && death.kind == DeathKind::Exit;
+
+        let cluster = state(fx);
+        if !is_asked && !cluster.has_served() && cluster.node(node).restarted_at.is_none() {
+            cluster.false_start.get_or_insert_with(|| (node, death.message.clone()));
+        }
+        if !is_asked && role.may_exit && death.kind == DeathKind::Exit {
+            cluster.node(node).supervised_exit = Some(death.message.clone());
+        }
+        if ruling == Ruling::Defer && cluster.phase == Phase::Starting {
+            cluster.node(node).has_crashed_at_start = true;
+        }
+
+        let warning = match ruling {
+            Ruling::Warn(kind @ WarningKind::SupervisedExit) => Some((
+                kind,
+                format!("node {node} of the role {} ended by itself, as `may_exit` allows", role.name),
+            )),
+            Ruling::Warn(_) | Ruling::Defer => {
+                Some((WarningKind::EarlyExit, format!("node {node} ended while the cluster formed")))
+            }
+            _ => None,
+        };
+        if let Some((kind, what)) = warning {
+            warn(with_reason(kind, what, &death.message, fx), fx);
+        }
+
+        own_state(fx).ready_since = None;
+        fx.note(ProgramNote::Exited(death.message.as_str().into()).into());
+        fx.keep_machine_running();
+        fx.stop();
+    }
+}
+
+fn stop_after_disk_fault<T>(death: &Death, machine: &Machine<T>, fx: Fx<'_, '_>) {
+    let node = fx.id();
+    let what = format!("node {node} ended after {}", machine.disk_fault());
+    let mut caveat = with_reason(WarningKind::AfterDiskFault, what, &death.message, fx);
+    caveat.facts = CaveatFacts::ExcusedExit { what: caveat.to_string() };
+    warn(caveat, fx);
+
+    own_state(fx).ready_since = None;
+    machine.stop_after_disk_fault(death, fx);
+}
+
+/// Notes a crash that fails the run if the cluster serves later. The next record must describe that crash.
+fn note_early_crash(death: &Death, fx: Fx<'_, '_>) {
+    let crash = (fx.id(), Facts::from(&panic_report(death)));
+    let crashes = &mut state(fx).early_crashes;
+    if !crashes.contains(&crash) {
+        crashes.push(crash);
+    }
+    fx.note(ProgramNote::Stack(death.stack.clone()).into());
+}
+
+fn warn_of_child(message: &str, ruling: Ruling, fx: Fx<'_, '_>) {
+    let (kind, when) = match ruling {
+        Ruling::Warn(kind) => (kind, "after a fault of its disk"),
+        _ => (WarningKind::EarlyExit, "while the cluster formed"),
+    };
+    let what = format!("a child process of node {} crashed {when}", fx.id());
+    fx.note(ProgramNote::Printed(format!("({what}: {message})").into()).into());
+    warn(with_reason(kind, what, message, fx), fx);
+}
+
+/// Returns a warning about the current node. Reasons that differ only in their numbers share it.
+fn with_reason(kind: WarningKind, what: String, reason: &str, fx: Fx<'_, '_>) -> Caveat {
+    let reason = escaped(reason);
+    let subject = format!("{what}: {}", reason.replace(char::is_numeric, ""));
+    Caveat::of_server(kind, fx.id(), what).with_detail(&format!(": {reason}")).with_subject(subject)
+}
+
+fn warn(caveat: Caveat, fx: Fx<'_, '_>) {
+    fx.notebook::<Notebook>().warn(caveat);
+}
+
+fn doubts(fx: Fx<'_, '_>) -> Vec<Doubt> {
+    Vec::from_iter(missed_call(fx).is_some().then_some(Doubt::MissedCall))
+}
+
+fn missed_call(fx: Fx<'_, '_>) -> Option<String> {
+    let node = fx.id();
+    state(fx).missed_calls.last_of(node)
+}

@@ -1,0 +1,200 @@
+//! All that this crate remembers about the cluster of a run. It is one page of the run's notebook.
+//!
+//! What it says about members and leaders comes from answers, so it can be out of date or uncertain. For
+//! example, a node whose `remove` has timed out is neither a member nor removed: its [`Standing`] is
+//! `Uncertain`.
+
+use crate::commands::{CommandLog, Obstacle};
+use crate::knowledge::Knowledge;
+use crate::layout::Layout;
+use crate::task::Reply;
+use seaworthy_checker::violation::Facts;
+use seaworthy_runner::Caveat;
+use seaworthy_runner::adapter::program::{Fx, page};
+use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::{ProcessId, VirtualTime};
+
+/// How far a cluster has come. Until it serves, nothing shows that the simulator can run the server.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// It has not served, and the steps were meant to begin after its first write.
+    #[default]
+    Starting,
+    /// It has not served, and the steps run with `while_forming`. One of them may have waited for it in vain.
+    Forming { has_waited: bool },
+    /// It has served its first write, or a call of a client.
+    Serving,
+}
+
+/// Whether a node belongs to the cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Member,
+    /// It was added, or is a founder under `while_forming`, and has not served yet.
+    Joining,
+    /// A request to add or to remove it may take effect at any time.
+    Uncertain,
+    Removed,
+    /// It has never been a member, and does not run.
+    #[default]
+    Spare,
+}
+
+impl Standing {
+    pub(crate) const fn may_be_member(self) -> bool {
+        !matches!(self, Self::Removed | Self::Spare)
+    }
+}
+
+/// What outlasts the starts of one node.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct NodeState {
+    pub(crate) standing: Standing,
+    /// Whether its disk began with a `join`.
+    pub(crate) has_joined: bool,
+
+    /// Whether its latest start was on a new disk.
+    pub(crate) is_new_disk: bool,
+    /// When it has last started on an old one.
+    pub(crate) restarted_at: Option<VirtualTime>,
+    /// Since when it is ready: its server runs, and all commands of `after_start` have succeeded.
+    pub(crate) ready_since: Option<VirtualTime>,
+    /// What holds up its latest start, or its `after_start`.
+    pub(crate) obstacle: Option<Obstacle>,
+
+    /// Whether it has started from a damaged or wiped disk.
+    pub(crate) is_damaged: bool,
+    /// The number of its writes and syncs that have failed.
+    pub(crate) disk_errors: u64,
+    /// The reason of its exit, if it is down and a supervisor would start it again.
+    pub(crate) supervised_exit: Option<String>,
+    /// Whether a crash has stopped it in the phase [`Phase::Starting`].
+    pub(crate) has_crashed_at_start: bool,
+}
+
+/// The system calls that the simulator has refused, and that may explain a failure.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MissedCalls {
+    /// The latest is last. One is removed when its process has worked around it, or when the cluster first
+    /// serves.
+    pub(crate) open: Vec<(ProcessId, String)>,
+    /// Those that were refused before the cluster had served. Most servers probe for features at their start.
+    early: SmallSet<String>,
+}
+
+impl MissedCalls {
+    pub(crate) fn add(&mut self, process: ProcessId, call: String, phase: Phase) {
+        if phase != Phase::Serving {
+            self.early.insert(call.clone());
+        } else if self.early.contains(&call) {
+            return;
+        }
+        self.remove(process, &call);
+        self.open.push((process, call));
+    }
+
+    pub(crate) fn remove(&mut self, process: ProcessId, call: &str) {
+        self.open.retain(|(other, missed)| *other != process || missed != call);
+    }
+
+    pub(crate) fn last_of(&self, process: ProcessId) -> Option<String> {
+        self.open.iter().rfind(|(other, _)| *other == process).map(|(_, call)| call.clone())
+    }
+}
+
+/// What the nodes have said about their leadership.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Leaders {
+    /// The nodes that say that they lead. The one that began to say so last comes first.
+    pub(crate) claimants: Vec<ProcessId>,
+    /// When they last said so.
+    pub(crate) polled_at: Option<VirtualTime>,
+    /// The answers of the poll in progress.
+    pub(crate) replies: SmallMap<ProcessId, Reply>,
+}
+
+/// The state of the cluster in a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ClusterState {
+    pub(crate) layout: Layout,
+    pub(crate) phase: Phase,
+    /// It is empty in a run of a Go library, whose machines use this crate too.
+    pub(crate) nodes: Vec<NodeState>,
+    pub(crate) leaders: Leaders,
+    pub(crate) missed_calls: MissedCalls,
+    /// The first founder that has ended at its first start before the cluster had served, and how.
+    pub(crate) false_start: Option<(ProcessId, String)>,
+    /// The different crashes before the cluster had served. They fail the run if the cluster serves later.
+    pub(crate) early_crashes: Vec<(ProcessId, Facts)>,
+    pub(crate) commands: CommandLog,
+    pub(crate) knowledge: Knowledge,
+}
+
+pub(crate) fn state<'a>(fx: Fx<'a, '_>) -> &'a mut ClusterState {
+    page(fx)
+}
+
+/// Returns the state of the current process, which is a node.
+pub(crate) fn own_state<'a>(fx: Fx<'a, '_>) -> &'a mut NodeState {
+    let node = fx.id();
+    state(fx).node(node)
+}
+
+pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
+    &mut state(fx).knowledge
+}
+
+pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
+    &mut state(fx).commands
+}
+
+impl ClusterState {
+    pub(crate) fn node(&mut self, node: ProcessId) -> &mut NodeState {
+        &mut self.nodes[node.index()]
+    }
+
+    pub(crate) fn nodes_where(&self, is_meant: impl Fn(&NodeState) -> bool) -> Vec<ProcessId> {
+        let all = (0..).map(ProcessId).zip(&self.nodes);
+        all.filter(|(_, state)| is_meant(state)).map(|(node, _)| node).collect()
+    }
+
+    /// Returns the nodes that may be members.
+    pub(crate) fn members(&self) -> Vec<ProcessId> {
+        self.nodes_where(|node| node.standing.may_be_member())
+    }
+
+    /// Returns the nodes that must work. One that joins need not if it cannot be told who the members are.
+    pub(crate) fn serving(&self) -> Vec<ProcessId> {
+        let is_certain = self.nodes.iter().all(|node| node.standing != Standing::Uncertain);
+        self.nodes_where(|node| {
+            node.standing == Standing::Member || (is_certain && node.standing == Standing::Joining)
+        })
+    }
+
+    pub(crate) fn has_served(&self) -> bool {
+        self.phase == Phase::Serving
+    }
+
+    pub(crate) fn has_crash_at_start(&self) -> bool {
+        self.nodes.iter().any(|node| node.has_crashed_at_start)
+    }
+
+    /// Notes that the cluster has served. So it can do without the calls that it was refused before.
+    pub(crate) fn note_service(&mut self) {
+        if !self.has_served() {
+            self.phase = Phase::Serving;
+            self.missed_calls.open.clear();
+            self.false_start = None;
+        }
+    }
+
+    /// Describes what the clients have not tested, and what the table may still hold up.
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+        let mut caveats = self.knowledge.caveats();
+        for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
+            let doubtful = state.obstacle.as_ref().filter(|obstacle| obstacle.is_doubtful);
+            caveats.extend(doubtful.map(|obstacle| obstacle.caveat(node)));
+        }
+        caveats
+    }
+}

@@ -1,0 +1,163 @@
+//! Decides what an exit, a crash or an outage of a server means for its run.
+//!
+//! An engine reports what has happened to a process, and the operator what the cluster has not done. The
+//! caller of [`rule`] adds what is known about the node, and carries the ruling out: `node/ends.rs` for
+//! processes, and `cluster/outage.rs`, `cluster/shutdown.rs` and `cluster/service/refusals.rs` for the rest.
+//! None of them decides anything.
+//!
+//! Wrong answers are not decided here. The checker finds them, and no exemption covers one.
+//!
+//! A new case is an arm of [`rule`] and a row in `tests.rs`, from which the manual gets its table.
+
+#[cfg(test)]
+mod tests;
+
+use crate::state::Phase;
+use seaworthy_runner::WarningKind;
+
+/// What has happened.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Incident {
+    /// The first process of a node has exited with any status, or SIGTERM has ended it.
+    Exit,
+    /// Any process of a node has ended itself with a panic, a failed `assert` or SIGABRT.
+    Panic,
+    /// Any process of a node has died of SIGBUS, with which a full disk refuses a store to a mapped file.
+    BusError,
+    /// Any process of a node has died otherwise: of SIGSEGV or an error of its runtime, for example.
+    Crash,
+    /// A thread has panicked, and its process goes on.
+    SurvivedPanic,
+    /// An assertion of the server's Antithesis SDK is false.
+    FailedAssertion,
+    /// A command of the table's `before` has failed.
+    FailedPreparation,
+    /// A process needs more than the simulator offers.
+    Limit,
+    /// A node still runs at the time limit after SIGTERM.
+    IgnoredSigterm,
+    /// The cluster or one of its nodes has not served in time.
+    Outage,
+    /// A healed cluster serves, but a kind of call fails or hangs, a watch is silent, or a lease never ends.
+    BrokenPromise,
+    /// A healed node that has served before gives only errors for a kind of call that another one serves.
+    Refusal,
+}
+
+/// Why a node need not work.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Exemption {
+    /// It has got SIGTERM.
+    AskedToStop,
+    /// It is a member whose role has `may_exit`.
+    Supervised,
+    /// It joins, is a founder under `while_forming` that has not served, or is or may be removed.
+    NotMember,
+    /// Its disk has given it an error, and it has not stored data and served a write since.
+    DiskError,
+    /// The same, but its disk has only shown it that little space is left.
+    LowSpace,
+    /// A fault has damaged or wiped its files.
+    Damaged,
+    /// A fault is active, such as a partition or a slow disk.
+    ActiveFault,
+    /// A quorum may need a node whose `join` or `remove` has an unknown outcome.
+    UncertainQuorum,
+    /// A fault may have interrupted a `setup` that works only once.
+    InterruptedSetup,
+    /// It votes, and nothing shows that others than the leader serve such a call.
+    Follower,
+}
+
+/// Why the simulator or the table may be at fault, and not the server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// The simulator has met its limit.
+    Limit,
+    /// A command of the table does not succeed, or a template waits for an output.
+    TableCommand,
+    /// The simulator has refused a system call, and nothing shows that the program can do without it.
+    MissedCall,
+    /// A founder has ended at its first start, and the cluster has never served.
+    FalseStart,
+    /// Without `while_forming`, half of the founders have crashed before any write, so none can follow.
+    NoMajority,
+}
+
+/// What is known about a node, or about the cluster, at an incident.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Status {
+    pub(crate) exemptions: Vec<Exemption>,
+    pub(crate) doubts: Vec<Doubt>,
+}
+
+/// What an incident means for the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ruling {
+    /// The run goes on without a word.
+    Expected,
+    /// The run goes on with a warning.
+    Warn(WarningKind),
+    /// The run passes with the caveat that its liveness was not checked.
+    Unchecked(Exemption),
+    /// The run goes on, and fails if the cluster serves later.
+    Defer,
+    /// The node gets SIGTERM again, and must then exit.
+    SignalAgain,
+    /// The run has no verdict.
+    Inconclusive(Doubt),
+    Fail,
+}
+
+/// Returns the meaning of an incident. An exemption that covers it comes first, then a doubt that may explain
+/// it. Otherwise the run fails.
+pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling {
+    use Exemption::*;
+    use Incident::*;
+    use Ruling::*;
+
+    let has = |exemption| status.exemptions.contains(&exemption);
+    let has_served = phase == Phase::Serving;
+    let has_disk_fault = has(DiskError) || has(LowSpace) || has(Damaged);
+    let unless_doubted = |doubts: &[Doubt], ruling| {
+        doubts.iter().copied().find(|doubt| status.doubts.contains(doubt)).map_or(ruling, Inconclusive)
+    };
+
+    match incident {
+        Limit => Inconclusive(Doubt::Limit),
+
+        Exit if has(AskedToStop) => Expected,
+        // A node with `may_exit` may wait for the others in this way.
+        Exit if has(Supervised) && !has_served => Expected,
+        Exit if has(Supervised) => Warn(WarningKind::SupervisedExit),
+        Exit if has(NotMember) && !has_served => Warn(WarningKind::EarlyExit),
+        Exit if has(NotMember) => Expected,
+
+        // A program may give up on purpose when its disk fails. Only damaged files explain a wild crash.
+        Exit | Panic | BusError | SurvivedPanic | FailedAssertion | FailedPreparation if has_disk_fault => {
+            Warn(WarningKind::AfterDiskFault)
+        }
+        Crash if has(Damaged) => Warn(WarningKind::AfterDiskFault),
+
+        SurvivedPanic => Warn(WarningKind::SurvivedPanic),
+        FailedPreparation => Inconclusive(Doubt::TableCommand),
+        Exit if !has_served => Inconclusive(Doubt::FalseStart),
+        Panic | BusError | Crash if !has_served => unless_doubted(&[Doubt::NoMajority], Defer),
+        Exit | Panic | BusError | Crash | FailedAssertion => unless_doubted(&[Doubt::MissedCall], Fail),
+
+        IgnoredSigterm if has(ActiveFault) => Warn(WarningKind::SlowShutdown),
+        // It may stay up to keep the data that it could not save.
+        IgnoredSigterm if has(DiskError) => SignalAgain,
+        IgnoredSigterm => Fail,
+
+        Outage if has(ActiveFault) => Expected,
+        Outage if has(UncertainQuorum) => Unchecked(UncertainQuorum),
+        Outage if has(InterruptedSetup) => Unchecked(InterruptedSetup),
+        Outage | BrokenPromise => {
+            unless_doubted(&[Doubt::TableCommand, Doubt::MissedCall, Doubt::FalseStart], Fail)
+        }
+
+        Refusal if has(Follower) => Expected,
+        Refusal => Warn(WarningKind::RefusingNode),
+    }
+}

@@ -1,0 +1,190 @@
+//! Pins the ruling on each case, and writes the manual's table from those cases.
+
+use super::Doubt::{FalseStart, MissedCall, NoMajority, TableCommand};
+use super::Exemption::*;
+use super::Incident::*;
+use super::Ruling::*;
+use super::*;
+use WarningKind::{AfterDiskFault, EarlyExit, RefusingNode, SlowShutdown, SupervisedExit};
+use std::path::Path;
+
+const EARLY: &[Phase] =
+    &[Phase::Starting, Phase::Forming { has_waited: false }, Phase::Forming { has_waited: true }];
+const LATE: &[Phase] = &[Phase::Serving];
+const ALWAYS: &[Phase] = &[EARLY[0], EARLY[1], EARLY[2], LATE[0]];
+
+const CRASHES: &[Incident] = &[Panic, BusError, Crash];
+const ON_PURPOSE: &[Incident] = &[Exit, Panic, BusError, SurvivedPanic, FailedAssertion, FailedPreparation];
+const OUTAGES: &[Incident] = &[Outage, BrokenPromise];
+
+const INCIDENTS: [Incident; 12] = [
+    Exit,
+    Panic,
+    BusError,
+    Crash,
+    SurvivedPanic,
+    FailedAssertion,
+    FailedPreparation,
+    Limit,
+    IgnoredSigterm,
+    Outage,
+    BrokenPromise,
+    Refusal,
+];
+const EXEMPTIONS: [Exemption; 10] = [
+    AskedToStop,
+    Supervised,
+    NotMember,
+    DiskError,
+    LowSpace,
+    Damaged,
+    ActiveFault,
+    UncertainQuorum,
+    InterruptedSetup,
+    Follower,
+];
+const DOUBTS: [Doubt; 4] = [TableCommand, MissedCall, FalseStart, NoMajority];
+
+/// What a row needs besides its incident and its phase.
+#[derive(Clone, Copy)]
+enum Needs {
+    Nothing,
+    AnyOf(&'static [Exemption]),
+    Doubted(Doubt),
+}
+use Needs::*;
+
+/// The cases in words, with their facts and their ruling. The first row that fits decides.
+#[rustfmt::skip]
+const ROWS: &[(&str, &[Incident], &[Phase], Needs, Ruling)] = &[
+    ("A program needs more than Seaworthy offers.",
+        &[Limit], ALWAYS, Nothing, Inconclusive(Doubt::Limit)),
+
+    ("A node exits after SIGTERM.",
+        &[Exit], ALWAYS, AnyOf(&[AskedToStop]), Expected),
+    ("A member with `may_exit` exits before the cluster has served.",
+        &[Exit], EARLY, AnyOf(&[Supervised]), Expected),
+    ("A member with `may_exit` exits later.",
+        &[Exit], LATE, AnyOf(&[Supervised]), Warn(SupervisedExit)),
+    ("A node that joins, was removed or starts under `while_forming` exits before the cluster has served.",
+        &[Exit], EARLY, AnyOf(&[NotMember]), Warn(EarlyExit)),
+    ("A node that joins, or that may have been removed, exits later.",
+        &[Exit], LATE, AnyOf(&[NotMember]), Expected),
+
+    ("After a disk error or low space, a process exits, panics, aborts, gets SIGBUS or fails an assertion.",
+        ON_PURPOSE, ALWAYS, AnyOf(&[DiskError, LowSpace]), Warn(AfterDiskFault)),
+    ("After damage to the node's files, a process does one of those things, or crashes in any way.",
+        &[Exit, Panic, BusError, Crash, SurvivedPanic, FailedAssertion, FailedPreparation],
+        ALWAYS, AnyOf(&[Damaged]), Warn(AfterDiskFault)),
+
+    ("A thread panics, and its process goes on.",
+        &[SurvivedPanic], ALWAYS, Nothing, Warn(WarningKind::SurvivedPanic)),
+    ("A command of `before` fails.",
+        &[FailedPreparation], ALWAYS, Nothing, Inconclusive(TableCommand)),
+    ("A node exits before the cluster has served.",
+        &[Exit], EARLY, Nothing, Inconclusive(FalseStart)),
+    ("Without `while_forming`, half of the first voters crash before the first write.",
+        CRASHES, EARLY, Doubted(NoMajority), Inconclusive(NoMajority)),
+    ("A process crashes before the cluster has served.",
+        CRASHES, EARLY, Nothing, Defer),
+    ("A node exits, a process crashes or an assertion fails after a refused system call on that node.",
+        &[Exit, Panic, BusError, Crash, FailedAssertion],
+        ALWAYS, Doubted(MissedCall), Inconclusive(MissedCall)),
+    ("A node exits, a process crashes or an assertion fails.",
+        &[Exit, Panic, BusError, Crash, FailedAssertion], ALWAYS, Nothing, Fail),
+
+    ("A node ignores SIGTERM during a fault, or while no majority runs. It is killed after 30 s or more.",
+        &[IgnoredSigterm], ALWAYS, AnyOf(&[ActiveFault]), Warn(SlowShutdown)),
+    ("A node ignores SIGTERM for 90 s, and one of its writes or syncs has failed since the signal.",
+        &[IgnoredSigterm], ALWAYS, AnyOf(&[DiskError]), SignalAgain),
+    ("A node ignores SIGTERM for 90 s.",
+        &[IgnoredSigterm], ALWAYS, Nothing, Fail),
+
+    ("A new cluster does not serve, and the scenario begins with a fault.",
+        &[Outage], ALWAYS, AnyOf(&[ActiveFault]), Expected),
+    ("A healed cluster does not serve, and its quorum may need a node whose `join` or `remove` is open.",
+        &[Outage], ALWAYS, AnyOf(&[UncertainQuorum]), Unchecked(UncertainQuorum)),
+    ("A healed cluster does not serve, and a fault may have interrupted the table's `setup`.",
+        &[Outage], ALWAYS, AnyOf(&[InterruptedSetup]), Unchecked(InterruptedSetup)),
+    ("A rule of `convergence` is broken, and a command of the table has never succeeded.",
+        OUTAGES, ALWAYS, Doubted(TableCommand), Inconclusive(TableCommand)),
+    ("A rule of `convergence` is broken after a refused system call on any node.",
+        OUTAGES, ALWAYS, Doubted(MissedCall), Inconclusive(MissedCall)),
+    ("The cluster never serves, and a node has ended at its first start.",
+        OUTAGES, ALWAYS, Doubted(FalseStart), Inconclusive(FalseStart)),
+    ("The cluster or a node does not serve, a kind of call fails, a watch is silent or a lease never ends.",
+        OUTAGES, ALWAYS, Nothing, Fail),
+
+    ("A healed node refuses a kind of call that only the leader seems to serve.",
+        &[Refusal], ALWAYS, AnyOf(&[Follower]), Expected),
+    ("A healed node that has served before refuses a kind of call.",
+        &[Refusal], ALWAYS, Nothing, Warn(RefusingNode)),
+];
+
+fn subset<T: Copy>(all: &[T], bits: usize) -> Vec<T> {
+    all.iter().enumerate().filter(|(index, _)| bits >> index & 1 == 1).map(|(_, item)| *item).collect()
+}
+
+#[test]
+fn each_combination_of_facts_has_the_ruling_of_the_first_row_that_fits() {
+    let mut is_used = [false; ROWS.len()];
+    // No row combines more than two exemptions.
+    for exemptions in (0_usize..1 << EXEMPTIONS.len()).filter(|bits| bits.count_ones() <= 3) {
+        for doubts in 0..1 << DOUBTS.len() {
+            let status = Status { exemptions: subset(&EXEMPTIONS, exemptions), doubts: subset(&DOUBTS, doubts) };
+            for incident in INCIDENTS {
+                for phase in ALWAYS {
+                    let row = first_row(incident, *phase, &status);
+                    is_used[row] = true;
+                    assert_eq!(rule(incident, *phase, &status), ROWS[row].4, "{incident:?} {phase:?} {status:?}");
+                }
+            }
+        }
+    }
+    assert_eq!(is_used, [true; ROWS.len()], "an earlier row hides one");
+}
+
+fn first_row(incident: Incident, phase: Phase, status: &Status) -> usize {
+    let found = ROWS.iter().position(|(_, incidents, phases, needs, _)| {
+        let has_facts = match needs {
+            Nothing => true,
+            AnyOf(exemptions) => exemptions.iter().any(|exemption| status.exemptions.contains(exemption)),
+            Doubted(doubt) => status.doubts.contains(doubt),
+        };
+        has_facts && incidents.contains(&incident) && phases.contains(&phase)
+    });
+    found.expect("each case has a row")
+}
+
+fn result(ruling: Ruling) -> String {
+    match ruling {
+        Expected => "The run goes on.".into(),
+        Warn(kind) => format!("Warning `{}`.", kind.name()),
+        Unchecked(_) => "The run passes with the caveat `liveness_skipped`.".into(),
+        Defer => "The run goes on, and **fails** if the cluster serves later.".into(),
+        SignalAgain => "Warning `slow_shutdown`. The node gets SIGTERM again, and must then exit.".into(),
+        Inconclusive(_) => "No verdict.".into(),
+        Fail => "The run **fails**.".into(),
+    }
+}
+
+/// To regenerate the table: `SEAWORTHY_BLESS=1 cargo test --lib verdict`.
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the variable only chooses between a check and a rewrite")]
+fn the_manual_has_the_rows_and_each_kind_of_warning() {
+    const HEAD: &str = "| what happens | result |\n|---|---|\n";
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/server-checks.md");
+    let page = std::fs::read_to_string(&path).expect("the manual has this page");
+    let (before, rest) = page.split_once(HEAD).expect("the page has the table");
+    let (found, after) = rest.split_once("\n\n").expect("a paragraph follows the table");
+
+    let rows = Vec::from_iter(ROWS.iter().map(|row| format!("| {} | {} |", row.0, result(row.4)))).join("\n");
+    if std::env::var_os("SEAWORTHY_BLESS").is_some() {
+        return std::fs::write(path, format!("{before}{HEAD}{rows}\n\n{after}")).expect("the page is writable");
+    }
+    assert_eq!(found, rows, "the table is out of date; SEAWORTHY_BLESS=1 writes it");
+
+    for kind in WarningKind::ALL {
+        assert!(page.contains(&format!("\n| `{}` |", kind.name())), "the page lacks {}", kind.name());
+    }
+}
