@@ -1,6 +1,6 @@
 //! `merge` passes only campaigns that are complete, and reads what interrupted and concurrent commands left.
 
-use crate::support::{program, text};
+use crate::support::{directory_with, printed, program, root, text};
 use std::fs;
 use std::path::PathBuf;
 
@@ -98,4 +98,21 @@ fn results_of_two_builds_are_merged_with_a_warning() {
     let (code, _, error, _) = merge(&directory, &["0.ndjson", "1.ndjson"]);
     assert_eq!(code, Some(0), "{error}");
     assert!(error.contains("1.ndjson: another build of this program wrote these results"), "{error}");
+}
+
+#[test]
+fn results_whose_trials_were_cut_short_are_incomplete() {
+    let stored = fs::read_to_string(root().join("tests/released/sixth/files/results.ndjson")).unwrap();
+    let mut lines = String::new();
+    for line in stored.lines() {
+        let mut line: serde_json::Value = serde_json::from_str(line).unwrap();
+        // The search has stopped at its first failure.
+        if let Some(failed) = line.pointer_mut("/chunk/trials/failed") {
+            *failed = serde_json::json!([]);
+        }
+        lines += &format!("{line}\n");
+    }
+
+    let output = printed(&directory_with("merging-trials", &[("results", &lines)]), "merge results", 6);
+    assert!(output.contains("missing trials, the first ones after run 4"), "{output}");
 }

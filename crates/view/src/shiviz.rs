@@ -143,7 +143,8 @@ mod tests {
         let mut trace = Trace::new(2);
         trace.boot_all().panic(0, "a\nnode1 {\"node1\":99}\u{1b}[31m");
         let id = trace.send(1, 0, heartbeat(1));
-        trace.deliver(id, heartbeat(1)).deliver(MessageId { copy: 1, ..id }, heartbeat(1));
+        // The copy comes first, so that the original cannot give the node its clock.
+        trace.deliver(MessageId { copy: 1, ..id }, heartbeat(1)).deliver(id, heartbeat(1));
         let events = read(&shiviz(2, &trace.lines, None));
         let heard: Vec<u64> = events
             .iter()

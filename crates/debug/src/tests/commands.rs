@@ -79,6 +79,12 @@ fn equal_commands_give_equal_answers_and_moves_can_be_undone() {
         assert_ne!(reply_to(&mut one, there), here);
         assert_eq!(reply_to(&mut one, back), here);
     }
+
+    // A search leaves the event at which it begins, also if that matches.
+    for search in ["prev role", "next role"] {
+        let first = reply_to(&mut one, search);
+        assert_ne!(reply_to(&mut one, search), first, "{search}");
+    }
 }
 
 #[test]

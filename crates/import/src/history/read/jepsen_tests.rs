@@ -88,6 +88,17 @@ fn jepsen_log_is_read_in_old_and_new_layouts() {
 }
 
 #[test]
+fn a_call_and_a_return_of_the_same_time_overlap_when_sorted() {
+    let history = read(
+        "{:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :time 20}\n\
+         {:process 1 :type :invoke :f :read :time 20}\n{:process 1 :type :ok :f :read :time 30}",
+    );
+    let sorted = history.sorted_by_time().unwrap();
+    let numbers = sorted.operations().iter().map(|one| (one.call.number, one.end.unwrap().number));
+    assert_eq!(Vec::from_iter(numbers), [(1, 3), (2, 4)]);
+}
+
+#[test]
 fn a_time_may_be_missing() {
     for none in ["-1", "nil"] {
         let text = format!(

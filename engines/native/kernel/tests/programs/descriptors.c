@@ -172,6 +172,10 @@ static void timers(void) {
     SHOW(eventfd_read(timer, &count) ?: (count >= 4));
     SHOW(next_events(epoll, -1));
 
+    // A time of zero disarms the timer.
+    MUST(timerfd_settime(timer, 0, &(struct itimerspec){{0, 0}, {0, 0}}, NULL));
+    SHOW(next_events(epoll, 4));
+
     int wall = MUST(timerfd_create(CLOCK_REALTIME, TFD_NONBLOCK));
     SHOW(eventfd_read(wall, &count));
     MUST(timerfd_settime(wall, TFD_TIMER_ABSTIME, &(struct itimerspec){{0, 0}, {1, 0}}, NULL));
