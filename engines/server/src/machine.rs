@@ -234,7 +234,11 @@ impl<T> Machine<T> {
 
     /// Names the fault behind those exemptions.
     pub(crate) const fn disk_fault(&self) -> &'static str {
-        if self.files.excuses_exit() { "an error of its disk" } else { "damage to its files" }
+        match (self.files.has_failed(), self.files.excuses_exit()) {
+            (true, _) => "an error of its disk",
+            (false, true) => "its disk had shown little free space",
+            (false, false) => "damage to its files",
+        }
     }
 
     /// Ends the process after the program of a library has ended. That is a failure, unless its disk excuses

@@ -40,6 +40,10 @@ use syncs::RunningSync;
 /// The most operations in the record of a crash.
 const REPORTED_MAX: usize = 32;
 
+/// A program may give up if it has less free space than this, or less than one of this many parts of its data.
+const LITTLE_SPACE: u64 = 16 << 20;
+const LITTLE_SPACE_PARTS: u64 = 8;
+
 /// What a [`Handle`] stands for.
 #[derive(Clone, Debug)]
 struct OpenFile {
@@ -74,7 +78,7 @@ pub struct Files<H> {
     /// The line that makes the current call, or has made the last one. The engine sets it for the records.
     pub at: Option<Frame>,
     has_failed: bool,
-    /// How often the program has got an error, or asked for the free space of a disk that a fault limits.
+    /// How often the program has got an error, or has asked for the free space and found little.
     excuses: u64,
     /// How many of those came before the beginning of a sync that has succeeded.
     excuses_before_sync: u64,
@@ -291,7 +295,10 @@ impl<H: Host> Files<H> {
                     if let Query::Read { .. } = query {
                         fx.begin_read().inspect_err(|_| self.note_error())?;
                     }
-                    self.excuses += u64::from(matches!(query, Query::Space(_)) && fx.room() < u64::MAX);
+                    if let Query::Space(_) = query {
+                        let little = LITTLE_SPACE.max(fx.tree().bytes_used() / LITTLE_SPACE_PARTS);
+                        self.excuses += u64::from(fx.room() < little);
+                    }
                 }
                 let tree = View { disk: fx.tree(), memory: &self.memory, mount_point: self.mount_point };
                 self.open.get_mut(&handle).ok_or(Errno::BadDescriptor)?.query::<H>(query, tree, fx)

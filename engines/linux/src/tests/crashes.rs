@@ -114,6 +114,17 @@ fn a_failed_read_excuses_an_exit() {
 }
 
 #[test]
+fn asking_for_the_free_space_excuses_an_exit_only_if_little_is_left() {
+    for (bytes, is_little) in [(None, false), (Some(16 << 20), false), (Some((16 << 20) - 1), true)] {
+        let mut world = World::new();
+        let log = world.create("log");
+        world.inject(Fault::LimitDisk { process: FIRST, bytes });
+        assert!(world.query(log, Query::Space(b"")).is_ok());
+        assert_eq!(world.machine(FIRST).files.excuses_exit(), is_little, "{bytes:?}");
+    }
+}
+
+#[test]
 fn a_nearly_full_disk_takes_a_part_of_a_write_and_then_none() {
     const PAGE: u64 = 4_096;
 
