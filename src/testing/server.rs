@@ -6,6 +6,7 @@ use super::builder::Builder;
 use super::environment;
 use super::files::CallTypes;
 use super::service::{self, Service, ServiceModel};
+use crate::WarningKind;
 use crate::node::{ClientOperation, Implementation};
 use crate::text::{escaped, file, toml_string};
 use core::any::type_name_of_val;
@@ -283,6 +284,12 @@ impl Server {
     /// By default it gives a warning.
     pub fn fail_on_panic(self, fails: bool) -> Self {
         self.with("panics", toml_string(if fails { "fail" } else { "warn" }))
+    }
+
+    /// Makes these kinds of warning fail the run.
+    pub fn fail_on(self, kinds: impl IntoIterator<Item = WarningKind>) -> Self {
+        let names = Vec::from_iter(kinds.into_iter().map(|kind| toml_string(kind.name())));
+        self.with("fail_on", format!("[{}]", names.join(", ")))
     }
 
     fn with_files(self) -> Self {

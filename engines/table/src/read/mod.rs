@@ -8,7 +8,7 @@ use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string,
 use core::ops::RangeInclusive;
 use seaworthy_node::Declaration;
 use seaworthy_scenario::NODES_MAX;
-use seaworthy_server::{ServerTable, SettingValue, Template};
+use seaworthy_server::{ServerTable, SettingValue, Template, WarningKind};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use sim_core::Span;
@@ -37,6 +37,7 @@ const KEYS: [&str; 29] = [
     "memory",
     "disk",
     "panics",
+    "fail_on",
     "root",
     "working_directory",
     "user",
@@ -170,7 +171,18 @@ fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), Span
     server.heartbeat_ns = heartbeat(keys.get("heartbeat"), server.election_timeout_ns[0])?;
     server.disk = keys.get("disk").map(limit).transpose()?;
     server.start_interval = Span::from_nanos(keys.get("start_interval").map_or(Ok(0), interval_ns)?);
+    server.fail_on = keys.get("fail_on").map(warning_kinds).transpose()?.unwrap_or_default();
     Ok(())
+}
+
+/// Reads kinds of warning. Their order in the file does not matter.
+fn warning_kinds(value: &Value<'_>) -> Result<Vec<WarningKind>, SpannedError> {
+    let mut named: Vec<WarningKind> = Vec::new();
+    for item in list(value, r#"a list of kinds of warning, such as ["survived_panic"]"#)? {
+        let Text { span, text } = string(item)?;
+        named.push(text.parse().map_err(|why| (span, why))?);
+    }
+    Ok(WarningKind::ALL.iter().copied().filter(|kind| named.contains(kind)).collect())
 }
 
 /// Returns the name and the table that `like` refers to.
