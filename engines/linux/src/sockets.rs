@@ -155,6 +155,13 @@ impl<H: Host, T: Default> Sockets<H, T> {
         Ok(SocketAnswer::Done)
     }
 
+    /// Closes all connections, as the end of the program does.
+    pub fn close_all(&mut self, fx: Fx<'_, '_, H>) {
+        for connection in core::mem::take(self).connections.into_values() {
+            fx.close(connection.id);
+        }
+    }
+
     /// Sends as [`SocketCall::Send`] does, with a [tag](sim_core::Effects::write) that says what the bytes
     /// mean. Returns how many have fitted.
     ///

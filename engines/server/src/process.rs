@@ -17,6 +17,7 @@ use seaworthy_runner::adapter::program::{ClientStatus, Footprint, ForeignProcess
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use sim_core::tcp::{Event, SocketId};
 use sim_core::{DiskError, ProcessId, WriteId};
+use std::sync::Arc;
 
 /// A running program of an engine. Its clone continues exactly like it.
 pub trait Program: Clone + Debug + Send + Sync + 'static {
@@ -110,11 +111,12 @@ pub trait ClientProgram: Program {
     fn run_client(&mut self, caller: &mut Caller, fx: Fx<'_, '_>);
 }
 
+/// Asks the process of the operator to start its program again.
+pub(crate) struct Reconnect;
+
 /// Runs the program of a node for the first time, and returns its process.
 pub fn node_process(program: impl NodeProgram, node: ServerNode, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
-    let mut process = NodeProcess { program, node };
-    process.run(fx);
-    Box::new(process)
+    Process { program, part: node }.begin(fx)
 }
 
 /// Runs the program of a client for the first time, and returns its process.
@@ -123,25 +125,109 @@ pub fn client_process(
     caller: Caller,
     fx: Fx<'_, '_>,
 ) -> Box<dyn ForeignProcess> {
-    let mut process = ClientProcess { program, caller };
-    process.run(fx);
-    Box::new(process)
+    let unstarted = caller.is_operator().then(|| Arc::new(program.clone()));
+    Process { program, part: Client { caller, unstarted } }.begin(fx)
 }
 
+/// A program with the part that it plays.
 #[derive(Clone, Debug)]
-struct NodeProcess<P> {
+struct Process<P, T> {
     program: P,
-    node: ServerNode,
+    part: T,
 }
 
-impl<P: NodeProgram> NodeProcess<P> {
-    fn run(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine_mut().read_clock(fx);
-        self.program.run_node(&self.node, fx);
+/// What differs between the processes of nodes and those of clients.
+trait Part<P>: Clone + Debug + Send + Sync + 'static {
+    /// Whether it is a node.
+    const IS_NODE: bool;
+
+    /// Runs the program, whose clock is up to date.
+    fn run(&mut self, program: &mut P, fx: Fx<'_, '_>);
+
+    /// Takes a request. Returns whether the program must run then.
+    fn on_request(&mut self, program: &mut P, request: Request, fx: Fx<'_, '_>) -> bool;
+
+    fn client_status(&self) -> Option<ClientStatus> {
+        None
     }
 }
 
-impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
+impl<P: NodeProgram> Part<P> for ServerNode {
+    const IS_NODE: bool = true;
+
+    fn run(&mut self, program: &mut P, fx: Fx<'_, '_>) {
+        program.run_node(self, fx);
+    }
+
+    fn on_request(&mut self, program: &mut P, request: Request, fx: Fx<'_, '_>) -> bool {
+        match request {
+            Request::EndStalls => return program.end_stalls(),
+            Request::ShowThreads => program.show_threads(fx),
+            Request::Terminate => {
+                self.note_sigterm();
+                program.terminate();
+                return true;
+            }
+            Request::Operate(order) => {
+                let order = order.downcast_ref::<Order>().expect("only this crate gives a node orders");
+                if let Some(duties) = program.duties() {
+                    duties.add(order.clone(), self, fx);
+                }
+                return true;
+            }
+            // A server takes all other requests from its clients. Its clock still sees the time.
+            _ => drop(program.machine_mut().read_clock(fx)),
+        }
+        false
+    }
+}
+
+#[derive(Clone, Debug)]
+struct Client<P> {
+    caller: Caller,
+    /// The operator's program before its first step, from which it can start again.
+    unstarted: Option<Arc<P>>,
+}
+
+impl<P: ClientProgram> Part<P> for Client<P> {
+    const IS_NODE: bool = false;
+
+    fn run(&mut self, program: &mut P, fx: Fx<'_, '_>) {
+        program.run_client(&mut self.caller, fx);
+    }
+
+    fn on_request(&mut self, program: &mut P, request: Request, fx: Fx<'_, '_>) -> bool {
+        let now = program.machine_mut().read_clock(fx);
+        if !matches!(&request, Request::Operate(what) if what.is::<Reconnect>()) {
+            self.caller.on_request(request, now, fx);
+            return true;
+        }
+
+        // A client may keep its leader anywhere, also in a global variable, so no new connection is enough.
+        self.caller.forget_tasks(now, fx);
+        program.machine_mut().sockets.close_all(fx);
+        *program = P::clone(self.unstarted.as_ref().expect("only the operator reconnects"));
+        true
+    }
+
+    fn client_status(&self) -> Option<ClientStatus> {
+        Some(self.caller.status())
+    }
+}
+
+impl<P: Program, T: Part<P>> Process<P, T> {
+    fn begin(mut self, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        self.run(fx);
+        Box::new(self)
+    }
+
+    fn run(&mut self, fx: Fx<'_, '_>) {
+        self.program.machine_mut().read_clock(fx);
+        self.part.run(&mut self.program, fx);
+    }
+}
+
+impl<P: Program, T: Part<P>> ForeignProcess for Process<P, T> {
     fn copy(&self) -> Box<dyn ForeignProcess> {
         Box::new(self.clone())
     }
@@ -155,7 +241,11 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
     }
 
     fn node(&self) -> Option<&dyn RunningNode> {
-        Some(self)
+        if T::IS_NODE { Some(self) } else { None }
+    }
+
+    fn client_status(&self) -> Option<ClientStatus> {
+        self.part.client_status()
     }
 
     fn threads(&self) -> Vec<Thread> {
@@ -193,103 +283,14 @@ impl<P: NodeProgram> ForeignProcess for NodeProcess<P> {
     }
 
     fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
-        match request {
-            Request::EndStalls => {
-                let had_stalls = self.program.end_stalls();
-                if had_stalls {
-                    self.run(fx);
-                }
-            }
-            Request::ShowThreads => self.program.show_threads(fx),
-            Request::Terminate => {
-                self.node.note_sigterm();
-                self.program.terminate();
-                self.run(fx);
-            }
-            Request::Operate(order) => {
-                let order = order.downcast_ref::<Order>().expect("only this crate gives a node orders");
-                if let Some(duties) = self.program.duties() {
-                    duties.add(order.clone(), &self.node, fx);
-                }
-                self.run(fx);
-            }
-            // A server takes all other requests from its clients. Its clock still sees the time.
-            _ => {
-                self.program.machine_mut().read_clock(fx);
-            }
+        if self.part.on_request(&mut self.program, request, fx) {
+            self.run(fx);
         }
     }
 }
 
-impl<P: NodeProgram> RunningNode for NodeProcess<P> {
+impl<P: Program, T: Part<P>> RunningNode for Process<P, T> {
     fn has_disk_error(&self) -> bool {
         self.program.machine().files.excuses_exit()
-    }
-}
-
-#[derive(Clone, Debug)]
-struct ClientProcess<P> {
-    program: P,
-    caller: Caller,
-}
-
-impl<P: ClientProgram> ClientProcess<P> {
-    fn run(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine_mut().read_clock(fx);
-        self.program.run_client(&mut self.caller, fx);
-    }
-}
-
-impl<P: ClientProgram> ForeignProcess for ClientProcess<P> {
-    fn copy(&self) -> Box<dyn ForeignProcess> {
-        Box::new(self.clone())
-    }
-
-    fn can_copy(&self) -> bool {
-        self.program.can_copy()
-    }
-
-    fn footprint(&self) -> Option<Footprint> {
-        self.program.footprint()
-    }
-
-    fn client_status(&self) -> Option<ClientStatus> {
-        Some(self.caller.status())
-    }
-
-    fn threads(&self) -> Vec<Thread> {
-        self.program.threads()
-    }
-
-    fn on_message(&mut self, _: ProcessId, message: Message, fx: Fx<'_, '_>) {
-        if self.program.add_message(&message) {
-            self.run(fx);
-        }
-    }
-
-    fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>) {
-        if self.program.take_socket_event(socket, event) {
-            self.run(fx);
-        }
-    }
-
-    fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        self.program.machine_mut().note_wake(fx);
-        self.run(fx);
-        self.program.end_wake_up(fx);
-    }
-
-    fn on_sync(&mut self, sync: WriteId, result: Result<(), DiskError>, fx: Fx<'_, '_>) -> bool {
-        let is_handled = self.program.end_sync(sync, result, fx) || result.is_ok();
-        if is_handled {
-            self.run(fx);
-        }
-        is_handled
-    }
-
-    fn on_request(&mut self, request: Request, fx: Fx<'_, '_>) {
-        let now = self.program.machine_mut().read_clock(fx);
-        self.caller.on_request(request, now, fx);
-        self.run(fx);
     }
 }

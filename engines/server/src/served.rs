@@ -5,7 +5,7 @@
 
 use crate::task::Job;
 use seaworthy_node::ClientOperation;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::BTreeSet;
 
@@ -75,6 +75,7 @@ struct KindHistory {
     last: Success,
     /// The shortest time between two successes at different nodes.
     shortest_change: Option<Span>,
+    nodes: SmallSet<ProcessId>,
 }
 
 /// The reads and writes that have succeeded in a run.
@@ -85,6 +86,8 @@ pub(crate) struct ServedCalls {
     nodes: SmallMap<ProcessId, Option<VirtualTime>>,
     /// The keys that have taken a put.
     pub(crate) written_keys: BTreeSet<u64>,
+    /// Whether no fault has begun, so that the leader has had no reason to change.
+    pub(crate) is_calm: bool,
 }
 
 impl ServedCalls {
@@ -100,12 +103,19 @@ impl ServedCalls {
             self.written_keys.insert(call.key);
         }
 
-        let shortest_change =
-            self.kinds.get(&kind).and_then(|KindHistory { last, shortest_change, .. }| {
-                let change = (last.node != success.node).then(|| success.ended.since(last.ended));
-                change.into_iter().chain(*shortest_change).min()
-            });
-        self.kinds.insert(kind, KindHistory { last_job: job.clone(), last: success, shortest_change });
+        let history = self.kinds.get_or_insert_with(kind, || KindHistory {
+            last_job: job.clone(),
+            last: success,
+            shortest_change: None,
+            nodes: SmallSet::new(),
+        });
+        if history.last.node != success.node {
+            let change = if self.is_calm { Span::ZERO } else { success.ended.since(history.last.ended) };
+            history.shortest_change = Some(history.shortest_change.map_or(change, |it| it.min(change)));
+        }
+        history.last_job.clone_from(job);
+        history.last = success;
+        history.nodes.insert(success.node);
     }
 
     pub(crate) fn kinds(&self) -> Vec<CallKind> {
@@ -120,12 +130,17 @@ impl ServedCalls {
         self.nodes.contains_key(&node)
     }
 
+    pub(crate) fn has_served_kind(&self, node: ProcessId, kind: CallKind) -> bool {
+        self.kinds.get(&kind).is_some_and(|history| history.nodes.contains(&node))
+    }
+
     /// Returns whether a node has served a write that began at this time or later.
     pub(crate) fn has_written_since(&self, node: ProcessId, time: VirtualTime) -> bool {
         self.nodes.get(&node).is_some_and(|began| *began >= Some(time))
     }
 
-    /// Returns whether followers serve a kind: two nodes have served it, too soon for an election.
+    /// Returns whether followers serve a kind: two nodes have served it before any fault, or too soon for
+    /// an election.
     pub(crate) fn is_served_by_followers(&self, kind: CallKind, election_timeout: Span) -> bool {
         let change = self.kinds.get(&kind).and_then(|history| history.shortest_change);
         change.is_some_and(|change| change < election_timeout)

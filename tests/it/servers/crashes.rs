@@ -153,6 +153,54 @@ fn a_node_that_ignores_sigterm_fails_unless_a_fault_is_active() {
 
 #[test]
 #[ignore = "slow"]
+fn a_node_that_stays_up_after_a_failed_save_must_exit_at_the_next_sigterm() {
+    needs!(native_engine);
+    for (after_save, code, text) in [("exit", 0, "and got SIGTERM again"), ("true", 1, "still ran 90")] {
+        let script = format!(
+            "trap 'echo saved >>/data/last && {after_save}' TERM; store serve /data on & while true; do wait; done"
+        );
+        let keys = format!("program = 'sh'\nfolders = ['store']\narguments = ['-c', \"{script}\"]");
+        let project = Project::new("last-save", &keys);
+        project.write_scenario(
+            r#""steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "shutdown": 0 }]"#,
+        );
+        project.ends("run story.json", code, &[text]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
+    needs!(native_engine);
+    const PANIC: &str = "a thread of node 0 panicked: no index; at a.rs:1";
+    let project = with_child("survived", "echo \"thread 'task' panicked at a.rs:1:2:\nno index\" >&2");
+    project.ends("run story.json --quiet", 0, &[PANIC]);
+    project.ends("run story.json story.json", 0, &[PANIC, "story with seed 0x"]);
+    project.ends("fuzz --seed 1 --runs 2 --no-trials --quiet", 0, &[PANIC, "such as seed 0x"]);
+
+    let table = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap();
+    project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panic']"));
+    project.ends("run story.json", 1, &["no_panic", "no index"]);
+    project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panics']"));
+    project.ends("run story.json", 2, &["there is no kind of warning `survived_panics`"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mistake_in_the_table_is_called_that_and_gets_no_entry() {
+    needs!(native_engine);
+    for setup in
+        ["[{ run = ['echo', 'text'], output = 'x' }, ['echo', '{{ outputs.x.token }}']]", "[['false']]"]
+    {
+        let project = Project::new("table-mistake", &format!("operator.setup = {setup}"));
+        project.write_scenario(r#""steps": []"#);
+        let output = project.ends("run story.json", 3, &["a mistake in the server's table"]);
+        assert!(!output.contains("[[accept]]") && !output.contains("limit of Seaworthy"), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_node_may_take_a_while_to_exit() {
     needs!(native_engine);
     let project = Project::raft_store("slow-shutdown", "slow_shutdown", "");

@@ -12,7 +12,7 @@ named_enum! {
         SurvivedPanic "survived_panic" "a node has survived a panic";
         /// Confirmed messages of a queue have not come, but they could still come.
         MissingMessages "missing_messages" "messages may be lost";
-        /// Two nodes of one role still claim to lead at the end of the run.
+        /// Two nodes still claim to lead at the end of the run.
         SeveralLeaders "several_leaders" "several nodes claim to lead";
         /// A healed node answers only with errors, although it should serve.
         RefusingNode "refusing_node" "a healed node refuses calls";

@@ -1,7 +1,7 @@
 //! Checks the sum on constructed runs.
 
 use super::{CASES_MAX, Caveats, Runs, Warnings};
-use crate::caveat::{Caveat, CaveatFacts, CaveatKind};
+use crate::caveat::{Caveat, CaveatFacts, CaveatKind, WarningKind};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Seed;
@@ -43,6 +43,26 @@ fn a_sum_is_bounded_and_says_what_it_leaves_out() {
     assert_eq!(lines[1], "problem 001 (30 of 100 runs, such as seed 0x1)");
     assert_eq!(lines[3], "problem 411 (1 of 100 runs, such as seed 0x59)");
     assert!(lines[CASES_MAX].ends_with(" in these and other ways (90 of 100 runs, such as seed 0x0)"));
+}
+
+#[test]
+fn each_kind_of_warning_keeps_its_lines_and_none_is_usual() {
+    let run = |seed: u64| {
+        let panic = Caveat::of_server(WarningKind::SurvivedPanic, None, format!("panic {seed}"));
+        let refusal = Caveat::of_server(WarningKind::RefusingNode, sim_core::ProcessId(4), "node 4 refuses");
+        Caveats::of_run(&[panic, refusal.with_detail(&format!(": error {seed}"))], Seed(seed))
+    };
+    let all = sum((1..=30).map(run));
+    assert_eq!(sum((1..=30).rev().map(run)), all);
+    assert_eq!(all.usual_if_drawn(), None);
+    assert!(all.is_urgent());
+
+    let lines = all.lines(None, 30);
+    assert_eq!(lines[CASES_MAX].to_string(), "node 4 refuses: error 1 (30 of 30 runs, such as seed 0x1)");
+    let stored = serde_json::to_value(&all).unwrap();
+    let caveat = &stored["server_problem"]["cases"][CASES_MAX]["caveat"];
+    assert_eq!([&caveat["kind"], &caveat["what"]], ["server_problem", "node 4 refuses: error 1"]);
+    assert_eq!(caveat["warning"]["kind"], "refusing_node");
 }
 
 #[test]

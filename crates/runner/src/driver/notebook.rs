@@ -85,6 +85,11 @@ impl Driver<'_> {
         }
     }
 
+    /// Gives every node the right time of day.
+    pub fn heal_wall_clocks(&mut self) {
+        self.sim.notebook_mut::<Notebook>().wall_clock_errors.clear();
+    }
+
     /// Returns the stalls that are still to come on a node.
     pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
         self.sim.notebook_mut::<Notebook>().stalls(node)

@@ -15,7 +15,7 @@ pub(super) struct Invariants {
     /// When the next ones begin.
     pub(super) due: Option<u64>,
     /// The name of each open one, by the number of its task.
-    open: SmallMap<u64, String>,
+    pub(super) open: SmallMap<u64, String>,
 }
 
 impl Invariants {

@@ -11,6 +11,7 @@ mod commands;
 mod further_calls;
 mod invariants;
 pub(crate) mod large_values;
+mod operator;
 mod records;
 mod watches;
 mod worker;
@@ -238,26 +239,6 @@ impl Caller {
                 self.operate(Arc::unwrap_or_clone(task), now, fx);
             }
             _ => {}
-        }
-    }
-
-    /// Begins a task of the operator. A poll runs next to the open task, and any other replaces it.
-    fn operate(&mut self, task: Task, now: u64, fx: Fx<'_, '_>) {
-        if let Job::Leader = task.job {
-            let number = self.send(&task);
-            self.polls.insert(task.node, number);
-            return;
-        }
-
-        self.look_for_reply(now, fx);
-        // An operation that no step waits for goes on, but nothing needs its result.
-        self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
-        self.end_watch_of_operator(None, fx);
-        knowledge(fx).reply = None;
-
-        match task.job {
-            Job::WatchFrom { position, .. } => self.begin_watch_of_operator(task, position, now, fx),
-            _ => self.begin(task, now, fx),
         }
     }
 

@@ -23,15 +23,27 @@ fn is_good_link(link: &LinkQuality, server: &ConnectedServer) -> bool {
         && link.latency.longest() <= delay_max(server)
 }
 
-/// Returns whether a scenario does more to a healthy cluster than to wait, to call it and to look at it.
+/// Returns whether a step only waits, calls the cluster or looks at it.
+pub(super) fn is_calm(step: &Step) -> bool {
+    step.predicate().is_some()
+        || matches!(
+            step,
+            Step::Sleep(_)
+                | Step::Call(_)
+                | Step::StartClients(_)
+                | Step::StopClients(_)
+                | Step::AwaitClients(_)
+        )
+}
+
+/// Returns whether a scenario begins with a fault.
+pub(super) fn has_initial_faults(scenario: &Scenario, server: &ConnectedServer) -> bool {
+    !begins_healthy(scenario, server) || !scenario.down.is_empty()
+}
+
+/// Returns whether a scenario does more to a healthy cluster than its calm steps do.
 pub(super) fn may_have_faults(scenario: &Scenario, server: &ConnectedServer) -> bool {
-    let is_calm = |step: &Step| {
-        step.predicate().is_some()
-            || matches!(step, Step::Sleep(_) | Step::Call(_) | Step::StartClients(_) | Step::StopClients(_))
-    };
-    !begins_healthy(scenario, server)
-        || !scenario.down.is_empty()
-        || scenario.has_step(&|step| !is_calm(step))
+    has_initial_faults(scenario, server) || scenario.has_step(&|step| !is_calm(step))
 }
 
 /// Returns whether the links and disks are good enough from the start that the cluster must serve.

@@ -1,6 +1,7 @@
 //! The liveness check for whole servers: after healing, the cluster must take a write and every member must
-//! serve. Then everything is read back, the replicas are compared, each kind of call must succeed again, each
-//! lease must expire, and each watch must report a new write.
+//! serve. Everything is read back at once, and again when the cluster has settled. Then the replicas are
+//! compared, each kind of call must succeed again, each lease must expire, and each watch must report a new
+//! write.
 //!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
@@ -10,9 +11,10 @@ use super::outage::{Past, rule_on};
 use super::service::{Breach, Outage, Service, patience};
 use crate::server::ConnectedServer;
 use crate::verdict::{Exemption, Incident, Ruling};
+use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Facts, Property, node_list};
 use seaworthy_runner::adapter::AnyProcess;
-use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
+use seaworthy_runner::adapter::program::ClientStatus;
 use seaworthy_runner::internals::{Driver, Halt, Liveness};
 use seaworthy_scenario::Core;
 use seaworthy_text::escaped;
@@ -31,6 +33,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         liveness.note_all_healed("no client sees which servers form one");
     }
     liveness.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
+    liveness.driver.direct(Directive::Settled(false));
     knowledge(liveness.driver).workload = None;
 
     let members = state(liveness.driver).members();
@@ -41,7 +44,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let mut down = healed.clone();
     down.retain(|node| !liveness.driver.sim.is_up(*node) || failed.contains(node));
 
-    liveness.driver.sim.notebook_mut::<Notebook>().wall_clock_errors.clear();
+    liveness.driver.heal_wall_clocks();
     let earlier_stragglers = ask_failed_nodes(liveness, server, &healed, &failed)?;
     liveness.crash_after_disk_errors(&failed)?;
     let stragglers = liveness.heal_all(healed)?.max(earlier_stragglers);
@@ -56,6 +59,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let has_quorum = layout(driver).is_majority(&serving, &members);
 
+    let past = Past::after_steps(driver, server);
     let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
@@ -64,13 +68,12 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     }
     let has_quorum = has_quorum || written.is_ok();
 
-    let found = written.and_then(|probe| service.check_healed(&probe));
+    let found = written.and_then(|probe| service.check_healed(&probe, past));
     if matches!(found, Ok(Some(_)) | Err(Outage::Unserved { .. })) {
         service.mark_unfinished_after_start();
     }
     let operation = service.last_operation;
 
-    let past = Past::after_steps(driver, server);
     let (node, error) = match found {
         Ok(None) if server.invariants.is_empty() => return Ok(()),
         // The operator begins and ends one more check of the invariants in this time.

@@ -103,6 +103,7 @@ impl ClusterKind for ThroughClients {
     }
 
     fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
+        knowledge(driver).served.is_calm = !health::has_initial_faults(&driver.scenario, &self.server);
         start::start_workload(driver)
     }
 
@@ -146,6 +147,7 @@ impl ClusterKind for ThroughClients {
         if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
             return Err(driver.impossible(why));
         }
+        knowledge(driver).served.is_calm &= health::is_calm(step);
         supervise(driver)?;
         if let Step::StartClients(_) | Step::Call(_) = step {
             start::finish_forming(driver, &self.server)?;

@@ -3,6 +3,7 @@
 use crate::commands::{Obstacle, Occasion, Order};
 use crate::knowledge::Knowledge;
 use crate::layout::Layout;
+use crate::process::Reconnect;
 use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::Cluster;
@@ -127,6 +128,11 @@ pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> Strin
 pub(super) fn start_invariants(driver: &mut Driver<'_>, names: &[String]) {
     knowledge(driver).unchecked_invariants = names.iter().map(|name| (name.clone(), String::new())).collect();
     driver.request(operator(driver), Request::Start);
+}
+
+/// Starts the operator's program again. It then has no connection, and remembers no leader.
+pub(super) fn reconnect(driver: &mut Driver<'_>) {
+    driver.request(operator(driver), Request::Operate(Arc::new(Reconnect)));
 }
 
 fn operator(driver: &Driver<'_>) -> ProcessId {

@@ -65,7 +65,7 @@ pub(crate) enum Exemption {
     UncertainQuorum,
     /// A fault may have interrupted a `setup` that works only once.
     InterruptedSetup,
-    /// It votes, and nothing shows that others than the leader serve such a call.
+    /// Nothing shows that other nodes than the leader serve such a call.
     Follower,
 }
 

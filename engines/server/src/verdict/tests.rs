@@ -131,12 +131,17 @@ fn each_combination_of_facts_has_the_ruling_of_the_first_row_that_fits() {
     // No row combines more than two exemptions.
     for exemptions in (0_usize..1 << EXEMPTIONS.len()).filter(|bits| bits.count_ones() <= 3) {
         for doubts in 0..1 << DOUBTS.len() {
-            let status = Status { exemptions: subset(&EXEMPTIONS, exemptions), doubts: subset(&DOUBTS, doubts) };
+            let status =
+                Status { exemptions: subset(&EXEMPTIONS, exemptions), doubts: subset(&DOUBTS, doubts) };
             for incident in INCIDENTS {
                 for phase in ALWAYS {
                     let row = first_row(incident, *phase, &status);
                     is_used[row] = true;
-                    assert_eq!(rule(incident, *phase, &status), ROWS[row].4, "{incident:?} {phase:?} {status:?}");
+                    assert_eq!(
+                        rule(incident, *phase, &status),
+                        ROWS[row].4,
+                        "{incident:?} {phase:?} {status:?}"
+                    );
                 }
             }
         }
@@ -180,7 +185,8 @@ fn the_manual_has_the_rows_and_each_kind_of_warning() {
 
     let rows = Vec::from_iter(ROWS.iter().map(|row| format!("| {} | {} |", row.0, result(row.4)))).join("\n");
     if std::env::var_os("SEAWORTHY_BLESS").is_some() {
-        return std::fs::write(path, format!("{before}{HEAD}{rows}\n\n{after}")).expect("the page is writable");
+        return std::fs::write(path, format!("{before}{HEAD}{rows}\n\n{after}"))
+            .expect("the page is writable");
     }
     assert_eq!(found, rows, "the table is out of date; SEAWORTHY_BLESS=1 writes it");
 

@@ -7,7 +7,7 @@ use seaworthy_node::{Implementation, Setting, TimeoutRange};
 use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output, Stalls, Thread};
 use seaworthy_runner::{Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_server::{Launch, Placement, Server};
+use seaworthy_server::{Launch, Placement, Server, WarningKind};
 use sim_core::Span;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -19,6 +19,8 @@ pub(super) struct Asked {
     pub(super) key: String,
     /// The time in seconds.
     pub(super) at: u64,
+    /// Whether the program of the client has started again.
+    pub(super) is_reconnected: bool,
 }
 
 /// What the client does with a task.
@@ -53,6 +55,9 @@ pub(super) struct Fake {
     pub(super) exiting: Option<u64>,
     /// Whether node 0 makes a directory at each start, without a sync.
     pub(super) makes_directory: bool,
+    pub(super) fail_on: Vec<WarningKind>,
+    /// Whether this instance has started after the beginning of the run.
+    pub(super) is_late: bool,
     pub(super) world: Arc<Mutex<World>>,
     /// The task that watches the log, and the number of entries that it has passed.
     pub(super) watch: Option<(u64, usize)>,
@@ -66,6 +71,8 @@ impl Fake {
             at_signal: Some(DeathKind::Exit),
             exiting: None,
             makes_directory: false,
+            fail_on: Vec::new(),
+            is_late: false,
             world: Arc::default(),
             watch: None,
         }
@@ -86,7 +93,7 @@ impl Fake {
             sizes: vec![3],
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
-            fail_on: Vec::new(),
+            fail_on: self.fail_on.clone(),
             roster: Default::default(),
             operator: None,
             launch: Arc::new(move |placement| {
@@ -114,7 +121,13 @@ impl Fake {
 
     fn answer(&mut self, task: &Value<'_>, now: u64, outputs: &mut Vec<Output>) -> Result<(), Death> {
         let [operation, key] = [2, 5].map(|field| task.at(&[field]).text());
-        let asked = Asked { operation, node: task.at(&[3]).number(), key, at: now / 1_000_000_000 };
+        let asked = Asked {
+            operation,
+            node: task.at(&[3]).number(),
+            key,
+            at: now / 1_000_000_000,
+            is_reconnected: self.is_late,
+        };
         let mut world = self.world.lock().unwrap();
 
         let (status, values) = match (self.deed)(&asked) {
@@ -223,6 +236,7 @@ impl Instance for Fake {
                     outputs,
                 );
             } else if is(ToProgram::Launch) {
+                self.is_late = input.now > 0;
                 self.exiting.take_if(|node| *node != frame.at(&[1]).number() || input.now > 0);
                 if self.makes_directory && frame.at(&[1]).number() == 0 {
                     make_directory(outputs);

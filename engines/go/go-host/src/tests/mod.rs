@@ -11,6 +11,7 @@ mod requests;
 mod script;
 mod server_work;
 mod servers;
+mod verdicts;
 
 use crate::description::{Description, DescriptionError};
 use crate::value::Value;

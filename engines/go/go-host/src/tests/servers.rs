@@ -8,35 +8,35 @@ use seaworthy_runner::{Outcome, step_skip_reason};
 use seaworthy_scenario::Step;
 use sim_core::{ProcessId, Span};
 
-const STORE: &str = "Setup Put Get CompareAndSwap Delete State Leader Join Remove";
+pub(super) const STORE: &str = "Setup Put Get CompareAndSwap Delete State Leader Join Remove";
 const LOG: &str = "Append Read";
 
-const WORK: &str = r#""workload": { "clients": 2, "operations": 40, "think": ["10ms", "20ms"] },
+pub(super) const WORK: &str = r#""workload": { "clients": 2, "operations": 40, "think": ["10ms", "20ms"] },
     "steps": [{ "await_clients": { "within": "200s" } }, { "sleep": "3s" }]"#;
 
-fn healthy() -> Fake {
+pub(super) fn healthy() -> Fake {
     Fake::new(STORE, |_| Serve)
 }
 
 /// Does this if the condition holds, and serves otherwise.
-fn when(condition: bool, deed: Deed) -> Deed {
+pub(super) fn when(condition: bool, deed: Deed) -> Deed {
     if condition { deed } else { Serve }
 }
 
 #[track_caller]
-fn passes(fake: &Fake, fields: &str) -> Outcome {
+pub(super) fn passes(fake: &Fake, fields: &str) -> Outcome {
     let outcome = fake.run(fields).unwrap();
     assert_eq!(outcome.violations, []);
     outcome
 }
 
 #[track_caller]
-fn failure(fake: &Fake, fields: &str) -> Violation {
+pub(super) fn failure(fake: &Fake, fields: &str) -> Violation {
     fake.run(fields).unwrap().violation().expect("the run fails").clone()
 }
 
 /// Node 1 leads for ten seconds, and then node 2. Only the leader serves.
-fn only_the_leader(asked: &Asked) -> Deed {
+pub(super) fn only_the_leader(asked: &Asked) -> Deed {
     let leads = asked.node == if asked.at < 10 { 1 } else { 2 };
     match asked.operation.as_str() {
         "Leader" => when(leads, Return("true")),
@@ -217,7 +217,11 @@ fn a_write_with_an_unknown_outcome_is_never_repeated() {
         &fake,
         r#""steps": [{ "call": { "op": { "put": { "key": "x", "value": "1" } }, "expect": "timeout" } }]"#,
     );
-    assert_eq!(fake.world.lock().unwrap().asked.iter().filter(|it| it.key == "x").count(), 2, "and one read");
+    assert_eq!(
+        fake.world.lock().unwrap().asked.iter().filter(|it| it.key == "x").count(),
+        3,
+        "and two reads"
+    );
 }
 
 #[test]

@@ -1,31 +1,50 @@
-//! Puts the checks of a healed cluster in order.
+//! Puts the checks of a healed cluster in order, and waits until it has settled.
+//!
+//! The first reads come at once and on the old connections, because those answers are the likeliest to be
+//! stale. But they may reach a deposed leader, which has writes that the cluster has lost, and lacks others.
+//! So only the reads of the settled cluster, on new connections, say which writes are lost.
 
-use super::{Breach, Outage, Probe, Service};
+use super::{Breach, Outage, PAUSE_MIN, Probe, Service, longer};
+use crate::cluster::operator::{layout, poll, reconnect, supervise_with_new_members};
+use crate::cluster::outage::Past;
+use crate::task::Reply;
+use seaworthy_checker::record::Directive;
+use seaworthy_checker::violation::node_list;
+use seaworthy_node::ClientOperation;
+use seaworthy_runner::internals::Halt;
+use seaworthy_runner::{Caveat, WarningKind};
+use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Span};
+
+/// If no answer shows that a cluster has settled, it gets this many of its longest election timeouts, and at
+/// least `SETTLING_MIN`.
+const SETTLING_TIMEOUTS: u64 = 10;
+const SETTLING_MIN: Span = Span::from_secs(30);
 
 impl Service<'_, '_> {
     /// Checks the nodes of a healed cluster, which has taken the write of `probe`.
-    ///
-    /// A proxy or a worker gets the time for its `after_start` before it is checked. A replica that serves
-    /// clients gets that time afterwards, because its earliest answers are the likeliest to be stale.
-    pub(in crate::cluster) fn check_healed(&mut self, probe: &Probe) -> Result<Option<Breach>, Outage> {
-        self.is_healed = true;
+    pub(in crate::cluster) fn check_healed(
+        &mut self,
+        probe: &Probe,
+        past: Past,
+    ) -> Result<Option<Breach>, Outage> {
+        // A proxy or a worker must be ready before it is checked. A replica that serves is read before that.
         let nodes = self.required_nodes();
         let mut first = nodes.clone();
         first.retain(|node| self.inner_nodes.contains(node) || !self.replicas.contains(node));
         self.await_after_start(&first)?;
+        self.read_back(probe, false)?;
 
-        let mut reads_began = self.driver.sim.now();
-        self.read_back(probe)?;
         self.await_after_start(&nodes)?;
+        self.settle(past)?;
 
-        // A late command may have changed what the cluster serves.
+        let probe = self.await_write()?;
+        let reads_began = self.driver.sim.now();
+        self.reads.clear();
+        self.read_back(&probe, true)?;
+
+        // A node may have exited meanwhile.
         if self.has_after_start_run_since(reads_began) {
-            let probe = self.await_write()?;
-            reads_began = self.driver.sim.now();
-            self.reads.clear();
-            self.read_back(&probe)?;
-
-            // A node may have exited meanwhile.
             self.await_after_start(&nodes)?;
             self.await_nodes(&probe)?;
         }
@@ -35,8 +54,59 @@ impl Service<'_, '_> {
             return Ok(Some(breach));
         }
 
-        self.warn_of_refusals();
+        self.warn_of_refused_reads();
         self.warn_of_overdue(reads_began);
         Ok(None)
+    }
+
+    /// Waits until the cluster has one leader, and gives the operator new connections.
+    fn settle(&mut self, past: Past) -> Result<(), Halt> {
+        let may_fail_over = past == Past::Faulty && self.driver.scenario.nodes > 1;
+        let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS).max(SETTLING_MIN);
+        let wait = if may_fail_over { usual.min(self.patience) } else { Span::ZERO };
+
+        let rivals = self.await_one_leader(wait)?;
+        if !rivals.is_empty() {
+            let what = format!("{} still claim to lead", node_list(&rivals));
+            let caveat = Caveat::of_server(WarningKind::SeveralLeaders, rivals[0], what);
+            self.driver.warn(caveat.with_detail(" at the end of the run"));
+        }
+
+        if may_fail_over {
+            self.driver.annotate(MarkKind::Check, "end: read the settled cluster on new connections");
+            reconnect(self.driver);
+        }
+        self.driver.direct(Directive::Settled(true));
+        Ok(())
+    }
+
+    /// Waits until all voters answer and one of them leads, for at most `wait`. While several claim to lead,
+    /// it waits for the whole patience, and then returns them.
+    fn await_one_leader(&mut self, wait: Span) -> Result<Vec<ProcessId>, Halt> {
+        let can_poll = self.server.offer.offers(ClientOperation::Leader);
+        let voters = if can_poll { layout(self.driver).voters(&self.required_nodes()) } else { Vec::new() };
+        let began = self.driver.sim.now();
+        let mut pause = PAUSE_MIN;
+
+        loop {
+            let replies = poll(self.driver, &voters, self.limit)?;
+            let leads =
+                |node: &ProcessId| matches!(replies.get(node), Some(Reply::Served(it)) if it.is_true());
+            let has_answered =
+                |node| matches!(replies.get(node), Some(Reply::Served(_) | Reply::NoEffect(_)));
+            let claimants = Vec::from_iter(voters.iter().copied().filter(leads));
+
+            let waited = self.driver.sim.now().since(began);
+            match claimants.len() {
+                1 if voters.iter().all(has_answered) => return Ok(Vec::new()),
+                0 | 1 if waited >= wait => return Ok(Vec::new()),
+                2.. if waited >= self.patience => return Ok(claimants),
+                _ => {}
+            }
+
+            self.driver.advance(pause)?;
+            pause = longer(pause);
+            supervise_with_new_members(self.driver)?;
+        }
     }
 }

@@ -5,11 +5,11 @@
 //! | module | asks |
 //! |---|---|
 //! | `setup.rs` | for the setup of a new cluster |
-//! | `healed.rs` | for all that a healed cluster must do, in order |
+//! | `healed.rs` | for all that a healed cluster must do, in order, and whether it has settled |
 //! | `after_start.rs` | for the table's `after_start` |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
-//! | `refusals.rs` | whether a node that serves clients has refused those reads |
+//! | `refusals.rs` | whether a node has refused calls that it should serve |
 //! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
 //! | `promises.rs` | whether watches report and leases expire |
@@ -135,7 +135,6 @@ pub(super) struct Service<'r, 's> {
     reads: SmallMap<ProcessId, Reads>,
     /// The nodes on which `after_start` has not succeeded in time.
     overdue: Vec<ProcessId>,
-    is_healed: bool,
 }
 
 impl<'r, 's> Service<'r, 's> {
@@ -168,7 +167,6 @@ impl<'r, 's> Service<'r, 's> {
             may_hold_message: false,
             reads: SmallMap::new(),
             overdue: Vec::new(),
-            is_healed: false,
         }
     }
 
@@ -394,11 +392,8 @@ impl<'r, 's> Service<'r, 's> {
     /// Sees whether a node works that serves no clients.
     fn ping_inner_node(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         self.last_operation = None;
-        if self.is_healed {
-            self.await_after_start(&[node])?;
-        }
-
         if let Some(start) = state(self.driver).node(node).restarted_at {
+            self.await_after_start(&[node])?;
             let ready = state(self.driver).node(node).ready_since;
             let uptime = self.driver.sim.now().since(ready.unwrap_or(start));
             let rest = Span::from_nanos(UPTIME_MIN.nanos().saturating_sub(uptime.nanos()));

@@ -2,7 +2,7 @@
 //!
 //! - Some node must serve each kind, and each key of the run must take a put.
 //! - No healthy node may let all calls of a kind time out. It may answer them with an error.
-//! - A node that has served before gets a caveat for such errors, unless only leaders serve that kind.
+//! - A node that has served before gets a warning for such errors, unless only leaders seem to serve that kind.
 //!
 //! A call rests on nothing from before the healing: a revision may be compacted by now, and a lease may have
 //! expired. These writes replace the values of the run, so they come after those have been read back.
@@ -200,27 +200,34 @@ impl Service<'_, '_> {
         errors: &mut SmallMap<ProcessId, Errors>,
     ) -> Result<Option<Breach>, Outage> {
         let first = self.candidates[0];
+        let mut refusing = Vec::new();
         for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
-            let is_expected = self.is_expected_to_serve(node, demand.kind);
-            // Further attempts are worth their time only if they could spare the node its caveat.
-            let errors_max = if is_expected && !errors.contains_key(&node) { ERRORS_MAX } else { 1 };
+            match self.await_answer(demand, node, 1) {
+                Ok(Attempt::Failed(_)) => refusing.push(node),
+                Ok(Attempt::Served(())) => {}
+                Err(outage) => return self.hang(outage).map(Some),
+            }
+        }
 
+        // Only the answers of all nodes show whether followers serve.
+        for node in refusing.iter().copied() {
+            if !self.is_suspicious_refusal(node, demand.kind, &refusing) {
+                continue;
+            }
+
+            // Further attempts are worth their time only if they could spare the node its warning.
+            let errors_max = if errors.contains_key(&node) { 1 } else { ERRORS_MAX };
             match self.await_answer(demand, node, errors_max) {
-                Ok(Attempt::Failed(error)) if is_expected => {
+                Ok(Attempt::Failed(error)) => {
                     let of_node = errors.get_or_default(node);
                     of_node.operations.extend(self.last_operation.clone());
                     of_node.last = error;
                 }
-                Ok(_) => {}
+                Ok(Attempt::Served(())) => {}
                 Err(outage) => return self.hang(outage).map(Some),
             }
         }
         Ok(None)
-    }
-
-    fn is_expected_to_serve(&mut self, node: ProcessId, kind: CallKind) -> bool {
-        let served = &knowledge(self.driver).served;
-        served.has_served(node) && served.is_served_by_followers(kind, self.server.election_timeout_min())
     }
 
     /// Asks a node until it serves, or has answered with `errors_max` errors. It is an outage only if every

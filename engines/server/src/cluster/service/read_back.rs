@@ -18,15 +18,18 @@ const QUERIES_MAX: usize = 32;
 const LAGGING_PROXY: &str = "stale reads through a node that does not vote cannot show a lost write";
 
 impl Service<'_, '_> {
-    /// Reads everything from one node, waits for the others, and compares the replicas. It also reads
-    /// everything from each other node that serves reads, unless the state of that node was compared.
+    /// Reads everything from one node, and waits for the others. It also reads everything from each other node
+    /// that serves reads, unless that is a replica with a state.
+    ///
+    /// Only a cluster that `has_settled` must have equal states. Its queue is not drained before, because a
+    /// deposed leader would then deliver the messages that the cluster has lost.
     ///
     /// The leases come last, because their many reads would give a stale node the time to catch up. They
     /// cannot wait for the check of their expiry: by then, a lost lease looks like an expired one.
-    pub(super) fn read_back(&mut self, probe: &Probe) -> Result<(), Outage> {
+    pub(super) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
         let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
         self.await_nodes(probe)?;
-        if self.server.offer.is_queue() {
+        if has_settled && self.server.offer.is_queue() {
             self.drain(probe)?;
         }
         self.read_permissions()?;
@@ -34,8 +37,10 @@ impl Service<'_, '_> {
         let has_states = self.server.offer.offers(ClientOperation::State);
         let mut others = self.nodes.clone();
         if has_states {
-            self.compare_replicas()?;
             others.retain(|node| !self.replicas.contains(node));
+        }
+        if has_states && has_settled {
+            self.compare_replicas()?;
         }
 
         for node in others.into_iter().filter(|node| *node != first) {

@@ -1,9 +1,11 @@
-//! Gives caveats for the nodes that refuse reads, although their roles serve clients.
+//! Finds the healed nodes that refuse calls, although their roles serve clients.
 
 use super::Service;
-use crate::cluster::operator::layout;
+use crate::cluster::operator::{layout, state};
+use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::Reply;
+use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
@@ -28,9 +30,36 @@ impl Reads {
 }
 
 impl Service<'_, '_> {
+    /// Returns whether a node should serve a kind of call that another node has just served. It is one of those
+    /// that are `refusing` it.
+    pub(super) fn is_suspicious_refusal(
+        &mut self,
+        node: ProcessId,
+        kind: CallKind,
+        refusing: &[ProcessId],
+    ) -> bool {
+        let cluster = &*state(self.driver);
+        let served = &cluster.knowledge.served;
+        if !served.has_served(node) {
+            return false;
+        }
+
+        // If only the leader served, all other voters would refuse, and no proxy would have served.
+        let voters = cluster.layout.voters(refusing);
+        let is_not_alone = voters.contains(&node) && voters.len() > 1;
+        let is_follower = !served.is_served_by_followers(kind, self.server.election_timeout_min())
+            && (is_not_alone || !served.has_served_kind(node, kind));
+
+        let status = Status {
+            exemptions: Vec::from_iter(is_follower.then_some(Exemption::Follower)),
+            ..Status::default()
+        };
+        rule(Incident::Refusal, cluster.phase, &status) != Ruling::Expected
+    }
+
     /// Gives a caveat for each node that has refused the last reads. A replica may leave reads to its leader,
     /// so it gets one only if that has left its data unchecked.
-    pub(super) fn warn_of_refusals(&mut self) {
+    pub(super) fn warn_of_refused_reads(&mut self) {
         let layout = layout(self.driver);
         for node in self.nodes.iter().copied() {
             let reads = self.reads.get_or_default(node);

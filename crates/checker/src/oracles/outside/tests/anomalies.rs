@@ -50,6 +50,33 @@ fn later_reads_tell_a_stale_read_from_a_lost_write() {
 }
 
 #[test]
+fn only_a_read_of_the_settled_cluster_proves_a_lost_write() {
+    let healed = || servers().stores("a").stores("b").directed(Directive::Settled(false));
+    let settled = |early, late| healed().ends_with(early).directed(Directive::Settled(true)).ends_with(late);
+    assert_eq!(signatures(settled("b", "a")), ["not_linearizable lost_write"]);
+    assert_eq!(signatures(settled("a", "a")), ["not_linearizable lost_write"]);
+    assert_eq!(signatures(settled("a", "b")), ["not_linearizable stale_read"]);
+    assert_eq!(signatures(healed().ends_with("a")), ["not_linearizable stale_read"]);
+}
+
+#[test]
+fn only_a_read_of_the_settled_cluster_proves_that_the_end_of_a_log_is_lost() {
+    const WHOLE: &[(u64, &str)] = &[(1, "a"), (2, "b")];
+    let healed =
+        || servers().publishes("a", Some(1)).publishes("b", Some(2)).directed(Directive::Settled(false));
+    let settled = |run: Run, entries| run.directed(Directive::Settled(true)).reads_log(true, entries);
+    let behind = || healed().reads_log(true, &WHOLE[..1]);
+    assert_eq!(signatures(settled(behind(), WHOLE)), ["entry_lost stale_read"]);
+    assert_eq!(signatures(settled(behind(), &WHOLE[..1])), ["entry_lost lost_write"]);
+    assert_eq!(signature(&healed().reads_log(true, &WHOLE[1..])), "entry_lost lost_write");
+
+    let published = servers().requests(0, Request::Append(bytes("a")), Answer::Done);
+    let behind = || published.clone().directed(Directive::Settled(false)).reads_log(true, &[]);
+    assert_eq!(signature(&settled(behind(), &WHOLE[..1])), "");
+    assert_eq!(signature(&settled(behind(), &[])), "append_lost");
+}
+
+#[test]
 fn the_next_write_tells_a_stale_revision_from_a_lost_one() {
     let behind = || servers().puts("a", 2).puts("b", 3).crash(0).gets("a", Some(2));
     assert_eq!(behind().judge().violations(), [], "the run goes on");

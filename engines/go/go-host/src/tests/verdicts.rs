@@ -1,0 +1,87 @@
+//! Tests the last reads of a run and its warnings, on a server that answers as each test says.
+
+use super::fake_server::Deed::*;
+use super::fake_server::{Asked, Fake};
+use super::servers::{STORE, WORK, failure, healthy, only_the_leader, passes, when};
+use seaworthy_runner::{Outcome, WarningKind};
+use sim_core::{ProcessId, Span};
+
+/// A write, and a fault that the end of the run heals after two seconds.
+const FAILOVER: &str = r#""steps": [{ "call": { "op": { "put": { "key": "x", "value": "1" } }, "to": 1 } },
+    { "isolate": 0 }, { "sleep": "2s" }]"#;
+
+fn warnings(outcome: &Outcome) -> Vec<(WarningKind, Option<ProcessId>)> {
+    outcome.caveats.iter().filter_map(|it| it.warning.as_ref()).map(|it| (it.kind, it.node)).collect()
+}
+
+fn ending(outcome: &Outcome) -> Span {
+    outcome.at.since(outcome.ending.unwrap().at)
+}
+
+fn reads_x(asked: &Asked) -> bool {
+    asked.operation == "Get" && asked.key == "x"
+}
+
+#[test]
+fn only_the_reads_on_new_connections_tell_a_lost_write_from_a_stale_read() {
+    let lost = Fake::new("Put Get", |it| when(reads_x(it) && it.is_reconnected, Return("")));
+    assert_eq!(failure(&lost, FAILOVER).signature().as_str(), "linearizability: not_linearizable lost_write");
+
+    let kept = Fake::new("Put Get", |it| when(reads_x(it) && !it.is_reconnected, Return("")));
+    assert_eq!(failure(&kept, FAILOVER).signature().as_str(), "linearizability: not_linearizable stale_read");
+}
+
+#[test]
+fn the_last_reads_wait_for_one_leader_or_else_for_thirty_seconds() {
+    // Node 0 is deposed after 40 s, and takes the write with it.
+    let slow = Fake::new("Put Get Leader", |it| match it.operation.as_str() {
+        "Leader" => when(it.node == 1 || (it.node == 0 && it.at < 40), Return("true")),
+        _ => when(reads_x(it) && it.at >= 40, Return("")),
+    });
+    assert!(failure(&slow, FAILOVER).signature().as_str().ends_with("lost_write"));
+
+    assert_eq!(ending(&passes(&Fake::new(STORE, only_the_leader), FAILOVER)).nanos() / 1_000_000_000, 0);
+    for fields in ["Put Get", "Put Get Leader"] {
+        let seconds = ending(&passes(&Fake::new(fields, |_| Serve), FAILOVER)).nanos() / 1_000_000_000;
+        assert!((30..33).contains(&seconds), "{fields}: {seconds}");
+    }
+}
+
+#[test]
+fn two_nodes_that_keep_claiming_to_lead_get_a_warning_that_can_fail_the_run() {
+    let two = Fake::new(STORE, |it| when(it.operation == "Leader" && it.node > 0, Return("true")));
+    let outcome = passes(&two, FAILOVER);
+    assert_eq!(warnings(&outcome), [(WarningKind::SeveralLeaders, Some(ProcessId(1)))]);
+    assert_eq!(outcome.program_caveats, ["nodes 1 and 2 still claim to lead at the end of the run"]);
+
+    passes(&Fake { fail_on: vec![WarningKind::RefusingNode], ..two.clone() }, FAILOVER);
+    let found = failure(&Fake { fail_on: vec![WarningKind::SeveralLeaders], ..two }, FAILOVER);
+    assert_eq!(found.signature().as_str(), "expectation: server_warning: several_leaders");
+    assert_eq!(found.node, Some(ProcessId(1)));
+}
+
+#[test]
+fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows() {
+    let named = |deed: fn(&Asked) -> _| warnings(&passes(&Fake::new("Put Get State", deed), FAILOVER));
+    let refusing = |node| (WarningKind::RefusingNode, Some(ProcessId(node)));
+    assert_eq!(named(|it| when(it.operation == "Put" && it.at > 0 && it.node == 1, Refuse)), [refusing(1)]);
+
+    // Two nodes took writes before the fault, so followers do.
+    let all_but_one = named(|it| when(it.operation == "Put" && it.at > 0 && it.node != 2, Refuse));
+    assert_eq!(all_but_one, [refusing(0), refusing(1)]);
+
+    // Node 1 was the leader, and now node 2 is.
+    let late = FAILOVER.replace("2s", "12s");
+    assert_eq!(warnings(&passes(&Fake::new(STORE, only_the_leader), &late)), []);
+}
+
+#[test]
+fn an_exit_before_the_first_write_has_no_verdict() {
+    let fake = Fake { exiting: Some(1), ..Fake::new(STORE, |it| when(it.at < 5, Fail)) };
+    let error = fake.run(WORK).unwrap_err();
+    assert!(error.message.contains("it ended before the cluster had served"), "{}", error.message);
+
+    let forming = r#""program": { "while_forming": true }, "steps": [{ "sleep": "3s" }]"#;
+    let outcome = passes(&Fake { exiting: Some(1), ..healthy() }, forming);
+    assert_eq!(warnings(&outcome), [(WarningKind::EarlyExit, Some(ProcessId(1)))]);
+}

@@ -1,0 +1,42 @@
+//! What only the operator's client does: it takes its tasks from the cluster, and can start again.
+
+use super::{Caller, Source};
+use crate::state::knowledge;
+use crate::task::{Job, Reply, Task};
+use seaworthy_runner::adapter::program::Fx;
+
+impl Caller {
+    pub(crate) const fn is_operator(&self) -> bool {
+        matches!(self.source, Source::Operator)
+    }
+
+    /// Begins a task of the operator. A poll runs next to the open task, and any other replaces it.
+    pub(super) fn operate(&mut self, task: Task, now: u64, fx: Fx<'_, '_>) {
+        if let Job::Leader = task.job {
+            let number = self.send(&task);
+            self.polls.insert(task.node, number);
+            return;
+        }
+
+        self.end_operation(now, fx);
+        match task.job {
+            Job::WatchFrom { position, .. } => self.begin_watch_of_operator(task, position, now, fx),
+            _ => self.begin(task, now, fx),
+        }
+    }
+
+    /// Ends all tasks, because its program starts again.
+    pub(crate) fn forget_tasks(&mut self, now: u64, fx: Fx<'_, '_>) {
+        self.end_operation(now, fx);
+        self.polls.clear();
+        self.invariants.open.clear();
+    }
+
+    fn end_operation(&mut self, now: u64, fx: Fx<'_, '_>) {
+        self.look_for_reply(now, fx);
+        // An operation that no step waits for goes on, but nothing needs its result.
+        self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
+        self.end_watch_of_operator(None, fx);
+        knowledge(fx).reply = None;
+    }
+}
