@@ -119,7 +119,7 @@ impl Current<'_> {
             return Ok(0);
         }
         socket.phase = Phase::Listening;
-        self.socket(id).peer_process = Some(self.process);
+        self.socket(id).peer_process = Some((self.process, self.process().account));
         self.kernel.note_change();
         Ok(0)
     }

@@ -32,6 +32,7 @@ mod unix;
 use super::{DescriptionId, Descriptors, Events, READABLE, Resource, WRITABLE, events_if};
 use crate::call::{Result, fail_if};
 use crate::calls::system_calls;
+use crate::identity::Account;
 use crate::{Current, TaskId};
 use address::{Address, NO_ADDRESS, NO_IPV6_ADDRESS};
 use core::net::{IpAddr, SocketAddr};
@@ -100,7 +101,7 @@ struct Socket {
     /// The name to which a Unix socket is bound.
     name: Option<Name>,
     /// The process that `SO_PEERCRED` names. A listener has its own.
-    peer_process: Option<TaskId>,
+    peer_process: Option<(TaskId, Account)>,
 }
 
 impl Socket {

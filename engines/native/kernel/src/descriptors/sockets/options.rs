@@ -9,7 +9,7 @@ use crate::Current;
 use crate::abi::{Credentials, Linger, Plain, Time};
 use crate::call::{Incomplete, Result, fail_if, int, size, word};
 use crate::calls::{names, system_calls};
-use crate::identity::USER;
+use crate::identity::Account;
 use crate::time::MICROSECOND;
 use core::ops::RangeInclusive;
 use libc::{IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, IPPROTO_UDP, SOL_SOCKET};
@@ -264,8 +264,8 @@ impl Socket {
             Name(SOL_SOCKET, libc::SO_ACCEPTCONN) => ints(&[(self.phase == Phase::Listening).into()]),
             Name(SOL_SOCKET, libc::SO_RCVLOWAT | libc::SO_SNDLOWAT) => ints(&[1]),
             Name(SOL_SOCKET, libc::SO_PEERCRED) => match self.peer_process {
-                Some(process) => {
-                    Credentials { process: process.0, user: int(USER), group: int(USER) }.to_bytes()
+                Some((process, Account { user, group, .. })) => {
+                    Credentials { process: process.0, user: int(user), group: int(group) }.to_bytes()
                 }
                 None => Credentials { process: 0, user: -1, group: -1 }.to_bytes(),
             },

@@ -68,8 +68,11 @@ impl Current<'_> {
     pub(super) fn attach(&mut self, id: DescriptionId, peer: DescriptionId, process: TaskId) {
         let remote = self.socket(peer).local.clone();
         self.set_peer(id, Some(peer));
+        // A daemon may have left its listener to a child.
+        let account =
+            self.kernel.processes.get(&process).map_or(self.kernel.setup.account(), |it| it.account);
         let socket = self.socket(id);
-        socket.peer_process = Some(process);
+        socket.peer_process = Some((process, account));
         socket.remote = Some(remote);
         if socket.needs_connection() {
             socket.phase = Phase::Connected;
@@ -95,7 +98,7 @@ impl Current<'_> {
         let socket = self.socket(listener);
         fail_if(socket.phase != Phase::Listening || socket.is_read_shut, Errno::ECONNREFUSED)?;
         fail_if(socket.backlog.len() >= socket.backlog_max, Errno::EAGAIN)?;
-        let owner = socket.peer_process.expect("a listener has its process");
+        let (owner, _) = socket.peer_process.expect("a listener has its process");
         let server =
             Socket { local: socket.local.clone(), ..Socket::new(Protocol::Unix, socket.family, socket.kind) };
 
