@@ -13,8 +13,9 @@ use crate::determinism;
 use crate::fingerprint::Divergence;
 use crate::recordings::Recordings;
 use crate::shrink::run_reproduction;
-use seaworthy_checker::record::{FileOperation, MessageFacts, Note, ProgramNote, Record};
+use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
 use seaworthy_checker::violation::{Hindrance, Property, Violation};
+use seaworthy_fuzz::trials::LastOperations;
 use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict};
 use seaworthy_scenario::{Expect, FileSite, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
@@ -80,8 +81,7 @@ struct Reached {
     stalls: Vec<(Target, Span)>,
     /// The sites at which no fault has hit an operation.
     missed_sites: Vec<FileSite>,
-    /// The last file operation of any node. A crash at a site follows it at once.
-    last_operation: Option<FileOperation>,
+    last_operations: LastOperations,
 }
 
 impl Observer<MessageFacts, Note> for Reached {
@@ -90,16 +90,13 @@ impl Observer<MessageFacts, Note> for Reached {
     }
 
     fn observe(&mut self, _: Stamp, record: &Record) {
-        if let Record::Crashed { operation: Some(number), .. } = record
-            && let Some(last) = self.last_operation.take_if(|last| last.number == *number)
-        {
+        if let Some((_, last)) = self.last_operations.crash_in(record) {
             self.missed_sites.retain(|site| !site.matches(&last));
         }
 
         let Some((process, note)) = ProgramNote::of(record) else { return };
         match note {
             ProgramNote::Stalled(stall) => self.stalls.push((Target::Node(process.0), stall.span)),
-            ProgramNote::File(operation) => self.last_operation = Some(operation.clone()),
             ProgramNote::FileFailed(operation) => self.missed_sites.retain(|site| !site.matches(operation)),
             _ => {}
         }

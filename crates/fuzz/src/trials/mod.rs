@@ -16,6 +16,7 @@
 
 mod actions;
 mod aiming;
+mod crashes;
 mod moments;
 mod reach;
 mod script;
@@ -26,6 +27,7 @@ mod text;
 mod tours;
 
 pub use aiming::{Aiming, Field, NextTrial, Share};
+pub use crashes::LastOperations;
 pub use moments::Moments;
 pub use reach::Reach;
 pub use survey::ObservedRun;

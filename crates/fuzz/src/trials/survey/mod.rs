@@ -5,6 +5,7 @@
 mod shapes;
 mod stages;
 
+use super::crashes::LastOperations;
 use super::moments::{Kind, Moment, Moments, Sighting};
 use super::tours::{Phase, Tour};
 use super::{AIMS_MAX, Place, Trial};
@@ -166,19 +167,18 @@ impl<'a> Survey<'a> {
     }
 
     fn find_sites_and_assertions(&mut self) {
-        let mut last_operations: BTreeMap<u16, &FileOperation> = BTreeMap::new();
+        let mut last_operations = LastOperations::default();
         for (index, (_, record)) in self.own_records() {
-            if let Record::Crashed { process, operation: Some(number), .. } = record
-                && let Some(last) = last_operations.get(&process.0).filter(|last| last.number == *number)
+            if let Some((ProcessId(node), operation)) = last_operations.crash_in(record)
+                && self.victims.all.contains(&node)
             {
-                self.site(last, process.0).has_crash = true;
+                self.site(&operation, node).has_crash = true;
             }
 
             let Some((ProcessId(node), note)) = ProgramNote::of(record) else { continue };
             match note {
                 _ if !self.victims.all.contains(&node) => {}
                 ProgramNote::File(operation) => {
-                    last_operations.insert(node, operation);
                     self.add(
                         site_of(operation).to_string(),
                         Kind::Site,
