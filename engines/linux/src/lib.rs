@@ -43,6 +43,7 @@
 mod clock;
 mod datagrams;
 mod errno;
+mod file_options;
 mod files;
 mod host;
 mod losses;
@@ -55,6 +56,7 @@ mod tests;
 pub use clock::Clock;
 pub use datagrams::Datagram;
 pub use errno::Errno;
+pub use file_options::FileOptions;
 pub use files::{
     Access, DirectoryEntry, FileAnswer, FileCall, FileKind, FileResult, Files, Flags, Handle, Query, Status,
     SyncCall, Update, Whence, WriteSync,

@@ -3,6 +3,7 @@
 use crate::identity::{Account, USER};
 use crate::library::Library;
 use crate::root::Root;
+use seaworthy_linux::FileOptions;
 use seaworthy_program::coverage::FunctionCoverage;
 use sim_core::Span;
 use std::path::PathBuf;
@@ -30,10 +31,8 @@ pub struct Setup {
     pub files: Vec<(String, String)>,
     /// The same for files that are no text, and cannot be run.
     pub data_files: Vec<(String, Arc<[u8]>)>,
-    /// The paths and the permissions of those [files](Self::files) that do not have the usual ones.
-    pub file_modes: Vec<(String, u16)>,
-    /// The paths of those that are not mounted, but written once to each disk.
-    pub writable_files: Vec<String>,
+    /// The options of the [files](Self::files).
+    pub file_options: FileOptions,
     /// The real files and folders that programs may read, besides the system's programs and libraries.
     pub mounts: Vec<Mount>,
     /// The number of the machine, which gives it its name and its address: 0 is `node0` at 10.0.0.1.
@@ -82,8 +81,7 @@ impl Setup {
             environment: Vec::new(),
             files: Vec::new(),
             data_files: Vec::new(),
-            file_modes: Vec::new(),
-            writable_files: Vec::new(),
+            file_options: Default::default(),
             mounts: Vec::new(),
             machine: 0,
             nodes: 1,
@@ -118,7 +116,7 @@ impl Setup {
 
     /// Returns the permissions of one of the [files](Self::files).
     pub(crate) fn mode_of(&self, path: &str) -> u16 {
-        self.file_modes.iter().find(|(other, _)| other == path).map_or(0o755, |(_, mode)| *mode)
+        self.file_options.modes.iter().find(|(other, _)| other == path).map_or(0o755, |(_, mode)| *mode)
     }
 }
 

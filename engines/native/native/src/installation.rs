@@ -1,6 +1,7 @@
 //! What every machine of one kind has: its programs, its real files, its environment and its limits.
 
 use seaworthy_kernel::{Library, Mount, Root, Setup};
+use seaworthy_linux::FileOptions;
 use seaworthy_server::{Launch, Layout};
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
@@ -33,8 +34,7 @@ pub(crate) struct Installation {
     pub(crate) root: Option<Arc<Root>>,
     pub(crate) user: Option<User>,
     pub(crate) working_directory: Option<String>,
-    pub(crate) file_modes: Vec<(String, u16)>,
-    pub(crate) writable_files: Vec<String>,
+    pub(crate) file_options: FileOptions,
     /// The directory with the packages of a virtual environment.
     pub(crate) python_path: Option<String>,
     pub(crate) memory_max: u64,
@@ -76,8 +76,7 @@ impl Installation {
         Setup {
             environment: environment.into_iter().collect(),
             files: launch.files.clone(),
-            file_modes: self.file_modes.clone(),
-            writable_files: self.writable_files.clone(),
+            file_options: self.file_options.clone(),
             mounts: self.mounts.clone(),
             root: self.root.clone(),
             user: self.user.as_ref().map(|user| user.ids),

@@ -2,6 +2,7 @@
 
 use super::Template;
 use crate::commands::{CommandRule, Occasion};
+use seaworthy_linux::FileOptions;
 use seaworthy_node::ServerOffer;
 use std::path::PathBuf;
 
@@ -30,10 +31,8 @@ pub struct NativeTable {
     pub working_directory: Option<String>,
     /// The user of the server and its commands: a name or an id, perhaps with `:` and a group.
     pub user: Option<Template>,
-    /// The path and the permissions of each configuration file that has a `mode`.
-    pub file_modes: Vec<(String, u16)>,
-    /// The paths of the configuration files that are on the disk.
-    pub writable_files: Vec<String>,
+    /// The modes of the configuration files, and which of them are on the disk.
+    pub file_options: FileOptions,
     /// The most bytes of memory of a node, if the table sets them.
     pub memory: Option<u64>,
     /// Whether a panic in Rust fails the run even if the server survives it.

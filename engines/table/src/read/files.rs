@@ -41,9 +41,9 @@ pub(super) fn read(value: Option<&Value<'_>>, server: &mut ServerTable) -> Resul
     for (path, File { text, mode, is_writable }) in entries(value, check_path, file)? {
         let path = from_root(&path);
         if let Some(native) = &mut server.native {
-            native.file_modes.extend(mode.map(|mode| (path.clone(), mode)));
+            native.file_options.modes.extend(mode.map(|mode| (path.clone(), mode)));
             if is_writable {
-                native.writable_files.push(path.clone());
+                native.file_options.writable.push(path.clone());
             }
         } else if mode.is_some() || is_writable {
             return Err((

@@ -59,10 +59,10 @@ pub(super) fn add(
         let parts = json!([arguments, rule.output, rule.no_effect, rule.timeout.nanos()]);
         digest.text(&format!("operator {} {parts}", rule.occasion));
     }
-    for (path, mode) in &native.file_modes {
+    for (path, mode) in &native.file_options.modes {
         digest.text(&format!("mode {mode} {path}"));
     }
-    for path in &native.writable_files {
+    for path in &native.file_options.writable {
         digest.text(&format!("writable {path}"));
     }
     for (key, machine) in ["root", "client_root"].into_iter().zip(machines) {

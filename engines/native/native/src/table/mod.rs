@@ -110,8 +110,7 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
         root: None,
         user: None,
         working_directory: None,
-        file_modes: Vec::new(),
-        writable_files: Vec::new(),
+        file_options: Default::default(),
         python_path: None,
         memory_max: Setup::MEMORY_MAX,
         traps_cpuid,
@@ -129,8 +128,7 @@ fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
 fn node_installation(native: &NativeTable, mounts: Mounts<'_>, bare: &Installation) -> Installation {
     Installation {
         working_directory: native.working_directory.clone(),
-        file_modes: native.file_modes.clone(),
-        writable_files: native.writable_files.clone(),
+        file_options: native.file_options.clone(),
         memory_max: native.memory.unwrap_or(bare.memory_max),
         ..mounts.install(bare)
     }

@@ -51,8 +51,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         client_venv: keys.get("client_venv").map(path).transpose()?,
         working_directory: keys.get("working_directory").map(working_directory).transpose()?.flatten(),
         user: keys.get("user").map(path).transpose()?,
-        file_modes: Vec::new(),
-        writable_files: Vec::new(),
+        file_options: Default::default(),
         memory: keys.get("memory").map(limit).transpose()?,
         fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
     }))

@@ -141,7 +141,8 @@ impl Current<'_> {
             self.mount(&mount.path, source)?;
         }
 
-        for (path, text) in setup.files.iter().filter(|(path, _)| !setup.writable_files.contains(path)) {
+        for (path, text) in setup.files.iter().filter(|(path, _)| !setup.file_options.writable.contains(path))
+        {
             self.mount(
                 path,
                 Source::Text { bytes: text.as_bytes().into(), permissions: setup.mode_of(path) },
@@ -153,7 +154,7 @@ impl Current<'_> {
         if let Some(path) = &setup.provided_directory {
             self.provide_directory(path.as_bytes()).map_err(|error| misplaced(path, &error))?;
         }
-        for path in &setup.writable_files {
+        for path in &setup.file_options.writable {
             self.add_writable_file(&setup, path).map_err(|error| misplaced(path, &error))?;
         }
         Ok(())
