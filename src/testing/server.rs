@@ -209,6 +209,11 @@ impl Server {
         self.with("working_directory", toml_string(path))
     }
 
+    /// Sets the user of the server: a name of its image or an id, perhaps with `:` and a group.
+    pub fn user(self, user: &str) -> Self {
+        self.with("user", toml_string(user))
+    }
+
     /// Sets the host name of each node, such as `store-{{ index }}.example`.
     pub fn host(self, template: &str) -> Self {
         self.with("host", toml_string(template))

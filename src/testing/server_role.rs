@@ -100,6 +100,11 @@ impl ServerRole {
         Self(self.0.working_directory(path))
     }
 
+    /// Sets their [user](Server::user).
+    pub fn user(self, user: &str) -> Self {
+        Self(self.0.user(user))
+    }
+
     /// Sets their [host names](Server::host).
     pub fn host(self, template: &str) -> Self {
         Self(self.0.host(template))

@@ -21,6 +21,9 @@ pub type Repeater = Arc<dyn Fn(&dyn Fn(&mut Notebook)) + Send + Sync>;
 /// The most paths that get a caveat of their own because a limit has made their changes durable.
 const WRITTEN_BACK_MAX: usize = 8;
 
+/// The most warnings of one kind in a run.
+const WARNINGS_MAX: usize = 32;
+
 /// The [notebook](sim_core::Simulation::notebook) of a run of programs.
 #[derive(Clone, Default)]
 pub struct Notebook {
@@ -119,7 +122,9 @@ impl Notebook {
     /// Adds a caveat from [`Caveat::of_server`].
     pub fn warn(&mut self, caveat: Caveat) {
         let warning = caveat.warning.clone().expect("each warning about a program has a type");
-        self.warnings.entry(warning).or_insert(caveat);
+        if self.warnings.keys().filter(|other| other.kind == warning.kind).count() < WARNINGS_MAX {
+            self.warnings.entry(warning).or_insert(caveat);
+        }
     }
 
     /// Leaves the run without a verdict, because the simulator or the client may be at fault.
