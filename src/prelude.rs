@@ -1,6 +1,9 @@
 //! All that the usual test needs: `use seaworthy::prelude::*`.
 //! With the feature `strategy`, it has the prelude of proptest too.
 
+#[cfg(feature = "servers")]
+#[doc(no_inline)]
+pub use crate::WarningKind;
 /// ```
 /// # use seaworthy::prelude::*;
 /// let mut cluster = Cluster::new(3);

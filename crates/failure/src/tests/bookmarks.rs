@@ -13,7 +13,11 @@ fn resumes(parent: &Scenario, steps: usize, child: &Scenario) -> bool {
 
     let skips_records = [parent, child].map(|scenario| {
         let mut records = Vec::new();
-        let outcome = Run::new(scenario).bookmark(&mut bookmark).observer(&mut records).run().unwrap();
+        let outcome = Run::new(scenario)
+            .bookmark(&mut bookmark)
+            .observer(&mut records)
+            .run()
+            .expect("the node can run the scenario");
         assert_eq!(outcome, run(scenario, scenario.seed.0), "after {steps} steps");
         outcome.records > records.len() as u64
     });

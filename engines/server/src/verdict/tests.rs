@@ -54,9 +54,12 @@ enum Needs {
 }
 use Needs::*;
 
-/// The cases in words, with their facts and their ruling. The first row that fits decides.
+/// A case in words, with its facts and its ruling.
+type Row = (&'static str, &'static [Incident], &'static [Phase], Needs, Ruling);
+
+/// The first row that fits decides.
 #[rustfmt::skip]
-const ROWS: &[(&str, &[Incident], &[Phase], Needs, Ruling)] = &[
+const ROWS: &[Row] = &[
     ("A program needs more than Seaworthy offers.",
         &[Limit], ALWAYS, Nothing, Inconclusive(Doubt::Limit)),
 
@@ -175,7 +178,6 @@ fn result(ruling: Ruling) -> String {
 
 /// To regenerate the table: `SEAWORTHY_BLESS=1 cargo test --lib verdict`.
 #[test]
-#[expect(clippy::disallowed_methods, reason = "the variable only chooses between a check and a rewrite")]
 fn the_manual_has_the_rows_and_each_kind_of_warning() {
     const HEAD: &str = "| what happens | result |\n|---|---|\n";
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/server-checks.md");

@@ -15,7 +15,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of the table. Only `go` also belongs to other nodes.
-const KEYS: [&str; 29] = [
+const KEYS: [&str; 30] = [
     "go",
     "server",
     "program",

@@ -70,7 +70,7 @@ impl Current<'_> {
         self.set_peer(id, Some(peer));
         // A daemon may have left its listener to a child.
         let account =
-            self.kernel.processes.get(&process).map_or(self.kernel.setup.account(), |it| it.account);
+            self.kernel.processes.get(&process).map_or_else(|| self.kernel.setup.account(), |it| it.account);
         let socket = self.socket(id);
         socket.peer_process = Some((process, account));
         socket.remote = Some(remote);
