@@ -98,6 +98,12 @@ impl<T> Machine<T> {
         (machine, is_new_disk)
     }
 
+    /// Gives a program that has not run yet an empty disk.
+    pub(crate) fn renew_disk(&mut self, fx: Fx<'_, '_>) {
+        fx.discard_tree();
+        self.files = Files::mount(LOG, false, fx).0;
+    }
+
     /// Returns the time at which its clock was last read.
     #[must_use]
     pub const fn now(&self) -> u64 {

@@ -203,10 +203,11 @@ impl<P: ClientProgram> Part<P> for Client<P> {
             return true;
         }
 
-        // A client may keep its leader anywhere, also in a global variable, so no new connection is enough.
+        // A client may keep its leader anywhere, also in a global variable or a file, so no new connection is enough.
         self.caller.forget_tasks(now, fx);
         program.machine_mut().sockets.close_all(fx);
         *program = P::clone(self.unstarted.as_ref().expect("only the operator reconnects"));
+        program.machine_mut().renew_disk(fx);
         true
     }
 

@@ -66,6 +66,7 @@ pub(crate) struct Success {
     pub(crate) node: ProcessId,
     pub(crate) began: VirtualTime,
     pub(crate) ended: VirtualTime,
+    pub(crate) is_before_faults: bool,
 }
 
 /// What is known about one kind of call.
@@ -86,8 +87,6 @@ pub(crate) struct ServedCalls {
     nodes: SmallMap<ProcessId, Option<VirtualTime>>,
     /// The keys that have taken a put.
     pub(crate) written_keys: BTreeSet<u64>,
-    /// Whether no fault has begun, so that the leader has had no reason to change.
-    pub(crate) is_calm: bool,
 }
 
 impl ServedCalls {
@@ -110,7 +109,8 @@ impl ServedCalls {
             nodes: SmallSet::new(),
         });
         if history.last.node != success.node {
-            let change = if self.is_calm { Span::ZERO } else { success.ended.since(history.last.ended) };
+            let change =
+                if success.is_before_faults { Span::ZERO } else { success.ended.since(history.last.ended) };
             history.shortest_change = Some(history.shortest_change.map_or(change, |it| it.min(change)));
         }
         history.last_job.clone_from(job);

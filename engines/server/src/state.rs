@@ -7,7 +7,8 @@
 use crate::commands::{CommandLog, Obstacle};
 use crate::knowledge::Knowledge;
 use crate::layout::Layout;
-use crate::task::Reply;
+use crate::served::Success;
+use crate::task::{Job, Reply};
 use seaworthy_checker::violation::Facts;
 use seaworthy_runner::Caveat;
 use seaworthy_runner::adapter::program::{Fx, page};
@@ -24,6 +25,16 @@ pub(crate) enum Phase {
     Forming { has_waited: bool },
     /// It has served its first write, or a call of a client.
     Serving,
+}
+
+/// Whether a fault can have hit the cluster so far.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Past {
+    /// It began healthy, and its steps have only waited, called it or looked at it.
+    Calm,
+    /// That is not so, or not known yet: a shared start must not depend on the steps.
+    #[default]
+    Faulty,
 }
 
 /// Whether a node belongs to the cluster.
@@ -118,6 +129,7 @@ pub(crate) struct Leaders {
 pub(crate) struct ClusterState {
     pub(crate) layout: Layout,
     pub(crate) phase: Phase,
+    pub(crate) past: Past,
     /// It is empty in a run of a Go library, whose machines use this crate too.
     pub(crate) nodes: Vec<NodeState>,
     pub(crate) leaders: Leaders,
@@ -146,6 +158,12 @@ pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
 
 pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
     &mut state(fx).commands
+}
+
+/// Notes that a node has just served a call.
+pub(crate) fn note_success(job: &Job, node: ProcessId, began: VirtualTime, fx: Fx<'_, '_>) {
+    let success = Success { node, began, ended: fx.now(), is_before_faults: state(fx).past == Past::Calm };
+    knowledge(fx).served.add(job, success);
 }
 
 impl ClusterState {

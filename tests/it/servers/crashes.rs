@@ -32,17 +32,10 @@ fn with_child(name: &str, script: &str) -> Project {
 
 #[test]
 #[ignore = "slow"]
-fn the_crash_of_a_child_fails_the_run() {
-    needs!(native_engine);
-    let project = Project::raft_store("worker", "worker_crashes", "");
-    fails_until_accepted(&project, "failover.json", &["no_panic", "SIGSEGV", "in a child process"]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_child_may_end_in_any_way_except_a_crash() {
     needs!(native_engine);
     for (script, crash) in [
+        ("kill -SEGV $$", Some("SIGSEGV, in a child process")),
         ("kill -ABRT $$", Some("SIGABRT")),
         ("kill -BUS $$", Some("SIGBUS")),
         ("kill -ILL $$", Some("SIGILL")),
@@ -189,10 +182,12 @@ fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
 #[ignore = "slow"]
 fn a_mistake_in_the_table_is_called_that_and_gets_no_entry() {
     needs!(native_engine);
-    for setup in
-        ["[{ run = ['echo', 'text'], output = 'x' }, ['echo', '{{ outputs.x.token }}']]", "[['false']]"]
-    {
-        let project = Project::new("table-mistake", &format!("operator.setup = {setup}"));
+    for keys in [
+        "operator.setup = [{ run = ['echo', 'text'], output = 'x' }, ['echo', '{{ outputs.x.token }}']]",
+        "operator.setup = [['false']]",
+        "before = [['false']]",
+    ] {
+        let project = Project::new("table-mistake", keys);
         project.write_scenario(r#""steps": []"#);
         let output = project.ends("run story.json", 3, &["a mistake in the server's table"]);
         assert!(!output.contains("[[accept]]") && !output.contains("limit of Seaworthy"), "{output}");

@@ -83,23 +83,6 @@ fn the_time_of_day_jumps_both_ways_and_sleeps_keep_their_length() {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_may_exit_while_its_cluster_forms_and_is_started_again() {
-    needs!(native_engine);
-    let keys = "program = 'sh'\nfolders = ['store']\n\
-        arguments = ['-c', '{% if not restart %}exit 1; {% endif %}exec store serve /data on']";
-    let project = Project::new("forming", keys);
-    let steps = r#""workload": { "clients": 1, "operations": 3 },
-        "steps": [{ "sleep": "1s" }, "start_clients", { "await_clients": { "within": "1s" } }]"#;
-
-    project.write_scenario(&format!(r#""program": {{ "while_forming": true }}, {steps}"#));
-    let caveat = "ended while the cluster formed: exit with status 1";
-    passes_twice(&project, &[caveat, "waited until the cluster serves"]);
-    project.write_scenario(steps);
-    project.ends(RUN, 3, &["before the cluster had served"]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
     needs!(native_engine);
     let project = Project::new("confined", THREE_NODES);
@@ -148,7 +131,7 @@ fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
         r#""workload": { "clients": 1, "operations": 9, "mix": { "put": 1 }, "server": { "lease": 1, "retries": 1 } },
         "steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "1s" }]"#,
     );
-    let caveats = ["excused: the program ended after an error of its disk: ", "asks for: lease, retries"];
+    let caveats = ["excused: node 0 ended after an error of its disk: ", "asks for: lease, retries"];
     project.ends("run story.json --view none", 0, &caveats);
 }
 

@@ -176,19 +176,6 @@ fn a_message_that_a_proxy_holds_is_not_lost() {
 
 #[test]
 #[ignore = "slow"]
-fn a_correct_queue_passes_a_second_drain_after_a_late_after_start() {
-    needs!(native_engine, system_python);
-    let project = broker("late", "correct", WORKLOAD);
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
-    project.write("seaworthy.toml", &format!("{table}operator.after_start = [['sleep', '20']]"));
-
-    let output = project.ends("run story.json --seed 1 --view full", 0, &[]);
-    assert_eq!(output.matches("end: drain the queue").count(), 2, "{output}");
-    assert!(!output.contains("messages are missing"), "{output}");
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_proxy_may_warm_up_before_the_queue_is_drained() {
     needs!(native_engine, system_python);
     let keys = "operator.after_start = [['sleep', '20']]";

@@ -239,23 +239,6 @@ fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failed_sync_excuses_an_exit_but_no_crash() {
-    needs!(native_engine);
-    let project = Project::new("excuses", "");
-    project.write_scenario(
-        r#""steps": [{ "fail_write": { "nodes": 0, "what": "fsync" } },
-            { "call": { "put": { "key": "a", "value": "1" } } }]"#,
-    );
-    project.ends("run story.json --seed 1 --view full", 0, &["cannot sync"]);
-
-    project.set("arguments = ['serve', '/data', 'abort']");
-    project.ends("run story.json --seed 1", 1, &["no_panic", "SIGSEGV"]);
-    project.set("program = 'sh'\nfolders = ['store']\narguments = ['-c', 'store serve /data abort; exit']");
-    project.ends("run story.json --seed 1", 1, &["no_panic", "status 139"]);
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_table_sets_the_limit_of_the_disk() {
     needs!(native_engine);
     let project = Project::new("disk", "");

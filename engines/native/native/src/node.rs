@@ -270,7 +270,8 @@ impl RunningKernel<Node> {
     /// Reports the end of a command of `before`, or of the server.
     fn end(&self, death: Death, shell_status: Option<u8>, node: &ServerNode, fx: Fx<'_, '_>) {
         let process = if self.is_preparing() && !self.role.is_cancelled {
-            NodeProcessKind::Preparation(self.role.current.clone())
+            let program = self.role.current.clone();
+            NodeProcessKind::Preparation { program, has_missed_call: self.refusals.is_any_open() }
         } else {
             NodeProcessKind::Server
         };

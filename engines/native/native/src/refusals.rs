@@ -106,6 +106,10 @@ impl Refusals {
         self.changes.push(Change::Refused(call));
     }
 
+    pub(crate) const fn is_any_open(&self) -> bool {
+        !self.open.is_empty()
+    }
+
     pub(crate) fn on_call(&mut self, call: &CallRecord) {
         let has_succeeded = call.result >= 0 || call.result == IN_PROGRESS;
         if has_succeeded && !self.open.is_empty() {

@@ -39,7 +39,7 @@ pub(crate) struct RunningKernel<R> {
     /// Whether the command is a server. gdb sees no other, and only a server's assertions count.
     pub(crate) is_server: bool,
     unrecorded: Unrecorded,
-    refusals: Refusals,
+    pub(crate) refusals: Refusals,
 }
 
 /// What a step has led to.

@@ -19,9 +19,8 @@ mod worker;
 pub(crate) use worker::append;
 
 use crate::layout::Layout;
-use crate::served::Success;
 use crate::server::ConnectedServer;
-use crate::state::{Standing, command_log, knowledge, state};
+use crate::state::{Standing, command_log, knowledge, note_success, state};
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
@@ -385,8 +384,7 @@ impl Caller {
         // The success of a command does not show that its server serves.
         let has_served = reply.error().is_none() && !matches!(attempt, Attempt::OnNode(_));
         if has_served {
-            let success = Success { node, began, ended: fx.now() };
-            knowledge(fx).served.add(&job, success);
+            note_success(&job, node, began, fx);
         }
 
         let standing = &mut state(fx).node(node).standing;

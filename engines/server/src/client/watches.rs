@@ -10,8 +10,7 @@
 
 use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};
-use crate::served::Success;
-use crate::state::knowledge;
+use crate::state::{knowledge, note_success};
 use crate::task::{Job, Reply, Served, Task};
 use seaworthy_checker::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_node::ClientOperation;
@@ -228,8 +227,7 @@ impl Caller {
         self.watches.note(watch, ClientNote::Watched(entry), fx);
 
         if let Some((task, began)) = self.watches.slots[watch].unserved.take() {
-            let success = Success { node: task.node, began, ended: fx.now() };
-            knowledge(fx).served.add(&task.job, success);
+            note_success(&task.job, task.node, began, fx);
         }
         if let Source::Operator = self.source {
             self.end_watch_of_operator(None, fx);

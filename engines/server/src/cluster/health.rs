@@ -36,16 +36,6 @@ pub(super) fn is_calm(step: &Step) -> bool {
         )
 }
 
-/// Returns whether a scenario begins with a fault.
-pub(super) fn has_initial_faults(scenario: &Scenario, server: &ConnectedServer) -> bool {
-    !begins_healthy(scenario, server) || !scenario.down.is_empty()
-}
-
-/// Returns whether a scenario does more to a healthy cluster than its calm steps do.
-pub(super) fn may_have_faults(scenario: &Scenario, server: &ConnectedServer) -> bool {
-    has_initial_faults(scenario, server) || scenario.has_step(&|step| !is_calm(step))
-}
-
 /// Returns whether the links and disks are good enough from the start that the cluster must serve.
 pub(super) fn begins_healthy(scenario: &Scenario, server: &ConnectedServer) -> bool {
     let has_good_disk = |node| {

@@ -7,9 +7,10 @@
 
 use super::damage;
 use super::operator::{knowledge, layout, state, with_obstacle};
-use super::outage::{Past, rule_on};
+use super::outage::rule_on;
 use super::service::{Breach, Outage, Service, patience};
 use crate::server::ConnectedServer;
+use crate::state::Past;
 use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Facts, Property, node_list};
@@ -59,7 +60,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     serving.retain(|node| !excused.contains(node));
     let has_quorum = layout(driver).is_majority(&serving, &members);
 
-    let past = Past::after_steps(driver, server);
+    let past = state(driver).past;
     let mut service = Service::new(driver, server, serving, within);
     let written = service.hurry(Service::await_write);
     if written.is_ok() {
@@ -68,7 +69,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     }
     let has_quorum = has_quorum || written.is_ok();
 
-    let found = written.and_then(|probe| service.check_healed(&probe, past));
+    let found = written.and_then(|probe| service.check_healed(&probe));
     if matches!(found, Ok(Some(_)) | Err(Outage::Unserved { .. })) {
         service.mark_unfinished_after_start();
     }

@@ -18,7 +18,7 @@ use crate::call_log;
 use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
-use crate::state::{ClusterState, Standing};
+use crate::state::{ClusterState, Past, Standing};
 use operator::{knowledge, layout, reachable, state, state_in, supervise};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
@@ -103,7 +103,9 @@ impl ClusterKind for ThroughClients {
     }
 
     fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        knowledge(driver).served.is_calm = !health::has_initial_faults(&driver.scenario, &self.server);
+        if health::begins_healthy(&driver.scenario, &self.server) && driver.scenario.down.is_empty() {
+            state(driver).past = Past::Calm;
+        }
         start::start_workload(driver)
     }
 
@@ -147,7 +149,9 @@ impl ClusterKind for ThroughClients {
         if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
             return Err(driver.impossible(why));
         }
-        knowledge(driver).served.is_calm &= health::is_calm(step);
+        if !health::is_calm(step) {
+            state(driver).past = Past::Faulty;
+        }
         supervise(driver)?;
         if let Step::StartClients(_) | Step::Call(_) = step {
             start::finish_forming(driver, &self.server)?;
@@ -218,7 +222,7 @@ impl ClusterKind for ThroughClients {
     }
 
     fn check_last(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        start::check_early_crash(driver, &self.server)
+        start::check_early_crash(driver)
     }
 
     fn deferred_violations(&self, driver: &mut Driver<'_>) -> Vec<Violation> {

@@ -1,27 +1,12 @@
 //! Collects what may explain an outage, and carries out the [ruling](rule) on it.
 
-use super::health::may_have_faults;
 use super::operator::{obstacles, state};
 use crate::commands::Obstacle;
-use crate::server::ConnectedServer;
+use crate::state::Past;
 use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::Driver;
 use sim_core::ProcessId;
-
-/// Whether faults can have hit the cluster so far. Without any, each run has the same trouble.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Past {
-    Calm,
-    Faulty,
-}
-
-impl Past {
-    /// Returns that of a run whose steps have ended.
-    pub(super) fn after_steps(driver: &Driver<'_>, server: &ConnectedServer) -> Self {
-        if may_have_faults(&driver.scenario, server) { Self::Faulty } else { Self::Calm }
-    }
-}
 
 /// A doubt, with its node and its words.
 pub(super) struct Reason {
@@ -46,8 +31,9 @@ impl Reason {
     /// Leaves the run without a verdict. `error` is the last one of the client.
     pub(super) fn withhold_verdict(self, driver: &mut Driver<'_>, error: &str) {
         let why = if error.is_empty() { self.text } else { format!("{}: {error}", self.text) };
+        let has_missed_call = !state(driver).missed_calls.open.is_empty();
         let notebook = driver.sim.notebook_mut::<Notebook>();
-        if self.is_mistake {
+        if self.is_mistake && !has_missed_call {
             notebook.blame_table(self.node, why);
         } else {
             notebook.withhold_verdict(self.node, why);

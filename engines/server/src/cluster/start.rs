@@ -7,11 +7,11 @@
 
 use super::health::begins_healthy;
 use super::operator::{knowledge, layout, start_invariants, state, state_in, with_obstacle};
-use super::outage::{Past, rule_on};
+use super::outage::rule_on;
 use super::service::{Outage, Service, patience};
 use crate::commands::{Obstacle, Occasion, OpenSetup};
 use crate::server::ConnectedServer;
-use crate::state::{NodeState, Phase, Standing};
+use crate::state::{NodeState, Past, Phase, Standing};
 use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_runner::adapter::{self, Request};
@@ -138,13 +138,13 @@ pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) 
 }
 
 /// Fails the run if a process has crashed while the cluster formed, and the cluster has served since.
-pub(super) fn check_early_crash(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
     let cluster = state(driver);
     let Some((node, facts)) = cluster.early_crashes.first().cloned() else { return Ok(()) };
     if !cluster.has_served() {
         // Only `while_forming` lets a run pass in which a founder has ended before any service.
         if cluster.has_crash_at_start() {
-            rule_on(driver, Incident::Outage, Vec::new(), Past::after_steps(driver, server), "");
+            rule_on(driver, Incident::Outage, Vec::new(), Past::Faulty, "");
         }
         return Ok(());
     }
@@ -188,7 +188,7 @@ fn await_first_write(
     // The steps must not begin without a founder, and the others have shown that the server can run.
     if has_written && state(service.driver).has_crash_at_start() {
         state(driver).note_service();
-        return check_early_crash(driver, server);
+        return check_early_crash(driver);
     }
 
     let served = answered.and_then(|()| {

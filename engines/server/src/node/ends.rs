@@ -1,6 +1,6 @@
 //! Takes what an engine reports about the processes of a node, and carries out the [ruling](rule) on it.
 
-use super::ServerNode;
+use super::{ServerNode, blame_table};
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
 use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
@@ -24,8 +24,13 @@ pub enum NodeProcessKind {
     Server,
     /// Another process of the server. An engine reports only its crash: its exit concerns only its parent.
     Child,
-    /// This program of the table's `before`. An engine reports only its failure.
-    Preparation(String),
+    /// A command of the table's `before`. An engine reports only its failure.
+    Preparation {
+        /// Its program.
+        program: String,
+        /// Whether it was refused a system call, and has not worked around that.
+        has_missed_call: bool,
+    },
 }
 
 /// The facts about the end of a process.
@@ -51,15 +56,22 @@ impl ProcessEnd {
     fn incident(&self) -> Incident {
         match incident_of(self.death.kind) {
             Incident::Limit => Incident::Limit,
-            _ if matches!(self.process, NodeProcessKind::Preparation(_)) => Incident::FailedPreparation,
+            _ if matches!(self.process, NodeProcessKind::Preparation { .. }) => Incident::FailedPreparation,
             Incident::Crash if self.shell_status == Some(BUS_ERROR) => Incident::BusError,
             other => other,
         }
     }
 
+    /// Returns whether only the table can be its cause: a command exits by itself while the cluster starts.
+    fn is_mistake(&self, fx: Fx<'_, '_>) -> bool {
+        matches!(self.process, NodeProcessKind::Preparation { has_missed_call: false, .. })
+            && self.death.kind == DeathKind::Exit
+            && state(fx).phase == Phase::Starting
+    }
+
     /// Words a doubt about it, unless its own message does that.
     fn reason(&self, doubt: Doubt, fx: Fx<'_, '_>) -> Option<String> {
-        if let NodeProcessKind::Preparation(program) = &self.process {
+        if let NodeProcessKind::Preparation { program, .. } = &self.process {
             return Some(format!("`{program}` of `before` has failed"));
         }
         match doubt {
@@ -94,6 +106,9 @@ impl ServerNode {
             Ruling::Inconclusive(doubt) => {
                 if let Some(reason) = end.reason(doubt, fx) {
                     let message = format!("{reason}: {}{}", end.death.message, end.last_words);
+                    if end.is_mistake(fx) {
+                        blame_table(&message, fx);
+                    }
                     withhold_verdict(&Death { message, ..end.death.clone() }, fx);
                 }
                 die(end.death, fx)

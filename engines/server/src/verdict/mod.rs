@@ -3,7 +3,6 @@
 //! An engine reports what has happened to a process, and the operator what the cluster has not done. The
 //! caller of [`rule`] adds what is known about the node, and carries the ruling out: `node/ends.rs` for
 //! processes, and `cluster/outage.rs`, `cluster/shutdown.rs` and `cluster/service/refusals.rs` for the rest.
-//! None of them decides anything.
 //!
 //! Wrong answers are not decided here. The checker finds them, and no exemption covers one.
 //!
@@ -24,7 +23,7 @@ pub(crate) enum Incident {
     Panic,
     /// Any process of a node has died of SIGBUS, with which a full disk refuses a store to a mapped file.
     BusError,
-    /// Any process of a node has died otherwise: of SIGSEGV or an error of its runtime, for example.
+    /// Any process of a node has died otherwise: of SIGSEGV, or of Go's `panic: runtime error`, for example.
     Crash,
     /// A thread has panicked, and its process goes on.
     SurvivedPanic,
@@ -53,11 +52,12 @@ pub(crate) enum Exemption {
     Supervised,
     /// It joins, is a founder under `while_forming` that has not served, or is or may be removed.
     NotMember,
-    /// Its disk has given it an error, and it has not stored data and served a write since.
+    /// Its disk has given it an error, and it has not stored data and served a write since. For an ignored
+    /// SIGTERM, only an error since that signal counts.
     DiskError,
     /// The same, but its disk has only shown it that little space is left.
     LowSpace,
-    /// A fault has damaged or wiped its files.
+    /// A fault has damaged or wiped its files, at any time in the run.
     Damaged,
     /// A fault is active, such as a partition or a slow disk.
     ActiveFault,
@@ -102,7 +102,7 @@ pub(crate) enum Ruling {
     Unchecked(Exemption),
     /// The run goes on, and fails if the cluster serves later.
     Defer,
-    /// The node gets SIGTERM again, and must then exit.
+    /// The run gets the warning `slow_shutdown`. The node gets SIGTERM again, and the rule then applies anew.
     SignalAgain,
     /// The run has no verdict.
     Inconclusive(Doubt),

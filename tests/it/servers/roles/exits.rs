@@ -11,7 +11,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
     let crash = "sleep 8; kill -SEGV $$";
     for (index, (script, may_exit, code, text)) in [
         (once, false, 1, "no_panic"),
-        (once, true, 0, "a node of the role worker ended by itself"),
+        (once, true, 0, "of the role worker ended by itself"),
         (always, true, 1, "does not keep running"),
         (crash, true, 1, "SIGSEGV"),
     ]

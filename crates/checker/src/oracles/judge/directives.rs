@@ -9,7 +9,7 @@ use super::Judge;
 use crate::cluster_state::DiskState;
 use crate::oracles::Reports;
 use crate::record::{Cause, Damage, Directive, NodeRules};
-use crate::violation::{Hindrance, Property, Violation};
+use crate::violation::{Hindrance, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};
 use seaworthy_record::raft::EventKind;
 use sim_core::{ProcessId, Stamp};
@@ -91,9 +91,11 @@ impl Judge {
                     self.violations.push(violation.property, violation.clone());
                 }
             }
-            // Several processes may have crashed while a cluster of servers formed.
-            Directive::Found(crash) if self.outside.is_some() && crash.death_kind().is_some() => {
-                self.violations.push_another(crash.clone());
+            // Several processes may have crashed while a cluster of servers formed, and several warnings count.
+            Directive::Found(found)
+                if self.outside.is_some() && (found.death_kind().is_some() || is_warning(found)) =>
+            {
+                self.violations.push_another(found.clone());
             }
             Directive::Found(violation) => self.violations.push_despite_waiver(violation.clone()),
             Directive::Noted(note) => self.violations.push_note(note),
@@ -271,6 +273,14 @@ impl Judge {
             let position = all.partition_point(|earlier| earlier.record <= violation.record);
             all.insert(position, violation.clone());
         }
+
+        // Any other violation says more than a warning that counts as one.
+        let warnings = Vec::from_iter(all.extract_if(.., |violation| is_warning(violation)));
+        all.extend(warnings);
         all
     }
+}
+
+fn is_warning(violation: &Violation) -> bool {
+    violation.rule_id() == Some(RuleId::ServerWarning)
 }

@@ -45,14 +45,16 @@ impl Appends {
         let placed = entries.iter().filter_map(|entry| Some((entry.value.as_ref()?, entry.position)));
         let placed = Vec::from_iter(placed);
         self.check_order(read, &placed)?;
-        if self.is_unsettled {
-            return Ok(());
-        }
+
+        // A deposed leader may lack the latest appends, but none from before one that it has.
+        let began = |(value, _): &(&Bytes, u64)| self.by_value.get(*value).map(|append| append.began);
+        let due =
+            if self.is_unsettled { placed.iter().filter_map(began).max().unwrap_or(0) } else { read.record };
 
         let positions = map_of(placed);
         let missing = self.by_value.iter().filter(|(value, _)| !positions.contains_key(value));
         let acknowledged = missing.filter_map(|(_, append)| append.acknowledged.as_ref());
-        match acknowledged.filter(|(record, _)| *record < read.record).min_by_key(|(record, _)| *record) {
+        match acknowledged.filter(|(record, _)| *record < due).min_by_key(|(record, _)| *record) {
             Some((_, append)) => Err(Facts::AppendLost { append: append.clone(), read: read.clone() }.into()),
             None => Ok(()),
         }

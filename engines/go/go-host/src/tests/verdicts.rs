@@ -61,6 +61,19 @@ fn two_nodes_that_keep_claiming_to_lead_get_a_warning_that_can_fail_the_run() {
 }
 
 #[test]
+fn a_warning_that_fails_the_run_hides_neither_another_one_nor_a_lost_write() {
+    let fake = Fake::new(STORE, |it| match it.operation.as_str() {
+        "Leader" => Return("true"),
+        "Put" => when(it.at > 0 && it.node == 1, Refuse),
+        _ => when(reads_x(it) && it.is_reconnected, Return("")),
+    });
+    let outcome = Fake { fail_on: WarningKind::ALL.to_vec(), ..fake }.run(FAILOVER).unwrap();
+    let signatures = Vec::from_iter(outcome.violations.iter().map(|it| it.signature().to_string()));
+    let last_words = Vec::from_iter(signatures.iter().filter_map(|it| it.rsplit(' ').next()));
+    assert_eq!(last_words, ["lost_write", "several_leaders", "refusing_node"]);
+}
+
+#[test]
 fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows() {
     let named = |deed: fn(&Asked) -> _| warnings(&passes(&Fake::new("Put Get State", deed), FAILOVER));
     let refusing = |node| (WarningKind::RefusingNode, Some(ProcessId(node)));

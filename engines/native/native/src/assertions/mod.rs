@@ -41,6 +41,8 @@ pub(crate) struct Assertions {
     reader: Reader,
     /// The hashes of the results that have a record.
     recorded: BTreeSet<u64>,
+    /// The number of further records that repeat one of those. The search aims faults at them too.
+    repeats: usize,
     /// The message of the first violation in this step.
     violation: Option<Box<str>>,
 }
@@ -60,12 +62,16 @@ impl Assertions {
         }
     }
 
-    /// Records a result, unless it repeats an earlier one or is beyond the limit.
+    /// Records a result, unless it is beyond the limit. New results and repeats each have their own.
     fn record(&mut self, note: ProgramNote, fx: Fx<'_, '_>) {
         // The digest of a note has neither its source line nor its details.
         let mut digest = Digest::new();
         note.encode(&mut digest);
         if self.recorded.contains(&digest.value()) {
+            self.repeats += 1;
+            if self.repeats <= EVENTS_MAX {
+                fx.note(note.into());
+            }
             return;
         }
 

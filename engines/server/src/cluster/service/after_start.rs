@@ -4,8 +4,9 @@ use super::{PAUSE_MAX, Service, longer};
 use crate::cluster::operator::{
     layout, needs_supervision, state, state_in, supervise_with_new_members, with_obstacle,
 };
-use crate::cluster::outage::{Past, Reason};
+use crate::cluster::outage::Reason;
 use crate::commands::{Obstacle, Occasion};
+use crate::state::Past;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_text::escaped;

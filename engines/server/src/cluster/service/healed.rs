@@ -5,8 +5,8 @@
 //! So only the reads of the settled cluster, on new connections, say which writes are lost.
 
 use super::{Breach, Outage, PAUSE_MIN, Probe, Service, longer};
-use crate::cluster::operator::{layout, poll, reconnect, supervise_with_new_members};
-use crate::cluster::outage::Past;
+use crate::cluster::operator::{layout, poll, reconnect, state, supervise_with_new_members};
+use crate::state::Past;
 use crate::task::Reply;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::node_list;
@@ -23,11 +23,7 @@ const SETTLING_MIN: Span = Span::from_secs(30);
 
 impl Service<'_, '_> {
     /// Checks the nodes of a healed cluster, which has taken the write of `probe`.
-    pub(in crate::cluster) fn check_healed(
-        &mut self,
-        probe: &Probe,
-        past: Past,
-    ) -> Result<Option<Breach>, Outage> {
+    pub(in crate::cluster) fn check_healed(&mut self, probe: &Probe) -> Result<Option<Breach>, Outage> {
         // A proxy or a worker must be ready before it is checked. A replica that serves is read before that.
         let nodes = self.required_nodes();
         let mut first = nodes.clone();
@@ -36,7 +32,9 @@ impl Service<'_, '_> {
         self.read_back(probe, false)?;
 
         self.await_after_start(&nodes)?;
-        self.settle(past)?;
+        self.settle()?;
+        // A node with `may_exit` may have started again meanwhile.
+        self.await_after_start(&nodes)?;
 
         let probe = self.await_write()?;
         let reads_began = self.driver.sim.now();
@@ -60,10 +58,10 @@ impl Service<'_, '_> {
     }
 
     /// Waits until the cluster has one leader, and gives the operator new connections.
-    fn settle(&mut self, past: Past) -> Result<(), Halt> {
-        let may_fail_over = past == Past::Faulty && self.driver.scenario.nodes > 1;
+    fn settle(&mut self) -> Result<(), Halt> {
+        let may_fail_over = state(self.driver).past == Past::Faulty && self.driver.scenario.nodes > 1;
         let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS).max(SETTLING_MIN);
-        let wait = if may_fail_over { usual.min(self.patience) } else { Span::ZERO };
+        let wait = if may_fail_over { usual } else { Span::ZERO };
 
         let rivals = self.await_one_leader(wait)?;
         if !rivals.is_empty() {

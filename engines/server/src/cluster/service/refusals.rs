@@ -6,6 +6,7 @@ use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::Reply;
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
+use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
@@ -44,11 +45,12 @@ impl Service<'_, '_> {
             return false;
         }
 
-        // If only the leader served, all other voters would refuse, and no proxy would have served.
+        // A former leader has served too. It shows as one if another voter refuses as well, or by its `Leader`.
         let voters = cluster.layout.voters(refusing);
-        let is_not_alone = voters.contains(&node) && voters.len() > 1;
+        let can_poll = self.server.offer.offers(ClientOperation::Leader);
+        let may_have_led = voters.contains(&node) && (voters.len() > 1 || can_poll);
         let is_follower = !served.is_served_by_followers(kind, self.server.election_timeout_min())
-            && (is_not_alone || !served.has_served_kind(node, kind));
+            && (may_have_led || !served.has_served_kind(node, kind));
 
         let status = Status {
             exemptions: Vec::from_iter(is_follower.then_some(Exemption::Follower)),

@@ -74,6 +74,12 @@ fn only_a_read_of_the_settled_cluster_proves_that_the_end_of_a_log_is_lost() {
     let behind = || published.clone().directed(Directive::Settled(false)).reads_log(true, &[]);
     assert_eq!(signature(&settled(behind(), &WHOLE[..1])), "");
     assert_eq!(signature(&settled(behind(), &[])), "append_lost");
+    let skipped = published.clone().directed(Directive::Settled(false)).requests(
+        0,
+        Request::Append(bytes("b")),
+        Answer::Done,
+    );
+    assert_eq!(signature(&skipped.reads_log(true, &WHOLE[1..])), "append_lost");
 }
 
 #[test]
