@@ -118,17 +118,19 @@ impl Worker {
         fx: Fx<'_, '_>,
     ) -> Task {
         self.begun += 1;
+        let now = fx.now();
         if let Some((node, message)) = held
             && server.offer.offers(ClientOperation::Acknowledge)
             && self.acknowledges(&message, server, fx)
         {
-            return Task::new(Job::Acknowledge(message), node, self.workload.give_up);
+            let job = Job::Acknowledge(message);
+            knowledge(fx).backlog.begin(&job, now);
+            return Task::new(job, node, self.workload.give_up);
         }
 
         let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
         let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
         if server.is_cumulative {
-            let now = fx.now();
             knowledge(fx).backlog.begin(&job, now);
         }
         Task::new(job, member(self.turn, fx), self.workload.give_up)
