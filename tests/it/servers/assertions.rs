@@ -64,12 +64,20 @@ fn a_false_always_arrives_by_every_way_of_the_sdks() {
     needs!(native_engine);
     let project = asserting("ways", "", "");
     project.compile(include_str!("sdk.c"), "-o sdk -ldl");
-    project.compile("void fuzz_json_data(void) {}", "-shared -o libvoidstar.so");
+    project.compile("void fuzz_json_data(void) {}", "-shared -o stub.so");
+    let on_disk = include_str!("sdk.c").replace("/usr/lib/libvoidstar", "/data/libvoidstar");
+    project.compile(&on_disk, "-o on_disk -ldl");
 
     let line = r#"'{"antithesis_assert":{"assert_type":"always","message":"one vote",'\
         '"hit":true,"must_hit":true,"condition":false}}'"#;
     let fallback = format!("echo {line} >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl");
+    let touched = format!("touch /tmp/sdk.jsonl && chmod 666 /tmp/sdk.jsonl && {fallback}");
+    let own_file = format!("{{ printf '{{\"antithesis_sdk\":'; echo '{{}}}}' {line}; }} >/data/own");
     for (script, library, variables) in [
+        (touched.as_str(), "/opt/other", ""),
+        (&own_file, "/opt/other", ""),
+        ("cp /opt/other /data/libvoidstar.so; on_disk", "/opt/other", ""),
+        ("ln -s /opt/other /data/libvoidstar.so; on_disk", "/opt/other", ""),
         ("sdk", "/opt/other", ""),
         ("sdk", "/usr/lib/libvoidstar.so", ""),
         ("env -i /opt/sdk", "/opt/other", ""),
@@ -80,7 +88,7 @@ fn a_false_always_arrives_by_every_way_of_the_sdks() {
         project.set(&format!(
             "program = 'sh'\narguments = ['/opt/start']\nenvironment = {{ {variables} }}\n\
              folders = {{ '/opt/store' = 'store', '/opt/start' = 'start', '/opt/sdk' = 'sdk', \
-             '{library}' = 'libvoidstar.so' }}"
+             '/opt/on_disk' = 'on_disk', '{library}' = 'stub.so' }}"
         ));
         project.write("start", &format!("{script}\nexec store serve /data on"));
         project.ends(RUN, 1, &["failed the assertion `one vote`"]);

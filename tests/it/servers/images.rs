@@ -144,8 +144,9 @@ fn the_changes_of_an_entry_script_take_effect_and_outlast_a_power_loss() {
     }
     project.write_scenario(POWER_LOSS);
 
-    let seen = "editedimage+im-image-- 664 5 2 7 10.9.9.9 peer end";
-    project.ends(RUN, 0, &["held image+", &format!("False: {seen}"), &format!("True: {seen}")]);
+    let seen = "editedimage+im-image-- 664 5 2 7";
+    let [first, second] = [format!("False: {seen} 10.9.9.9 peer end"), format!("True: {seen} end")];
+    project.ends(RUN, 0, &["held image+", &first, &second]);
     assert_eq!(digest(&project, 1, true), digest(&project, 1, true));
 }
 
@@ -164,6 +165,89 @@ fn only_the_edits_before_the_server_listens_need_no_sync_and_a_wipe_undoes_all()
     );
     let output = project.ends(RUN, 0, &["True: 123imageimage"]);
     assert_eq!(output.matches("False: imageimageimageimageimage").count(), 2, "{output}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_port_of_udp_or_a_connection_to_another_node_ends_the_edits_without_a_sync() {
+    needs!(native_engine);
+    let script = r#"echo "$1:" $(cat /app/a /opt/a)
+        [ $1 = False ] && reach && echo -n 1 >/app/a && reach it && echo -n 2 >/opt/a"#;
+    let project = with_entry_script("image-network", "", script);
+    project.write_scenario(POWER_LOSS);
+    for call in [
+        "to.sin_port = htons(count > 1 ? 53 : 0); bind(socket(AF_INET, SOCK_DGRAM, 0)",
+        "to.sin_addr.s_addr = inet_addr(count > 1 ? \"10.0.0.2\" : \"127.0.0.1\"); \
+         connect(socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0)",
+    ] {
+        let source = format!(
+            "#include <arpa/inet.h>\nint main(int count, char **words) {{ \
+             struct sockaddr_in to = {{ AF_INET, 1 }}; {call}, (void *)&to, sizeof to); }}"
+        );
+        project.compile(&source, "-o rootfs/usr/bin/reach");
+        project.ends(RUN, 0, &["True: 1image"]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn another_version_gets_its_own_files_and_each_start_gets_the_generated_hosts() {
+    needs!(native_engine);
+    let script = r#"chmod -R g+w /app /opt; echo -n + >>/etc/a; [ $1 = True ] && echo -n + >>/opt/a
+        echo "$1:" $(cat /app/a /opt/a /etc/a /etc/new) $(stat -c %s /app/a) $(cat /etc/hostname)
+        echo -n + >>/etc/hostname; echo "$1 edits" $(cat /etc/hostname /etc/resolv.conf); : >/etc/resolv.conf
+        sync"#;
+    let old = "sizes = [1]\n[node.old]\nlike = 'store'\nroot = 'old'\n\
+        files = { '/etc/new' = { text = 'new', writable = true } }";
+    let project = with_entry_script("image-versions", old, script);
+    let copy = Command::new("cp").args(["-a", "rootfs", "old"]).current_dir(project.path()).status();
+    assert!(copy.unwrap().success());
+    for (path, text) in [("app/a", "a longer text,"), ("opt/a", "a,"), ("etc/a", "other")] {
+        project.write(&format!("old/{path}"), text);
+    }
+    project.write_scenario(
+        r#""steps": [{ "sleep": "1s" }, { "restart_with": { "nodes": 0, "version": "previous" } },
+            { "until": { "printed": "serving" } }]"#,
+    );
+    let texts = ["True: a longer text,a,+image++new 14 node0", "True edits node0 +nameserver"];
+    project.ends(&format!("{RUN} --previous old"), 0, &texts);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_client_and_a_new_name_in_a_folder_only_get_an_error() {
+    needs!(native_engine);
+    let project = with_entry_script("image-harmless", "", "mkdir /opt/extra/__pycache__");
+    let table = fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let client = "['/bin/sh', '-c', 'touch /opt/extra/a; exec store client']\n\
+        folders = ['extra']\nclient_folders = ['extra']";
+    project.write("seaworthy.toml", &table.replace("['/bin/store', 'client']", client));
+    project.write("extra/a", "");
+    project.write_scenario(POWER_LOSS);
+    project.ends(RUN, 0, &["Read-only file system"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_linked_passwd_and_the_peer_of_a_socket_show_the_effective_user() {
+    needs!(native_engine);
+    let project = with_entry_script("image-effective", "", "echo $(id -un) $(switch); exit");
+    let image = project.path().join("rootfs");
+    fs::rename(image.join("etc/passwd"), image.join("shipped/passwd")).unwrap();
+    symlink("../shipped/passwd", image.join("etc/passwd")).unwrap();
+    let switch = r#"#define _GNU_SOURCE
+        #include <stdio.h>
+        #include <sys/socket.h>
+        #include <unistd.h>
+        int main(void) {
+            int ends[2];
+            struct ucred peer;
+            if (setresuid(999, 999, 0) || socketpair(AF_UNIX, SOCK_STREAM, 0, ends) || setuid(0)) return 1;
+            getsockopt(ends[0], SOL_SOCKET, SO_PEERCRED, &peer, &(socklen_t){sizeof peer});
+            printf("peer %d own %d", peer.uid, geteuid());
+        }"#;
+    project.compile(switch, "-o rootfs/usr/bin/switch");
+    project.ends("exec --node store -- sh /start", 0, &["user peer 999 own 0"]);
 }
 
 #[test]

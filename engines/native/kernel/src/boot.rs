@@ -37,8 +37,6 @@ pub struct Boot {
     /// A time of a [`Step`], and what the monotonic clock has shown then.
     step_time: u64,
     uptime: u64,
-    /// Whether this is the first kernel on its disk.
-    pub(crate) has_new_disk: bool,
     pub(crate) copies: Arc<Copies>,
 }
 
@@ -59,7 +57,7 @@ impl Boot {
             Some(last) => Self::draw(last.number + 1, LATER_UPTIME, step),
             None => Self::draw(0, FIRST_UPTIME, step),
         };
-        Self { has_new_disk, copies, ..boot }
+        Self { copies, ..boot }
     }
 
     fn draw(number: u64, uptimes: [u64; 2], step: Step) -> Self {
@@ -70,7 +68,6 @@ impl Boot {
             last_task: TaskId(crate::call::int(random.between(FIRST_ID[0], FIRST_ID[1]))),
             step_time: step.now,
             uptime: random.between(uptimes[0], uptimes[1]),
-            has_new_disk: true,
             copies: Arc::default(),
         }
     }

@@ -207,21 +207,18 @@ impl Current<'_> {
         Ok(0)
     }
 
-    /// Returns the id that a call sets in place of `old`. In `ids`, -1 means no change.
+    /// Returns the effective id that a call sets in place of `old`. In `ids`, -1 means no change.
     fn new_id(&mut self, old: u64, ids: &[i32]) -> Result {
-        let mut new = old;
-        for id in ids.iter().filter(|id| **id != -1) {
-            new = id.cast_unsigned().into();
-            fail_if(new != old && !self.process().account.may_switch, Errno::EPERM)?;
-        }
-        Ok(new)
+        let new = |id: i32| if id == -1 { old } else { id.cast_unsigned().into() };
+        fail_if(ids.iter().any(|id| new(*id) != old) && !self.process().account.may_switch, Errno::EPERM)?;
+        Ok(new(if ids.len() == 1 { ids[0] } else { ids[1] }))
     }
 
     fn switch_user(&mut self, ids: &[i32]) -> Result {
         let old = self.process().account;
         let user = self.new_id(old.user, ids)?;
-        // A process that keeps its real user can return to it.
-        let may_switch = old.may_switch && (ids[0] == -1 || user == Account::ROOT.user);
+        // A process that keeps one of its ids, or has that of `root` among them, can return.
+        let may_switch = old.may_switch && ids.iter().any(|id| matches!(id, -1 | 0));
         self.process().account = Account { user, may_switch, ..old };
         Ok(0)
     }

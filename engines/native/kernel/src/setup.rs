@@ -22,6 +22,8 @@ pub struct Setup {
     pub root: Option<Arc<Root>>,
     /// The ids of the user and the group of its programs, in place of 1000.
     pub user: Option<[u32; 2]>,
+    /// Whether the machine writes `/etc/hosts` and the like again, as a container runtime does at each start.
+    pub renews_host_files: bool,
     /// Whether the machine leads the output of the SDKs of Antithesis to `/dev/assertions`.
     pub takes_assertions: bool,
     /// The name and the value of each environment variable. The machine adds only those for assertions.
@@ -77,6 +79,7 @@ impl Setup {
             provided_directory: None,
             root: None,
             user: None,
+            renews_host_files: false,
             takes_assertions: false,
             environment: Vec::new(),
             files: Vec::new(),

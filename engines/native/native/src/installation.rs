@@ -80,6 +80,8 @@ impl Installation {
             mounts: self.mounts.clone(),
             root: self.root.clone(),
             user: self.user.as_ref().map(|user| user.ids),
+            // Only a new disk has commands in `before`, and the server must see their edits.
+            renews_host_files: launch.before.is_empty(),
             directory: self.working_directory.clone(),
             provided_directory: self.working_directory.clone(),
             machine: at.machine,

@@ -4,15 +4,18 @@
 //! it is the only device that a program can also truncate and sync. Neither has an effect.
 //!
 //! On a machine that [takes assertions](crate::Setup::takes_assertions), all ways of the SDKs lead there: the
-//! files that their variables name, and [their library](crate::memory::voidstar).
+//! files that their variables name, and [their library](crate::memory::voidstar). If a program chooses
+//! another file by itself, the world gets a copy of what it writes there.
 
 use super::node::{Device, Fixed, Node, Source};
-use super::paths::names;
+use super::paths::{Found, names};
 use crate::Current;
 use crate::abi;
-use crate::call::Result;
+use crate::call::{Incomplete, Result};
 use crate::descriptors::FileId;
+use crate::memory::voidstar;
 use crate::world::Report;
+use seaworthy_linux::FileKind;
 use syscalls::Errno;
 
 /// The variables that name the file of the SDKs, and a directory for [`FALLBACK`], each with its default.
@@ -23,6 +26,9 @@ const DEVICE: &str = "/dev/assertions";
 
 /// The name of the file for programs without an SDK.
 const FALLBACK: &[u8] = b"sdk.jsonl";
+
+/// The beginning of every object that an SDK writes.
+const PREFIX: &[u8] = b"{\"antithesis_";
 
 /// Returns the value of a variable.
 fn value_of<'a>(environment: &'a [Vec<u8>], name: &str) -> Option<&'a [u8]> {
@@ -58,6 +64,39 @@ impl Current<'_> {
         let [(variable, _), _] = ASSERTION_VARIABLES;
         let is_named = value_of(&self.process().environment, variable) == Some(path);
         (is_named && !matches!(path, b"" | b"/dev/null")) || names(path).last() == Some(FALLBACK)
+    }
+
+    /// Creates the empty file whose opening leads to the device, so that a script finds its name.
+    pub(super) fn create_placeholder(&mut self, directory: i32, path: &[u8], mode: i32) -> Result<()> {
+        let mode = self.masked(mode);
+        let place = self.find(directory, path, true).and_then(Found::vacant);
+        match place.and_then(|at| self.create_file(&at, libc::O_CREAT, mode)) {
+            Ok(created) => self.close_on_disk(created.at.base),
+            // The assertions must arrive even so.
+            Err(Incomplete::Failed(_)) => {}
+            Err(other) => return Err(other),
+        }
+        Ok(())
+    }
+
+    /// Returns our library in place of that of the SDKs, if the server opens that at `path` for reading.
+    pub(super) fn with_own_library(&mut self, node: Node, path: &[u8], flags: i32) -> Result<Node> {
+        let is_named = |path: &[u8]| names(path).last() == Some(voidstar::NAME.as_bytes());
+        let is_library = is_named(path) || matches!(&node, Node::Fixed(file) if is_named(&file.path));
+        let only_reads = flags & (abi::O_ACCMODE | libc::O_TRUNC | libc::O_PATH) == 0;
+        if !(is_library && only_reads && node.kind() == FileKind::Regular && self.reports_assertions()) {
+            return Ok(node);
+        }
+        let source = Source::Text { bytes: voidstar::file(), permissions: 0o755 };
+        Ok(Node::Fixed(Fixed { path: self.shown_path(&node)?, source }))
+    }
+
+    /// Passes on a write to a file of the disk, once one to that open file has begun as those of the SDKs do.
+    pub(super) fn copy_assertions(&mut self, file: FileId, bytes: &[u8]) {
+        if (bytes.starts_with(PREFIX) || self.open_file(file).has_assertions) && self.reports_assertions() {
+            self.open_file(file).has_assertions = true;
+            self.world.report(Report::Asserted { process: self.process.0, bytes });
+        }
     }
 
     /// Answers the questions with which glibc and musl recognize a terminal. They then flush each line, so

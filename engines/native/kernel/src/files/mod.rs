@@ -93,8 +93,9 @@ pub(crate) struct Files {
     sync_failure: SyncFailure,
     requests: AioRequests,
     system_v: system_v::Objects,
-    /// Whether a program has listened for TCP, which shows that the entry script has started the server.
-    pub(crate) has_listened: bool,
+    /// Whether a program has listened for TCP, chosen a port of UDP, or connected to another machine with
+    /// TCP. That shows that the entry script has started the server.
+    pub(crate) has_server_started: bool,
 }
 
 impl Kernel {

@@ -134,7 +134,7 @@ impl Current<'_> {
                 }
                 replaced.at
             }
-            free => self.vacant(free)?,
+            free => free.vacant()?,
         };
         self.check_move(&from, &to)?;
         self.copy_tree(&from)?;

@@ -31,6 +31,8 @@ pub(super) struct OpenFile {
     pub(super) listing: Vec<DirectoryEntry>,
     /// The text that is being read, if it is one that changes.
     pub(super) text: Vec<u8>,
+    /// Whether it is a file of the disk to which an SDK has begun to write assertions.
+    pub(super) has_assertions: bool,
 }
 
 /// An open file with the flags that a call uses.
@@ -193,6 +195,9 @@ impl Current<'_> {
         let path = self.read_path(argument.address)?;
         self.free_descriptor()?;
         if self.opens_assertions(&path, flags) {
+            if creates {
+                self.create_placeholder(argument.directory, &path, mode)?;
+            }
             let file = self.add_file(Node::Fixed(Fixed::assertions()));
             return self.install_file(file, flags);
         }
@@ -201,12 +206,12 @@ impl Current<'_> {
 
         let node = if must_create || (creates && !matches!(found, Found::Node(_))) {
             let mode = self.masked(mode);
-            let at = self.vacant(found)?;
+            let at = found.vacant()?;
             let created = self.create_file(&at, flags, mode)?;
             self.announce(&created.at, libc::IN_OPEN);
             Node::Disk(created)
         } else {
-            match found.existing()? {
+            match self.with_own_library(found.existing()?, &path, flags)? {
                 Node::Fixed(file) if is_changed_by(&file, flags) => {
                     self.report_read_only(&file.path);
                     let copy = self.for_change(Node::Fixed(file))?;
@@ -287,7 +292,7 @@ impl Current<'_> {
         }
         files.open.insert(
             FileId(files.opened),
-            OpenFile { node, position: 0, listing: Vec::new(), text: Vec::new() },
+            OpenFile { node, position: 0, listing: Vec::new(), text: Vec::new(), has_assertions: false },
         );
         FileId(files.opened)
     }
@@ -334,7 +339,7 @@ impl Current<'_> {
     /// Creates the name of a Unix socket, and returns a number that no other one has.
     pub(crate) fn create_socket_file(&mut self, path: &[u8]) -> Result {
         let found = self.find(libc::AT_FDCWD, path, false)?;
-        let at = self.vacant(found)?;
+        let at = found.vacant()?;
         let mode = self.masked(0o777) | SOCKET_MARK;
         let created = self.create_file(&at, libc::O_CREAT | libc::O_EXCL, mode)?;
         self.close_on_disk(created.at.base);

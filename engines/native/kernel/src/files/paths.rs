@@ -66,15 +66,24 @@ pub(super) enum Found {
     Node(Node),
     /// The name is free, and on the disk.
     Vacant(DiskPath),
-    /// The name is free, and in this directory, which is not on the disk.
-    Absent(Fixed),
+    /// The name is free, and in a directory that is not on the disk.
+    Absent,
 }
 
 impl Found {
     pub(super) fn existing(self) -> Result<Node> {
         match self {
             Self::Node(node) => Ok(node),
-            Self::Vacant(_) | Self::Absent(_) => Err(Errno::ENOENT.into()),
+            Self::Vacant(_) | Self::Absent => Err(Errno::ENOENT.into()),
+        }
+    }
+
+    /// Returns the place for something new.
+    pub(super) fn vacant(self) -> Result<DiskPath> {
+        match self {
+            Self::Node(_) => Err(Errno::EEXIST.into()),
+            Self::Vacant(at) => Ok(at),
+            Self::Absent => Err(Errno::EROFS.into()),
         }
     }
 }
@@ -89,19 +98,9 @@ impl Current<'_> {
         self.read_string(address, PATH_MAX)
     }
 
-    /// Returns the place for something new.
-    pub(super) fn vacant(&self, found: Found) -> Result<DiskPath> {
-        match found {
-            Found::Node(_) => Err(Errno::EEXIST.into()),
-            Found::Vacant(at) => Ok(at),
-            Found::Absent(directory) => Err(self.refuse_change(&directory.path)),
-        }
-    }
-
     /// Finds the place for the last name of a path, which a call creates.
     pub(super) fn find_vacant(&mut self, argument: PathArgument) -> Result<DiskPath> {
-        let found = self.find_name(argument)?;
-        self.vacant(found)
+        self.find_name(argument)?.vacant()
     }
 
     pub(super) fn find_subject(&mut self, subject: Subject) -> Result<Node> {
@@ -244,7 +243,7 @@ impl Current<'_> {
             }
             _ => Ok(match self.source_in(directory, name)? {
                 Some(source) => Found::Node(Node::Fixed(Fixed { path: join(&directory.path, name), source })),
-                None => Found::Absent(directory.clone()),
+                None => Found::Absent,
             }),
         }
     }

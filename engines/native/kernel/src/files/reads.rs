@@ -5,7 +5,8 @@ use super::open::Description;
 use crate::Current;
 use crate::call::{Incomplete, PAGE, Result, TRANSFER_MAX};
 use crate::descriptors::{Buffers, FileId};
-use seaworthy_linux::{Query, Whence};
+use seaworthy_linux::{Handle, Query, Whence};
+use syscalls::Errno;
 
 impl Current<'_> {
     /// Returns the most bytes that are read from a file at once.
@@ -26,12 +27,41 @@ impl Current<'_> {
         offset: Option<u64>,
         count: u64,
     ) -> Result<Vec<u8>> {
-        let bytes = self.query_bytes(open.at.base, Query::Read { offset, count })?;
-        let Some(original) = self.original_of(open.inode) else { return Ok(bytes) };
+        let handle = open.at.base;
+        let Some(original) = self.original_of(open.inode) else {
+            return self.query_bytes(handle, Query::Read { offset, count });
+        };
 
-        let count = bytes.len() as u64;
-        let position = self.seek_on_disk(open.at.base, 0, Some(Whence::Current))?;
-        self.read_source(&original.source, offset.unwrap_or_else(|| position - count), count)
+        let start = offset.map_or_else(|| self.seek_on_disk(handle, 0, Some(Whence::Current)), Ok)?;
+        // The disk decides whether the read fails.
+        self.query_bytes(handle, Query::Read { offset: Some(start), count })?;
+        let bytes = self.read_source(&original.source, start, count)?;
+        if offset.is_none() {
+            self.seek_on_disk(handle, (bytes.len() as u64).cast_signed(), Some(Whence::Current))?;
+        }
+        Ok(bytes)
+    }
+
+    /// Moves the position of a file of the disk. A hollow copy has the size of its original, and no hole.
+    pub(super) fn seek_in_file(
+        &mut self,
+        file: FileId,
+        handle: Handle,
+        by: i64,
+        whence: Option<Whence>,
+    ) -> Result {
+        let inode = self.open_file(file).node.identity().inode;
+        let Some(original) = self.original_of(inode) else { return self.seek_on_disk(handle, by, whence) };
+
+        let size = original.source.size().cast_signed();
+        let position = match whence {
+            None | Some(Whence::Start | Whence::Current) => return self.seek_on_disk(handle, by, whence),
+            Some(Whence::End) => size.saturating_add(by),
+            Some(Whence::Data | Whence::Hole) if !(0..size).contains(&by) => return Err(Errno::ENXIO.into()),
+            Some(Whence::Data) => by,
+            Some(Whence::Hole) => size,
+        };
+        self.seek_on_disk(handle, position, Some(Whence::Start))
     }
 
     /// Fills buffers up to the end of a file. An error after the first portion only ends the call.

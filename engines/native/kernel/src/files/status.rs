@@ -202,14 +202,15 @@ impl Current<'_> {
             links: if is_merged { status.links.min(1) } else { status.links },
             owner,
             minor: 0,
-            size: status.size,
+            size: self.original_of(identity.inode).map_or(status.size, |file| file.source.size()),
             allocated: status.allocated,
             times: [status.accessed, status.modified, status.changed],
         })
     }
 
     pub(super) fn size_of_file(&mut self, file: FileId) -> Result {
-        match self.open_file(file).node.clone() {
+        let node = self.open_file(file).node.clone();
+        match self.with_bytes(node) {
             Node::Disk(node) => Ok(self.status_on_disk(&node.at)?.size),
             Node::Fixed(fixed) => Ok(fixed.source.size()),
         }
@@ -305,7 +306,7 @@ impl Current<'_> {
 
     pub(super) fn seek(&mut self, file: FileId, by: i64, whence: Option<Whence>) -> Result {
         if let Some(handle) = self.handle_without_mounts(file) {
-            return self.seek_on_disk(handle, by, whence);
+            return self.seek_in_file(file, handle, by, whence);
         }
 
         let whence = whence.ok_or(Errno::EINVAL)?;

@@ -304,6 +304,7 @@ impl Current<'_> {
             written = start..start + count;
         }
 
+        self.copy_assertions(to.file, bytes);
         let write = self.stamped(Update::Write { offset, flags: disk_flags(to.flags), bytes });
         let answer = self.begin_on_disk(waiter, node.at.base, write)?;
         self.show_in_mappings(node.inode, written)?;

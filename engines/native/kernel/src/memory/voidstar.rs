@@ -4,7 +4,7 @@
 use super::writer::{Segment, Writer};
 use std::sync::{Arc, LazyLock};
 
-/// The name of the real files that it replaces.
+/// The name on the machine of the files that it replaces.
 pub(crate) const NAME: &str = "libvoidstar.so";
 
 /// The positions of its parts.

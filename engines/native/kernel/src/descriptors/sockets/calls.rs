@@ -115,7 +115,7 @@ impl Current<'_> {
         socket.backlog_max = backlog.cast_unsigned().min(BACKLOG_MAX) as usize + 1;
         if socket.protocol == Protocol::Tcp {
             self.listen_on_port(id)?;
-            self.kernel.files.has_listened = true;
+            self.kernel.files.has_server_started = true;
             return Ok(0);
         }
         socket.phase = Phase::Listening;

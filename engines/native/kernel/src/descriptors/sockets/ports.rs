@@ -129,6 +129,7 @@ impl Current<'_> {
         self.sockets().check_address(id, address)?;
         self.sockets().set_local(id, address);
         self.socket(id).bound = bound;
+        self.kernel.files.has_server_started |= bound.port() != 0 && !self.socket(id).is_stream();
         if ip.is_ipv6() && !ip.is_unspecified() {
             self.socket(id).options.set_value(IPV6_ONLY, 1)?;
         }

@@ -231,6 +231,7 @@ impl Current<'_> {
             other.local.internet() == client && other.remote == remote && other.phase != Phase::Broken
         });
         fail_if(is_taken, Errno::EADDRNOTAVAIL)?;
+        self.kernel.files.has_server_started |= !self.kernel.is_own_ip(server.ip());
 
         let sockets = self.sockets();
         let number = 2 * sockets.opened + 1;

@@ -28,6 +28,7 @@ impl Current<'_> {
     pub(super) fn mount_image(&mut self, root: &Root) -> Result<()> {
         let source = self.real_source(root.real.clone(), Origin::Image)?;
         let source = source.ok_or_else(|| unreadable(&root.real, &ErrorKind::NotFound.into()))?;
+        self.bind_copies(&source)?;
         self.mounts_mut().image.insert(Inode::ROOT, Fixed { path: b"/".to_vec(), source });
         Ok(())
     }
@@ -41,8 +42,12 @@ impl Current<'_> {
             let own = self.in_image(inode, name.as_bytes())?;
             let own = own.filter(|own| own.source.size() > 0 || own.source.kind() == FileKind::Directory);
             match (name, own) {
+                ("hosts" | "hostname" | "resolv.conf", _) if self.kernel.setup.renews_host_files => {
+                    self.renew(Fixed { path: join(&directory, name.as_bytes()), source: source.clone() })?;
+                }
                 ("hosts" | "hostname" | "resolv.conf" | "mtab", _) | (_, None) => {}
-                ("passwd" | "group", Some(own)) if own.source.kind() == FileKind::Regular => {
+                ("passwd" | "group", Some(own)) => {
+                    let Some(own) = self.regular_target(own) else { continue };
                     self.report_use(&own)?;
                     let text = self.read_source(&own.source, 0, ACCOUNTS_MAX)?;
                     source = generated::accounts(name, &text, self.process().account);
@@ -52,6 +57,16 @@ impl Current<'_> {
             self.mounts_mut().settings.get_or_default(directory.clone()).insert(name.into(), source);
         }
         Ok(())
+    }
+
+    /// Returns the regular file of the image that a node of the image is, or links to.
+    fn regular_target(&mut self, mut node: Fixed) -> Option<Fixed> {
+        if node.source.kind() == FileKind::SymbolicLink {
+            let target = self.walk(Node::ROOT, &node.path, true, &mut 0).and_then(Found::existing).ok()?;
+            let Node::Fixed(target) = self.with_bytes(target) else { return None };
+            node = target;
+        }
+        (node.source.kind() == FileKind::Regular).then_some(node)
     }
 
     /// Notes it if the image too has a directory that a lookup has found on the disk.
@@ -126,7 +141,7 @@ impl Current<'_> {
                         self.copy_to_disk(&directory.at.join(&name), &file)?;
                     }
                     Found::Node(Node::Disk(inner)) => waiting.push(inner),
-                    Found::Vacant(_) | Found::Absent(_) => {}
+                    Found::Vacant(_) | Found::Absent => {}
                 }
             }
         }

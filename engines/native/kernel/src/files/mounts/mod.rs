@@ -14,7 +14,6 @@ use super::paths::{Found, names};
 use crate::Current;
 use crate::call::{Incomplete, Result, fail_if};
 use crate::library::RealKind;
-use crate::memory::voidstar;
 use crate::setup::Mount;
 use crate::world::Report;
 use seaworthy_linux::{Handle, Update};
@@ -206,7 +205,7 @@ impl Current<'_> {
                 Found::Vacant(DiskPath { base, path }) => {
                     self.update(base, Update::ProvideDirectory(&path))?;
                 }
-                Found::Absent(_) => {
+                Found::Absent => {
                     let mounts = self.mounts_mut().by_directory.get_or_default(reached);
                     mounts.insert(name.to_vec(), Source::Directory);
                 }
@@ -238,10 +237,6 @@ impl Current<'_> {
         let Some(status) = status.filter(|status| status.is_public || origin != Origin::System) else {
             return Ok(None);
         };
-
-        if self.kernel.setup.takes_assertions && path.ends_with(voidstar::NAME) {
-            return Ok(Some(Source::Text { bytes: voidstar::file(), permissions: 0o755 }));
-        }
 
         Ok(Some(match status.kind {
             RealKind::Link(target) => {

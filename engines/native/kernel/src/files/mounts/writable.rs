@@ -6,20 +6,24 @@
 //! crash can undo.
 //!
 //! The copy of a real file is *hollow* until a program opens it for writing: its bytes stay in the image. So
-//! `chmod -R` or `rm -r` takes no room on the disk, and a program that was renamed keeps its symbols.
+//! `chmod -R` or `rm -r` takes no room on the disk, and a program that was renamed keeps its symbols. A
+//! start can give a hollow copy another original, so its size on the disk does not count either.
 //!
-//! Entry scripts do not sync the settings that they edit. So until the machine listens for TCP, a file at
+//! Entry scripts do not sync the settings that they edit. So until the server has started, a file at
 //! the path of such a copy is durable when a program closes it after writing, or renames it to that path.
 
 use super::image::REPLACED;
 use crate::Current;
 use crate::call::{Incomplete, Result, fail_if, int, short};
 use crate::files::node::{DiskNode, DiskPath, Fixed, Node, Source, join};
-use crate::files::paths::Found;
+use crate::files::paths::{Found, names};
+use crate::library::RealKind;
 use crate::setup::Setup;
-use seaworthy_linux::{FileKind, Update, Whence, is_in_memory};
+use seaworthy_linux::{FileKind, Handle, Update, Whence, is_in_memory};
 use sim_core::disk::tree::{Attributes, Inode};
 use sim_core::small_map::{SmallMap, SmallSet};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt;
 use std::sync::Arc;
 use syscalls::Errno;
 
@@ -34,6 +38,8 @@ pub(crate) struct Copies {
     hollow: SmallMap<Inode, Fixed>,
     /// The paths, without their first slash, of the files that were copied for a change.
     edited: SmallSet<Vec<u8>>,
+    /// The paths of the writable files of all setups that have started on the disk.
+    written: SmallSet<Vec<u8>>,
 }
 
 impl Current<'_> {
@@ -51,7 +57,7 @@ impl Current<'_> {
         }
     }
 
-    /// Lets a path show only what the disk has there. A new disk gets the text of the setup.
+    /// Lets a path show only what the disk has there. A disk gets the text of the setup once, if it lacks it.
     pub(super) fn add_writable_file(&mut self, setup: &Setup, path: &str) -> Result<()> {
         let (directory, name) = path.rsplit_once('/').unwrap_or(("", path));
         let name = name.as_bytes();
@@ -62,17 +68,71 @@ impl Current<'_> {
         };
 
         let whole = join(&directory, name);
-        if self.kernel.boot.has_new_disk {
+        self.mounts_mut().by_directory.get_or_default(directory).remove(name);
+        if !self.kernel.boot.copies.written.contains(&whole) {
             let old = self.step_on_disk(&parent, name)?;
-            fail_if(matches!(old, Found::Node(old) if old.is_directory()), Errno::EISDIR)?;
+            fail_if(matches!(&old, Found::Node(old) if old.is_directory()), Errno::EISDIR)?;
             self.cover(&whole);
+            self.copies().written.insert(whole.clone());
             if let Some((_, text)) = setup.files.iter().find(|(other, _)| other == path) {
                 let source = Source::Text { bytes: text.as_bytes().into(), permissions: setup.mode_of(path) };
-                self.copy_to_disk(&parent.at.join(name), &Fixed { path: whole, source })?;
+                let file = Fixed { path: whole, source };
+                let Found::Node(Node::Disk(old)) = old else {
+                    return self.copy_to_disk(&parent.at.join(name), &file).map(drop);
+                };
+                // No program has written to a hollow copy.
+                if let Some(original) = self.copies().hollow.get_mut(&old.inode) {
+                    *original = file;
+                }
             }
         }
-        self.mounts_mut().by_directory.get_or_default(directory).remove(name);
         Ok(())
+    }
+
+    /// Lets a path show a generated file again, unless it is a writable file of the setup.
+    pub(super) fn renew(&mut self, file: Fixed) -> Result<()> {
+        if !self.is_covered(&file.path) || self.kernel.boot.copies.written.contains(&file.path) {
+            return Ok(());
+        }
+        match self.walk(Node::ROOT, &file.path, false, &mut 0)? {
+            Found::Node(Node::Disk(copy)) if copy.kind == FileKind::Regular => {
+                self.copies().hollow.insert(copy.inode, file);
+            }
+            Found::Vacant(_) => {
+                self.copies().covered.remove(&file.path);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Binds the hollow copies from another image to the files that this one has at their paths.
+    pub(super) fn bind_copies(&mut self, image: &Source) -> Result<()> {
+        let Source::Real(root) = image else { return Ok(()) };
+        let copies = self.kernel.boot.copies.clone();
+        for (inode, Fixed { path, source }) in copies.hollow.iter() {
+            if let Source::Real(old) = source
+                && old.path != root.path.join(OsStr::from_bytes(&path[1..]))
+                && let Some(source) = self.real_file_below(image, path)?
+            {
+                self.copies().hollow.insert(*inode, Fixed { path: path.clone(), source });
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the regular file at a path from a real directory, if no link is on the way.
+    fn real_file_below(&self, top: &Source, path: &[u8]) -> Result<Option<Source>> {
+        let mut found = Some(top.clone());
+        for name in names(path) {
+            found = match &found {
+                Some(Source::Real(real)) if real.status.kind == RealKind::Directory => {
+                    self.real_source_in(real, name)?
+                }
+                _ => None,
+            };
+        }
+        Ok(found.filter(|source| source.kind() == FileKind::Regular))
     }
 
     /// Returns the place on the disk for the copy of a file, unless that belongs to a mount.
@@ -104,7 +164,8 @@ impl Current<'_> {
     /// Returns the error for the change of a mount. In an image, a script may ignore that error and start the
     /// server with wrong settings, so the run ends without a verdict.
     pub(in crate::files) fn refuse_change(&self, path: &[u8]) -> Incomplete {
-        if self.kernel.setup.root.is_none() || is_of_kernel(path) {
+        let is_client = self.kernel.setup.has_input;
+        if self.kernel.setup.root.is_none() || is_client || is_of_kernel(path) {
             return Errno::EROFS.into();
         }
         Incomplete::Unsupported(format!(
@@ -170,19 +231,35 @@ impl Current<'_> {
         let Some(original) = self.original_of(copy.inode) else { return Ok(()) };
         self.report_use(&original)?;
 
-        let handle = self.open_on_disk(&copy.at, libc::O_RDONLY, 0)?.at.base;
-        for offset in (0..original.source.size()).step_by(PORTION) {
-            let bytes = self.read_source(&original.source, offset, PORTION as u64)?;
-            self.update(handle, Update::Fill { offset, bytes: &bytes })?;
-        }
+        let handle = self.open_on_disk(&copy.at, libc::O_WRONLY, 0)?.at.base;
+        let result = self.write_original(handle, &original.source);
         self.close_on_disk(handle);
+        result?;
         self.copies().hollow.remove(&copy.inode);
+        Ok(())
+    }
+
+    fn write_original(&mut self, copy: Handle, original: &Source) -> Result<()> {
+        let size = original.size();
+        let old_size = self.status_on_disk(&DiskPath::of(copy))?.size;
+        if old_size > size {
+            self.update(copy, Update::Resize(size.cast_signed()))?;
+        }
+        // An earlier change that is still pending must not overwrite these bytes.
+        if old_size != size || !matches!(original, Source::Real(_)) {
+            self.update(copy, Update::WriteBack(b""))?;
+        }
+
+        for offset in (0..size).step_by(PORTION) {
+            let bytes = self.read_source(original, offset, PORTION as u64)?;
+            self.update(copy, Update::Fill { offset, bytes: &bytes })?;
+        }
         Ok(())
     }
 
     /// Makes a file durable, if an entry script leaves it at a place where the image has one.
     pub(in crate::files) fn keep_edit(&mut self, file: &DiskPath, place: &DiskPath) {
-        if self.kernel.files.has_listened || self.kernel.boot.copies.edited.is_empty() {
+        if self.kernel.files.has_server_started || self.kernel.boot.copies.edited.is_empty() {
             return;
         }
         let path = match place.split() {
