@@ -222,8 +222,8 @@ impl<T> Machine<T> {
     }
 
     /// Returns the exemptions that its disk gives the program. An error or a lack of space counts until the
-    /// program has both stored data and served a new write: a storage engine may keep its error until the next
-    /// write, and serve reads until then.
+    /// program has both stored data and served a new write: a storage engine may keep its error until the
+    /// next write, and serve reads until then.
     pub(crate) fn exemptions(&self, fx: Fx<'_, '_>) -> Vec<Exemption> {
         let id = fx.id();
         let has_damage = fx.tree().is_damaged();

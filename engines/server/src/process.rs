@@ -203,7 +203,7 @@ impl<P: ClientProgram> Part<P> for Client<P> {
             return true;
         }
 
-        // A client may keep its leader anywhere, also in a global variable or a file, so no new connection is enough.
+        // A client may keep its leader anywhere, even in a file, so a new connection is not enough.
         self.caller.forget_tasks(now, fx);
         program.machine_mut().sockets.close_all(fx);
         *program = P::clone(self.unstarted.as_ref().expect("only the operator reconnects"));

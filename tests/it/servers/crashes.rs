@@ -150,7 +150,8 @@ fn a_node_that_stays_up_after_a_failed_save_must_exit_at_the_next_sigterm() {
     needs!(native_engine);
     for (after_save, code, text) in [("exit", 0, "and got SIGTERM again"), ("true", 1, "still ran 90")] {
         let script = format!(
-            "trap 'echo saved >>/data/last && {after_save}' TERM; store serve /data on & while true; do wait; done"
+            "trap 'echo saved >>/data/last && {after_save}' TERM; store serve /data on & \
+             while true; do wait; done"
         );
         let keys = format!("program = 'sh'\nfolders = ['store']\narguments = ['-c', \"{script}\"]");
         let project = Project::new("last-save", &keys);
@@ -175,7 +176,7 @@ fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
     project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panic']"));
     project.ends("run story.json", 1, &["no_panic", "no index"]);
     project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panics']"));
-    project.ends("run story.json", 2, &["there is no kind of warning `survived_panics`"]);
+    project.ends("run story.json", 3, &["there is no kind of warning `survived_panics`"]);
 }
 
 #[test]

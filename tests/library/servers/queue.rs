@@ -62,7 +62,10 @@ fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
     };
 
     let outcome = run();
-    assert_eq!(outcome.happened.operations_judged, 7, "the end adds the query twice, and the last command");
+    assert_eq!(
+        outcome.happened.operations_judged, 8,
+        "the end adds the query three times, and the last command"
+    );
     assert_eq!(run().digest, outcome.digest);
 }
 

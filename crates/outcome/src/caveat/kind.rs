@@ -1,7 +1,7 @@
 //! A caveat, and the table of its kinds.
 #![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
-use super::ServerWarning;
+use super::warning::{ServerWarning, WarningKind};
 use crate::idle::{IdleReason, IdleStep};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, Violation};
@@ -44,6 +44,38 @@ impl Caveat {
     pub fn idle_step(&self) -> Option<IdleStep> {
         let CaveatFacts::IdleStep { verb, reason } = &self.facts else { return None };
         Some(IdleStep { step: self.step.clone()?, verb: verb.clone(), reason: reason.clone() })
+    }
+
+    /// Creates a warning about a whole server. `what` is its sentence and its subject.
+    #[must_use]
+    pub fn of_server(kind: WarningKind, node: impl Into<Option<ProcessId>>, what: impl Into<String>) -> Self {
+        let what = what.into();
+        let warning = ServerWarning { kind, subject: what.clone(), node: node.into() };
+        Self { warning: Some(warning), ..Self::new(CaveatFacts::ServerProblem { what }, &[]) }
+    }
+
+    /// Adds to the sentence of such a warning, and keeps its subject.
+    #[must_use]
+    pub fn with_detail(mut self, detail: &str) -> Self {
+        if let CaveatFacts::ServerProblem { what } = &mut self.facts {
+            what.push_str(detail);
+        }
+        self
+    }
+
+    /// Replaces the subject of such a warning.
+    #[must_use]
+    pub fn with_subject(mut self, subject: String) -> Self {
+        if let Some(warning) = &mut self.warning {
+            warning.subject = subject;
+        }
+        self
+    }
+
+    /// Returns the kind of its warning, if it is about a whole server.
+    #[must_use]
+    pub fn warning_kind(&self) -> Option<WarningKind> {
+        self.warning.as_ref().map(|warning| warning.kind)
     }
 }
 

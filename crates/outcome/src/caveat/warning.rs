@@ -1,6 +1,5 @@
 //! The types of the warnings about a whole server.
 
-use super::{Caveat, CaveatFacts};
 use seaworthy_checker::named_enum;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sim_core::ProcessId;
@@ -84,38 +83,4 @@ pub struct ServerWarning {
     pub subject: String,
     /// Its node, if it concerns one.
     pub node: Option<ProcessId>,
-}
-
-impl Caveat {
-    /// Creates a warning about a whole server. `what` is its sentence and its subject.
-    #[must_use]
-    pub fn of_server(kind: WarningKind, node: impl Into<Option<ProcessId>>, what: impl Into<String>) -> Self {
-        let what = what.into();
-        let warning = ServerWarning { kind, subject: what.clone(), node: node.into() };
-        Self { warning: Some(warning), ..Self::new(CaveatFacts::ServerProblem { what }, &[]) }
-    }
-
-    /// Adds to the sentence of such a warning, and keeps its subject.
-    #[must_use]
-    pub fn with_detail(mut self, detail: &str) -> Self {
-        if let CaveatFacts::ServerProblem { what } = &mut self.facts {
-            what.push_str(detail);
-        }
-        self
-    }
-
-    /// Replaces the subject of such a warning.
-    #[must_use]
-    pub fn with_subject(mut self, subject: String) -> Self {
-        if let Some(warning) = &mut self.warning {
-            warning.subject = subject;
-        }
-        self
-    }
-
-    /// Returns the kind of its warning, if it is about a whole server.
-    #[must_use]
-    pub fn warning_kind(&self) -> Option<WarningKind> {
-        self.warning.as_ref().map(|warning| warning.kind)
-    }
 }

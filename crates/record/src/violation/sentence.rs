@@ -465,7 +465,8 @@ impl Facts {
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
             | MessageLost { .. } | MessageInvented { .. } | MessageDuplicated { .. }
             | MessagesReordered { .. }
-            | ClientAssertion { .. } | ServerAssertion { .. } | ServerWarning { .. } => self.outside_sentence(subject),
+            | ClientAssertion { .. } | ServerAssertion { .. }
+            | ServerWarning { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }

@@ -40,7 +40,7 @@ use syncs::RunningSync;
 /// The most operations in the record of a crash.
 const REPORTED_MAX: usize = 32;
 
-/// A program may give up if it has less free space than this, or less than one of this many parts of its data.
+/// A program may give up with less free space than this, or less than one of this many parts of its data.
 const LITTLE_SPACE: u64 = 16 << 20;
 const LITTLE_SPACE_PARTS: u64 = 8;
 

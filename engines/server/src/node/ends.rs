@@ -1,6 +1,6 @@
 //! Takes what an engine reports about the processes of a node, and carries out the [ruling](rule) on it.
 
-use super::{ServerNode, blame_table};
+use super::ServerNode;
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
 use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
@@ -107,7 +107,7 @@ impl ServerNode {
                 if let Some(reason) = end.reason(doubt, fx) {
                     let message = format!("{reason}: {}{}", end.death.message, end.last_words);
                     if end.is_mistake(fx) {
-                        blame_table(&message, fx);
+                        fx.notebook::<Notebook>().blame_table(self.id, message.clone());
                     }
                     withhold_verdict(&Death { message, ..end.death.clone() }, fx);
                 }

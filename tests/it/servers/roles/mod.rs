@@ -60,12 +60,12 @@ fn with_slow_replica(name: &str, more: &str) -> Project {
 /// Returns such a project whose store exits during the second reading. From then on, its node runs the shell
 /// commands `server` and `after_start`.
 fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> Project {
-    // The worker makes that reading last beyond the exit.
-    let worker = worker("sleep {{ 9999 if restart else 38 }}");
+    // That reading begins after 30 s in which the cluster settles. The worker makes it last beyond the exit.
+    let worker = worker("sleep {{ 9999 if restart else 68 }}");
     let project = with_slow_replica(name, &(worker + "may_exit = true"));
 
     let after_exit = "test -e /exited &&";
-    let server = format!("{after_exit} {server}; store $0 $@ & sleep 22; touch /exited; exit 4");
+    let server = format!("{after_exit} {server}; store $0 $@ & sleep 52; touch /exited; exit 4");
     let after_start = format!("{after_exit} exec {after_start}; sleep 20");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
         .expect("the project has a table")
@@ -217,7 +217,8 @@ fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_rea
     needs!(native_engine);
     let project = with_slow_replica("one-key", &(worker("exec sleep 9999") + "serves_clients = true"));
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
-    write_steps(&project, &format!(r#"{put}, {{ "kill": "role front" }}"#));
+    // After a fault, the client would start again for the second reading, and sed with it.
+    write_steps(&project, put);
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
 
     let table = table.replace("count = 2", "count = 1");

@@ -91,7 +91,7 @@ impl Judge {
                     self.violations.push(violation.property, violation.clone());
                 }
             }
-            // Several processes may have crashed while a cluster of servers formed, and several warnings count.
+            // Several processes may have crashed while a cluster of servers formed. Each warning counts too.
             Directive::Found(found)
                 if self.outside.is_some() && (found.death_kind().is_some() || is_warning(found)) =>
             {

@@ -63,10 +63,10 @@ impl Service<'_, '_> {
         let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS).max(SETTLING_MIN);
         let wait = if may_fail_over { usual } else { Span::ZERO };
 
-        let rivals = self.await_one_leader(wait)?;
-        if !rivals.is_empty() {
-            let what = format!("{} still claim to lead", node_list(&rivals));
-            let caveat = Caveat::of_server(WarningKind::SeveralLeaders, rivals[0], what);
+        let claimants = self.await_one_leader(wait)?;
+        if claimants.len() > 1 {
+            let what = format!("{} still claim to lead", node_list(&claimants));
+            let caveat = Caveat::of_server(WarningKind::SeveralLeaders, claimants[0], what);
             self.driver.warn(caveat.with_detail(" at the end of the run"));
         }
 
@@ -79,7 +79,7 @@ impl Service<'_, '_> {
     }
 
     /// Waits until all voters answer and one of them leads, for at most `wait`. While several claim to lead,
-    /// it waits for the whole patience, and then returns them.
+    /// it waits for the whole patience. Returns those that claim to lead in the end.
     fn await_one_leader(&mut self, wait: Span) -> Result<Vec<ProcessId>, Halt> {
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
         let voters = if can_poll { layout(self.driver).voters(&self.required_nodes()) } else { Vec::new() };
@@ -95,14 +95,16 @@ impl Service<'_, '_> {
             let claimants = Vec::from_iter(voters.iter().copied().filter(leads));
 
             let waited = self.driver.sim.now().since(began);
-            match claimants.len() {
-                1 if voters.iter().all(has_answered) => return Ok(Vec::new()),
-                0 | 1 if waited >= wait => return Ok(Vec::new()),
-                2.. if waited >= self.patience => return Ok(claimants),
-                _ => {}
+            let limit = match claimants.len() {
+                1 if voters.iter().all(has_answered) => Span::ZERO,
+                0 | 1 => wait,
+                _ => self.patience,
+            };
+            if waited >= limit {
+                return Ok(claimants);
             }
 
-            self.driver.advance(pause)?;
+            self.driver.advance(pause.min(Span::from_nanos(limit.nanos() - waited.nanos())))?;
             pause = longer(pause);
             supervise_with_new_members(self.driver)?;
         }

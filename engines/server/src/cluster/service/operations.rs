@@ -2,7 +2,7 @@
 //!
 //! - Some node must serve each kind, and each key of the run must take a put.
 //! - No healthy node may let all calls of a kind time out. It may answer them with an error.
-//! - A node that has served before gets a warning for such errors, unless only leaders seem to serve that kind.
+//! - A node that has served before gets a warning for such errors, unless only leaders seem to serve them.
 //!
 //! A call rests on nothing from before the healing: a revision may be compacted by now, and a lease may have
 //! expired. These writes replace the values of the run, so they come after those have been read back.

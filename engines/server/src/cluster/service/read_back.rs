@@ -18,8 +18,8 @@ const QUERIES_MAX: usize = 32;
 const LAGGING_PROXY: &str = "stale reads through a node that does not vote cannot show a lost write";
 
 impl Service<'_, '_> {
-    /// Reads everything from one node, and waits for the others. It also reads everything from each other node
-    /// that serves reads, unless that is a replica with a state.
+    /// Reads everything from one node, and waits for the others. It also reads everything from each other
+    /// node that serves reads, unless that is a replica with a state.
     ///
     /// Only a cluster that `has_settled` must have equal states. Its queue is not drained before, because a
     /// deposed leader would then deliver the messages that the cluster has lost.
@@ -32,7 +32,8 @@ impl Service<'_, '_> {
         if has_settled && self.server.offer.is_queue() {
             self.drain(probe)?;
         }
-        self.read_permissions()?;
+        // A read of a permission needs a login, which is dear. One node is enough to show that one is lost.
+        self.read_permissions(if has_settled { vec![first] } else { self.nodes.clone() })?;
 
         let has_states = self.server.offer.offers(ClientOperation::State);
         let mut others = self.nodes.clone();
@@ -55,12 +56,12 @@ impl Service<'_, '_> {
         Ok(())
     }
 
-    /// Lets each node that serves say what each user may do, if the run has users.
-    fn read_permissions(&mut self) -> Result<(), Outage> {
+    /// Lets each of these nodes say what each user may do, if the run has users.
+    fn read_permissions(&mut self, nodes: Vec<ProcessId>) -> Result<(), Outage> {
         if !knowledge(self.driver).tallies.has(ClientOperation::Permit) {
             return Ok(());
         }
-        for node in self.nodes.clone() {
+        for node in nodes {
             for user in 0..USERS.len() as u64 {
                 // A follower may refuse.
                 drop(self.read(&Job::on_permission(user, Action::Get), node)?);

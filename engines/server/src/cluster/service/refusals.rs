@@ -31,8 +31,8 @@ impl Reads {
 }
 
 impl Service<'_, '_> {
-    /// Returns whether a node should serve a kind of call that another node has just served. It is one of those
-    /// that are `refusing` it.
+    /// Returns whether a node should serve a kind of call that another node has just served. It is one of
+    /// those that are `refusing` it.
     pub(super) fn is_suspicious_refusal(
         &mut self,
         node: ProcessId,
@@ -45,7 +45,7 @@ impl Service<'_, '_> {
             return false;
         }
 
-        // A former leader has served too. It shows as one if another voter refuses as well, or by its `Leader`.
+        // A former leader has served too. Another voter then refuses as well, or its `Leader` says no.
         let voters = cluster.layout.voters(refusing);
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
         let may_have_led = voters.contains(&node) && (voters.len() > 1 || can_poll);
