@@ -109,7 +109,7 @@ fn a_worker_that_exits_during_the_wait_for_a_replica_is_started_again() {
 fn after_start_is_awaited_again_if_a_worker_exits_during_the_second_reading() {
     needs!(native_engine);
     // The first worker has been checked, and exits while the other must show that it keeps running.
-    let worker = worker("sleep {{ 9999 if restart else [72, 68][ordinal] }}");
+    let worker = worker("sleep {{ 9999 if restart else [45, 41][ordinal] }}");
     let command = "['test', '{{ ordinal if restart else 1 }}', '=', '1']";
     let keys = format!("count = 2\nmay_exit = true\noperator.after_start = [{command}]");
     let project = with_slow_replica("exit-in-reading", &(worker + &keys));

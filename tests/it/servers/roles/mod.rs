@@ -60,12 +60,12 @@ fn with_slow_replica(name: &str, more: &str) -> Project {
 /// Returns such a project whose store exits during the second reading. From then on, its node runs the shell
 /// commands `server` and `after_start`.
 fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> Project {
-    // That reading begins after 30 s in which the cluster settles. The worker makes it last beyond the exit.
-    let worker = worker("sleep {{ 9999 if restart else 68 }}");
+    // That reading begins after 3 s in which the cluster settles. The worker makes it last beyond the exit.
+    let worker = worker("sleep {{ 9999 if restart else 41 }}");
     let project = with_slow_replica(name, &(worker + "may_exit = true"));
 
     let after_exit = "test -e /exited &&";
-    let server = format!("{after_exit} {server}; store $0 $@ & sleep 52; touch /exited; exit 4");
+    let server = format!("{after_exit} {server}; store $0 $@ & sleep 25; touch /exited; exit 4");
     let after_start = format!("{after_exit} exec {after_start}; sleep 20");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
         .expect("the project has a table")

@@ -32,7 +32,7 @@ fn only_the_reads_on_new_connections_tell_a_lost_write_from_a_stale_read() {
 }
 
 #[test]
-fn the_last_reads_wait_for_one_leader_or_else_for_thirty_seconds() {
+fn the_last_reads_wait_for_one_leader_or_else_for_fifteen_election_timeouts() {
     // Node 0 is deposed after 40 s, and takes the write with it.
     let slow = Fake::new("Put Get Leader", |it| match it.operation.as_str() {
         "Leader" => when(it.node == 1 || (it.node == 0 && it.at < 40), Return("true")),
@@ -43,7 +43,7 @@ fn the_last_reads_wait_for_one_leader_or_else_for_thirty_seconds() {
     assert_eq!(ending(&passes(&Fake::new(STORE, only_the_leader), FAILOVER)).nanos() / 1_000_000_000, 0);
     for fields in ["Put Get", "Put Get Leader"] {
         let seconds = ending(&passes(&Fake::new(fields, |_| Serve), FAILOVER)).nanos() / 1_000_000_000;
-        assert!((30..33).contains(&seconds), "{fields}: {seconds}");
+        assert_eq!(seconds, 15, "{fields}");
     }
 }
 

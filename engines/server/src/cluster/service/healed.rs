@@ -16,10 +16,9 @@ use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span};
 
-/// If no answer shows that a cluster has settled, it gets this many of its longest election timeouts, and at
-/// least `SETTLING_MIN`.
-const SETTLING_TIMEOUTS: u64 = 10;
-const SETTLING_MIN: Span = Span::from_secs(30);
+/// If no answer shows that a cluster has settled, it gets this many of its longest election timeouts. A fixed
+/// time would be dear for a server with short ones, whose idle nodes talk all the more.
+const SETTLING_TIMEOUTS: u64 = 15;
 
 impl Service<'_, '_> {
     /// Checks the nodes of a healed cluster, which has taken the write of `probe`.
@@ -60,7 +59,7 @@ impl Service<'_, '_> {
     /// Waits until the cluster has one leader, and gives the operator new connections.
     fn settle(&mut self) -> Result<(), Halt> {
         let may_fail_over = state(self.driver).past == Past::Faulty && self.driver.scenario.nodes > 1;
-        let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS).max(SETTLING_MIN);
+        let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS);
         let wait = if may_fail_over { usual } else { Span::ZERO };
 
         let claimants = self.await_one_leader(wait)?;
