@@ -74,8 +74,10 @@ pub(crate) struct Success {
 struct KindHistory {
     last_job: Job,
     last: Success,
-    /// The shortest time between two successes at different nodes.
-    shortest_change: Option<Span>,
+    /// The end of the last success before the node has last changed.
+    before_change: Option<VirtualTime>,
+    /// The shortest time in which the node has changed twice. A change before any fault counts as zero.
+    shortest_changes: Option<Span>,
     nodes: SmallSet<ProcessId>,
 }
 
@@ -105,13 +107,15 @@ impl ServedCalls {
         let history = self.kinds.get_or_insert_with(kind, || KindHistory {
             last_job: job.clone(),
             last: success,
-            shortest_change: None,
+            before_change: None,
+            shortest_changes: None,
             nodes: SmallSet::new(),
         });
         if history.last.node != success.node {
-            let change =
-                if success.is_before_faults { Span::ZERO } else { success.ended.since(history.last.ended) };
-            history.shortest_change = Some(history.shortest_change.map_or(change, |it| it.min(change)));
+            let before = history.before_change.replace(history.last.ended);
+            let twice = before.map(|before| success.ended.since(before));
+            let span = if success.is_before_faults { Some(Span::ZERO) } else { twice };
+            history.shortest_changes = span.into_iter().chain(history.shortest_changes).min();
         }
         history.last_job.clone_from(job);
         history.last = success;
@@ -139,10 +143,10 @@ impl ServedCalls {
         self.nodes.get(&node).is_some_and(|began| *began >= Some(time))
     }
 
-    /// Returns whether followers serve a kind: two nodes have served it before any fault, or too soon for
-    /// an election.
+    /// Returns whether followers serve a kind: its node has changed before any fault, or twice within an
+    /// election timeout. One change proves nothing, because a leader may serve until its successor does.
     pub(crate) fn is_served_by_followers(&self, kind: CallKind, election_timeout: Span) -> bool {
-        let change = self.kinds.get(&kind).and_then(|history| history.shortest_change);
+        let change = self.kinds.get(&kind).and_then(|history| history.shortest_changes);
         change.is_some_and(|change| change < election_timeout)
     }
 }

@@ -86,6 +86,11 @@ fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows(
     // Node 1 was the leader, and now node 2 is.
     let late = FAILOVER.replace("2s", "12s");
     assert_eq!(warnings(&passes(&Fake::new(STORE, only_the_leader), &late)), []);
+
+    // Node 1 serves until the moment at which node 2 does.
+    let busy = r#""workload": { "clients": 1, "operations": 900, "think": ["10ms", "20ms"] },
+        "steps": [{ "isolate": 0 }, { "sleep": "12s" }]"#;
+    assert_eq!(warnings(&passes(&Fake::new(STORE, only_the_leader), busy)), []);
 }
 
 #[test]
