@@ -169,7 +169,7 @@ fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
     const PANIC: &str = "a thread of node 0 panicked: no index; at a.rs:1";
     let project = with_child("survived", "echo \"thread 'task' panicked at a.rs:1:2:\nno index\" >&2");
     project.ends("run story.json --quiet", 0, &[PANIC]);
-    project.ends("run story.json story.json", 0, &[PANIC, "story with seed 0x"]);
+    project.ends("run story.json story.json --quiet", 0, &[PANIC, "story with seed 0x"]);
     project.ends("fuzz --seed 1 --runs 2 --no-trials --quiet", 0, &[PANIC, "such as seed 0x"]);
 
     let table = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap();

@@ -2,15 +2,15 @@
 
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::counted;
-use seaworthy_runner::{CaveatKind, Caveats, ServerWarning};
+use seaworthy_runner::{CaveatKind, Caveats, ServerWarning, WarningKind};
 use seaworthy_text::escaped;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The files with each kind of caveat, and with each suspicious warning about a server.
 #[derive(Default)]
 pub(crate) struct CaveatOverview {
     suspicions: BTreeMap<Option<ServerWarning>, Files>,
-    kinds: BTreeMap<CaveatKind, Files>,
+    kinds: BTreeMap<(CaveatKind, Option<WarningKind>), Files>,
 }
 
 /// The files that share a line.
@@ -27,19 +27,32 @@ impl CaveatOverview {
             let files = Files { sentence: clipped(&caveat.to_string()), count: 0, first };
             self.suspicions.entry(caveat.warning.clone()).or_insert(files).count += 1;
         }
-        for kind in caveats.kinds() {
-            let files = Files { sentence: kind.summary().into(), count: 0, first: escaped(name) };
-            self.kinds.entry(kind).or_insert(files).count += 1;
+
+        // A warning about a server says more than the kind of its caveat.
+        let lines = caveats.lines(None, 1);
+        let warnings = BTreeSet::from_iter(lines.iter().filter_map(|line| line.warning));
+        let is_covered = |kind| lines.iter().any(|line| line.kind == kind && line.warning.is_some());
+        let plain = caveats.kinds().filter(|kind| !is_covered(*kind)).map(|kind| (kind, None));
+        let mild = warnings.into_iter().filter(|warning| !warning.is_suspicious());
+        for (kind, warning) in plain.chain(mild.map(|warning| (CaveatKind::ServerProblem, Some(warning)))) {
+            let sentence = warning.map_or_else(|| kind.summary().into(), |warning| warning.to_string());
+            let files = Files { sentence, count: 0, first: escaped(name) };
+            self.kinds.entry((kind, warning)).or_insert(files).count += 1;
         }
     }
 
-    /// Returns a line for each suspicious warning, and one for each kind. `noun` says what the files are.
-    pub(crate) fn lines(&self, noun: &str) -> Vec<String> {
+    /// Returns a line for each suspicious warning, and unless `is_quiet` one for each other kind. `noun` says
+    /// what the files are.
+    pub(crate) fn lines(&self, noun: &str, is_quiet: bool) -> Vec<String> {
         let line = |Files { sentence, count, first }: &Files| {
             let example = if *count == 1 { ":" } else { ", such as" };
             format!("{sentence} ({}{example} {first})", counted(*count, noun))
         };
-        self.suspicions.values().chain(self.kinds.values()).map(line).collect()
+        let mut lines = Vec::from_iter(self.suspicions.values().map(line));
+        if !is_quiet {
+            lines.extend(self.kinds.values().map(line));
+        }
+        lines
     }
 }
 

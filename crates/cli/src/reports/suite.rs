@@ -121,9 +121,9 @@ fn check_all(
             ));
         }
         lines.extend(context.loss_warning().map(|warning| format!("  {warning}")));
-        lines.extend(overview.lines("capsule").iter().map(|line| format!("  {line}")));
+        lines.extend(overview.lines("capsule", false).iter().map(|line| format!("  {line}")));
 
-        if failed > 0 || !output.quiet {
+        if failed > 0 || !output.quiet || !overview.lines("capsule", true).is_empty() {
             output.line(&lines.join("\n"))?;
         }
     }

@@ -136,7 +136,8 @@ impl ServerNode {
         let Ruling::Warn(kind) = rule(Incident::SurvivedPanic, state(fx).phase, &status) else { return };
 
         let reason = message.strip_prefix("panic: ").unwrap_or(message);
-        let mut what = format!("a thread of node {} panicked: {reason}", fx.id());
+        let when = if kind == WarningKind::AfterDiskFault { " after a fault of its disk" } else { "" };
+        let mut what = format!("a thread of node {} panicked{when}: {reason}", fx.id());
         for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
             what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
         }

@@ -324,7 +324,13 @@ impl Totals {
         let lost = context.loss_warning();
         let failed = self.count(Exit::Violation);
         let has_passed = Exit::worst(&self.exits) == Exit::Clean;
-        if output.quiet && has_passed && lost.is_none() && self.entry_warnings.is_empty() {
+        let caveats = self.caveats.lines("scenario", output.quiet);
+        if output.quiet
+            && has_passed
+            && caveats.is_empty()
+            && lost.is_none()
+            && self.entry_warnings.is_empty()
+        {
             return Ok(());
         }
 
@@ -355,7 +361,6 @@ impl Totals {
 
         let recognition =
             if output.quiet { Vec::new() } else { report::recognition(self.recognition.as_ref()) };
-        let caveats = if output.quiet { Vec::new() } else { self.caveats.lines("scenario") };
         let notes = self.not_occurred.iter().chain(&self.entry_warnings).chain(&lost);
         for note in notes.chain(&caveats).chain(&recognition) {
             output.line(&format!("  {note}"))?;

@@ -98,8 +98,11 @@ impl<'a> Properties<'a> {
                 self.add_failure(property, finding.with("replay", line()));
             }
             Verdict::Failed => {
+                let caveats = Caveats::of(outcome);
+                let warnings = Vec::from_iter(caveats.suspicions().map(|(it, _)| format!("warning: {it}")));
                 for violation in &outcome.violations {
-                    self.add_failure(violation.property, Finding::of(violation).with("replay", line()));
+                    let finding = Finding::of(violation).with_lines(warnings.clone());
+                    self.add_failure(violation.property, finding.with("replay", line()));
                 }
             }
         }
