@@ -464,8 +464,7 @@ impl Facts {
             | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }
             | MessageLost { .. } | MessageInvented { .. } | MessageDuplicated { .. }
-            | MessagesReordered { .. }
-            | ClientAssertion { .. } | ServerAssertion { .. }
+            | MessagesReordered { .. } | ClientAssertion { .. } | ServerAssertion { .. }
             | ServerWarning { .. } => self.outside_sentence(subject),
 
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
