@@ -31,6 +31,6 @@ fn the_caveats_of_other_nodes_are_in_junit_and_in_lists_of_files() {
 
         let mut overview = CaveatOverview::default();
         overview.add("story", &Caveats::of(&outcome));
-        assert_eq!(overview.lines("scenario"), [format!("{} (1 scenario: story)", kind.summary())]);
+        assert_eq!(overview.lines("scenario", false), [format!("{} (1 scenario: story)", kind.summary())]);
     }
 }
