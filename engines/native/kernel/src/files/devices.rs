@@ -18,7 +18,7 @@ use crate::world::Report;
 use seaworthy_linux::FileKind;
 use syscalls::Errno;
 
-/// The variables that name the file of the SDKs, and a directory for [`FALLBACK`], each with its default.
+/// The variables that name the file of the SDKs, and a directory for `sdk.jsonl`, each with its default.
 pub const ASSERTION_VARIABLES: [(&str, &str); 2] =
     [("ANTITHESIS_SDK_LOCAL_OUTPUT", DEVICE), ("ANTITHESIS_OUTPUT_DIR", "/tmp")];
 
