@@ -24,15 +24,16 @@ fn the_example_passes_all_steps() {
 
 #[test]
 fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
-    for (arguments, texts) in [
-        ("'-prot=1'", ["FAIL start", "server_ends", "| flag provided but not defined: -prot"]),
-        ("'-http-port=1'", ["FAIL write", "connection refused", "serving on node0:1"]),
-        ("'-data={{ restart }}'", ["FAIL restart", "no_restart", "serving on node0:8000"]),
+    // An exit before the first write has no verdict.
+    for (arguments, code, texts) in [
+        ("'-prot=1'", 3, ["FAIL start", "server_ends", "| flag provided but not defined: -prot"]),
+        ("'-http-port=1'", 1, ["FAIL write", "connection refused", "serving on node0:1"]),
+        ("'-data={{ restart }}'", 1, ["FAIL restart", "no_restart", "serving on node0:8000"]),
     ] {
         let project = project(arguments, "");
         let checked = go(project.path(), "check-node --skip leader,clients").ends(1, &texts);
         let (_, shown) = checked.stdout.rsplit_once(" run ").expect("a command shows the run");
-        go(project.path(), &format!("run {shown}")).ends(1, &[]);
+        go(project.path(), &format!("run {shown}")).ends(code, &[]);
     }
 }
 
@@ -42,7 +43,7 @@ fn the_previous_version_starts_with_its_own_table() {
     let step = r#"{ "restart_with": { "nodes": 0, "version": "previous" } }"#;
     project.write("back.json", &format!(r#"{{ "name": "back", "nodes": 1, "steps": [{step}] }}"#));
 
-    go(project.path(), "run back.json --previous old").ends(1, &["no_panic", "--previous old"]);
+    go(project.path(), "run back.json --previous old").ends(3, &["-only-in-old", "--previous old"]);
     go(project.path(), "run back.json --previous store").ends(0, &["PASS"]);
     go(project.path(), "run back.json --previous older").ends(2, &["the directory of a server"]);
 }
