@@ -3,7 +3,7 @@
 //! A program is told of an event, and then runs until it waits. For example, the end of a sync becomes the
 //! result of the call that waits for it, and in the run after that the program answers its client.
 
-use crate::client::Caller;
+use crate::client::{Caller, Reconnect};
 use crate::commands::Order;
 use crate::duties::Duties;
 use crate::machine::Machine;
@@ -111,9 +111,6 @@ pub trait ClientProgram: Program {
     fn run_client(&mut self, caller: &mut Caller, fx: Fx<'_, '_>);
 }
 
-/// Asks the process of the operator to start its program again.
-pub(crate) struct Reconnect;
-
 /// Runs the program of a node for the first time, and returns its process.
 pub fn node_process(program: impl NodeProgram, node: ServerNode, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
     Process { program, part: node }.begin(fx)
@@ -198,13 +195,13 @@ impl<P: ClientProgram> Part<P> for Client<P> {
 
     fn on_request(&mut self, program: &mut P, request: Request, fx: Fx<'_, '_>) -> bool {
         let now = program.machine_mut().read_clock(fx);
-        if !matches!(&request, Request::Operate(what) if what.is::<Reconnect>()) {
-            self.caller.on_request(request, now, fx);
+        let reconnects = matches!(&request, Request::Operate(what) if what.is::<Reconnect>());
+        self.caller.on_request(request, now, fx);
+        if !reconnects {
             return true;
         }
 
         // A client may keep its leader anywhere, even in a file, so a new connection is not enough.
-        self.caller.forget_tasks(now, fx);
         program.machine_mut().sockets.close_all(fx);
         *program = P::clone(self.unstarted.as_ref().expect("only the operator reconnects"));
         program.machine_mut().renew_disk(fx);

@@ -81,7 +81,7 @@ fn equal_commands_give_equal_answers_and_moves_can_be_undone() {
     }
 
     // A search leaves the event at which it begins, also if that matches.
-    for search in ["prev role", "next role"] {
+    for search in ["next role", "prev role"] {
         let first = reply_to(&mut one, search);
         assert_ne!(reply_to(&mut one, search), first, "{search}");
     }

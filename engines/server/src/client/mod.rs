@@ -16,6 +16,7 @@ mod records;
 mod watches;
 mod worker;
 
+pub(crate) use operator::Reconnect;
 pub(crate) use worker::append;
 
 use crate::layout::Layout;
@@ -233,6 +234,7 @@ impl Caller {
             (Request::Start, Source::Operator) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
             (Request::Call(script), Source::Scripts(scripts)) => scripts.push_back(*script),
+            (Request::Operate(what), _) if what.is::<Reconnect>() => self.forget_tasks(now, fx),
             (Request::Operate(task), Source::Operator) => {
                 let task = task.downcast().expect("only this crate gives the operator tasks");
                 self.operate(Arc::unwrap_or_clone(task), now, fx);

@@ -5,6 +5,9 @@ use crate::state::knowledge;
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 
+/// Tells the operator that its program starts again.
+pub(crate) struct Reconnect;
+
 impl Caller {
     pub(crate) const fn is_operator(&self) -> bool {
         matches!(self.source, Source::Operator)
@@ -26,7 +29,7 @@ impl Caller {
     }
 
     /// Ends all tasks, because its program starts again.
-    pub(crate) fn forget_tasks(&mut self, now: u64, fx: Fx<'_, '_>) {
+    pub(super) fn forget_tasks(&mut self, now: u64, fx: Fx<'_, '_>) {
         self.end_operation(now, fx);
         self.polls.clear();
         self.invariants.open.clear();

@@ -1,9 +1,9 @@
 //! Gives tasks to the operator, which is the last process, and reads what the clients have learnt.
 
+use crate::client::Reconnect;
 use crate::commands::{Obstacle, Occasion, Order};
 use crate::knowledge::Knowledge;
 use crate::layout::Layout;
-use crate::process::Reconnect;
 use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::Cluster;
