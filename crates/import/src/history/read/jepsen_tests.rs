@@ -91,7 +91,7 @@ fn jepsen_log_is_read_in_old_and_new_layouts() {
 fn a_call_and_a_return_of_the_same_time_overlap_when_sorted() {
     let history = read(
         "{:process 0 :type :invoke :f :write :value 1 :time 10}\n{:process 0 :type :ok :f :write :time 20}\n\
-         {:process 1 :type :invoke :f :read :time 20}\n{:process 1 :type :ok :f :read :time 30}",
+         {:process 1 :type :invoke :f :read :time 20}\n{:process 1 :type :ok :f :read :value 1 :time 30}",
     );
     let sorted = history.sorted_by_time().unwrap();
     let numbers = sorted.operations().iter().map(|one| (one.call.number, one.end.unwrap().number));
