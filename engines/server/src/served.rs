@@ -6,7 +6,7 @@
 use crate::task::Job;
 use seaworthy_node::ClientOperation;
 use sim_core::small_map::{SmallMap, SmallSet};
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;
 
 /// A kind of read or write. A kind comes after those that are needed to try it.
@@ -60,25 +60,13 @@ impl CallKind {
     }
 }
 
-/// Where and when a call was served.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Success {
-    pub(crate) node: ProcessId,
-    pub(crate) began: VirtualTime,
-    pub(crate) ended: VirtualTime,
-    pub(crate) is_before_faults: bool,
-}
-
 /// What is known about one kind of call.
 #[derive(Clone, Debug)]
 struct KindHistory {
     last_job: Job,
-    last: Success,
-    /// The end of the last success before the node has last changed.
-    before_change: Option<VirtualTime>,
-    /// The shortest time in which the node has changed twice. A change before any fault counts as zero.
-    shortest_changes: Option<Span>,
     nodes: SmallSet<ProcessId>,
+    /// Those of the nodes that had served it before the first fault.
+    nodes_before_faults: SmallSet<ProcessId>,
 }
 
 /// The reads and writes that have succeeded in a run.
@@ -92,12 +80,12 @@ pub(crate) struct ServedCalls {
 }
 
 impl ServedCalls {
-    pub(crate) fn add(&mut self, job: &Job, success: Success) {
+    pub(crate) fn add(&mut self, job: &Job, node: ProcessId, began: VirtualTime) {
         let Some(kind) = CallKind::of(job) else { return };
-        let latest_write = self.nodes.get_or_default(success.node);
+        let latest_write = self.nodes.get_or_default(node);
         // The other kinds may succeed without a change, as a failed comparison does.
         if matches!(kind, CallKind::Write | CallKind::Lease | CallKind::Execute) {
-            *latest_write = Some(success.began).max(*latest_write);
+            *latest_write = Some(began).max(*latest_write);
         }
 
         if let (Job::Key(call), CallKind::Write) = (job, kind) {
@@ -106,20 +94,11 @@ impl ServedCalls {
 
         let history = self.kinds.get_or_insert_with(kind, || KindHistory {
             last_job: job.clone(),
-            last: success,
-            before_change: None,
-            shortest_changes: None,
             nodes: SmallSet::new(),
+            nodes_before_faults: SmallSet::new(),
         });
-        if history.last.node != success.node {
-            let before = history.before_change.replace(history.last.ended);
-            let twice = before.map(|before| success.ended.since(before));
-            let span = if success.is_before_faults { Some(Span::ZERO) } else { twice };
-            history.shortest_changes = span.into_iter().chain(history.shortest_changes).min();
-        }
         history.last_job.clone_from(job);
-        history.last = success;
-        history.nodes.insert(success.node);
+        history.nodes.insert(node);
     }
 
     pub(crate) fn kinds(&self) -> Vec<CallKind> {
@@ -143,10 +122,14 @@ impl ServedCalls {
         self.nodes.get(&node).is_some_and(|began| *began >= Some(time))
     }
 
-    /// Returns whether followers serve a kind: its node has changed before any fault, or twice within an
-    /// election timeout. One change proves nothing, because a leader may serve until its successor does.
-    pub(crate) fn is_served_by_followers(&self, kind: CallKind, election_timeout: Span) -> bool {
-        let change = self.kinds.get(&kind).and_then(|history| history.shortest_changes);
-        change.is_some_and(|change| change < election_timeout)
+    /// Notes that no fault has hit the cluster so far.
+    pub(crate) fn note_calm(&mut self) {
+        for history in self.kinds.values_mut() {
+            history.nodes_before_faults.clone_from(&history.nodes);
+        }
+    }
+
+    pub(crate) fn nodes_before_faults(&self, kind: CallKind) -> Vec<ProcessId> {
+        self.kinds.get(&kind).into_iter().flat_map(|it| it.nodes_before_faults.iter().copied()).collect()
     }
 }

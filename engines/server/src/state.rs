@@ -7,7 +7,6 @@
 use crate::commands::{CommandLog, Obstacle};
 use crate::knowledge::Knowledge;
 use crate::layout::Layout;
-use crate::served::Success;
 use crate::task::{Job, Reply};
 use seaworthy_checker::violation::Facts;
 use seaworthy_runner::Caveat;
@@ -162,8 +161,10 @@ pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
 
 /// Notes that a node has just served a call.
 pub(crate) fn note_success(job: &Job, node: ProcessId, began: VirtualTime, fx: Fx<'_, '_>) {
-    let success = Success { node, began, ended: fx.now(), is_before_faults: state(fx).past == Past::Calm };
-    knowledge(fx).served.add(job, success);
+    knowledge(fx).served.add(job, node, began);
+    if state(fx).past == Past::Calm {
+        knowledge(fx).served.note_calm();
+    }
 }
 
 impl ClusterState {

@@ -105,6 +105,7 @@ impl ClusterKind for ThroughClients {
     fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
         if health::begins_healthy(&driver.scenario, &self.server) && driver.scenario.down.is_empty() {
             state(driver).past = Past::Calm;
+            state(driver).knowledge.served.note_calm();
         }
         start::start_workload(driver)
     }

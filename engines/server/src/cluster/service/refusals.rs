@@ -49,9 +49,14 @@ impl Service<'_, '_> {
         let voters = cluster.layout.voters(refusing);
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
         let may_have_led = voters.contains(&node) && (voters.len() > 1 || can_poll);
+
+        // Answers during faults show nothing, because a deposed leader may answer after its successor.
         let serving = Vec::from_iter(self.nodes.iter().copied().filter(|other| !refusing.contains(other)));
-        let do_followers_serve = cluster.layout.voters(&serving).len() > 1
-            || served.is_served_by_followers(kind, self.server.election_timeout_min());
+        let mut earlier = served.nodes_before_faults(kind);
+        if voters.contains(&node) {
+            earlier = cluster.layout.voters(&earlier);
+        }
+        let do_followers_serve = cluster.layout.voters(&serving).len() > 1 || earlier.len() > 1;
         let is_follower = !do_followers_serve && (may_have_led || !served.has_served_kind(node, kind));
 
         let status = Status {
