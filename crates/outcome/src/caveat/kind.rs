@@ -284,7 +284,6 @@ impl CaveatKind {
             | Self::SkippedRequest
             | Self::SkippedDrill
             | Self::MissedStall
-            | Self::ExcusedExit
             | Self::OpenCall => true,
             Self::LostWrite
             | Self::LostEntry
@@ -296,6 +295,7 @@ impl CaveatKind {
             | Self::Note
             | Self::OpaqueEntries
             | Self::ServerProblem
+            | Self::ExcusedExit
             | Self::WrittenBack
             | Self::RefusedCall
             | Self::UnusedOption

@@ -66,6 +66,12 @@ fn each_kind_of_warning_keeps_its_lines_and_none_is_usual() {
 }
 
 #[test]
+fn an_exit_after_a_disk_fault_is_not_usual() {
+    let exit = Caveat::new(CaveatFacts::ExcusedExit { what: "node 1 panicked".into() }, &[]);
+    assert_eq!(Caveats::of_run(&[exit], Seed(1)).usual_if_drawn(), None);
+}
+
+#[test]
 fn a_count_of_older_results_is_not_lost_among_newer_runs() {
     let old = Caveats::of_count(CaveatKind::LivenessSkipped, 4, None);
     assert_eq!(old.lines(None, 9)[0].to_string(), "liveness was not checked (4 of 9 runs)");
