@@ -27,7 +27,7 @@ pub struct Roster {
 
 impl Default for Roster {
     fn default() -> Self {
-        Self { roles: vec![NodeRole::default()], hosts: vec![None] }
+        Self::new(vec![NodeRole::default()])
     }
 }
 
@@ -57,6 +57,12 @@ pub struct Identity {
 pub struct Layout(Arc<[Identity]>);
 
 impl Roster {
+    /// Returns a roster whose nodes have the default host names.
+    #[must_use]
+    pub fn new(roles: Vec<NodeRole>) -> Self {
+        Self { hosts: vec![None; roles.len()], roles }
+    }
+
     /// Returns the roles that scenarios can name.
     pub(crate) fn named(&self) -> &[NodeRole] {
         if self.roles[0].name.is_empty() { &[] } else { &self.roles }

@@ -18,10 +18,7 @@ pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) ->
 
     let mut nodes = layout(driver).voters(&reachable(driver));
     let replies = poll(driver, &nodes, server.election_timeout_min())?;
-    nodes.retain(|node| match replies.get(node) {
-        Some(Reply::Served(served)) => served.is_true(),
-        _ => false,
-    });
+    nodes.retain(|node| replies.get(node).is_some_and(Reply::is_yes));
 
     let now = driver.sim.now();
     let leaders = &mut state(driver).leaders;

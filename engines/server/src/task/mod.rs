@@ -207,6 +207,11 @@ impl Reply {
         Self::Unknown("no answer in time".into())
     }
 
+    /// Returns whether it answers a question with yes.
+    pub(crate) fn is_yes(&self) -> bool {
+        matches!(self, Self::Served(served) if served.is_true())
+    }
+
     pub(crate) fn error(&self) -> Option<&str> {
         match self {
             Self::Served(_) => None,

@@ -190,7 +190,7 @@ fn a_setup_that_has_begun_no_longer_waits_for_the_output_of_another_role() {
 
 #[test]
 #[ignore = "slow"]
-fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
+fn a_proxy_that_refuses_all_reads_gives_a_caveat() {
     needs!(native_engine);
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;
@@ -198,15 +198,11 @@ fn a_proxy_that_refuses_all_reads_or_may_lag_gives_a_caveat() {
     let refusal = "node 4 has refused the last reads, although the role worker serves clients; \
                    the last error: cannot connect";
 
-    for (edit, more, steps, text) in [
-        ("s/unconnected/no_effect/", deaf.as_str(), put, refusal),
-        ("s/unconnected/no_effect/", deaf.as_str(), "", refusal),
-        (r#"1s/{/{"stale_reads":true,/"#, "", put, "cannot show a lost write"),
-    ] {
+    let client = "['sh', '-c', '$0 client | sed -u s/unconnected/no_effect/', './store']";
+    project.write("seaworthy.toml", &(ROLES.replace("['./store', 'client']", client) + &deaf));
+    for steps in [put, ""] {
         write_steps(&project, steps);
-        let client = format!(r#"['sh', '-c', '$0 client | sed -u "$1"', './store', '{edit}']"#);
-        project.write("seaworthy.toml", &(ROLES.replace("['./store', 'client']", &client) + more));
-        let output = project.ends("run story.json", 0, &[text]);
+        let output = project.ends("run story.json", 0, &[refusal]);
         assert!(!output.contains("node 3 has refused"), "{output}");
     }
 }

@@ -3,7 +3,7 @@
 use super::Judge;
 use crate::cluster_state::ClusterKind;
 use crate::oracles::outside::Outside;
-use crate::record::{Directive, Recognition};
+use crate::record::{Bytes, Directive, Pair, Recognition};
 use crate::violation::Property;
 use sim_core::{ProcessId, Stamp};
 
@@ -12,6 +12,18 @@ impl Judge {
     #[must_use]
     pub fn replicas_agree(&self, nodes: &[ProcessId]) -> bool {
         self.outside.as_deref().is_some_and(|outside| outside.replicas.agree(nodes))
+    }
+
+    /// Returns whether an acknowledged write has certainly replaced this value of a server's key.
+    #[must_use]
+    pub fn is_replaced(&self, state: &Pair) -> bool {
+        self.outside.as_deref().is_some_and(|outside| outside.is_replaced(state))
+    }
+
+    /// Returns whether these values of a server's log lack one that was acknowledged without a position.
+    #[must_use]
+    pub fn lacks_published(&self, values: &[Option<Bytes>]) -> bool {
+        self.outside.as_deref().is_some_and(|outside| outside.lacks_published(values))
     }
 
     /// Returns the number of confirmed messages that a server's queue has yet to deliver, and how many
@@ -23,7 +35,7 @@ impl Judge {
 
     /// Returns whether a cumulative acknowledgement of this message would hide the loss of an earlier one.
     #[must_use]
-    pub fn would_cover_missing(&self, message: &crate::record::Bytes) -> bool {
+    pub fn would_cover_missing(&self, message: &Bytes) -> bool {
         self.outside.as_deref().is_some_and(|outside| outside.queue.would_cover_missing(message))
     }
 

@@ -8,7 +8,7 @@
 use crate::oracles::Check;
 use crate::record::{Bytes, StreamEntry};
 use crate::violation::{Facts, Sighting};
-use sim_core::order::map_of;
+use sim_core::order::{map_of, set_of};
 use std::collections::BTreeMap;
 
 /// The appends of each value.
@@ -38,6 +38,12 @@ impl Appends {
         if let Some(append) = self.by_value.get_mut(value).filter(|append| !append.is_repeated) {
             append.acknowledged = Some((record, sighting));
         }
+    }
+
+    /// Returns whether these values of a log lack an acknowledged append.
+    pub(super) fn is_any_missing(&self, values: &[Option<Bytes>]) -> bool {
+        let found = set_of(values.iter().flatten());
+        self.by_value.iter().any(|(value, append)| append.acknowledged.is_some() && !found.contains(value))
     }
 
     /// Checks the entries of a complete `read`, which are in order.

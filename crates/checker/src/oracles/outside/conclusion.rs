@@ -3,7 +3,7 @@
 use super::Outside;
 use super::store::Context;
 use crate::oracles::{Check, Violations};
-use crate::record::Stream;
+use crate::record::{Bytes, Pair, Stream};
 use crate::violation::{Anomaly, Facts, Property, Violation};
 use sim_core::order::sort_by_key;
 use sim_core::small_map::SmallMap;
@@ -50,6 +50,14 @@ impl Outside {
         self.store.settled_at = if has_settled { stamp.number } else { u64::MAX };
         self.log.is_unsettled = !has_settled;
         self.appends.is_unsettled = !has_settled;
+    }
+
+    pub(in crate::oracles) fn is_replaced(&self, state: &Pair) -> bool {
+        self.store.is_replaced(state)
+    }
+
+    pub(in crate::oracles) fn lacks_published(&self, values: &[Option<Bytes>]) -> bool {
+        self.appends.is_any_missing(values)
     }
 
     /// Reports the messages that a drained queue has lost.

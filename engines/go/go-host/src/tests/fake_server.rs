@@ -7,7 +7,7 @@ use seaworthy_node::{Implementation, Setting, TimeoutRange};
 use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output, Stalls, Thread};
 use seaworthy_runner::{Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_server::{Launch, Placement, Server, WarningKind};
+use seaworthy_server::{Launch, Placement, Roster, Server, WarningKind};
 use sim_core::Span;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -27,6 +27,10 @@ pub(super) struct Asked {
 pub(super) enum Deed {
     Serve,
     Return(&'static str),
+    /// Acknowledges a write that no read finds, as a deposed leader does.
+    Discard,
+    /// Serves it after the log has lost its last two entries. That happens only once in a run.
+    RollBack,
     Refuse,
     NotConnect,
     Fail,
@@ -38,6 +42,7 @@ pub(super) enum Deed {
 pub(super) struct World {
     values: BTreeMap<String, String>,
     log: Vec<String>,
+    has_rolled_back: bool,
     /// The version and the placement of each start.
     pub(super) starts: Vec<(&'static str, Placement)>,
     pub(super) asked: Vec<Asked>,
@@ -56,6 +61,7 @@ pub(super) struct Fake {
     /// Whether node 0 makes a directory at each start, without a sync.
     pub(super) makes_directory: bool,
     pub(super) fail_on: Vec<WarningKind>,
+    pub(super) roster: Roster,
     /// Whether this instance has started after the beginning of the run.
     pub(super) is_late: bool,
     pub(super) world: Arc<Mutex<World>>,
@@ -72,6 +78,7 @@ impl Fake {
             exiting: None,
             makes_directory: false,
             fail_on: Vec::new(),
+            roster: Roster::default(),
             is_late: false,
             world: Arc::default(),
             watch: None,
@@ -94,7 +101,7 @@ impl Fake {
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
             fail_on: self.fail_on.clone(),
-            roster: Default::default(),
+            roster: self.roster.clone(),
             operator: None,
             launch: Arc::new(move |placement| {
                 world.lock().unwrap().starts.push((version, placement.clone()));
@@ -137,6 +144,11 @@ impl Fake {
             }
             Deed::Serve => (0, world.serve(&asked, task)),
             Deed::Return(value) => (0, vec![value.into()]),
+            Deed::Discard => (0, vec![String::new()]),
+            Deed::RollBack => {
+                world.roll_back();
+                (0, world.serve(&asked, task))
+            }
             Deed::Refuse => (1, vec!["not the leader".into()]),
             Deed::Fail => (2, vec!["broken".into()]),
             Deed::NotConnect => (3, vec!["refused".into()]),
@@ -167,13 +179,20 @@ impl Fake {
 }
 
 impl World {
+    fn roll_back(&mut self) {
+        if !self.has_rolled_back {
+            self.log.truncate(self.log.len() - 2);
+            self.has_rolled_back = true;
+        }
+    }
+
     fn serve(&mut self, asked: &Asked, task: &Value<'_>) -> Vec<String> {
         let [expected, value] = [6, 7].map(|field| task.at(&[field]).text());
         let found = self.values.get(&asked.key).cloned().unwrap_or_default();
         match asked.operation.as_str() {
             "CompareAndSwap" if found != expected => {}
             "Put" | "Delete" | "CompareAndSwap" => drop(self.values.insert(asked.key.clone(), value)),
-            "Append" => self.log.push(value),
+            "Append" | "Publish" => self.log.push(value),
             "Read" => {
                 let entry = |at: &Value<'_>| self.log.get(usize::try_from(at.number() - 1).unwrap()).cloned();
                 return task.at(&[8]).items().iter().map(|at| entry(at).unwrap_or_default()).collect();

@@ -1,9 +1,11 @@
 //! Tests the last reads of a run and its warnings, on a server that answers as each test says.
 
 use super::fake_server::Deed::*;
-use super::fake_server::{Asked, Fake};
+use super::fake_server::{Asked, Deed, Fake};
 use super::servers::{STORE, WORK, failure, healthy, only_the_leader, passes, when};
+use seaworthy_node::NodeRole;
 use seaworthy_runner::{Outcome, WarningKind};
+use seaworthy_server::Roster;
 use sim_core::{ProcessId, Span};
 
 /// A write, and a fault that the end of the run heals after two seconds.
@@ -29,6 +31,44 @@ fn only_the_reads_on_new_connections_tell_a_lost_write_from_a_stale_read() {
 
     let kept = Fake::new("Put Get", |it| when(reads_x(it) && !it.is_reconnected, Return("")));
     assert_eq!(failure(&kept, FAILOVER).signature().as_str(), "linearizability: not_linearizable stale_read");
+}
+
+/// Runs a write and a fault on two stores behind a proxy. Returns the signatures and the warnings.
+fn behind_proxy(fields: &'static str, deed: fn(&Asked) -> Deed) -> Vec<String> {
+    let store = NodeRole { name: "store".into(), serves_clients: false, ..NodeRole::default() };
+    let proxy = NodeRole { name: "proxy".into(), votes: false, ..NodeRole::default() };
+    let fake = Fake { roster: Roster::new(vec![store, proxy]), ..Fake::new(fields, deed) };
+    let scenario = r#""roles": ["store", "store", "proxy"], "steps": [{ "sleep": "1s" },
+        { "call": { "put": { "key": "x", "value": "1" } } }, { "sleep": "1s" },
+        { "call": { "put": { "key": "x", "value": "2" } } }, { "isolate": 0 }, { "sleep": "2s" }]"#;
+
+    let outcome = fake.run(scenario).unwrap();
+    let signatures = outcome.violations.iter().map(|it| it.signature().to_string());
+    signatures.chain(outcome.program_caveats.clone()).collect()
+}
+
+#[test]
+fn stale_reads_through_a_proxy_may_miss_a_write_only_until_the_time_limit() {
+    let run = |deed| behind_proxy("Put Get StaleReads", deed);
+    let lost = ["linearizability: not_linearizable lost_write"];
+    assert_eq!(run(|it| when(it.operation == "Put" && it.key == "x", Discard)), lost);
+    assert_eq!(run(|it| when(it.operation == "Put" && it.at == 2, Discard)), lost);
+    assert_eq!(run(|it| when(reads_x(it) && it.at < 70, Return("1"))), [""; 0]);
+}
+
+#[test]
+fn a_log_with_stale_reads_that_loses_entries_in_a_failover_is_no_outage() {
+    let run = |deed| behind_proxy("Publish Read StaleReads", deed);
+    let lost = ["stream_consistency: append_lost"];
+    assert_eq!(run(|it| when(it.operation == "Publish" && it.at == 2, Discard)), lost);
+    // The deposed leader takes the first probe.
+    assert_eq!(run(|it| when(it.operation == "Publish" && it.at == 4, Discard)), lost);
+    assert_eq!(run(|it| when(it.operation == "Read" && (4..40).contains(&it.at), Return(""))), [""; 0]);
+
+    let reused = ["stream_consistency: position_reused log"];
+    assert_eq!(run(|it| when(it.is_reconnected, RollBack)), reused);
+    let lost_probes = |it: &Asked| when(it.operation == "Read" && it.at >= 4, RollBack);
+    assert_eq!(behind_proxy("Append Read StaleReads", lost_probes), reused);
 }
 
 #[test]
@@ -91,6 +131,13 @@ fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows(
     let busy = r#""workload": { "clients": 1, "operations": 900, "think": ["10ms", "20ms"] },
         "steps": [{ "isolate": 0 }, { "sleep": "12s" }]"#;
     assert_eq!(warnings(&passes(&Fake::new(STORE, only_the_leader), busy)), []);
+
+    // The deposed leader still answers for a second, in turns with its successor.
+    let overlapping = |it: &Asked| if it.at == 10 && it.node == 1 { Serve } else { only_the_leader(it) };
+    let calls = [2, 1, 2].map(|node| format!(r#"{{ "call": {{ "get": "x", "to": {node} }} }}"#)).join(",");
+    let in_turns =
+        format!(r#""steps": [{{ "isolate": 0 }}, {{ "sleep": "10s" }}, {calls}, {{ "sleep": "2s" }}]"#);
+    assert_eq!(warnings(&passes(&Fake::new(STORE, overlapping), &in_turns)), []);
 }
 
 #[test]

@@ -46,7 +46,7 @@ impl Service<'_, '_> {
         if let Some(probe) = ignore_outage(self.write_elsewhere(node))? {
             drop(self.read(&probe.read, node)?);
         }
-        drop(self.read_all(node)?);
+        drop(self.read_all(node, false)?);
         self.try_kinds(&READS, node)
     }
 

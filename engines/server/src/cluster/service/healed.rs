@@ -87,8 +87,7 @@ impl Service<'_, '_> {
 
         loop {
             let replies = poll(self.driver, &voters, self.limit)?;
-            let leads =
-                |node: &ProcessId| matches!(replies.get(node), Some(Reply::Served(it)) if it.is_true());
+            let leads = |node: &ProcessId| replies.get(node).is_some_and(Reply::is_yes);
             let has_answered =
                 |node| matches!(replies.get(node), Some(Reply::Served(_) | Reply::NoEffect(_)));
             let claimants = Vec::from_iter(voters.iter().copied().filter(leads));

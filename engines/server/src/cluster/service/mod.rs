@@ -9,6 +9,7 @@
 //! | `after_start.rs` | for the table's `after_start` |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
+//! | `catch_up.rs` | until reads that may lag show the latest writes |
 //! | `refusals.rs` | whether a node has refused calls that it should serve |
 //! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
@@ -16,6 +17,7 @@
 
 mod after_start;
 mod attempt;
+mod catch_up;
 mod failed_disks;
 mod healed;
 mod operations;
@@ -310,49 +312,29 @@ impl<'r, 's> Service<'r, 's> {
             return Ok(Probe { value: Bytes::default(), read: Job::Ping });
         }
 
-        let is_log = self.server.offer.is_log();
-        let on_probe = |action, kind| on_key(PROBE_KEY, Some(PROBE_KEY_NAME.into()), action, kind);
-
         let next = knowledge(self.driver).positions.last().map_or(1, |last| last.saturating_add(1));
-        let (value, position) = self.retry_on_any(|service, node| {
-            let value = service.new_value();
-            let write = if is_log {
-                append(value.clone(), service.server)
-            } else if service.server.offer.is_queue() {
-                Job::Enqueue(value.clone())
-            } else {
-                on_probe(Action::Put(value.clone()), ReadKind::Log)
-            };
-            Ok(service.attempt(write, node)?.map(|served| (value, served.position)))
-        })?;
-
+        let (value, position) = self.write_new_value()?;
         let read = match position {
             _ if self.server.offer.is_queue() => Job::Dequeue { is_final: false },
-            _ if !is_log => on_probe(Action::Get, self.read_kind()),
+            _ if !self.server.offer.is_log() => on_probe_key(Action::Get, self.read_kind()),
             Some(position) => Job::Read { positions: vec![position], is_complete: false },
-            None => Job::Read { positions: vec![self.locate(&value, next)?], is_complete: false },
+            None => return self.locate(value, next),
         };
         Ok(Probe { value, read })
     }
 
-    /// Reads the log from a position on, until it finds a value that was published. Each attempt goes on past
-    /// twice as many empty positions as the one before.
-    fn locate(&mut self, value: &Bytes, first: u64) -> Result<u64, Outage> {
-        let mut gap = 0;
+    /// Returns the value that the cluster has acknowledged, and its position if the client reports one.
+    fn write_new_value(&mut self) -> Result<(Bytes, Option<u64>), Outage> {
         self.retry_on_any(|service, node| {
-            gap = (gap * 2).clamp(1, UNKNOWN_MAX);
-            let mut empty = 0;
-            for position in first..=PUBLISHED_MAX {
-                let read = Job::Read { positions: vec![position], is_complete: false };
-                match service.read(&read, node)?.map(|served| served.value()) {
-                    Attempt::Served(Some(entry)) if entry == *value => return Ok(Attempt::Served(position)),
-                    Attempt::Served(Some(_)) => empty = 0,
-                    Attempt::Served(None) if empty + 1 < gap => empty += 1,
-                    Attempt::Served(None) => break,
-                    Attempt::Failed(error) => return Ok(Attempt::Failed(error)),
-                }
-            }
-            Ok(Attempt::Failed(BEHIND.into()))
+            let value = service.new_value();
+            let write = if service.server.offer.is_log() {
+                append(value.clone(), service.server)
+            } else if service.server.offer.is_queue() {
+                Job::Enqueue(value.clone())
+            } else {
+                on_probe_key(Action::Put(value.clone()), ReadKind::Log)
+            };
+            Ok(service.attempt(write, node)?.map(|served| (value, served.position)))
         })
     }
 
@@ -452,6 +434,10 @@ const fn half_as_long_again(span: Span) -> Span {
 /// Returns the pause that follows this one.
 fn longer(pause: Span) -> Span {
     half_as_long_again(pause).min(PAUSE_MAX)
+}
+
+fn on_probe_key(action: Action, read: ReadKind) -> Job {
+    on_key(PROBE_KEY, Some(PROBE_KEY_NAME.into()), action, read)
 }
 
 const fn on_key(key: u64, key_name: Option<Box<str>>, action: Action, read: ReadKind) -> Job {

@@ -1,21 +1,17 @@
 //! Reads back all that clients have written, and collects the states of the replicas.
 
-use super::{Attempt, BEHIND, Outage, Probe, Service, on_key};
+use super::{Attempt, Outage, Probe, Service, on_key};
 use crate::cluster::operator::{knowledge, state};
 use crate::task::{Job, USERS};
-use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
-/// The reads that wait for one probe, before the operator writes another.
-const READS_PER_PROBE: u32 = 8;
-
 /// The most different queries that the operator asks again at the end.
 const QUERIES_MAX: usize = 32;
 
-const LAGGING_PROXY: &str = "stale reads through a node that does not vote cannot show a lost write";
+const LAGGING_PROXY: &str = "stale queries through a node that does not vote cannot show a lost write";
 
 impl Service<'_, '_> {
     /// Reads everything from one node, and waits for the others. It also reads everything from each other
@@ -27,8 +23,12 @@ impl Service<'_, '_> {
     /// The leases come last, because their many reads would give a stale node the time to catch up. They
     /// cannot wait for the check of their expiry: by then, a lost lease looks like an expired one.
     pub(super) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
-        let first = self.retry_on_any(|service, node| Ok(service.read_all(node)?.map(|()| node)))?;
-        self.await_nodes(probe)?;
+        let first =
+            self.retry_on_any(|service, node| Ok(service.read_all(node, has_settled)?.map(|()| node)))?;
+        // With stale reads, each node must show the probe. A deposed leader may have lost the first one.
+        if has_settled || !self.server.has_stale_reads {
+            self.await_nodes(probe)?;
+        }
         if has_settled && self.server.offer.is_queue() {
             self.drain(probe)?;
         }
@@ -45,7 +45,7 @@ impl Service<'_, '_> {
         }
 
         for node in others.into_iter().filter(|node| *node != first) {
-            if let Attempt::Failed(refusal) = self.read_all(node)? {
+            if let Attempt::Failed(refusal) = self.read_all(node, has_settled)? {
                 self.reads.get_or_default(node).refusal = Some(refusal);
             }
         }
@@ -94,32 +94,7 @@ impl Service<'_, '_> {
         }
     }
 
-    /// Waits until a node shows a new write, and so all earlier ones.
-    fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
-        let mut probes = vec![self.write_elsewhere(node)?];
-        let mut attempts = 0;
-        self.repeat(Some(node), &mut |service| {
-            // A late write of an earlier probe may have replaced the value.
-            attempts += 1;
-            if attempts % READS_PER_PROBE == 0 && !service.server.offer.is_log() {
-                probes.push(service.write_elsewhere(node)?);
-            }
-
-            Ok(match service.read(&probes[0].read, node)?.map(|served| served.value()) {
-                Attempt::Served(Some(value)) if probes.iter().any(|probe| probe.value == value) => {
-                    Break(Attempt::Served(()))
-                }
-                Attempt::Served(_) if service.nodes.contains(&node) || attempts < READS_PER_PROBE => {
-                    Continue(BEHIND.into())
-                }
-                // A node that need not serve may stay behind forever.
-                Attempt::Served(_) => Break(Attempt::Failed(BEHIND.into())),
-                Attempt::Failed(refusal) => Break(Attempt::Failed(refusal)),
-            })
-        })
-    }
-
-    pub(super) fn read_all(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
+    pub(super) fn read_all(&mut self, node: ProcessId, has_settled: bool) -> Result<Attempt<()>, Outage> {
         let is_log = self.server.offer.is_log();
         if (is_log || self.server.has_stale_reads)
             && let Attempt::Failed(refusal) = self.await_caught_up(node)?
@@ -129,7 +104,7 @@ impl Service<'_, '_> {
 
         // A proxy may pass the next read to a replica that has not caught up.
         let may_lag = self.server.has_stale_reads && !state(self.driver).layout[node].role.votes;
-        if may_lag {
+        if may_lag && !knowledge(self.driver).queries.is_empty() {
             self.driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
         }
         let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
@@ -145,6 +120,13 @@ impl Service<'_, '_> {
         }
         let queries = knowledge(self.driver).queries.iter().take(QUERIES_MAX).cloned();
         reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), kind)));
+
+        if may_lag && has_settled && self.nodes.contains(&node) {
+            match self.await_latest_writes(reads, node)? {
+                Attempt::Served(overdue) => reads = overdue,
+                Attempt::Failed(refusal) => return Ok(Attempt::Failed(refusal)),
+            }
+        }
 
         for job in &reads {
             if let Attempt::Failed(refusal) = self.read(job, node)? {

@@ -211,6 +211,17 @@ impl Store {
         self.has_recovery = true;
     }
 
+    /// Returns whether an acknowledged write has replaced this state of a key, in every order of the calls.
+    pub(super) fn is_replaced(&self, state: &Pair) -> bool {
+        let writers = self.accesses.values().filter(|it| it.writes.iter().any(|(key, _)| *key == state.0));
+        let writers = Vec::from_iter(writers);
+        let acknowledged = writers.iter().filter(|it| it.answered.is_some());
+        let Some(latest) = acknowledged.map(|it| it.began.number).max() else { return false };
+
+        let may_be_last = writers.iter().any(|it| it.writes.contains(state) && it.end() > latest);
+        !may_be_last && !self.appended.contains(&state.0)
+    }
+
     /// Returns whether the model has all that the calls say about each key.
     pub(super) fn is_complete(&self) -> bool {
         !self.has_recovery && self.appended.is_empty()

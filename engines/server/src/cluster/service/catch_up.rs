@@ -1,0 +1,119 @@
+//! Waits until reads that may lag show the latest writes.
+//!
+//! A write that never shows may have been lost in a failover. The checker reports that as a loss only if the
+//! last reads take place. So these waits write further probes, and are content with any one of them.
+
+use super::{Attempt, BEHIND, Outage, PUBLISHED_MAX, Probe, Service, UNKNOWN_MAX};
+use crate::task::{Job, Served, bytes};
+use core::ops::ControlFlow::{Break, Continue};
+use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
+use sim_core::ProcessId;
+
+/// The attempts that wait for one probe, before the operator writes another.
+const ATTEMPTS_PER_PROBE: u32 = 8;
+
+impl Service<'_, '_> {
+    /// Finds a value that was published, or a later one. Each attempt reads twice as far from the `expected`
+    /// position as the one before. It also reads backwards, because the log may have lost its end.
+    pub(super) fn locate(&mut self, value: Bytes, expected: u64) -> Result<Probe, Outage> {
+        let mut values = vec![value];
+        let mut attempts = 0;
+        let mut gap = 0;
+        self.retry_on_any(|service, node| {
+            attempts += 1;
+            if attempts % ATTEMPTS_PER_PROBE == 0 {
+                values.push(service.write_new_value()?.0);
+            }
+
+            gap = (gap * 2).clamp(1, UNKNOWN_MAX);
+            let mut empty = 0;
+            for position in expected.saturating_sub(gap) + 1..=PUBLISHED_MAX {
+                let read = Job::Read { positions: vec![position], is_complete: false };
+                match service.read(&read, node)?.map(|served| served.value()) {
+                    Attempt::Served(Some(value)) if values.contains(&value) => {
+                        return Ok(Attempt::Served(Probe { value, read }));
+                    }
+                    Attempt::Served(Some(_)) => empty = 0,
+                    Attempt::Served(None) if position < expected => {}
+                    Attempt::Served(None) if empty + 1 < gap => empty += 1,
+                    Attempt::Served(None) => break,
+                    Attempt::Failed(error) => return Ok(Attempt::Failed(error)),
+                }
+            }
+            Ok(Attempt::Failed(BEHIND.into()))
+        })
+    }
+
+    /// Waits until a node shows a new write, and so all earlier ones.
+    pub(super) fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
+        let mut probes = vec![self.write_elsewhere(node)?];
+        let mut attempts = 0;
+        self.repeat(Some(node), &mut |service| {
+            // A late write of an earlier probe may also have replaced the value of a key.
+            attempts += 1;
+            if attempts % ATTEMPTS_PER_PROBE == 0 {
+                probes.push(service.write_elsewhere(node)?);
+            }
+
+            // The probes of a store share their key.
+            let reads = if service.server.offer.is_log() { probes.len() } else { 1 };
+            for Probe { read, .. } in &probes[..reads] {
+                match service.read(read, node)?.map(|served| served.value()) {
+                    Attempt::Served(Some(value)) if probes.iter().any(|probe| probe.value == value) => {
+                        return Ok(Break(Attempt::Served(())));
+                    }
+                    Attempt::Served(_) => {}
+                    Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),
+                }
+            }
+
+            // A node that need not serve may stay behind forever.
+            let waits = service.nodes.contains(&node) || attempts < ATTEMPTS_PER_PROBE;
+            Ok(if waits { Continue(BEHIND.into()) } else { Break(Attempt::Failed(BEHIND.into())) })
+        })
+    }
+
+    /// Repeats each of these stale reads until it shows the latest write. A probe is not enough for a proxy,
+    /// which may pass each read to another replica.
+    ///
+    /// Returns those that never do, as reads that must not lag: by then, every replica must have caught up.
+    pub(super) fn await_latest_writes(
+        &mut self,
+        mut reads: Vec<Job>,
+        node: ProcessId,
+    ) -> Result<Attempt<Vec<Job>>, Outage> {
+        let waited = self.repeat(None, &mut |service| {
+            for read in core::mem::take(&mut reads) {
+                match service.read(&read, node)? {
+                    Attempt::Served(served) if service.misses_write(&read, &served) => reads.push(read),
+                    Attempt::Served(_) => {}
+                    Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),
+                }
+            }
+            Ok(if reads.is_empty() { Break(Attempt::Served(Vec::new())) } else { Continue(BEHIND.into()) })
+        });
+
+        let Err(Outage::Unserved { node: None, .. }) = waited else { return waited };
+        Ok(Attempt::Served(reads.into_iter().map(without_lag).collect()))
+    }
+
+    fn misses_write(&self, read: &Job, served: &Served) -> bool {
+        let judge = &self.driver.sim.observer().judge;
+        match read {
+            Job::Key(call @ Call { action: Action::Get, .. }) => {
+                judge.is_replaced(&(bytes(&call.key_text()), served.value()))
+            }
+            Job::Read { .. } => served.values.last() == Some(&None) || judge.lacks_published(&served.values),
+            _ => false,
+        }
+    }
+}
+
+/// Returns the same read in the form that the checker compares with all earlier writes.
+fn without_lag(read: Job) -> Job {
+    match read {
+        Job::Key(call) => Job::Key(Call { read: ReadKind::Log, ..call }),
+        Job::Read { positions, .. } => Job::Read { positions, is_complete: true },
+        other => other,
+    }
+}
