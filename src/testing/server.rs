@@ -335,7 +335,7 @@ impl Server {
 
         let text: String = self.keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
         // An error appends a line and a column in the table.
-        let name = format!("the server of {}:{}, as a table", caller.file(), caller.line());
+        let name = format!("the server of {}:{}, as TOML", caller.file(), caller.line());
         let keys = Source { name: &name, text: &text };
         let loaded = load_named(&self.name, file, parent.unwrap_or_else(|| Path::new(".")), keys, client);
         loaded.map_err(|error| self.with_advice(error.to_string()))

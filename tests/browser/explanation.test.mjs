@@ -90,7 +90,7 @@ test("the page of a campaign links to the report of each failure, and of its har
   await page.getByText("Open the report", { exact: true }).click();
   await page.waitForSelector("#events .broken");
   await page.goBack();
-  await page.getByText("Open the report of the harm").click();
+  await page.getByText("Open the impact report").click();
   assert.match(await page.textContent("#scenario pre"), /"check_only"/);
   await page.close();
 });

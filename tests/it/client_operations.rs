@@ -7,13 +7,13 @@ use seaworthy_kv::ServerWork;
 
 const INTRODUCTION: &str = "# The operations of a client
 
-Seaworthy tests a [whole server](servers.md) through a client that you write. Seaworthy chooses an operation
+Seaworthy tests a [server](servers.md) through a client that you write. Seaworthy chooses an operation
 and a node, and your client sends that request to the node. This page lists all operations. It is generated
 from [their table](../crates/node/src/operations/table.rs).
 
 A client needs at least one of these pairs, and can have only one of keys, a log and a queue:
 
-- `Put` and `Get`, for a store of keys.
+- `Put` and `Get`, for a key-value store.
 - `Append` and `Read`, or `Publish` and `Read`, for a log.
 - `Enqueue` and `Dequeue`, for a queue.
 - `Execute` and `Ping`, for a server with commands of its own.
@@ -22,7 +22,7 @@ The other operations are optional. Each one that you add lets the search check m
 
 Each operation has two names. Reports and [the Go library](../go/client/client.go) write `WatchFrom`, while
 [the Python library](../templates/server/seaworthy_client.py),
-[the Rust library](../crates/client/src/client.rs) and [the JSON protocol](client-protocol.md) write
+[the Rust library](../crates/client/src/client.rs) and [the JSON protocol](clients.md) write
 `watch_from`. The clients of etcd [in Python](../examples/native/etcd/etcd_client.py) and
 [in Go](../examples/etcd-server/client.go) show all operations on keys.
 
@@ -43,7 +43,7 @@ as arguments in the same order, and makes the result from what your function ret
 const GROUPS: [(Group, &str, &str); 6] = [
     (Group::Keys, "Keys", "A client with any of these operations needs `Put` and `Get`."),
     (Group::Log, "Logs", "The client of a log needs `Read`, and either `Append` or `Publish`."),
-    (Group::Queue, "Queues", "[Check a queue](queues.md) has an example, and says what is checked."),
+    (Group::Queue, "Queues", "See [an example](clients.md) and [what is checked](server-checks.md)."),
     (
         Group::Watches,
         "Watches",

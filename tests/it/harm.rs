@@ -160,11 +160,11 @@ fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
     let directory = directory_with("harm", &[("stale.json", &scenario(STALE_LEADER).to_text())]);
     let fuzz = |options: &str| printed(&directory, &format!("fuzz stale.json --seeds 0..1 {options}"), 1);
     for off in ["--no-harm", "--no-shrink", "--no-capsule"] {
-        assert!(!fuzz(off).contains("harm:") && !directory.join(".seaworthy/harm").exists(), "{off}");
+        assert!(!fuzz(off).contains("impact:") && !directory.join(".seaworthy/harm").exists(), "{off}");
     }
 
     let text = fuzz("--capsules found");
-    assert!(text.contains("\nharm: an acknowledged write was lost, in "), "{text}");
+    assert!(text.contains("\nimpact: an acknowledged write was lost, in "), "{text}");
     let json = fuzz("--capsules found --format json");
     let json: Value =
         serde_json::Deserializer::from_str(&json).into_iter().next().expect("JSON").expect("JSON");
@@ -178,14 +178,14 @@ fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
     assert!(printed(&directory, &format!("replay {path}"), 1).contains("reproduced"));
     let text = printed(&directory, "explain found --quick", 0);
     assert!(
-        text.contains("Harm in a longer run: an acknowledged write was lost") && text.contains(path),
+        text.contains("Impact in a longer run: an acknowledged write was lost") && text.contains(path),
         "{text}"
     );
     let text = printed(&directory, &format!("explain {path} --quick"), 0);
     assert!(text.contains("The first rule broke at") && text.contains("(leader_completeness)"), "{text}");
 
     std::fs::remove_dir_all(directory.join("found/harm")).expect("the folder is there");
-    assert!(!printed(&directory, &format!("shrink {failure} --no-harm"), 0).contains("harm:"));
+    assert!(!printed(&directory, &format!("shrink {failure} --no-harm"), 0).contains("impact:"));
     assert!(printed(&directory, &format!("shrink {failure}"), 0).contains(path));
     assert!(directory.join(path).is_file());
 }
@@ -196,5 +196,8 @@ fn fuzz_says_that_it_found_no_harm() {
     let harmless = Scenario { expect: Expect::Pass, ..example("commit_goes_back") };
     let directory = directory_with("no_harm", &[("harmless.json", &harmless.to_text())]);
     let text = printed(&directory, "fuzz harmless.json --seeds 0..1", 1);
-    assert!(text.contains("\nharm: none found in ") && !directory.join(".seaworthy/harm").exists(), "{text}");
+    assert!(
+        text.contains("\nimpact: none found in ") && !directory.join(".seaworthy/harm").exists(),
+        "{text}"
+    );
 }

@@ -117,7 +117,7 @@ const CHANGES: &[Change] = &[
         apply: |scenario, _| scenario.workload = None,
     },
     Change {
-        why: "is no whole server, which `workload.server` needs",
+        why: "is not a server, which `workload.server` needs",
         weight: Weight::Essential,
         is_needed: |node| node.server().is_none(),
         apply: |scenario, _| {

@@ -3,7 +3,7 @@
 use seaworthy_node::{Declaration, NodeRole};
 use seaworthy_scenario::{NODES_MAX, Scenario, Step, Target};
 
-const REMEDY: &str = "change `roles` and `nodes` in the scenario to suit the table";
+const REMEDY: &str = "change `roles` and `nodes` in the scenario to match the server configuration";
 
 fn roles_of(node: &Declaration) -> &[NodeRole] {
     node.server().map_or(&[], |offer| &offer.roles)
@@ -44,7 +44,7 @@ pub fn wrong_roles(scenario: &Scenario, node: &Declaration) -> Option<String> {
         own.any(|(number, _)| !role.votes || is_listed(number))
     };
     if let Some(missing) = roles.iter().find(|role| !has_founder(role)) {
-        return Some(format!("needs a founder with the role `{}`: {REMEDY}", missing.name));
+        return Some(format!("needs an initial member with the role `{}`: {REMEDY}", missing.name));
     }
 
     // A file without `roles` was read before its targets could be checked.

@@ -6,7 +6,7 @@
 use seaworthy_node::{ClientOperation, Declaration, ServerOffer, Storage};
 use seaworthy_scenario::{End, Scenario, Step, UnusedKeys, changed_fields};
 
-const CLIENT_READS: &str = "on a whole server, whose client decides how it reads";
+const CLIENT_READS: &str = "on a server, whose client decides how it reads";
 
 /// The keys that fitting has removed from a scenario, or has replaced.
 struct Removed(UnusedKeys);
@@ -20,7 +20,7 @@ pub(crate) fn note_removed(written: &Scenario, fitted: &mut Scenario, node: &Dec
     }
 
     if node.server().is_none() && written.workload.as_ref().is_some_and(|it| !it.server.is_none()) {
-        removed.add("workload.server", &on(node, "is no whole server"));
+        removed.add("workload.server", &on(node, "is not a server"));
     }
     fitted.attachments.set(Removed(removed));
 }
@@ -52,7 +52,7 @@ fn on(node: &Declaration, does: &str) -> String {
 
 fn ignores_raft_option(node: &Declaration) -> String {
     match node.server() {
-        Some(_) => on(node, "is a whole server: its table sets its options"),
+        Some(_) => on(node, "is a server: its options come from the server configuration"),
         None => on(node, "has no such option"),
     }
 }
@@ -64,12 +64,12 @@ fn of_abilities(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys
         unused.add("program.settings", &on(node, "has no settings"));
     }
     if program.while_forming && node.server().is_none() {
-        unused.add("program.while_forming", &on(node, "is no whole server"));
+        unused.add("program.while_forming", &on(node, "is not a server"));
     }
     for (key, is_set) in [("poll_interval", program.poll_interval.is_some()), ("one_core", program.one_core)]
     {
         if is_set && !abilities.may_diverge {
-            unused.add(format!("program.{key}"), &on(node, "is no Linux server"));
+            unused.add(format!("program.{key}"), &on(node, "is not a Linux server"));
         }
     }
     if program.call_timeout.is_some() && (abilities.is_opaque || !abilities.can_stall) {
@@ -107,12 +107,12 @@ fn of_servers(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys) 
     }
 
     if scenario.retry_after.is_some() {
-        unused.add("retry_after", "on a whole server: a call waits for its answer until `within`");
+        unused.add("retry_after", "on a server: a call waits for its answer until `within`");
     }
     if let End::Live(live) = &scenario.end {
         let keys = [("stable_for", live.stable_for.is_some()), ("each_request", live.each_request)];
         for (key, _) in keys.iter().filter(|(_, is_set)| *is_set) {
-            unused.add(format!("end.live.{key}"), "on a whole server, whose end only checks its service");
+            unused.add(format!("end.live.{key}"), "on a server, whose end only checks its service");
         }
     }
 
@@ -152,7 +152,7 @@ fn of_server_workload(scenario: &Scenario, node: &Declaration, offer: &ServerOff
     }
     // A short `give_up` is valid only with a `timeout` that is as short.
     if given.contains_key("timeout") && workload.timeout != workload.give_up {
-        unused.add("workload.timeout", "on a whole server: a call waits for its answer until `give_up`");
+        unused.add("workload.timeout", "on a server: a call waits for its answer until `give_up`");
     }
     if given.contains_key("keys") && offer.is_log() {
         unused.add("workload.keys", &on(node, "is a log"));

@@ -33,7 +33,7 @@ pub struct Workload {
     pub give_up: Span,
     /// When the clients start. Each of them pauses once before its first operation. Default 0ms.
     pub start: Span,
-    /// Further operations for a whole server. Those that its client lacks are skipped.
+    /// Further operations for a server. Those that its client lacks are skipped.
     #[serde(skip_serializing_if = "ServerWork::is_none")]
     #[schemars(extend("examples" = [{"transaction": 3, "watches": 2}]))]
     pub server: ServerWork,
@@ -144,8 +144,8 @@ impl ReadMix {
     }
 }
 
-/// What only the clients of a whole server do. `transaction`, `range`, `range_at`, `lease` and `permission`
-/// are weights, like those of `mix`. A field that is left out is 0.
+/// What only the clients of a server do. `transaction`, `range`, `range_at`, `lease` and `permission` are
+/// weights, like those of `mix`. A field that is left out is 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ServerWork {

@@ -49,8 +49,8 @@ pub struct SetClock {
     /// How far they jump now, forwards or backwards, but not below 0. Running timers are not affected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<Jump>,
-    /// How far the time of day on a whole server is off from now on, ahead or behind, as after a step of
-    /// NTP. Its monotonic clock and its running timers are not affected.
+    /// How far the time of day on a server is off from now on, ahead or behind, as after an NTP step. Its
+    /// monotonic clock and its running timers are not affected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wall: Option<Jump>,
 }

@@ -86,7 +86,7 @@ drills! {
     /// The disk or the state machine of a follower hangs, and the leader is shut down. Its successor must
     /// serve. Needs `transfer_on_shutdown` and the feature `hand_over`.
     StuckFollower "stuck_follower";
-    /// Every message takes the same short time. Writes, reads, transfers and changes of members, each in all
+    /// Every message takes the same short time. Writes, reads, transfers and membership changes, each in all
     /// its forms, may take only the messages that they need. Needs the feature `round_trips`, and no
     /// `apply_delay`.
     RoundTrips "round_trips";

@@ -44,7 +44,7 @@ pub struct Live {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stable_for: Option<Span>,
     /// Whether the cluster must then serve each kind of request that its nodes declare: reads, a forwarded
-    /// command, changes of members, and a transfer. Whole servers ignore it. Default: false.
+    /// command, membership changes, and a transfer. Servers ignore it. Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub each_request: bool,
     /// The drills that check service after the liveness check, at most 100. Default: none.

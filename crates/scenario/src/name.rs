@@ -80,7 +80,7 @@ schema!(RoleName, {
     "type": "string",
     "pattern": "^[a-z][a-z0-9_]*$",
     "maxLength": Name::LENGTH_MAX,
-    "description": "The name of a role in the table of a server.",
+    "description": "The name of a role in the server configuration.",
 });
 
 impl fmt::Display for Name {

@@ -8,8 +8,8 @@ use sim_core::Span;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-/// A node's own settings, and the options of Go programs and whole servers. A node that has no such settings
-/// or options ignores them.
+/// A node's own settings, and the options of Go programs and servers. A node that has no such settings or
+/// options ignores them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProgramOptions {
@@ -20,7 +20,7 @@ pub struct ProgramOptions {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty", deserialize_with = "settings")]
     #[schemars(with = "BTreeMap<String, SettingText>", extend("examples" = [{"pipelining": "off"}]))]
     pub settings: BTreeMap<String, String>,
-    /// Whether the steps begin as soon as whole servers have started, while their cluster forms. The first
+    /// Whether the steps begin as soon as the servers start, during cluster bootstrap. The first
     /// `start_clients` or `call` then waits for the cluster's first write, and the workload starts only with
     /// a `start_clients` step. A node that exits before it has served is started again. A node that crashes
     /// in that time fails the run if the cluster serves later. Default: the steps begin after the cluster's

@@ -14,8 +14,8 @@ pub struct TestCode {
     /// Whether the nodes run the test's state machine. Default false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub machine: bool,
-    /// Whether the answers of the test's state machine, or of a whole server, are compared with the test's
-    /// model. Default false.
+    /// Whether the answers of the test's state machine, or of a server, are compared with the test's model.
+    /// Default false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub model: bool,
     /// The names of the test's invariants. Default: none.

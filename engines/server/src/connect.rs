@@ -129,10 +129,11 @@ impl fmt::Display for OfferError {
             }
 
             Self::AlsoInTable(name) => {
-                write!(f, "has `{name}`, and so has the table's `operator`: remove one of them")
+                write!(f, "has `{name}`, which is also a hook under `operator`: remove one of them")
             }
             Self::UnknownSetting(name) => {
-                write!(f, "reads the setting `{}`: add it to the table's `settings`", escaped(&short(name)))
+                let name = escaped(&short(name));
+                write!(f, "reads the setting `{name}`: add it to `settings` in the server configuration")
             }
         }
     }

@@ -115,7 +115,7 @@ fn table_of(
     merge_roles(&mut own, &mut keys);
     own.extend(keys);
     if !is_server(&own) {
-        return Err((span, "this node is no whole server: expected a `program`".to_string()));
+        return Err((span, "this node is not a server: expected a `program`".to_string()));
     }
 
     let mut read = read_keys(Text { span: span.clone(), text: name }, &own, nodes, false)?;

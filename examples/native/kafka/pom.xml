@@ -1,4 +1,4 @@
-<!-- Lists the libraries that the table runs. Nothing is built from it. Choose another version with -Dkafka=3.4.0. -->
+<!-- Lists the libraries that the server needs. Nothing is built from it. Choose another version with -Dkafka=3.4.0. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>example</groupId>

@@ -94,7 +94,7 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
         }
         CaveatKind::RefusedCall => {
             let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
-            (Source::Constructed(facts), "does not offer: io_uring_setup")
+            (Source::Constructed(facts), "unsupported system calls: io_uring_setup")
         }
         CaveatKind::NotChecked => {
             let facts = CaveatFacts::NotChecked { because: "it hides its votes".into() };

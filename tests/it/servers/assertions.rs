@@ -134,7 +134,7 @@ fn an_error_of_the_disk_makes_a_false_always_a_caveat() {
     let script = format!("(sleep 5; echo a >>/data/other || {FAIL}) &");
     let steps = r#"{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "6s" }"#;
     let project = asserting("disk", &format!("echo a >/data/other\n{script}"), steps);
-    project.ends(RUN, 0, &["`crc32 matches` failed on node 0 after a fault of its disk"]);
+    project.ends(RUN, 0, &["`crc32 matches` failed on node 0 after a disk fault"]);
 }
 
 #[test]

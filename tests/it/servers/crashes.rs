@@ -190,7 +190,7 @@ fn a_mistake_in_the_table_is_called_that_and_gets_no_entry() {
     ] {
         let project = Project::new("table-mistake", keys);
         project.write_scenario(r#""steps": []"#);
-        let output = project.ends("run story.json", 3, &["a mistake in the server's table"]);
+        let output = project.ends("run story.json", 3, &["a mistake in the server configuration"]);
         assert!(!output.contains("[[accept]]") && !output.contains("limit of Seaworthy"), "{output}");
     }
 }

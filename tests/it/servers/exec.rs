@@ -72,7 +72,8 @@ fn a_command_that_does_not_end_is_stopped_and_its_refused_calls_are_listed() {
     let project = Project::new("exec-ends", "");
     let source = "#include <unistd.h>\nint main(void) { syscall(425, 1, 0); pause(); }";
     project.compile(source, "-g -o waits");
-    let texts = ["refused calls: io_uring_setup", "waits for ever", "waits in `pause` at source.c:2"];
+    let texts =
+        ["unsupported system calls: io_uring_setup", "waits for ever", "waits in `pause` at source.c:2"];
     project.ends("exec -- ./waits", 3, &texts);
 
     project.ends("exec -- sleep 700", 3, &["still runs after", "--time-limit"]);

@@ -340,7 +340,7 @@ fn a_wrong_operator_is_refused() {
         ("operator.leader = { run = ['true'], output = 'a' }", "only its status counts"),
         ("operator.remove = { run = ['true'], no_effect = '' }", "expected a text"),
         ("operator.administer.join = ['true']", "is a key of `operator`"),
-        ("client = ['sh', 'client.sh']\noperator.leader = ['true']", "has `leader`, and so has the table's"),
+        ("client = ['sh', 'client.sh']\noperator.leader = ['true']", "has `leader`, which is also a hook"),
         ("client = ['sh', 'client.sh']", "reads the setting `a`"),
     ] {
         project.set(keys);

@@ -84,7 +84,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 
     let trial =
         "milder disk: of 6 seeds, 6 failed in this way on its own disk, and 0 with an ordered journal";
-    let facts = ["(its table has no `version`)", "harsher than ext4 and XFS", trial, "no proof"];
+    let facts = ["(no `version` is configured)", "harsher than ext4 and XFS", trial, "no proof"];
     project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
     project.ends("explain --quick", 0, &facts);
 

@@ -167,7 +167,11 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
     project.write_scenario(
         r#""down": [0], "steps": [{ "restart": 0 }, { "sleep": "500ms" }, { "kill": 0 }, { "restart": 0 }]"#,
     );
-    project.ends("run story.json --seed 1", 3, &["before the cluster had served", "no failure of the node"]);
+    project.ends(
+        "run story.json --seed 1",
+        3,
+        &["before the cluster had served", "does not count as a node failure"],
+    );
 }
 
 #[test]

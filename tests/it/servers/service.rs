@@ -57,7 +57,7 @@ fn no_operation_may_fail_for_ever_after_a_failover() {
 fn a_node_whose_disk_has_failed_may_refuse_but_not_answer_wrongly() {
     needs!(native_engine);
     let project = Project::raft_store("failed-disk", "read_only_after_disk_error", "");
-    project.ends("run disk_error_at_the_end.json", 0, &["call node 1 after an error of the disk"]);
+    project.ends("run disk_error_at_the_end.json", 0, &["call node 1 after a disk error"]);
 
     project.switch("wrong_after_disk_error", "no_revisions");
     project.ends("run disk_error_at_the_end.json", 1, &["linearizability"]);

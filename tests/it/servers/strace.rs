@@ -61,5 +61,5 @@ fn a_failed_run_is_logged_once_and_keeps_its_digest() {
     assert_eq!(log(&project), calls);
 
     project.ends("run story.json --seeds 0..2 --strace calls", 2, &["a single seed"]);
-    project.ends("replay 1 --node builtin --strace calls", 2, &["has a `program`"]);
+    project.ends("replay 1 --node builtin --strace calls", 2, &["is configured with a `program`"]);
 }

@@ -67,7 +67,11 @@ fn the_replay_of_a_trial_says_if_its_fault_never_fired() {
     let replay = |path: &str| format!("replay 0x1 --trial restart+kill,0,1,0,0+kill,0,2,0,0,1,write,{path},");
     assert!(!project.ends(&replay("/data/scratch"), 0, &[]).contains("never fired"));
 
-    project.ends(&replay("/data/other"), 0, &["missed its moment: `kill_at` never fired (steps[2])"]);
+    project.ends(
+        &replay("/data/other"),
+        0,
+        &["missed its injection point: `kill_at` never fired (steps[2])"],
+    );
     assert_eq!(project.json(&replay("/data/other"))["unfired_faults"][0]["step"], "steps[2]");
 }
 
@@ -139,7 +143,7 @@ fn a_correct_cluster_passes_its_trials_and_the_report_says_what_was_not_tried() 
     needs!(native_engine);
     let project = Project::raft_store("trials", "", "members");
     let search = format!("fuzz --seed 1 --runs {} --html page.html", bulk(4, 200));
-    project.ends(&search, 0, &[" trials on store", "file sites: ", "new moment"]);
+    project.ends(&search, 0, &[" trials on store", "file sites: ", "new injection point"]);
     assert!(
         std::fs::read_to_string(project.path().join("page.html")).unwrap().contains("What was not tried")
     );

@@ -7,7 +7,7 @@ use test_host::{assert_compiles, c_compiler, needs, skipped, skips_until_night, 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 
-const REFUSED: &str = "system calls that the simulated Linux does not offer: io_uring_setup";
+const REFUSED: &str = "unsupported system calls: io_uring_setup";
 
 /// Returns a project whose server is `start.c`, built with these options.
 fn project(name: &str, options: &str) -> Project {

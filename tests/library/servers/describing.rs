@@ -21,7 +21,7 @@ fn a_program_may_have_any_name() {
         assert_serves(server.clone());
 
         let message = failure(|| drop(Cluster::builder().server(server).bug("unknown").start()));
-        assert_has(&message, &[&format!(": {name} is a whole server")]);
+        assert_has(&message, &[&format!(": {name} is a server")]);
     }
 }
 

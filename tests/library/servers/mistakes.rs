@@ -14,7 +14,7 @@ fn refusal(server: Server) -> String {
 fn a_wrong_key_of_a_test_is_shown_with_its_value() {
     needs!(native_engine);
     assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "sizes = [0]", "mistakes.rs:"]);
-    assert_has(&refusal(server().sizes([])), &[", as a table:"]);
+    assert_has(&refusal(server().sizes([])), &[", as TOML:"]);
     assert_has(&refusal(Server::new("").client(client)), &["expected a path or a name"]);
     assert_has(&refusal(server().arguments(["\"\\\n", "{{ hots }}"])), &["hots"]);
     assert_has(&refusal(server().program("no/such")), &["cannot read no/such"]);
@@ -32,7 +32,7 @@ fn a_wrong_table_of_a_project_file_is_shown_with_its_line() {
     assert_has(&of_table("store"), &["seaworthy.toml:3:10", r#"expected "warn" or "fail""#]);
     assert_has(&of_table("stor"), &["has no node `stor`", "did you mean `store`?"]);
     assert_has(&of_table("other"), &["has no node `other`", "its nodes are: raft, store"]);
-    assert_has(&of_table("raft"), &["no whole server"]);
+    assert_has(&of_table("raft"), &["not a server"]);
 }
 
 #[test]

@@ -73,7 +73,7 @@ pub(crate) struct Fuzz {
     pub(crate) strategy: Strategy,
     #[command(flatten)]
     pub(crate) overrides: OverrideArgs,
-    /// Make only random runs of a Linux server, and no trials that aim at its moments
+    /// Make only random runs of a Linux server, and no trials (runs that inject one targeted fault)
     #[arg(long)]
     pub(crate) no_trials: bool,
     /// Count the protocol states that are reached; costs time and memory
@@ -119,7 +119,7 @@ pub(crate) struct ReportOptions {
     /// Do not shrink failures; implies --no-harm
     #[arg(long)]
     pub(crate) no_shrink: bool,
-    /// Do not search for a run in which the broken rule does harm, such as losing a write
+    /// Do not search for the client-visible impact of the broken rule, such as a lost write
     #[arg(long)]
     pub(crate) no_harm: bool,
     /// Write a JUnit report

@@ -29,7 +29,7 @@ pub(crate) struct Exec {
     /// Working directory on the machine [default: /]
     #[arg(long, value_name = "PATH")]
     pub(crate) directory: Option<String>,
-    /// Seed for random bytes, the time of day and the order of threads
+    /// Seed for random bytes, the time of day and thread scheduling
     #[arg(long, default_value = "0")]
     pub(crate) seed: Seed,
     /// Stop the command after this much virtual time
@@ -38,7 +38,7 @@ pub(crate) struct Exec {
     /// Write its system calls to this file, like strace
     #[arg(long, value_name = "FILE")]
     pub(crate) strace: Option<PathBuf>,
-    /// Project file with the table of --node [default: the nearest seaworthy.toml]
+    /// Project file that defines --node [default: the nearest seaworthy.toml]
     #[arg(long, value_name = "FILE", requires = "node")]
     pub(crate) project: Option<PathBuf>,
 }

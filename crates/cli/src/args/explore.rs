@@ -21,8 +21,8 @@ pub(crate) struct Explore {
     /// Maximum number of timeouts, crashes, waits, proposals, reads and duplicates among these events
     #[arg(long, value_name = "N", default_value_t = 2, value_parser = value_parser!(u8).range(..=100))]
     pub(crate) interventions: u8,
-    /// What to vary besides the order and loss of messages [default: writes,timeouts,crashes; with
-    /// check_quorum also waits]
+    /// What to vary besides message order and loss [default: writes,timeouts,crashes; with check_quorum also
+    /// waits]
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = variation())]
     pub(crate) vary: Vec<Variation>,
     /// Maximum number of states to visit; each takes about 50 bytes

@@ -13,7 +13,7 @@ pub(crate) enum ModelName {
 #[derive(Args, Debug)]
 pub(crate) struct CheckHistory {
     /// History files: JSON, or Jepsen's history.edn, history.txt or jepsen.log; `-` for standard input. See
-    /// `seaworthy manual check-history`
+    /// `seaworthy manual formats`
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// What the clients use: one register with get, put and cas, or keys that also have append and delete
@@ -42,7 +42,7 @@ pub(crate) struct CheckHistory {
 
 #[derive(Args, Debug)]
 pub(crate) struct CheckEvents {
-    /// Events, one per line (see `seaworthy manual check-events`); `-` for standard input
+    /// Events, one per line (see `seaworthy manual formats`); `-` for standard input
     #[arg(value_name = "FILE")]
     pub(crate) file: PathBuf,
     /// Write a trace for `show` and `diff`

@@ -22,7 +22,7 @@ pub(crate) struct Init {
     /// Write an adapter around a small Raft for you to replace. For Go, write one file into your package
     #[arg(long, value_name = "LANGUAGE", conflicts_with_all = ["from", "proptest"])]
     pub(crate) adapter: Option<Language>,
-    /// Connect a whole server: a Linux program, or the main package of one in pure Go
+    /// Connect a server: a Linux program, or the main package of one in pure Go
     #[arg(long, value_name = "PROGRAM", value_parser = NonEmptyStringValueParser::new())]
     #[arg(conflicts_with_all = ["from", "adapter", "go_module"])]
     pub(crate) server: Option<String>,

@@ -25,7 +25,7 @@ pub(crate) struct SubjectArgs {
     /// Strategy that drew the scenario from the seed [default: portfolio]
     #[arg(long, value_name = "NAME", conflicts_with = "scenario")]
     pub(crate) strategy: Option<Strategy>,
-    /// Aimed trial that has changed the drawn scenario, from its replay line
+    /// Trial (a run that injects one targeted fault) to repeat, from its replay line
     #[arg(long, conflicts_with = "scenario")]
     pub(crate) trial: Option<Trial>,
     /// Digest that the run must have, from its replay line
@@ -89,7 +89,7 @@ pub(crate) struct Replay {
     /// Strategy that drew the scenario [default: portfolio]
     #[arg(long, value_name = "NAME", conflicts_with = "scenario", help_heading = ONE_SEED)]
     pub(crate) strategy: Option<Strategy>,
-    /// Aimed trial that has changed the drawn scenario, from its replay line
+    /// Trial (a run that injects one targeted fault) to repeat, from its replay line
     #[arg(long, conflicts_with = "scenario", help_heading = ONE_SEED)]
     pub(crate) trial: Option<Trial>,
     /// Digest that the run must have, from its replay line
@@ -146,7 +146,7 @@ pub(crate) struct Shrink {
     /// Like --output, but the scenario expects the violation, so that `run` passes
     #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
     pub(crate) save: Option<PathBuf>,
-    /// For a capsule: do not search for a run in which the broken rule does harm, such as losing a write
+    /// For a capsule: do not search for the client-visible impact of the broken rule, such as a lost write
     #[arg(long)]
     pub(crate) no_harm: bool,
     #[command(flatten)]
@@ -212,8 +212,8 @@ impl ShowFormat {
             Self::Html => "report for a browser: messages, and all nodes at every moment",
             Self::State => "the state of every node after the last selected record, as JSON",
             Self::Svg => "image of the last 120 events up to the violation",
-            Self::Logs => "image (SVG) of all logs after each note or change of leader",
-            Self::Timeline => "the calls of clients on a time axis",
+            Self::Logs => "image (SVG) of all logs after each note or leader change",
+            Self::Timeline => "client calls on a time axis",
         }
     }
 

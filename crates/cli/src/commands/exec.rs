@@ -53,7 +53,7 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
 
     let mut notes = Vec::new();
     if !refused_calls.is_empty() && !output.quiet {
-        notes.push(format!("refused calls: {}", escaped(&refused_calls.join(", "))));
+        notes.push(format!("unsupported system calls: {}", escaped(&refused_calls.join(", "))));
     }
     if output.verbose && has_digest {
         notes.push(format!("seed {}, digest {digest:016x}", args.seed));

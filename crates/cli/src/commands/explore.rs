@@ -232,7 +232,7 @@ impl ExplorationReport<'_> {
 
     /// Returns the lines that say what was varied and checked.
     fn scope(&self) -> Vec<String> {
-        let mut varied = "varied: the order and loss of messages".to_string();
+        let mut varied = "varied: message order and loss".to_string();
         if self.bounds.varies(Variation::Writes) {
             varied += "; when writes complete";
         }

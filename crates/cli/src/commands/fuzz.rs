@@ -74,7 +74,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         baseline.check(&campaign)?;
     }
     if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
-        return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a whole server"));
+        return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a server"));
     }
     let mut results = match &mut file {
         Some(file) => {
@@ -326,7 +326,7 @@ fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
     check_bound(args, campaign.runs_per_chunk())?;
     if args.strategy != Strategy::Portfolio || args.coverage {
         let message =
-            "--strategy and --coverage need a node that shows its Raft: leave them out for a whole server";
+            "--strategy and --coverage need a node that shows its Raft: leave them out for a server";
         return Err(Failure::new(Exit::Usage, message));
     }
     Ok(SERVER_TIME_DEFAULT)

@@ -30,7 +30,7 @@ use std::path::Path;
 const AROUND: u64 = 60;
 
 /// Why a seed that passes says little about a native server.
-const NO_FIX: &str = "after a change of a binary, a seed gives another run: its pass does not show a fix";
+const NO_FIX: &str = "after a binary changes, a seed gives another run: its pass does not show a fix";
 
 pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
@@ -154,7 +154,9 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
 
     let mut notes = Vec::from_iter(note);
     let unfired = unfired_faults(&subject, outcome)?;
-    notes.extend(unfired.iter().map(|idle| format!("the trial missed its moment: {idle} ({})", idle.step)));
+    notes.extend(
+        unfired.iter().map(|idle| format!("the trial missed its injection point: {idle} ({})", idle.step)),
+    );
     if may_hide_failure && is_same != Some(true) {
         notes.push(NO_FIX.to_string());
     }

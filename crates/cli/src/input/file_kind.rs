@@ -62,7 +62,7 @@ impl FileKind {
             Self::Trace => ("a trace", Some("show")),
             Self::Results => ("the results file of a campaign", Some("merge")),
             Self::Events => ("an event file", Some("check-events")),
-            Self::History => ("a history of clients", Some("check-history")),
+            Self::History => ("a client history", Some("check-history")),
             Self::Report => ("an HTML report", None),
         }
     }

@@ -267,7 +267,7 @@ mistakes! {
         "Let `State` return only replicated data, in a fixed order, without names or times of the node.";
     NoRestart "no_restart"
         "Give the server a directory for its data. If a flag is only for the first start, make it depend on \
-         the variable `restart`. If the table is right, you have found a bug in the server.";
+         the variable `restart`. If the server configuration is right, you have found a bug in the server.";
     BadSetting "bad_setting"
         "The server passes with the first value of that setting. Correct this value in `settings`, or the \
          template that uses it. If both are right, you have found a bug in the server.";

@@ -58,17 +58,19 @@ pub(crate) fn native_table<'a>(
     let Some(node) = project.node(label) else {
         return Err(refuse(&match &project.unread {
             Some(unread) => format!("{}\nto read it, add `{}`", unread.reason(), unread.option()),
-            None if project.exists() => format!("there is no such table{}", super::advice(project, label)),
+            None if project.exists() => {
+                format!("the project file has no such node{}", super::advice(project, label))
+            }
             None => format!("there is no project file {}", project.name()),
         }));
     };
 
     let table = node.server().filter(|table| table.native.is_some());
-    let table = table.ok_or_else(|| refuse("expected a server whose table has a `program`"))?;
+    let table = table.ok_or_else(|| refuse("expected a server that is configured with a `program`"))?;
     let names = table.role_names();
     let role = match role {
         None => table.main_role(),
-        Some(_) if names.is_empty() => return Err(refuse("this table has no `roles`, so leave out --role")),
+        Some(_) if names.is_empty() => return Err(refuse("this server has no `roles`, so leave out --role")),
         Some(role) => names.iter().position(|name| *name == role).ok_or_else(|| {
             refuse(&format!("there is no role `{}`: expected one of {}", escaped(role), names.join(", ")))
         })?,

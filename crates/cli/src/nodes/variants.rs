@@ -23,7 +23,7 @@ impl Nodes<'_> {
         };
         let message = format!(
             "this was recorded with {}, and a file never chooses a program\nadd `--node {}` to run that \
-             table, or `--node {}` to see whether the main table fails too",
+             server configuration, or `--node {}` to see whether the main one fails too",
             escaped(label),
             own.name,
             running.declaration().name()

@@ -39,7 +39,7 @@ pub(crate) fn search(
         return Ok(None);
     }
 
-    output.detail("searching for the harm of the broken rule; --no-harm skips this");
+    output.detail("searching for the client-visible impact of the broken rule; --no-harm skips this");
     let Searched { runs, found } = harm::search(failure, harm::EVENTS_MAX)?;
     let found = found.map(|(harm, capsule)| {
         let name = failure.file_name();
@@ -49,7 +49,7 @@ pub(crate) fn search(
 
         // Only a warning, so that the search never changes the exit code of a command.
         if let Err(KeepError { path, error }) = &path {
-            output.warn(&format!("warning: the harm is not saved: {}: {error}", shown(path)));
+            output.warn(&format!("warning: the impact capsule is not saved: {}: {error}", shown(path)));
         }
         let page = capsules::written(page, output).flatten();
         (harm, SavedCapsule { capsule, path: path.ok(), page })
@@ -76,9 +76,9 @@ impl Report {
     /// Returns the result and its files as lines of text.
     pub(crate) fn lines(&self) -> Vec<String> {
         let path = self.found.as_ref().and_then(|(_, saved)| saved.path.as_deref());
-        let files = [("capsule of the harm", path), ("its HTML report", self.page())];
+        let files = [("impact capsule", path), ("its HTML report", self.page())];
         let files = files.into_iter().filter_map(|(what, path)| Some(format!("  {what}: {}", shown(path?))));
-        [format!("harm: {}", self.summary())].into_iter().chain(files).collect()
+        [format!("impact: {}", self.summary())].into_iter().chain(files).collect()
     }
 
     /// Returns the result as JSON.
@@ -97,7 +97,7 @@ pub(crate) fn saved(path: &Path, failure: &Capsule) -> Option<String> {
     let path = Some(folder(path).join(failure.file_name())).filter(|path| path.is_file())?;
     let capsule = Capsule::parse(&files::read_text(&path).ok()?).ok()?;
     let harm = harm::shown_by(&capsule).ok()??;
-    Some(format!("Harm in a longer run: {}. Its capsule: {}", harm.phrase(), shown(&path)))
+    Some(format!("Impact in a longer run: {}. Its capsule: {}", harm.phrase(), shown(&path)))
 }
 
 /// Returns a line about the first rule that a run with `check_only` broke before it failed.

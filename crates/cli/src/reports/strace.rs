@@ -14,7 +14,7 @@ use std::path::Path;
 pub(crate) fn check(path: Option<&Path>, scenario: &Scenario) -> Result<(), Failure> {
     // Only programs on the real processor may diverge.
     if path.is_some() && !abilities(scenario).may_diverge {
-        return Err(Failure::new(Exit::Usage, "--strace needs a server whose table has a `program`"));
+        return Err(Failure::new(Exit::Usage, "--strace needs a server that is configured with a `program`"));
     }
     Ok(())
 }

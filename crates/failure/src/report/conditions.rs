@@ -91,7 +91,7 @@ impl<'a> Conditions<'a> {
 
     fn server(&self, blamed: Option<ProcessId>) -> Vec<String> {
         let name = self.node.declaration().name();
-        let version = self.version().unwrap_or("(its table has no `version`)");
+        let version = self.version().unwrap_or("(no `version` is configured)");
         let nodes = counted(self.scenario.nodes, "node");
         let bug = self.scenario.mutation.as_ref().map(|bug| format!(", with the injected bug {bug}"));
         let mut lines = vec![format!("server: {name} {version} on {nodes}{}", bug.unwrap_or_default())];
@@ -264,7 +264,7 @@ fn clients_in_words(Workload { clients, server: work, .. }: &Workload) -> String
         text += &format!(", with values of up to {} bytes", work.value_size);
     }
     if work.retries > 0 {
-        text += ", with retries of writes";
+        text += ", with write retries";
     }
     text
 }

@@ -75,7 +75,7 @@ fn a_panic_of_the_engine_is_raised_again_with_any_number_of_threads() {
 
 #[test]
 fn refused_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
-    const LINE: &str = "system calls that the simulated Linux does not offer: fallocate, io_uring_setup";
+    const LINE: &str = "unsupported system calls: fallocate, io_uring_setup";
     let fake = Fake::register("refusing");
     let restart = scenario("refusing", RESTART);
     let pass = run(&restart, 1);

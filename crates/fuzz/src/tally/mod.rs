@@ -408,7 +408,7 @@ impl Tally {
         let others = [
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
             ("skipped the liveness check", share(self.excused)),
-            ("skipped a check of service", share(self.skipped_drill)),
+            ("skipped a service check", share(self.skipped_drill)),
         ];
         let rows = self.actions().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();

@@ -102,8 +102,8 @@ impl fmt::Display for TrialError {
         f.write_str(match self {
             Self::Malformed => "this is not a trial: copy the whole word from its replay line",
             Self::DoesNotFit => {
-                "the trial does not fit this seed and node: it needs the table, the client and the version \
-                 of Seaworthy that have printed it"
+                "the trial does not fit this seed and node: it needs the same server configuration, client \
+                 and Seaworthy version as the search that printed it"
             }
         })
     }

@@ -62,8 +62,8 @@ impl Reach {
     #[must_use]
     pub fn summary(&self) -> [String; 2] {
         let numbers = format!(
-            "file sites: {} reached, {} with a crash, {} with an error; other moments: {} reached, \
-             {} aimed at",
+            "file sites: {} reached, {} with a crash, {} with an error; other injection points: {} reached, \
+             {} tried",
             self.sites,
             self.sites - self.sites_without_crash.len(),
             self.sites - self.sites_without_error.len(),
@@ -72,11 +72,13 @@ impl Reach {
         );
         let trend = match self.new_in_last_quarter {
             _ if self.is_full => {
-                format!("there may be more moments: only {MOMENTS_MAX} of each kind are kept")
+                format!("there may be more injection points: only {MOMENTS_MAX} of each kind are kept")
             }
-            None => "the search is too short to say whether new moments still appear".to_string(),
-            Some(0) => "no new moment appeared in the last quarter of the search".to_string(),
-            Some(count) => format!("new moments still appear: {count} in the last quarter of the search"),
+            None => "the search is too short to say whether new injection points still appear".to_string(),
+            Some(0) => "no new injection point appeared in the last quarter of the search".to_string(),
+            Some(count) => {
+                format!("new injection points still appear: {count} in the last quarter of the search")
+            }
         };
         [numbers, trend]
     }

@@ -49,7 +49,7 @@ pub struct Covered {
 
 /// What happened. Terms, indexes and numbers are at most [`NUMBER_MAX`](crate::events::NUMBER_MAX).
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "the kinds say what each is, docs/check-events.md what its fields are")]
+#[expect(missing_docs, reason = "the kinds say what each is, docs/formats.md what its fields are")]
 pub enum What {
     Boot(FoundOnDisk),
     Crash,

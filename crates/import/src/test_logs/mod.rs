@@ -186,7 +186,7 @@ fn convert(mut test: TestLog, name: &str) -> Result<Imported, EventError> {
     if understood == 0 {
         let (line, text) = examples.into_iter().next().unwrap_or_default();
         let found = inert_name(&text);
-        let others = "for logs of other programs, write events: see `seaworthy manual check-events`";
+        let others = "for logs of other programs, write events: see `seaworthy manual formats`";
         let message =
             format!("no line of a node was understood, here {found}: expected {EXPECTED}; {others}");
         return Err(EventError { line, column: 1, message });

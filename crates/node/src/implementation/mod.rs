@@ -105,7 +105,7 @@ impl Implementation {
         let old = previous.declaration();
         let refuse = |why: String| Err(format!("{} cannot run with {}: {why}", old.label(), new.label()));
         if !self.can_talk_to(&previous) {
-            return refuse("their types of message differ".into());
+            return refuse("their message types differ".into());
         }
         if let Some(convention) = Convention::ALL.iter().find(|it| new.follows(**it) != old.follows(**it)) {
             return refuse(format!("only one of them has {convention}"));

@@ -47,7 +47,7 @@ impl<'s> Course<'s> {
         let mut dangers = Dangers::default();
         let kinds = build::kinds(scenario, &BTreeMap::new())?;
         if let Some(node) = kinds.declarations().find(|node| !node.abilities().can_be_explored()) {
-            let kind = if node.server().is_some() { "a whole server" } else { "a Go program" };
+            let kind = if node.server().is_some() { "a server" } else { "a Go program" };
             let message = format!(
                 "{} is {kind}: `explore` cannot hold its timers, or try each order of its threads\n\
                  `fuzz` varies them at random",

@@ -214,7 +214,7 @@ kinds! {
         /// The name of the call.
         call: String,
     },
-    ExcusedExit "a server ended after a fault of its disk" {
+    ExcusedExit "a server ended after a disk fault" {
         /// How it ended, as a sentence. The fault need not be the cause.
         what: String,
     },
@@ -222,7 +222,7 @@ kinds! {
         /// The file, or the directory within which names have changed.
         path: String,
     },
-    RefusedCall "a system call was refused" {
+    RefusedCall "a program made an unsupported system call" {
         /// The call, such as `io_uring_setup` or `socket(SOCK_RAW)`.
         call: String,
     },

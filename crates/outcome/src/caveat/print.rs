@@ -16,7 +16,7 @@ pub(crate) const NAMED_MAX: usize = 3;
 const IDLE_LINES_MAX: usize = 20;
 
 /// What the names of refused calls follow.
-const REFUSED: &str = "system calls that the simulated Linux does not offer";
+const REFUSED: &str = "unsupported system calls";
 
 /// A line of a report about caveats of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]

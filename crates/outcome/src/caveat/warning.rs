@@ -20,15 +20,15 @@ named_enum! {
         /// A node whose role has `may_exit` has exited while the cluster served.
         SupervisedExit "supervised_exit" "a node has exited by itself";
         /// A node has ended before the cluster had served.
-        EarlyExit "early_exit" "a node has ended while the cluster formed";
+        EarlyExit "early_exit" "a node ended during bootstrap";
         /// A node has not exited at its first SIGTERM, during a fault or after a disk error.
         SlowShutdown "slow_shutdown" "a node has not exited at its first SIGTERM";
         /// A node has exited, crashed or failed an assertion after a fault of its disk.
-        AfterDiskFault "after_disk_fault" "a node has failed after a fault of its disk";
+        AfterDiskFault "after_disk_fault" "a node failed after a disk fault";
         /// The server's own assertions may not have arrived.
         UncheckedAssertions "unchecked_assertions" "assertions were not checked";
         /// A command of the table has not succeeded, or waits for an output.
-        UnfinishedCommand "unfinished_command" "a command of the table has not succeeded";
+        UnfinishedCommand "unfinished_command" "a hook did not succeed";
         /// No call of an operation has succeeded, so the run has not tested it.
         UnservedOperation "unserved_operation" "an operation has never succeeded";
         /// The client lacks something that a check or the workload needs.

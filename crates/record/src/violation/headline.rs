@@ -171,7 +171,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Transfer)) => ("The leader carries out no transfer", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
-        EventLimit => ("The run exceeds its limit of events", ""),
+        EventLimit => ("The run exceeds its event limit", ""),
 
         UntilTimedOut => ("The scenario waited for something that did not happen", ""),
         AssertFailed | AlwaysFailed | ClientsNotDone | CallNotReturned | UnexpectedCallResult

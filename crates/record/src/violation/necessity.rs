@@ -132,7 +132,7 @@ pub(super) const LONGER_LOG: Necessity = Necessity::Partly {
 pub(super) const SAME_QUORUMS: Necessity = Necessity::Partly {
     case: "The new configuration is joint or changes only learners. Or the pending one changes only \
         learners. Or the entry is committed, but the node has not reported that.",
-    reason: "Every quorum still contains one of the old voters. Only changes of single voters need the rule.",
+    reason: "Every quorum still contains one of the old voters. Only single-voter changes need the rule.",
 };
 
 pub(super) const OVERLAP: Necessity = Necessity::Partly {

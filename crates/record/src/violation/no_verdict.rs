@@ -21,12 +21,13 @@ impl Hindrance {
     pub const fn excuse(self) -> &'static str {
         match self {
             Self::Node => {
-                "this may be a limit of Seaworthy or of this machine, so it counts as no failure of the node"
+                "this may be a limit of Seaworthy or of this machine, so it does not count as a node failure"
             }
-            Self::Client(_) => "this is an error of the client, so it counts as no failure of the server",
-            Self::Replay => "a run that cannot be repeated counts as no failure of the server",
+            Self::Client(_) => "this is a client error, so it does not count as a server failure",
+            Self::Replay => "a run that cannot be repeated does not count as a server failure",
             Self::Table => {
-                "this points to a mistake in the server's table, so it counts as no failure of the server"
+                "this points to a mistake in the server configuration, so it does not count as a server \
+                 failure"
             }
         }
     }
@@ -36,7 +37,7 @@ impl Hindrance {
             Self::Node => format!("cannot simulate {node}: {what}"),
             Self::Client(_) => format!("the client ended: {what}"),
             Self::Replay => what.to_string(),
-            Self::Table => format!("the table does not work on {node}: {what}"),
+            Self::Table => format!("the server configuration does not work on {node}: {what}"),
         }
     }
 

@@ -32,7 +32,7 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
         }
 
         let shown: Vec<String> = names().map(escaped).collect();
-        let kind = if node.declaration().server().is_some() { "a whole server" } else { "a Go program" };
+        let kind = if node.declaration().server().is_some() { "a server" } else { "a Go program" };
         let node = node.declaration().name();
         let hint = did_you_mean(name, shown.iter().map(String::as_str));
         let message = format!("{node} is {kind}, and has no injected bug `{}`{hint}", escaped(name));

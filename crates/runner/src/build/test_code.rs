@@ -29,8 +29,7 @@ pub(super) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
         return Ok(None);
     }
     if abilities(scenario).owns_state_machine {
-        let message =
-            "a Go program or a whole server cannot run the state machine of a Rust test".to_string();
+        let message = "a Go program or a server cannot run the state machine of a Rust test".to_string();
         return Err(Unavailable { name: "machine".to_string(), message });
     }
 

@@ -94,7 +94,7 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
 
     let event = match (hindrance, finding.node) {
         (_, None) => "the client ended".into(),
-        (Hindrance::Table, Some(node)) => format!("the table does not work on node {node}"),
+        (Hindrance::Table, Some(node)) => format!("the server configuration does not work on node {node}"),
         (_, Some(node)) => format!("cannot simulate node {node}"),
     };
     let seed = outcome.seed;

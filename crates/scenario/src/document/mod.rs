@@ -51,8 +51,8 @@ pub struct Scenario {
     #[schemars(range(min = 1, max = 255))]
     #[serde(deserialize_with = "node_count")]
     pub nodes: u16,
-    /// The role of each node, for a server whose table has roles. Default: `nodes` counts only the voters of
-    /// such a server, and the nodes of its other roles follow them.
+    /// The role of each node, for a server that is configured with roles. Default: `nodes` counts only the
+    /// server's voters, and the nodes of its other roles follow them.
     #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "roles::names")]
     #[schemars(with = "Vec<crate::name::RoleName>")]
     #[schemars(extend("examples" = [["master", "master", "master", "volume", "filer"]]))]
@@ -66,7 +66,7 @@ pub struct Scenario {
     /// The numbers of nodes that are down at the beginning, until `restart`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub down: Vec<u16>,
-    /// The initial content of disks, by node number: `{"2": {"log": [1, 1, 2]}}`. Default: empty.
+    /// The initial disk contents, by node number: `{"2": {"log": [1, 1, 2]}}`. Default: empty.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub initial: BTreeMap<NodeKey, InitialState>,
     /// Starts the run with an old cluster, which already has a snapshot and a log. Use it in place of
@@ -82,7 +82,7 @@ pub struct Scenario {
     /// The options of single nodes, by number: `{"2": {"heartbeat": "40ms"}}`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node_options: BTreeMap<NodeKey, RaftChange>,
-    /// A node's own settings, and the options of whole programs.
+    /// A node's own settings, and the options of Go programs and servers.
     #[serde(default, skip_serializing_if = "ProgramOptions::is_default")]
     #[schemars(extend("examples" = [{"call_timeout": "200ms"}]))]
     pub program: ProgramOptions,
@@ -120,8 +120,8 @@ pub struct Scenario {
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_anyway: Vec<Property>,
     /// The only properties that fail the run, besides `expectation` and those of `check_anyway`. The others
-    /// are waived from the start, so the run goes on after a broken rule and shows its harm. Default: all
-    /// properties.
+    /// are waived from the start, so the run goes on after a broken rule and shows its client-visible impact.
+    /// Default: all properties.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_only: Vec<Property>,

@@ -36,7 +36,7 @@ pub enum DiskOperation {
     CachedFsync,
 }
 
-/// Makes one future operation of a disk fail.
+/// Makes one future disk operation fail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FailWrite {
@@ -54,8 +54,8 @@ pub struct FailWrite {
     pub site: Option<Box<FileSite>>,
 }
 
-/// Makes one future read of a disk fail. A Go program or a whole server gets the error when it reads a file.
-/// Any other node reads its three files (log, tail and snapshot) when it starts, and stops if one read fails.
+/// Makes one future disk read fail. A Go program or a server gets the error when it reads a file. Any other
+/// node reads its three files (log, tail and snapshot) when it starts, and stops if one read fails.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "FailRead", transform = or_target)]
@@ -77,7 +77,7 @@ shorthand!(
 );
 
 /// Deletes one file of crashed nodes. A node must go on with another copy of the data, or refuse to start. On
-/// a whole server, one random file is deleted or loses its end.
+/// a server, one random file is deleted or loses its end.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LoseFile {

@@ -15,8 +15,8 @@ use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;
 
-/// One change of a configuration, written `"+4"`, `"learner +5"` or `"-1"`. Any target may follow the sign
-/// and changes each of its nodes: `"-old"`, `"+[3, 4]"`.
+/// One configuration change, written `"+4"`, `"learner +5"` or `"-1"`. Any target may follow the sign and
+/// changes each of its nodes: `"-old"`, `"+[3, 4]"`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MemberChange {
     /// Adds voters.

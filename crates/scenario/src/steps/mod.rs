@@ -182,7 +182,7 @@ steps! {
         "stop_clients" StopClients(ClientSet);
         /// Waits until clients have finished all their operations.
         "await_clients" AwaitClients(AwaitClients);
-        /// Runs an administrative operation of a whole server, or one of the `Operations` of a Go program.
+        /// Runs an administrative operation of a server, or one of the `Operations` of a Go program.
         "administer" Administer(Administer);
     }
     Links "Links" {
@@ -201,8 +201,8 @@ steps! {
         "heal" Heal;
         /// Stalls links for a time: messages sent meanwhile wait, and leave when the time is over.
         "clog" Clog(Clog);
-        /// Breaks the TCP connections of whole programs: both ends get a reset now. With `from` and `to`, it
-        /// breaks only the connections that `from` has opened.
+        /// Breaks the TCP connections of Go programs and servers: both ends get a reset now. With `from` and
+        /// `to`, it breaks only the connections that `from` has opened.
         "reset_connections" ResetConnections(Links);
         /// Changes how links treat messages sent from now on.
         "set_link" SetLink(LinkRule);
@@ -248,8 +248,8 @@ steps! {
         /// Starts crashed nodes from their durable state.
         "restart" Restart(Nodes);
         /// Shuts nodes down cleanly: pending writes become durable first. See also `transfer_on_shutdown`. A
-        /// whole server gets SIGTERM, and fails if it still runs after 90s. If another fault is active, the
-        /// server is killed after 30s instead. In a Go program, Seaworthy calls `Stop` if the program has it.
+        /// server gets SIGTERM, and fails if it still runs after 90s. If another fault is active, the server
+        /// is killed after 30s instead. In a Go program, Seaworthy calls `Stop` if the program has it.
         "shutdown" Shutdown(Nodes);
         /// Crashes nodes and restarts them at once. Nodes that have crashed only start.
         "reboot" Reboot(Nodes);
@@ -339,9 +339,9 @@ steps! {
         "complete_write" CompleteWrite(Nodes);
         /// Undoes `hold_writes`: held writes complete, each after its own time.
         "release_writes" ReleaseWrites(Nodes);
-        /// Makes one future operation of a disk fail.
+        /// Makes one future disk operation fail.
         "fail_write" FailWrite(FailWrite);
-        /// Makes one future read of a disk fail.
+        /// Makes one future disk read fail.
         "fail_read" FailRead(FailRead);
         /// Fills disks: writes that do not fit fail.
         "fill_disk" FillDisk(FillDisk);

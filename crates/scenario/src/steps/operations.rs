@@ -26,8 +26,8 @@ pub enum Version {
 }
 
 /// Restarts nodes with other options or another version, on the disk that they have. A node that is up
-/// crashes first; a whole server shuts down. At least one of `raft`, `settings` and `version` is required;
-/// the others stay as they are.
+/// crashes first; a server shuts down. At least one of `raft`, `settings` and `version` is required; the
+/// others stay as they are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestartWith {
@@ -185,8 +185,8 @@ impl StepValue for Redirect {
     }
 }
 
-/// Runs an operation that a node or the client of a whole server offers. After `remove`, a server need not
-/// serve and may exit. `join` takes a server that is not a member, and starts it with an empty disk.
+/// Runs an operation that a node or the client of a server offers. After `remove`, a server need not serve
+/// and may exit. `join` takes a server that is not a member, and starts it with an empty disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(example = serde_json::json!({ "operation": "compact", "node": "leader" }))]

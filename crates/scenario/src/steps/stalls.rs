@@ -12,7 +12,7 @@ use sim_core::{Ratio, Span};
 const FRAMES_MAX: usize = seaworthy_record::record::Site::FRAMES_MAX;
 
 /// Stalls one thread of each node: the next thread that reaches a matching lock, call or write. The other
-/// threads go on. The node may be down now. Only Go programs and whole servers have threads: the scenario is
+/// threads go on. The node may be down now. Only Go programs and servers have threads: the scenario is
 /// skipped for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -75,8 +75,8 @@ pub enum Target {
     Clients,
     /// `client 0` or `client alice`: one client. Only links, pauses and counts accept clients.
     Client(#[schemars(with = "String")] Client),
-    /// `role proxy` or `role proxy 0`: every node with this role in the table of a server; in the second form
-    /// only the k-th of them, by number from 0.
+    /// `role proxy` or `role proxy 0`: every node with this role in the server configuration; in the second
+    /// form only the k-th of them, by number from 0.
     Role {
         /// The name of the role.
         #[schemars(with = "String")]

@@ -83,7 +83,7 @@ fn of_disks(scenario: &Scenario, unused: &mut UnusedKeys) {
     let may_fill = storage.capacity.is_some() || storage.nodes.values().any(|disk| disk.capacity.is_some());
     if !may_fill && !scenario.improvises() && !scenario.has_step(&may_lead_to_crash) {
         for key in ["crash", "keep", "torn", "journal"].into_iter().flat_map(|it| scenario.crash_keys(it)) {
-            unused.add(key, "without a loss of power, such as a `crash`");
+            unused.add(key, "without a power loss, such as a `crash`");
         }
     }
 }

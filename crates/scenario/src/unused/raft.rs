@@ -102,7 +102,7 @@ impl<'a> Uses<'a> {
                 (self.has_snapshots(), "without `snapshot_after` or a step that takes a snapshot")
             }
             "transfer_on_shutdown" => (self.has(&["shutdown", "replace"]), "without a `shutdown`"),
-            "step_down_on_removal" => (self.has(&["change", "replace"]), "without a change of the members"),
+            "step_down_on_removal" => (self.has(&["change", "replace"]), "without a membership change"),
             "lease_reads" => (self.has_lease_reads(), "on reads unless one has the kind `lease`"),
             "sessions_max" => {
                 (self.scenario.has_clients() || self.scenario.past.is_some(), "without clients")

@@ -61,7 +61,7 @@ fn assertion_in_words(assertion: &Assertion) -> String {
     let mut text = format!("{verb} the assertion `{message}`{at}{location}");
 
     if assertion.is_excused {
-        text += " after a fault of its disk";
+        text += " after a disk fault";
     } else if !assertion.holds && !assertion.is_broken() {
         text += " with a false condition";
     }

@@ -29,7 +29,7 @@ const TAGS: &str = "seaworthy,seaworthy_native";
 
 const MAIN: &str = "import \"seaworthy/client\"\nfunc main() { client.Main() }";
 
-const SEE_SERVERS: &str = "see `seaworthy manual server-reference`";
+const SEE_CLIENTS: &str = "see `seaworthy manual clients`";
 
 /// Checks that the package `name` can be a client. `has_import` says whether it needs [`IMPORT`].
 pub fn check(name: &str, has_import: bool) -> Result<(), BuildError> {
@@ -119,7 +119,7 @@ impl<'a> NativeBuild<'a> {
         if package.invalid_go_files.is_empty() {
             let has_import = package.deps.iter().any(|path| path == IMPORT);
             check(&package.name, has_import)
-                .map_err(|why| BuildError::Package(format!("{why}\n{SEE_SERVERS}")))?;
+                .map_err(|why| BuildError::Package(format!("{why}\n{SEE_CLIENTS}")))?;
         }
         self.overlay.add(main_package(&self.directory, &package.import_path, MAIN))?;
         self.compile(busy)

@@ -40,7 +40,9 @@ fn connect(
         cache::name(&[&server.digest, &client.digest, &table.essence(), &disk].map(String::as_bytes));
     Ok(GoNode {
         node: node.map_err(|why| {
-            BuildError::Engine(format!("{why}\nsee `seaworthy-go manual server-reference`"))
+            BuildError::Engine(format!(
+                "{why}\nsee `seaworthy-go manual server-reference` and `seaworthy-go manual clients`"
+            ))
         })?,
         digest,
     })

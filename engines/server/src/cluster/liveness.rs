@@ -132,7 +132,7 @@ fn ask_failed_nodes(
     let stragglers = liveness.heal_all(healed.to_vec())?;
     let driver = &mut *liveness.driver;
     await_clients(driver)?;
-    driver.annotate(MarkKind::Check, format!("end: call {} after an error of the disk", node_list(&asked)));
+    driver.annotate(MarkKind::Check, format!("end: call {} after a disk error", node_list(&asked)));
 
     let for_replicas = patience(driver, server).plus(stragglers);
     let for_answers = server.election_timeout_max().times(FAILED_TIMEOUTS);

@@ -136,7 +136,7 @@ impl ServerNode {
         let Ruling::Warn(kind) = rule(Incident::SurvivedPanic, state(fx).phase, &status) else { return };
 
         let reason = message.strip_prefix("panic: ").unwrap_or(message);
-        let when = if kind == WarningKind::AfterDiskFault { " after a fault of its disk" } else { "" };
+        let when = if kind == WarningKind::AfterDiskFault { " after a disk fault" } else { "" };
         let mut what = format!("a thread of node {} panicked{when}: {reason}", fx.id());
         for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
             what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
@@ -154,7 +154,7 @@ impl ServerNode {
             return false;
         };
 
-        let what = format!("the assertion `{message}` failed on node {} after a fault of its disk", fx.id());
+        let what = format!("the assertion `{message}` failed on node {} after a disk fault", fx.id());
         warn(Caveat::of_server(kind, fx.id(), escaped(&what)), fx);
         true
     }
@@ -216,7 +216,7 @@ impl ServerNode {
                 format!("node {node} of the role {} ended by itself, as `may_exit` allows", role.name),
             )),
             Ruling::Warn(_) | Ruling::Defer => {
-                Some((WarningKind::EarlyExit, format!("node {node} ended while the cluster formed")))
+                Some((WarningKind::EarlyExit, format!("node {node} ended during bootstrap")))
             }
             _ => None,
         };

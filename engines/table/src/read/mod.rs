@@ -109,7 +109,7 @@ pub(crate) fn read_keys<'a>(
     let directory = get("go").map(directory).transpose()?;
     if needs_client && directory.is_none() && get("client").is_none() {
         let what = match server.native {
-            Some(_) => "`client`: name its command, or with `go` the directory of a client in Go",
+            Some(_) => "`client`: name its command, or with `go` the directory of a Go client",
             None => "`go`: name the directory of its client",
         };
         return Err((span, format!("this node has no {what}")));

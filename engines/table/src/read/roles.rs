@@ -111,7 +111,7 @@ fn check_outer_keys(keys: Keys<'_>, roles: &[Written<'_>]) -> Result<(), Spanned
         ("setup", setup, "move it to the `operator` of the role whose first node runs it"),
     ] {
         if let Some(value) = value {
-            return Err((value.span(), format!("a table with `roles` has no `{key}`: {remedy}")));
+            return Err((value.span(), format!("a server with `roles` cannot have `{key}`: {remedy}")));
         }
     }
 

@@ -47,7 +47,7 @@ fn a_worker_whose_disk_has_failed_gets_its_calls_through_a_node_that_serves() {
         &project,
         r#"{ "fail_write": { "nodes": "role worker", "what": "fsync" } }, { "sleep": "3s" }"#,
     );
-    project.ends(RUN, 0, &["after an error of the disk", "Probe3"]);
+    project.ends(RUN, 0, &["after a disk error", "Probe3"]);
 }
 
 #[test]

@@ -268,7 +268,7 @@ fn a_scenario_whose_roles_do_not_suit_the_table_says_why() {
         (r#""nodes": 1, "steps": [{ "kill": "role back" }]"#, "no node has the role `back`"),
         (r#""nodes": 1, "steps": [{ "kill": "role master 1" }]"#, "at most `role master 0`"),
         (r#""nodes": 2, "roles": ["master", "back"]"#, "its roles are front, master"),
-        (r#""nodes": 1, "roles": ["master"]"#, "needs a founder with the role `front`"),
+        (r#""nodes": 1, "roles": ["master"]"#, "needs an initial member with the role `front`"),
         (r#""nodes": 3, "roles": ["master", "front"]"#, "expected one role for each node"),
     ] {
         project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));

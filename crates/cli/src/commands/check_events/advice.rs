@@ -53,5 +53,5 @@ pub(super) fn about_reports(header: &Header, violation: &Violation) -> Option<St
         }
         _ => return None,
     };
-    Some(format!("    {advice}: see `seaworthy manual check-events`."))
+    Some(format!("    {advice}: see `seaworthy manual formats`."))
 }

@@ -195,7 +195,7 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
         warn_without_sources(output);
     }
     if language == Some(Language::Go) && !output.quiet && folder.join("main.go").is_file() {
-        output.line("to test this package as a whole server, remove that file and use `init --server .`")?;
+        output.line("to test this package as a server, remove that file and use `init --server .`")?;
     }
 
     let first = files.swap_remove(0).0;

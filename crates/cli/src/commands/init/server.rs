@@ -164,7 +164,7 @@ fn write_files(folder: &Path, keys: &str, client: Vec<File>, output: &mut Output
         output.raw(format!("{table}\n").as_bytes())?;
     }
     if !output.quiet {
-        output.line("change the table to the flags of your server, and the client to its API")?;
+        output.line("adapt the server configuration to your server's flags, and the client to its API")?;
     }
     Ok(())
 }

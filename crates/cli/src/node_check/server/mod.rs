@@ -58,7 +58,7 @@ pub(super) const STEPS: &[Step] = &[
     Step::new(LEADER, "the client names one leader", Mistake::UnnamedLeader)
         .with(STOP)
         .run(r#"{ "until": { "that": "single_leader", "within": "30s" } }"#),
-    Step::new(CLIENTS, "the operations of clients succeed, and their answers are right", Mistake::NoService)
+    Step::new(CLIENTS, "client operations succeed, and their answers are right", Mistake::NoService)
         .with(
             r#""workload": {
     "clients": 3, "operations": 30, "mix": { "get": 2, "put": 2, "cas": 1, "delete": 1 },

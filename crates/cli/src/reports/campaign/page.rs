@@ -140,11 +140,8 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
         Some(Content::Text(format!("{}, first in {first}.", reach::size(kind.group)))),
         (!logs.is_empty()).then(|| Content::Code(logs.join("\n"))),
         report.map(|report| link("Open the report", report)),
-        kind.harm.as_ref().map(|harm| Content::Text(format!("Harm: {}.", harm.summary()))),
-        kind.harm
-            .as_ref()
-            .and_then(|harm| harm.page())
-            .map(|report| link("Open the report of the harm", report)),
+        kind.harm.as_ref().map(|harm| Content::Text(format!("Client-visible impact: {}.", harm.summary()))),
+        kind.harm.as_ref().and_then(|harm| harm.page()).map(|report| link("Open the impact report", report)),
         Some(Content::Code(kind.line.clone())),
     ];
     parts.into_iter().flatten().chain(kind.objections().into_iter().map(Content::Text)).collect()

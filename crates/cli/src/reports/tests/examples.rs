@@ -17,7 +17,10 @@ pub(super) fn examples() -> [(CaveatFacts, &'static str); 8] {
         (CaveatFacts::ServerProblem { what: "no Put succeeded".into() }, "no Put succeeded"),
         (CaveatFacts::OpenCall { node, call: "Apply".into() }, "Apply had not returned on node 1"),
         (CaveatFacts::ExcusedExit { what: "it panicked".into() }, "excused: it panicked"),
-        (CaveatFacts::RefusedCall { call: "io_uring_setup".into() }, "does not offer: io_uring_setup"),
+        (
+            CaveatFacts::RefusedCall { call: "io_uring_setup".into() },
+            "unsupported system calls: io_uring_setup",
+        ),
         (CaveatFacts::NotChecked { because: "it hides its votes".into() }, "because it hides its votes"),
     ]
 }

@@ -282,7 +282,7 @@ fn a_log_without_operations_is_named_as_that() {
     }
 
     let nemesis = ":nemesis\t:info\t:start\tnil\n";
-    let only = "has no operation, only events of the nemesis";
+    let only = "has no operation, only nemesis events";
     assert!(refused(&format!("{start}INFO  jepsen.util - {nemesis}")).contains(&format!("the log {only}")));
     assert!(refused(nemesis).contains(&format!("the history {only}")));
     assert!(refused("{:process :nemesis :type :info :f :start}").contains(&format!("the history {only}")));

@@ -157,15 +157,15 @@ impl<'t> Events<'t> {
         let file = if is_log { "log" } else { "history" };
         let message = match self.next() {
             Ok(Some(_)) => {
-                format!("the {file} has no operation, only events of the nemesis: expected calls of clients")
+                format!("the {file} has no operation, only nemesis events: expected client calls")
             }
             _ if is_log => {
                 "the log has no operation: expected lines such as `jepsen.util: 0 :invoke :read nil`\n\
                 the test may have ended before its first call"
                     .to_string()
             }
-            _ => "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a \
-                history of Jepsen"
+            _ => "found no event: expected one on each line, {\"process\": …, \"type\": …}, or a Jepsen \
+                history"
                 .to_string(),
         };
         Flaw::new(0..0, message)

@@ -214,7 +214,7 @@ impl Activity {
             ("other operations answered", answered(&self.administration)),
             ("offered, but never called", Vec::from_iter(uncalled).join(", ")),
             ("not offered by the client", self.not_offered.join(", ")),
-            ("sizes of the cluster", sizes.join(", ")),
+            ("cluster sizes", sizes.join(", ")),
             ("runs with each fault", met.join(", ")),
             ("faults in no run", Vec::from_iter(missed.iter().map(|(name, _)| *name)).join(", ")),
         ];

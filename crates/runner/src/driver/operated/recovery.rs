@@ -183,7 +183,7 @@ impl Driver<'_> {
             self.end_sessions();
         }
         if ends_history {
-            self.end_history("the new cluster begins after a loss of data")?;
+            self.end_history("the new cluster begins after data loss")?;
         }
 
         self.damages.clear();

@@ -140,7 +140,7 @@ impl HealthyCluster<'_, '_> {
                 < self.times.election_min;
         require(
             is_reached || self.all_have(|raft| raft.pre_vote),
-            "`pre_vote`, or an election timeout that outlasts a retransmission of TCP",
+            "`pre_vote`, or an election timeout that outlasts a TCP retransmission",
         )
     }
 

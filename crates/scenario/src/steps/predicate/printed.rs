@@ -8,8 +8,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A node has printed a line that contains a text. `bind` names the node that printed the last such line.
-/// Takes the text, or an object. Only the lines of Go programs and whole servers are recorded: the scenario
-/// is skipped for other nodes.
+/// Takes the text, or an object. Only the lines of Go programs and servers are recorded: the scenario is
+/// skipped for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Printed", transform = or_text)]

@@ -313,7 +313,7 @@ fn a_panic_fails_while_the_cluster_forms_and_after_a_removal() {
 #[test]
 fn a_panic_of_the_client_is_no_verdict() {
     let error = Fake::new(STORE, |it| when(it.key == "k1", Panic)).run(WORK).unwrap_err();
-    assert!(error.message.contains("an error of the client"), "{}", error.message);
+    assert!(error.message.contains("a client error"), "{}", error.message);
 }
 
 #[test]

@@ -14,6 +14,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 const SEE_SERVERS: &str = "see `seaworthy-go manual server-reference`";
+const SEE_CLIENTS: &str = "see `seaworthy-go manual clients`";
 
 /// Returns the user's modules, and those of the packages that are `chosen`.
 fn own_modules(packages: &[&Package], chosen: impl Fn(&Package) -> bool) -> Vec<String> {
@@ -101,7 +102,7 @@ pub(crate) fn client(
     let (imported, package) = build.survey(busy)?;
     let has_import = imported.iter().any(|one| one.import_path == client::IMPORT);
     client::check(&package.name, has_import)
-        .map_err(|why| BuildError::Package(format!("{why}\n{SEE_SERVERS}")))?;
+        .map_err(|why| BuildError::Package(format!("{why}\n{SEE_CLIENTS}")))?;
 
     let previous = build.begin(name, busy)?;
     build.overlay.add(client::main_package(

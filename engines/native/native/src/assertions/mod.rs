@@ -31,7 +31,9 @@ pub(crate) fn set_output(server: &mut Setup, fx: Fx<'_, '_>) {
     let path = named.map_or(device, |(_, path)| path);
     server.takes_assertions = path == device;
     if ![device, "/dev/null"].contains(&path) {
-        warn(&format!("the server's assertions were not checked, because its table sets {variable}"), fx);
+        let what =
+            format!("the server's assertions were not checked, because its environment sets {variable}");
+        warn(&what, fx);
     }
 }
 

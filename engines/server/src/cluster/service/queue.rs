@@ -85,7 +85,7 @@ impl Service<'_, '_> {
                 .any(|(client, node)| self.driver.sim.has_half_open_connection_to(node, client));
 
             if self.wait_for_progress()? {
-                let doubt = "a node had not noticed that the connection of a client had ended";
+                let doubt = "a node had not noticed that a client connection had ended";
                 return Ok((is_half_open && self.lacks_messages()).then_some(doubt));
             }
         }

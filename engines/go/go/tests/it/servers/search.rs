@@ -91,7 +91,7 @@ fn a_reproduction_may_expect_unequal_replicas_at_a_live_end() {
 
 #[test]
 fn options_that_need_the_inside_of_a_raft_are_refused() {
-    httpstore("fuzz --strategy reactive").ends(2, &["--strategy", "whole server"]);
+    httpstore("fuzz --strategy reactive").ends(2, &["--strategy", "for a server"]);
 }
 
 #[test]
