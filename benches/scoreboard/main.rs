@@ -1,7 +1,9 @@
 //! How many runs the search takes to find each injected bug, how long that takes on one core, and how small
 //! the minimal reproductions are.
 //!
-//! `cargo bench --bench scoreboard` prints the tables of docs/contributing/scoreboard.md.
+//! Run it with `cargo bench --profile release --bench scoreboard`. The campaigns of a bug use the seeds 0, 1,
+//! 2 and so on, and the faults of `fuzz --beyond-model`. A few campaigns show that a bug is found, but only
+//! roughly how soon, so use many to compare two searches.
 //!
 //! | option | meaning |
 //! |---|---|
@@ -15,6 +17,15 @@
 //! | `--shrink N` | Shrink what the first N campaigns find (default 3) |
 //! | `--print` | Print the minimal reproductions too |
 //! | `--jobs N` | Threads (default 1) |
+//!
+//! | set | bugs |
+//! |---|---|
+//! | `known` | Bugs of the built-in node and its server; `known_bugs.txt` records their run counts |
+//! | `fresh`, `held_out` | Further protocol bugs |
+//! | `second_fresh`, `second_held_out` | Bugs in storage, snapshots, sessions, flow control and operations |
+//!
+//! A model wrote the last four sets without reading the search, and `tests/bugs/` holds their scenarios. No
+//! set is a blind test: `docs/contributing/design.md` says where the search was tuned, and what it misses.
 //!
 //! Sizes are compared with the shortest known reproduction that violates the same property, of these or of
 //! the shrunk scenario in `scenarios/mutations/`. All results except the times are the same on every machine.

@@ -1,5 +1,5 @@
 //! Searches for an injected bug in campaigns. The results are the same on every machine, so tests compare
-//! them with the committed tables.
+//! them with `known_bugs.txt`.
 
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::Run;
