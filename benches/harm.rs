@@ -1,8 +1,12 @@
-//! For how many injected bugs the search for harm has a result.
+//! Measures for which injected bugs the search finds a client-visible impact.
 //!
-//! `cargo bench --bench harm` prints the table of docs/contributing/harm.md. With names of bugs as arguments,
-//! it measures only those; `known`, `fresh` and `held_out` name a whole list. All results except the times
-//! are the same on every machine.
+//! `cargo bench --profile release --bench harm` prints a row for each bug. Arguments select bugs by name, or
+//! the lists `known`, `fresh` and `held_out`. The search was tuned on the known bugs. All results except the
+//! times are the same on every machine.
+//!
+//! Each campaign runs until its first failure, which is shrunk and searched as in `fuzz`. The number in a
+//! cell counts the steps of the shrunk result. A liveness failure or a stale read gets no search, and counts
+//! as a miss.
 
 #![expect(
     clippy::print_stdout,
@@ -49,8 +53,8 @@ fn first_failure(bug: Mutation, campaign: u64) -> Option<Capsule> {
     })
 }
 
-/// Returns the result of a campaign in words, and whether a search found harm. Adds the time of that search
-/// to `times`.
+/// Returns the result of a campaign in words, and whether a search found an impact. Adds the time of that
+/// search to `times`.
 fn measure(bug: Mutation, campaign: u64, times: &mut Vec<Duration>) -> (String, Option<Harm>) {
     let Some(failure) = first_failure(bug, campaign) else { return ("bug not found".to_string(), None) };
     if !harm::is_worth_a_search(&failure) {
@@ -92,7 +96,7 @@ fn main() {
     }
 
     println!(
-        "\n| list | bugs | harm in all 3 campaigns | in at least 2 | in at least 1 |\n|---|---|---|---|---|"
+        "\n| list | bugs | impact in 3 campaigns | in at least 2 | in at least 1 |\n|---|---|---|---|---|"
     );
     println!("{}", totals.join("\n"));
 
