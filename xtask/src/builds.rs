@@ -180,7 +180,7 @@ pub(crate) fn cargo_for_openraft_store(job: &Job, subcommand: &str) -> Command {
     cargo_in(job, "openraft-store", &arguments)
 }
 
-/// Returns the server of the store on openraft, with the profile that its table names.
+/// Returns the server of the store on openraft, with the profile that its server configuration names.
 pub(crate) fn openraft_store(job: &Job) -> Result<PathBuf> {
     guest(job, "openraft-store", || {
         job.run(&mut cargo_for_openraft_store(job, "build"))?;

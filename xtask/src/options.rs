@@ -13,8 +13,8 @@ Options:
   --seeds N        the most seeds with which `figures` runs each example scenario,
                    or the seeds of each server of `native` and `stores`
   --output PATH    the file of `playground`, or the directory of `dist`
-  --only NODE      a node of `figures`, a server of `native` or `stores`, or a package of `go-tests`;
-                   repeatable [default: all]
+  --only NODE      a node of `figures`, a server of `native`, `findings` or `stores`,
+                   or a package of `go-tests`; repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
   --again          also run the nightly tasks and the longest tests that have passed on the same files
   --install        install missing tools with apt-get, rustup or micromamba, and download servers

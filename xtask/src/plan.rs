@@ -85,6 +85,8 @@ static TASKS: &[Task] = &[
     task("one-build", When::Gate, one_build::run, "the README's three jobs work, and share one build"),
     task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere")
         .with_native_runs(),
+    task("findings", When::Night, native::findings, "each command of docs/findings.md shows its bug")
+        .with_native_runs(),
     task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs")
         .with_native_runs(),
     task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust")
@@ -140,7 +142,7 @@ const BEFORE_COMMIT: &[(&str, &[&str])] = &[
     ("clippy", &[]),
     ("scripts", &[".py", ".js", ".mjs"]),
     ("book", &["docs/"]),
-    ("xtask", &["xtask/", ".ci/", "CONTRIBUTING.md"]),
+    ("xtask", &["xtask/", ".ci/", "CONTRIBUTING.md", "docs/findings.md"]),
     ("go", &["engines/go/go/", "crates/wasm/", ".go"]),
     ("pages", &["crates/view/src/page/", "crates/playground/", "tests/browser/"]),
     (

@@ -103,7 +103,7 @@ impl<'a> Program<'a> {
         Ok(second)
     }
 
-    /// Returns the argument for the only capsule in a temporary directory, besides that of its harm.
+    /// Returns the argument for the only capsule in a temporary directory, ignoring the folder `harm`.
     pub(crate) fn capsule_in(&self, directory: &str) -> Result<String> {
         let mut found = files(self.job.temporary(directory), ".json")?;
         found.retain(|file| !file.parent().is_some_and(|folder| folder.ends_with("harm")));

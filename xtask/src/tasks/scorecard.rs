@@ -1,11 +1,11 @@
-//! Measures the tables and the chart of docs/scorecard.md and examples/SCORECARD.md again.
+//! Measures the tables and the chart of docs/campaigns.md and examples/SCORECARD.md again.
 
 use crate::builds;
 use crate::job::{Job, read, write};
 use crate::program::Program;
 use anyhow::{Result, ensure};
 
-const PAGES: [&str; 2] = ["docs/scorecard.md", "examples/SCORECARD.md"];
+const PAGES: [&str; 2] = ["docs/campaigns.md", "examples/SCORECARD.md"];
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     // Exit code 1 is a result: the table shows the failure.

@@ -23,15 +23,15 @@ const LEFT_OUT: [&str; 4] =
 
 /// The tests that pass on Linux but not here, each with its reason. `docs/native.md` names each reason.
 const KNOWN: [(&str, &str); 9] = [
-    ("net.TestMultiPathTCP", "Multipath TCP is refused"),
-    ("os/exec.TestWaitid", "SIGSTOP is refused"),
-    ("syscall.TestAmbientCapsUserns", "a system user is missing, and new namespaces are refused"),
-    ("syscall.TestCloneNEWUSERAndRemap", "new namespaces are refused"),
-    ("syscall.TestEmptyCredGroupsDisableSetgroups", "new namespaces are refused"),
-    ("syscall.TestExecPtrace", "`ptrace` is refused"),
-    ("syscall.TestPidFDWithUserNS", "new namespaces are refused"),
-    ("syscall.TestSCMCredentials", "`SO_PASSCRED` is refused"),
-    ("syscall.TestUnshareUidGidMapping", "new namespaces are refused"),
+    ("net.TestMultiPathTCP", "Multipath TCP is unsupported"),
+    ("os/exec.TestWaitid", "SIGSTOP is unsupported"),
+    ("syscall.TestAmbientCapsUserns", "a system user is missing, and new namespaces are unsupported"),
+    ("syscall.TestCloneNEWUSERAndRemap", "new namespaces are unsupported"),
+    ("syscall.TestEmptyCredGroupsDisableSetgroups", "new namespaces are unsupported"),
+    ("syscall.TestExecPtrace", "`ptrace` is unsupported"),
+    ("syscall.TestPidFDWithUserNS", "new namespaces are unsupported"),
+    ("syscall.TestSCMCredentials", "`SO_PASSCRED` is unsupported"),
+    ("syscall.TestUnshareUidGidMapping", "new namespaces are unsupported"),
 ];
 
 /// The seconds of wall time after which a test counts as hung.

@@ -1,5 +1,6 @@
 //! Runs unchanged Linux programs in the simulator: the servers of `examples/native` and `examples/stores`.
 
+mod findings;
 mod go_tests;
 mod packages;
 mod repeat;
@@ -17,6 +18,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+pub(crate) use findings::run as findings;
 pub(crate) use go_tests::run as go_tests;
 pub(crate) use repeat::run as servers;
 pub(crate) use rust_client::run as rust_client;
@@ -98,7 +100,7 @@ fn check_each(job: &Job, names: &[&str], check: impl Fn(&str) -> Result<()>) -> 
     Ok(())
 }
 
-/// Copies the tables and clients of `examples/native` to the same paths below another root.
+/// Copies the project files and clients of `examples/native` to the same paths below another root.
 fn copy_examples(job: &Job, copy: &Path) -> Result<()> {
     // The simulator takes Python from the system, not from `PATH`.
     tools::file(job, "/usr/bin/python3")?;

@@ -3,8 +3,7 @@
 
 use super::assignment;
 use crate::builds;
-use crate::job::{Job, files, output, read};
-use crate::tasks::lints;
+use crate::job::{Job, files, output, read, write};
 use crate::tools;
 use crate::tools::debian::ROOT_CERTIFICATE;
 use anyhow::{Result, bail};
@@ -12,6 +11,7 @@ use sha2::{Digest, Sha256};
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// The directories of `examples/native`, the slowest server last.
 pub(super) const SERVERS: [&str; 11] = [
@@ -34,9 +34,17 @@ const SEAWEEDFS: &str = "seaweedfs=4.18";
 const OVS: &str = "openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1";
 const JRAFT_VERSION: &str = "1.4.0";
 
+const NATS_MODULE: &str = "github.com/nats-io/nats-server/v2@v2.15.4";
+const NATS_TOOLCHAIN: &str = "go1.27.0";
+const ETCD_PACKAGE: &str = "go.etcd.io/etcd/server/v3/etcdmain@v3.7.5";
+const ETCD_MAIN: &str = r#"package main
+import ("os"; "go.etcd.io/etcd/server/v3/etcdmain")
+func main() { etcdmain.Main(os.Args) }
+"#;
+
 const KAFKA_POM: &str = "examples/native/kafka/pom.xml";
 
-/// A server's program or directory, and how its table finds that.
+/// A server's program or directory, and how its project file finds it.
 pub(super) struct Package {
     source: PathBuf,
     found_by: FoundBy,
@@ -55,6 +63,8 @@ pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
     let (source, found_by) = match server {
         "etcd" => (debian(job, "etcd-server")?.join("usr/bin/etcd"), FoundBy::SearchPath),
         "nats" => (debian(job, "nats-server")?.join("usr/sbin/nats-server"), FoundBy::SearchPath),
+        "etcd-3.7.5" => (etcd_from_source(job)?, FoundBy::Variable("ETCD_3_7_5")),
+        "nats-2.15.4" => (nats_from_source(job)?, FoundBy::Variable("NATS_2_15_4")),
         "dqlite" => (dqlite(job)?, FoundBy::Variable("DQLITE")),
         "restate" => (restate(job)?.join("package/bin/restate-server"), FoundBy::SearchPath),
         "ovsdb" => (debian(job, OVS)?, FoundBy::Variable("OVS")),
@@ -73,7 +83,7 @@ pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
 }
 
 impl Package {
-    /// Copies the server into a copy of the examples. Returns the variable that its table needs, if any.
+    /// Copies the server into a copy of the examples. Returns the variable that locates it, if any.
     pub(super) fn copy_to(&self, job: &Job, root: &Path) -> Result<Option<OsString>> {
         let directory = match &self.found_by {
             FoundBy::Directory(directory) => root.join(directory),
@@ -110,6 +120,34 @@ fn debian(job: &Job, packages: &str) -> Result<PathBuf> {
         }
         Ok(())
     })
+}
+
+/// Builds etcd from a module of our own, because `go install` refuses the `replace` lines in its `go.mod`.
+fn etcd_from_source(job: &Job) -> Result<PathBuf> {
+    let go = tools::go(job)?;
+    tools::unpacked(job, "etcd-3.7.5", |directory| {
+        let module = job.temporary("etcd-module");
+        write(module.join("main.go"), ETCD_MAIN)?;
+        for arguments in ["mod init etcd", format!("get {ETCD_PACKAGE}").as_str(), "install ."] {
+            output(go_command(job, &go, arguments, directory).current_dir(&module))?;
+        }
+        Ok(())
+    })
+}
+
+fn nats_from_source(job: &Job) -> Result<PathBuf> {
+    let go = tools::go(job)?;
+    tools::unpacked(job, "nats-2.15.4", |directory| {
+        let mut install = go_command(job, &go, &format!("install {NATS_MODULE}"), directory);
+        output(install.env("GOTOOLCHAIN", NATS_TOOLCHAIN)).map(drop)
+    })
+}
+
+/// Returns a Go command that installs static programs into `directory`.
+fn go_command(job: &Job, go: &Path, arguments: &str, directory: &Path) -> Command {
+    let mut command = job.command(go, arguments);
+    command.env("GOBIN", directory).env("CGO_ENABLED", "0").env("GOWORK", "off");
+    command
 }
 
 fn dqlite(job: &Job) -> Result<PathBuf> {
@@ -151,12 +189,15 @@ fn jraft(job: &Job) -> Result<PathBuf> {
     Ok(job.temporary("jraft"))
 }
 
-/// Lints and builds the server that embeds hiqlite.
+/// Returns a Cargo command for the server that embeds hiqlite.
+pub(super) fn cargo_for_hiqlite(job: &Job, subcommand: &str) -> Command {
+    let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::HIQLITE_STORE);
+    builds::cargo_in(job, "hiqlite", &format!("{subcommand} {options}"))
+}
+
 fn hiqlite(job: &Job) -> Result<PathBuf> {
     tools::file(job, ROOT_CERTIFICATE)?;
-    let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::HIQLITE_STORE);
-    lints::deny_warnings(job, builds::cargo_in(job, "hiqlite", &format!("clippy {options}")))?;
-    job.run(&mut builds::cargo_in(job, "hiqlite", &format!("build {options}")))?;
+    job.run(&mut cargo_for_hiqlite(job, "build"))?;
 
     let directory = job.temporary("hiqlite");
     fs::create_dir(&directory)?;
@@ -170,12 +211,15 @@ mod tests {
 
     #[test]
     fn the_task_has_every_example_and_the_version_of_the_readme() {
-        let tables = files("examples/native", "seaworthy.toml").unwrap();
-        let examples: Vec<_> = tables.iter().filter_map(|table| table.parent()?.file_name()).collect();
+        let projects = files("examples/native", "seaworthy.toml").unwrap();
+        let examples: Vec<_> = projects.iter().filter_map(|file| file.parent()?.file_name()).collect();
         let mut servers = SERVERS;
         servers.sort();
 
         assert_eq!(examples, servers);
-        assert!(read("examples/native/README.md").unwrap().contains(RESTATE));
+        let readme = read("examples/native/README.md").unwrap();
+        for text in [RESTATE, NATS_MODULE, NATS_TOOLCHAIN, ETCD_PACKAGE, ETCD_MAIN] {
+            assert!(readme.contains(text), "{text}");
+        }
     }
 }

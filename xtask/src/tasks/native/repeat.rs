@@ -9,6 +9,7 @@ use super::{assignment, check_each, copy_examples, is_supported, rate, selected}
 use crate::builds;
 use crate::job::{Job, output, read};
 use crate::program::{CommandOutput, Program, array, number, same};
+use crate::tasks::lints;
 use crate::tools::Missing;
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
@@ -44,6 +45,9 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     let mut packages = BTreeMap::new();
     for name in &names {
         packages.insert(*name, packages::get(job, name)?);
+    }
+    if names.contains(&"hiqlite") {
+        lints::deny_warnings(job, packages::cargo_for_hiqlite(job, "clippy"))?;
     }
 
     let first = Site::new(job, "first", namespace, 1)?;

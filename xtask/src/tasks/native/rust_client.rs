@@ -16,7 +16,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     job.run(&mut job.command("cc", "-O1 -o $TMP/store tests/it/servers/store.c"))?;
     let program = Program::new(job, &builds::seaworthy(job)?);
     program.passes("init $TMP/ --server store --client rust")?;
-    adapt_table(job)?;
+    adapt_server_config(job)?;
 
     let cargo = |subcommand: &str| {
         let arguments = format!("{subcommand} --quiet --manifest-path $TMP/seaworthy/Cargo.toml");
@@ -51,11 +51,11 @@ fn lint_test(job: &Job, program: &Program<'_>) -> Result<()> {
     lints::deny_warnings(job, builds::cargo_in(job, "rust-client", arguments))
 }
 
-/// Gives the table the command line of the store, which has one node.
-fn adapt_table(job: &Job) -> Result<()> {
+/// Gives the server configuration the command line of the store, which has one node.
+fn adapt_server_config(job: &Job) -> Result<()> {
     let file = job.temporary("seaworthy.toml");
-    let table = read(&file)?.replace("sizes = [3]", "sizes = [1]");
-    let (before, rest) = table.split_once("arguments = [").context("the table has no arguments")?;
+    let config = read(&file)?.replace("sizes = [3]", "sizes = [1]");
+    let (before, rest) = config.split_once("arguments = [").context("the server has no arguments")?;
     let (_, after) = rest.split_once("\n]").context("the arguments do not end")?;
     let own = "arguments = ['serve', '/', 'on']\nbefore = [['store', 'format', '/']]";
     write(&file, format!("{before}{own}{after}"))

@@ -1,4 +1,4 @@
-//! Checks the model of the disk with storage engines that are known to be correct. Each must keep its commits
+//! Checks the disk model with storage engines that are known to be correct. Each must keep its commits
 //! through kills and power losses, and lose one without syncs.
 
 use super::{assignment, check_each, is_supported, rate, selected};
