@@ -7,49 +7,99 @@ use crate::{Exit, Failure};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// Old names of pages, and the pages that have their text.
-const MOVED: [(&str, &str); 15] = [
+/// Old page names, and the pages that replace them.
+const MOVED: [(&str, &str); 48] = [
+    ("aimed-search", "campaigns"),
+    ("capsules", "fuzzing"),
+    ("check-events", "formats"),
+    ("check-history", "formats"),
+    ("client-protocol", "clients"),
     ("clusters", "fuzzing"),
-    ("go-files", "go-system"),
-    ("go-network", "go-system"),
-    ("go-time", "go-system"),
-    ("history-format", "check-history"),
+    ("comparison", "README"),
+    ("contributing/courses", "labs"),
+    ("contributing/harm", "contributing/design"),
+    ("contributing/historic-bugs", "performance"),
+    ("contributing/measurements", "performance"),
+    ("contributing/mutation-testing", "contributing/design"),
+    ("contributing/scoreboard", "contributing/design"),
+    ("contributing/search", "contributing/design"),
+    ("disks", "fault-model"),
+    ("explore", "campaigns"),
+    ("figure-8", "debugger"),
+    ("gdb", "debugger"),
+    ("go-files", "go"),
+    ("go-network", "go"),
+    ("go-reference", "library-reference"),
+    ("go-system", "go"),
+    ("go-time", "library-reference"),
+    ("hashicorp", "go"),
+    ("history-format", "formats"),
     ("how-it-works", "contributing/design"),
     ("idle-steps", "checks"),
-    ("judge", "check-events"),
-    ("other-rafts/courses", "contributing/courses"),
-    ("other-rafts/etcd", "other-rafts"),
-    ("other-rafts/hashicorp", "other-rafts"),
-    ("other-rafts/noraft-and-pysyncobj", "other-rafts"),
-    ("other-rafts/openraft", "other-rafts"),
-    ("other-rafts/raft-rs", "other-rafts"),
-    ("report", "views"),
+    ("images", "server-setup"),
+    ("judge", "formats"),
+    ("network", "fault-model"),
+    ("operations", "steps"),
+    ("operator", "server-setup"),
+    ("other-protocols", "test-reference"),
+    ("other-rafts", "findings"),
+    ("other-rafts/courses", "labs"),
+    ("other-rafts/etcd", "findings"),
+    ("other-rafts/hashicorp", "findings"),
+    ("other-rafts/noraft-and-pysyncobj", "findings"),
+    ("other-rafts/openraft", "findings"),
+    ("other-rafts/raft-rs", "findings"),
+    ("playground", "README"),
+    ("queues", "clients"),
+    ("report", "debugger"),
+    ("roles", "server-setup"),
+    ("scorecard", "campaigns"),
+    ("server-assertions", "server-checks"),
+    ("service", "steps"),
+    ("views", "debugger"),
 ];
 
-/// Sections that have left a page which still exists: that page, the old anchor, and the page with the text.
-const MOVED_SECTIONS: [(&str, &str, &str); 22] = [
-    ("go-reference", "an-ordered-journal", "disks"),
+/// Sections that moved apart from the rest of their page: the old page, the old anchor, and the new page.
+const MOVED_SECTIONS: [(&str, &str, &str); 39] = [
+    ("campaigns", "file-format", "formats"),
+    ("campaigns", "the-output-of-explain", "formats"),
+    ("contributing/courses", "elibenraft", "library-reference"),
+    ("contributing/design", "the-simulated-environment", "fault-model"),
+    ("disks", "losses-in-reports", "server-checks"),
+    ("go-reference", "an-ordered-journal", "fault-model"),
     ("go-reference", "checks-of-whole-servers", "server-checks"),
-    ("go-reference", "clocks", "network"),
-    ("go-reference", "configuration-files", "disks"),
+    ("go-reference", "clocks", "fault-model"),
+    ("go-reference", "configuration-files", "fault-model"),
     ("go-reference", "crashes-and-exits", "server-checks"),
-    ("go-reference", "faults", "disks"),
-    ("go-reference", "faults-of-connections", "network"),
+    ("go-reference", "faults", "fault-model"),
+    ("go-reference", "faults-of-connections", "fault-model"),
     ("go-reference", "the-end-of-a-run", "server-checks"),
     ("go-reference", "the-model-of-the-store", "server-checks"),
-    ("go-reference", "what-a-crash-keeps", "disks"),
-    ("go-reference", "what-a-kill-keeps", "disks"),
+    ("go-reference", "what-a-crash-keeps", "fault-model"),
+    ("go-reference", "what-a-kill-keeps", "fault-model"),
+    ("go-system", "limits", "library-reference"),
+    ("go-system", "network", "library-reference"),
+    ("go-system", "time-and-loops", "library-reference"),
+    ("native", "no-verdict", "server-checks"),
+    ("queues", "the-end-of-a-run", "server-checks"),
+    ("queues", "what-is-checked", "server-checks"),
+    ("server-reference", "declarations", "clients"),
+    ("server-reference", "modules-of-a-python-client", "clients"),
+    ("server-reference", "operations", "clients"),
+    ("server-reference", "the-client", "clients"),
+    ("server-reference", "your-own-client-library", "clients"),
     ("servers", "in-cargo-test", "server-tests"),
     ("servers", "invariants", "server-tests"),
     ("servers", "limits", "server-reference"),
     ("servers", "scenarios", "server-reference"),
     ("servers", "settings-and-bugs", "server-reference"),
-    ("servers", "the-client", "server-reference"),
+    ("servers", "the-client", "clients"),
     ("servers", "the-go-engine", "server-reference"),
     ("servers", "the-table", "server-reference"),
     ("servers", "two-versions", "server-reference"),
     ("servers", "what-is-checked", "server-checks"),
     ("servers", "your-own-operations", "server-tests"),
+    ("views", "records-in-traces", "formats"),
 ];
 
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
@@ -117,7 +167,29 @@ mod tests {
             assert!(text_of(&pages, old).is_none() && text_of(&pages, new).is_some(), "{old}");
         }
         for (old, section, new) in MOVED_SECTIONS {
-            assert!(text_of(&pages, old).is_some() && text_of(&pages, new).is_some(), "{old}#{section}");
+            let rest = current_name(old);
+            assert!(text_of(&pages, rest).is_some() && text_of(&pages, new).is_some(), "{old}#{section}");
+            assert_ne!(rest, new, "{old}#{section} needs no entry");
+        }
+    }
+
+    /// Page names that users' scripts, comments and saved reports may contain. Never remove one.
+    const PUBLISHED: &str = "\
+        README SUMMARY aimed-search campaigns capsules check-events check-history checks ci \
+        client-operations client-protocol comparison contributing/courses contributing/design \
+        contributing/harm contributing/historic-bugs contributing/measurements \
+        contributing/mutation-testing contributing/scoreboard contributing/search debugger disks explore \
+        figure-8 findings fuzzing gdb glossary go go-reference go-system hashicorp images install labs \
+        library-reference native network node-protocol operations operator other-protocols other-rafts \
+        performance playground project-file queues roles rules scenario-reference scorecard \
+        server-assertions server-checks server-reference server-tests servers service steps test-reference \
+        testing-your-code tutorial views your-raft";
+
+    #[test]
+    fn every_published_name_leads_to_a_page() {
+        let pages = CHECKOUT.pages().unwrap();
+        for name in PUBLISHED.split_whitespace() {
+            assert!(text_of(&pages, current_name(name)).is_some(), "add `{name}` to `MOVED`");
         }
     }
 
@@ -126,10 +198,11 @@ mod tests {
         for (link, page) in [
             ("servers", "servers"),
             ("servers#fix-the-bug", "servers"),
-            ("servers#the-client", "server-reference"),
-            ("docs/go-reference.md#clocks", "network"),
-            ("go-system#limits", "go-system"),
-            ("judge#limits", "check-events"),
+            ("servers#the-client", "clients"),
+            ("docs/go-reference.md#clocks", "fault-model"),
+            ("go-system#files", "go"),
+            ("go-system#limits", "library-reference"),
+            ("judge#limits", "formats"),
         ] {
             assert_eq!(current_name(link), page, "{link}");
         }
