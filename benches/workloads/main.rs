@@ -1,5 +1,7 @@
 //! Speed of the simulator on one thread, with the digest and all safety oracles.
 //!
+//! Do not measure with `--profile release`, which leaves this benchmark unoptimised.
+//!
 //! `cargo bench --bench workloads` runs all workloads. After `--`:
 //!
 //! | argument | meaning |

@@ -109,7 +109,7 @@ fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     std::fs::remove_file(&saved).expect("the file exists");
 
     let suite = as_text(path.parent().expect("the file has a parent"));
-    // Whether the search has found harm depends on the run.
+    // Whether the search finds a client-visible impact depends on the run.
     let _ = std::fs::remove_dir_all(path.with_file_name("harm"));
     expect(&["regress", suite], 0, "1 capsule passed");
     let document: Value =

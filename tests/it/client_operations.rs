@@ -5,7 +5,7 @@ use seaworthy::node::ClientOperation;
 use seaworthy::node::operations::{Group, Returns, Row};
 use seaworthy_kv::ServerWork;
 
-const INTRODUCTION: &str = "# The operations of a client
+const INTRODUCTION: &str = "# Client operations
 
 Seaworthy tests a [server](servers.md) through a client that you write. Seaworthy chooses an operation
 and a node, and your client sends that request to the node. This page lists all operations. It is generated
@@ -22,8 +22,8 @@ The other operations are optional. Each one that you add lets the search check m
 
 Each operation has two names. Reports and [the Go library](../go/client/client.go) write `WatchFrom`, while
 [the Python library](../templates/server/seaworthy_client.py),
-[the Rust library](../crates/client/src/client.rs) and [the JSON protocol](clients.md) write
-`watch_from`. The clients of etcd [in Python](../examples/native/etcd/etcd_client.py) and
+[the Rust library](../crates/client/src/client.rs) and [the JSON protocol](clients.md#the-client-protocol)
+write `watch_from`. The clients of etcd [in Python](../examples/native/etcd/etcd_client.py) and
 [in Go](../examples/etcd-server/client.go) show all operations on keys.
 
 The tables below show the fields of the JSON protocol. A library passes the fields of a task to your function
@@ -43,7 +43,11 @@ as arguments in the same order, and makes the result from what your function ret
 const GROUPS: [(Group, &str, &str); 6] = [
     (Group::Keys, "Keys", "A client with any of these operations needs `Put` and `Get`."),
     (Group::Log, "Logs", "The client of a log needs `Read`, and either `Append` or `Publish`."),
-    (Group::Queue, "Queues", "See [an example](clients.md) and [what is checked](server-checks.md)."),
+    (
+        Group::Queue,
+        "Queues",
+        "See [an example](clients.md#queues) and [what is checked](server-checks.md#queues).",
+    ),
     (
         Group::Watches,
         "Watches",

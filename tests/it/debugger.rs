@@ -171,6 +171,8 @@ fn the_documentation_shows_the_real_output() {
     use crate::support::rest_after;
 
     let page = std::fs::read_to_string(root().join("docs/debugger.md")).expect("the file exists");
+    // `tutorial.rs` runs the commands of the last section.
+    let (page, _) = page.split_once("\n## Understand Figure 8\n").expect("the section exists");
     let blocks = page.split("```console\n").skip(1).filter_map(|block| block.split("```").next());
     let lines: Vec<&str> = blocks.flat_map(str::lines).filter(|line| !line.starts_with("$ ")).collect();
     let commands: Vec<&str> = lines.iter().filter_map(|line| line.strip_prefix("(debug) ")).collect();

@@ -292,11 +292,13 @@ fn commit_hashes_are_told_from_numbers_words_and_digests() {
     assert_eq!(commit_hashes(text), ["499fc97", "a84b4d6"]);
 }
 
-/// The manual describes the present. History belongs in commits and in the changelog.
+/// The manual and the examples describe the present. History belongs in commits and in the changelog.
 #[test]
-fn the_manual_has_no_history() {
-    let is_manual =
-        |path: &str| path.starts_with("docs/") || ["README.md", "scenarios/README.md"].contains(&path);
+fn the_manual_and_the_examples_have_no_history() {
+    let is_manual = |path: &str| {
+        let is_example_page = path.starts_with("examples/") && path.ends_with(".md");
+        is_example_page || path.starts_with("docs/") || ["README.md", "scenarios/README.md"].contains(&path)
+    };
     let mut found = Vec::new();
     for (path, document) in texts(&[".md", ".svg", ".json"]).into_iter().filter(|(path, _)| is_manual(path)) {
         // The historic bugs are commits of other repositories.

@@ -39,7 +39,7 @@ fn seaworthy(directory: &Path, command: &str, code: i32) -> String {
 
 /// Asserts that the documentation shows this output for a command.
 fn assert_documented(command: &str, printed: &str) {
-    let page = std::fs::read_to_string(root().join("docs/explore.md"))
+    let page = std::fs::read_to_string(root().join("docs/campaigns.md"))
         .expect("the page exists")
         .replace("\\\n    ", "");
     let (_, after) = page.split_once(&format!("$ seaworthy {command}\n")).expect("the page has the command");

@@ -7,7 +7,7 @@ use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
 use test_host::bulk;
 
-/// The bugs whose harm shows only after a fault that waives properties. Their witnesses fail by an
+/// The bugs whose impact shows only after a fault that waives properties. Their witnesses fail by an
 /// expectation.
 const NEED_A_WAIVER: [&str; 1] = ["idle_leader_never_refills"];
 

@@ -21,7 +21,7 @@ fn first_failure(mutation: &str, campaign: u64, runs: u64) -> Option<u64> {
 #[ignore = "slow"]
 fn every_injected_bug_is_found() {
     for name in seaworthy::adapter::Mutation::ALL.map(|bug| bug.name()) {
-        // docs/contributing/scoreboard.md has the longest searches.
+        // benches/scoreboard/known_bugs.txt lists the longest searches.
         assert!(first_failure(name, 0, 20_000).is_some(), "{name} is not found in 20,000 runs");
     }
 }

@@ -1,4 +1,4 @@
-//! The search from a broken rule to its harm, and the scenario field `check_only` on which it rests.
+//! The search from a broken rule to its impact, and the scenario field `check_only` on which it rests.
 
 use crate::support::{directory_with, printed, root, scenario};
 use seaworthy::capsule::Capsule;
@@ -67,7 +67,7 @@ fn check_only_keeps_expectations_and_the_properties_of_check_anyway() {
 
 #[test]
 #[ignore = "slow"]
-fn figure_8_on_a_sole_voter_leads_to_harm_among_three_or_more() {
+fn figure_8_on_a_sole_voter_has_an_impact_among_three_or_more() {
     let failure = capsule_of(&scenario(SOLE_VOTER));
     assert_eq!(failure.violation.rule_id(), Some(RuleId::CommitOfOlderTerm));
     // A search can be unlucky. Its draws depend on the seed of the capsule.
@@ -115,7 +115,7 @@ fn a_search_without_a_result_ends_with_its_budget() {
 }
 
 #[test]
-fn harm_after_a_wiped_disk_does_not_count() {
+fn an_impact_after_a_wiped_disk_does_not_count() {
     // This run breaks the rule, and then loses a write with all disks. The budget allows no other run.
     let wiped = SOLE_VOTER.replace(
         r#"{ "sleep": "200ms" }"#,
@@ -144,7 +144,7 @@ fn shrinking_keeps_the_rule_that_broke_first() {
 }
 
 #[test]
-fn no_search_follows_harm_or_a_failure_of_liveness_or_of_a_step() {
+fn no_search_follows_an_impact_or_a_failure_of_liveness_or_of_a_step() {
     assert!(harm::is_worth_a_search(&capsule_of(&scenario(STALE_LEADER))));
     let stuck = scenario(r#""end": { "live": { "within": "1ms" } }"#);
     let wrong = scenario(r#""steps": [{ "assert": { "up": 2 } }]"#);
@@ -156,7 +156,7 @@ fn no_search_follows_harm_or_a_failure_of_liveness_or_of_a_step() {
 
 #[test]
 #[ignore = "slow"]
-fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
+fn the_commands_save_and_show_the_impact_unless_it_is_switched_off() {
     let directory = directory_with("harm", &[("stale.json", &scenario(STALE_LEADER).to_text())]);
     let fuzz = |options: &str| printed(&directory, &format!("fuzz stale.json --seeds 0..1 {options}"), 1);
     for off in ["--no-harm", "--no-shrink", "--no-capsule"] {
@@ -192,7 +192,7 @@ fn the_commands_save_and_show_the_harm_unless_it_is_switched_off() {
 
 #[test]
 #[ignore = "slow"]
-fn fuzz_says_that_it_found_no_harm() {
+fn fuzz_says_that_it_found_no_impact() {
     let harmless = Scenario { expect: Expect::Pass, ..example("commit_goes_back") };
     let directory = directory_with("no_harm", &[("harmless.json", &harmless.to_text())]);
     let text = printed(&directory, "fuzz harmless.json --seeds 0..1", 1);

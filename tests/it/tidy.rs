@@ -219,6 +219,22 @@ const PHRASES: &[(&str, &str)] = &[
     ("so many", "a number, or N"),
     ("planted bug", "injected bug"),
     ("other futures", "branches"),
+    ("loss of power", "power loss"),
+    ("losses of power", "power losses"),
+    ("error of the disk", "disk error"),
+    ("errors of the disk", "disk errors"),
+    ("fault of the disk", "disk fault"),
+    ("faults of the disk", "disk faults"),
+    ("change of members", "membership change"),
+    ("changes of members", "membership changes"),
+    ("refused system call", "unsupported system call"),
+    ("refused system calls", "unsupported system calls"),
+    ("missed call", "unsupported system call"),
+    ("missed calls", "unsupported system calls"),
+    ("a founder", "an initial member"),
+    ("aimed search", "targeted search"),
+    ("shared start", "cluster checkpoint"),
+    ("shared starts", "cluster checkpoints"),
 ];
 
 #[test]
@@ -229,6 +245,10 @@ fn texts_avoid_unusual_phrases() {
             continue;
         }
         for (number, line) in (1..).zip(text.lines()) {
+            // The vocabulary table lists the words to avoid.
+            if path == "STYLE.md" && line.starts_with('|') {
+                continue;
+            }
             let line = line.to_lowercase();
             // Parts of names do not count.
             let in_name = |c: char| c.is_alphanumeric() || c == '_';

@@ -135,15 +135,19 @@ fn the_first_screen_of_the_readme_has_a_failure_and_the_line_that_replays_it() {
     }
 }
 
+/// The folder of the committed capsules. Commands that name it run in the repository's root.
+const CAPSULES: &str = "tests/capsules/";
+
 #[test]
 fn the_page_about_capsules_shows_the_real_output() {
-    run_examples("docs/capsules.md", root());
+    run_selected_examples("docs/fuzzing.md", root(), |line| line.contains(CAPSULES));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_page_about_fuzzing_shows_the_real_output() {
-    run_examples("docs/fuzzing.md", &directory_with("fuzzing_page", &[]));
+    let directory = directory_with("fuzzing_page", &[]);
+    run_selected_examples("docs/fuzzing.md", &directory, |line| !line.contains(CAPSULES));
 }
 
 #[test]
@@ -165,11 +169,12 @@ fn the_page_about_adapters_shows_the_real_output() {
 #[ignore = "slow"]
 fn the_page_about_figure_8_shows_the_real_output_and_picture() {
     let read = |path: PathBuf| std::fs::read_to_string(path).expect("the file exists");
-    let scenario = "docs/figure_8.json";
     let directory = directory_with("figure_8_page", &[]);
     std::fs::create_dir(directory.join("docs")).expect("the directory can be created");
-    std::fs::copy(root().join(scenario), directory.join(scenario)).expect("the file can be copied");
-    run_examples("docs/figure-8.md", &directory);
+    for file in ["docs/figure_8.json", "docs/figure_8_story.json"] {
+        std::fs::copy(root().join(file), directory.join(file)).expect("the file can be copied");
+    }
+    run_examples("docs/debugger.md", &directory);
     let picture = read(directory.join("correct.svg"));
     assert_eq!(
         picture.matches(r#"class="old t2""#).count(),
@@ -187,12 +192,19 @@ fn the_page_about_figure_8_shows_the_real_output_and_picture() {
 
 /// Runs the commands of a page in a directory, and looks for the lines below each one in its output.
 pub(crate) fn run_examples(path: &str, directory: &Path) {
+    run_selected_examples(path, directory, |_| true);
+}
+
+/// Like [`run_examples`], but runs only the command lines that `is_selected` accepts.
+fn run_selected_examples(path: &str, directory: &Path, is_selected: fn(&str) -> bool) {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the page exists");
     let page = read(path);
     let tutorial = read("docs/tutorial.md");
-    assert!(!examples(&page).is_empty(), "the commands of {path} are not found");
+    let mut selected = examples(&page);
+    selected.retain(|example| is_selected(example.line));
+    assert!(!selected.is_empty(), "the commands of {path} are not found");
 
-    for example in examples(&page) {
+    for example in selected {
         if path == "README.md" && example.line.contains("cargo test") {
             // The task `one-build` runs this one, and compares its output.
             continue;

@@ -1,4 +1,4 @@
-//! Prints the table of docs/performance.md: the speed of each simulator, relative to the bare loop.
+//! Prints the speed of each simulator, relative to the bare loop.
 //!
 //! After `cargo bench --bench compare --`, `--rounds N` sets the number of rounds (default 5), and
 //! `--percent N` shortens the workloads. In each round, the bare loop runs just before the program, so that

@@ -1,4 +1,4 @@
-//! Every kind of caveat is in every form of report.
+//! Every kind of warning is in every form of report.
 
 use crate::support::{directory_with, passes, play, printed, root, scenario, text};
 use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
@@ -19,7 +19,7 @@ const WIPED: &str = r#""raft": { "noop_on_election": true }, "steps": [LED, { "i
     { "sleep": "100ms" }, { "crash": ["l", "f"] }, { "wipe": "f" }, { "restart": "f" }, "heal", { "sleep": "1s" }]"#;
 const PUT: &str = r#"{ "call": { "op": { "put": { "key": "k", "value": "v" } }, "expect": "ok" } }"#;
 
-/// Where a test gets a caveat from.
+/// Where a test gets a warning from.
 enum Source {
     /// A scenario with these fields.
     Fields(String),
@@ -217,7 +217,7 @@ fn every_kind_is_in_every_form_of_report() {
 }
 
 #[test]
-fn the_older_fields_repeat_the_caveats() {
+fn the_older_fields_repeat_the_warnings() {
     let outcome = |kind| match example(kind).0 {
         Source::Fields(fields) => passes(&fields),
         Source::Constructed(_) => unreachable!("the built-in node has this kind"),
@@ -238,7 +238,7 @@ fn the_older_fields_repeat_the_caveats() {
 }
 
 #[test]
-fn junit_has_a_caveat_at_the_property_that_it_concerns() {
+fn junit_has_a_warning_at_the_property_that_it_concerns() {
     let (Source::Fields(fields), words) = example(CaveatKind::LocalReads) else {
         unreachable!("it has a file")
     };
@@ -253,7 +253,7 @@ fn junit_has_a_caveat_at_the_property_that_it_concerns() {
 
 #[test]
 #[ignore = "slow"]
-fn results_without_the_sum_of_caveats_still_give_theirs() {
+fn results_without_the_sum_of_warnings_still_give_theirs() {
     let (Source::Fields(fields), _) = example(CaveatKind::LivenessSkipped) else {
         unreachable!("it has a file")
     };
@@ -275,14 +275,14 @@ fn results_without_the_sum_of_caveats_still_give_theirs() {
 }
 
 #[test]
-fn a_cluster_prints_its_caveats_once() {
+fn a_cluster_prints_its_warnings_once() {
     let output = output_of_test("a_cluster_skips_a_drill", Path::new(""), false);
     assert_eq!(output.matches("`catch_up` was skipped").count(), 1, "{output}");
     assert!(!output.contains("no client made a call"), "{output}");
 }
 
 #[test]
-fn the_check_of_a_machine_with_texts_prints_the_caveats() {
+fn the_check_of_a_machine_with_texts_prints_the_warnings() {
     let (Source::Fields(fields), words) = example(CaveatKind::SkippedDrill) else {
         unreachable!("it has a file")
     };

@@ -41,7 +41,7 @@ fn a_stop_that_another_step_does_not_follow_keeps_its_own_line() {
 
 #[test]
 #[ignore = "slow"]
-fn a_random_campaign_counts_its_usual_caveats_in_one_line() {
+fn a_random_campaign_counts_its_usual_warnings_in_one_line() {
     let directory = directory_with("caveats/random", &[]);
     let fuzz = "fuzz --seed 1 --runs 30 --results results";
 
@@ -59,7 +59,7 @@ fn a_random_campaign_counts_its_usual_caveats_in_one_line() {
 }
 
 #[test]
-fn the_share_of_a_caveat_leaves_out_the_failed_runs() {
+fn the_share_of_a_warning_leaves_out_the_failed_runs() {
     let steps = r#""steps": [LED, { "assert": { "single_leader": { "is": 0 } } }]"#;
     let directory = directory_with("caveats/share", &[("a.json", &scenario(steps).to_text())]);
 
@@ -70,7 +70,7 @@ fn the_share_of_a_caveat_leaves_out_the_failed_runs() {
 }
 
 #[test]
-fn a_fixed_bug_has_the_caveats_of_its_replay() {
+fn a_fixed_bug_has_the_warnings_of_its_replay() {
     let steps = r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "restart": "f" }, { "sleep": "50ms" },
         { "assert": "no_leader" }]"#;
     let failing = scenario(steps);

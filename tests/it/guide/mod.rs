@@ -1,4 +1,4 @@
-//! The programs that `docs/other-protocols.md` shows, with tests that they find bugs.
+//! The programs that `docs/test-reference.md` shows, with tests that they find bugs.
 
 mod lock;
 mod voter;
@@ -19,7 +19,7 @@ fn code_in_the_guides_is_tested() {
     for (page, programs, count) in [
         ("README.md", read("templates/first_test.rs"), 1),
         ("docs/testing-your-code.md", here.join("\n"), 5),
-        ("docs/other-protocols.md", here.join("\n"), 1),
+        ("docs/test-reference.md", here.join("\n"), 1),
         ("docs/server-tests.md", of_example.join("\n") + &read("templates/server/test.rs"), 3),
         ("docs/your-raft.md", small.map(read).join("\n"), 3),
     ] {

@@ -153,7 +153,7 @@ fn bootstrapped() -> File {
 }
 
 #[test]
-fn the_first_change_of_members_is_checked_against_the_default_voters() {
+fn the_first_membership_change_is_checked_against_the_default_voters() {
     let file = File::named("three_voters_to_one");
     let violation = "config_safety is violated at line 7";
     file.fails(violation);
@@ -205,7 +205,7 @@ fn the_bootstrap_of_etcd_passes_once_it_is_declared() {
     let printed = File::named("etcd_bootstrap").needs(&["bootstraps"], 1);
     assert!(printed.contains("line 4 is correct"), "{printed}");
 
-    // After a restart, etcd adds the founders one by one.
+    // After a restart, etcd adds the initial members one by one.
     let replayed = bootstrapped().then("b", "boot", &json!({})).commit("b", 3);
     let replayed = replayed.config("b", 1, "a").config("b", 2, "ab");
     replayed.clone().config("b", 3, "abc").needs(&["configuration_on_apply", "bootstraps"], 1);
@@ -213,7 +213,7 @@ fn the_bootstrap_of_etcd_passes_once_it_is_declared() {
 }
 
 #[test]
-fn a_node_that_acts_with_too_few_of_the_founders_fails() {
+fn a_node_that_acts_with_too_few_of_the_initial_members_fails() {
     let file = bootstrapped().declaring(&["configuration_on_apply", "bootstraps"]);
     let violation = "but its log implies another";
     file.clone().append("a", 4, 2, "x").config("a", 2, "a").commit("a", 4).fails(violation);
@@ -362,7 +362,7 @@ fn the_indexes_of_openraft_are_refused_with_the_shift_that_passes() {
 #[test]
 fn a_second_vote_of_openraft_fails_and_the_manual_names_the_setting() {
     File::named("openraft_second_vote").fails("durable_vote is violated at line 5");
-    let manual = std::fs::read_to_string(root().join("docs/check-events.md")).unwrap();
+    let manual = std::fs::read_to_string(root().join("docs/formats.md")).unwrap();
     assert!(manual.contains("`leader_id_std`"));
 }
 

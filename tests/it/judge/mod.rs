@@ -257,7 +257,7 @@ fn invalid_logs_are_refused_with_a_position() {
 
 /// Returns the first block in the documentation of `judge` that begins with this line.
 fn block(first_line: &str) -> String {
-    let page = std::fs::read_to_string(root().join("docs/check-events.md")).expect("the file exists");
+    let page = std::fs::read_to_string(root().join("docs/formats.md")).expect("the file exists");
     let after = page.split(first_line).nth(1).expect("the block exists");
     after.split("```").next().expect("the block has text").trim_start().to_string()
 }

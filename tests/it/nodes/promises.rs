@@ -191,7 +191,7 @@ fn a_leader_may_lack_its_lease_only_after_a_transfer_or_an_operation() {
 }
 
 #[test]
-fn a_scope_without_changes_of_members_has_no_requests() {
+fn a_scope_without_membership_changes_has_no_requests() {
     let node = deaf("nothing", 1);
     for (kind, is_asked) in [(FaultKind::Membership, true), (FaultKind::Crashes, false)] {
         let scope = Scope { faults: Some(vec![kind]), ..Scope::default() };

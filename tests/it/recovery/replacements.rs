@@ -19,7 +19,7 @@ fn a_retired_node_does_not_block_a_second_replacement() {
 }
 
 #[test]
-fn the_founder_of_a_forced_cluster_can_be_replaced() {
+fn the_initial_member_of_a_forced_cluster_can_be_replaced() {
     let forced = format!(r#"{}, {{ "force_new_cluster": 0 }}, {}"#, put("v"), join([1, 2]));
     let fields = format!(r#"{PRODUCTION}, "steps": [{forced}, {{ "replace": 0 }}, {{ "replace": 0 }}]"#);
     for seed in 0..bulk(5, 100) {

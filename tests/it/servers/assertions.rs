@@ -97,7 +97,7 @@ fn a_false_always_arrives_by_every_way_of_the_sdks() {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_of_the_operator_does_not_get_the_variables_of_the_sdks() {
+fn a_hook_does_not_get_the_variables_of_the_sdks() {
     needs!(native_engine);
     let project = asserting("command", "", "");
     let setup = "operator.setup = [['sh', '-c', '! env | grep ANTITHESIS']]";
@@ -118,7 +118,7 @@ fn repeats_of_a_result_do_not_count_towards_the_limit() {
 
 #[test]
 #[ignore = "slow"]
-fn a_table_that_names_another_output_switches_the_check_off() {
+fn a_configuration_that_names_another_output_switches_the_check_off() {
     needs!(native_engine);
     let project = asserting("own", "say always false true false optional", "");
     project.ends(RUN, 1, &["`optional`"]);
@@ -129,7 +129,7 @@ fn a_table_that_names_another_output_switches_the_check_off() {
 }
 
 #[test]
-fn an_error_of_the_disk_makes_a_false_always_a_caveat() {
+fn a_disk_error_makes_a_false_always_a_warning() {
     needs!(native_engine);
     let script = format!("(sleep 5; echo a >>/data/other || {FAIL}) &");
     let steps = r#"{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "6s" }"#;
@@ -138,7 +138,7 @@ fn an_error_of_the_disk_makes_a_false_always_a_caveat() {
 }
 
 #[test]
-fn a_false_always_after_a_refused_call_has_no_verdict() {
+fn a_false_always_after_an_unsupported_call_has_no_verdict() {
     needs!(native_engine);
     let steps = r#"{ "call": { "get": "gap" } }, { "sleep": "6s" }"#;
     let project = asserting("refused", &format!("mode=abort; (sleep 5; {FAIL}) &"), steps);
@@ -165,7 +165,7 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 
 #[test]
 #[ignore = "slow"]
-fn an_assertion_is_a_moment_at_which_trials_aim_faults() {
+fn an_assertion_is_an_injection_point_for_trials() {
     needs!(native_engine);
     let project = asserting("moment", "(sleep 0.5; say sometimes true true true 'a late step') &", "");
     let tried_moment = |runs: u64| {

@@ -1,9 +1,9 @@
-//! A report and its capsule name the right cause, setting and table.
+//! A report and its capsule name the right cause, setting and server configuration.
 
 use super::Project;
 use test_host::needs;
 
-/// Returns a project with a second table, `old`, which has the keys `of_old`.
+/// Returns a project with a second server configuration, `old`, which has the keys `of_old`.
 pub(super) fn with_old(name: &str, keys: &str, of_old: &str) -> Project {
     let project = Project::new(name, keys);
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it was written");
@@ -39,7 +39,7 @@ pub(super) fn capsule(project: &Project) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn the_capsule_of_another_table_does_not_run_on_the_main_one_unasked() {
+fn the_capsule_of_another_configuration_does_not_run_on_the_main_one_unasked() {
     needs!(native_engine);
     for (name, version, commands) in
         [("named", "", ["replay", "regress"]), ("numbered", "version = '1.9'", ["replay", "explain"])]

@@ -54,7 +54,7 @@ fn a_child_may_end_in_any_way_except_a_crash() {
 
 #[test]
 #[ignore = "slow"]
-fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
+fn a_crash_during_bootstrap_fails_if_the_cluster_serves_later() {
     needs!(native_engine);
     for scenario in ["forming.json", "plain.json"] {
         let project = Project::raft_store("early", "asserts_in_first_election", "");
@@ -72,7 +72,7 @@ fn a_crash_while_the_cluster_forms_fails_if_the_cluster_serves_later() {
 
 #[test]
 #[ignore = "slow"]
-fn a_founder_that_crashes_between_the_first_write_and_its_first_answer_fails() {
+fn an_initial_member_that_crashes_between_the_first_write_and_its_first_answer_fails() {
     needs!(native_engine);
     let project = Project::raft_store("after-first-write", "", "");
     let script = "{% if index == 2 %}sleep 20; kill -SEGV $$; {% endif %}exec server {{ index }} {{ count }}";
@@ -164,7 +164,7 @@ fn a_node_that_stays_up_after_a_failed_save_must_exit_at_the_next_sigterm() {
 
 #[test]
 #[ignore = "slow"]
-fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
+fn each_report_names_a_survived_panic_and_the_configuration_can_make_it_a_failure() {
     needs!(native_engine);
     const PANIC: &str = "a thread of node 0 panicked: no index; at a.rs:1";
     let project = with_child("survived", "echo \"thread 'task' panicked at a.rs:1:2:\nno index\" >&2");
@@ -181,7 +181,7 @@ fn each_report_names_a_survived_panic_and_the_table_can_make_it_a_failure() {
 
 #[test]
 #[ignore = "slow"]
-fn a_mistake_in_the_table_is_called_that_and_gets_no_entry() {
+fn a_mistake_in_the_configuration_is_called_that_and_gets_no_entry() {
     needs!(native_engine);
     for keys in [
         "operator.setup = [{ run = ['echo', 'text'], output = 'x' }, ['echo', '{{ outputs.x.token }}']]",
@@ -205,13 +205,13 @@ fn a_node_may_take_a_while_to_exit() {
 
 #[test]
 #[ignore = "slow"]
-fn a_refused_call_that_the_server_has_worked_around_excuses_nothing() {
+fn an_unsupported_call_that_the_server_has_worked_around_excuses_nothing() {
     needs!(native_engine);
     let project = Project::new("workaround", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(r#""steps": [{ "call": { "get": "detour" } }, { "call": { "get": "bug" } }]"#);
     project.ends("run story.json", 1, &["no_panic"]);
 
-    // This server listens after its refused call, so it is the client that keeps it from serving.
+    // This server listens after its unsupported call, so it is the client that keeps it from serving.
     project.set("arguments = ['serve', '/data', 'abort']\nclient = ['sh', 'client.sh']");
     let script = r#"read line; echo '{"protocol":1,"operations":["put","get"]}'; task=0
         while read line; do echo "{\"task\":$((task += 1)),\"result\":\"unknown\",\"error\":\"typo\"}"; done"#;

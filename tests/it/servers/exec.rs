@@ -52,7 +52,7 @@ fn a_command_gets_folders_variables_and_a_directory() {
 }
 
 #[test]
-fn a_node_has_the_files_and_the_environment_of_its_table() {
+fn a_node_has_the_files_and_the_environment_of_its_configuration() {
     needs!(native_engine);
     let keys = "folders = ['data']\nfiles = { '/etc/own' = '{{ host }} of {{ count }}' }\nsizes = [3]\n\
                 environment = { A = '{{ ip }}', B = 'table' }\nclient = './missing'";
@@ -67,7 +67,7 @@ fn a_node_has_the_files_and_the_environment_of_its_table() {
 
 #[test]
 #[ignore = "slow"]
-fn a_command_that_does_not_end_is_stopped_and_its_refused_calls_are_listed() {
+fn a_command_that_does_not_end_is_stopped_and_its_unsupported_calls_are_listed() {
     needs!(native_engine);
     let project = Project::new("exec-ends", "");
     let source = "#include <unistd.h>\nint main(void) { syscall(425, 1, 0); pause(); }";

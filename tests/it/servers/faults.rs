@@ -1,4 +1,4 @@
-//! Faults of whole servers: resets, paused clients, the time of day, a cluster that forms, and damage.
+//! Server faults: resets, paused clients, the time of day, bootstrap, and damage.
 
 use super::Project;
 use test_host::{bulk, needs};
@@ -159,7 +159,7 @@ fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
 
 #[test]
 #[ignore = "slow"]
-fn a_busy_file_hides_no_missing_sync_of_another_and_gets_a_caveat() {
+fn a_busy_file_hides_no_missing_sync_of_another_and_gets_a_warning() {
     needs!(native_engine);
     let table = |sync: &str| {
         let script = format!(

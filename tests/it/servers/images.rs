@@ -252,7 +252,7 @@ fn a_linked_passwd_and_the_peer_of_a_socket_show_the_effective_user() {
 
 #[test]
 #[ignore = "slow"]
-fn a_change_of_a_read_only_file_of_the_table_has_no_verdict() {
+fn a_change_of_a_read_only_file_of_the_configuration_has_no_verdict() {
     needs!(native_engine);
     let script = "chown store /etc/mode && sed -i s/off/on/ /etc/mode; mode=$(cat /etc/mode)";
     let project = with_entry_script("image-refused", "files = { '/etc/mode' = 'off' }", script);
@@ -262,7 +262,7 @@ fn a_change_of_a_read_only_file_of_the_table_has_no_verdict() {
 
 #[test]
 #[ignore = "slow"]
-fn the_table_or_the_entry_script_chooses_the_user() {
+fn the_configuration_or_the_entry_script_chooses_the_user() {
     needs!(native_engine);
     let script = "echo $(id) $HOME $(stat -c %u /app); switch; exit";
     let cases = [

@@ -4,6 +4,7 @@ mod analyses;
 mod assertions;
 mod causes;
 mod commands;
+mod configurations;
 mod coverage;
 mod crashes;
 mod exec;
@@ -12,12 +13,12 @@ mod faults;
 mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;
+mod hooks;
 mod hosts;
 mod images;
 mod libraries;
 mod moments;
 mod no_verdict;
-mod operator;
 mod queues;
 mod raft_store;
 mod refusals;
@@ -32,7 +33,6 @@ mod starts;
 mod store_model;
 mod strace;
 mod summaries;
-mod tables;
 mod trials;
 mod undecided;
 mod verdicts;
@@ -44,7 +44,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 use test_host::{assert_compiles, c_compiler};
 
-/// The keys of a table that works, each with its value.
+/// The keys and values of a working server configuration.
 const TABLE: [(&str, &str); 5] = [
     ("program", "'./store'"),
     ("client", "['./store', 'client']"),
@@ -64,7 +64,8 @@ static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
 struct Project(PathBuf);
 
 impl Project {
-    /// Returns a project whose table begins with `keys`, from line 2 on, and has the others of [`TABLE`].
+    /// Returns a project whose server configuration begins with `keys` at line 2. The other keys come from
+    /// [`TABLE`].
     fn new(name: &str, keys: &str) -> Self {
         let project = Self(directory_with(&format!("servers-{name}"), &[]));
         // A copy could not be executed while another thread's child has it open for writing.

@@ -27,7 +27,7 @@ fn compile(project: &Project, source: &str, options: &[&str]) {
     assert_compiles(compiler.arg("-o").arg(project.path().join("troubled")));
 }
 
-/// Writes the table. An expression of its templates names the trouble.
+/// Writes the server configuration. An expression of its templates names the trouble.
 fn set_trouble(project: &Project, expression: &str) {
     project.set(&format!(
         "program = './troubled'\narguments = [\"{{{{ {expression} }}}}\", 'on']\n\

@@ -53,7 +53,7 @@ fn broker(name: &str, mode: &str, fields: &str) -> Project {
     project.write("seaworthy_client.py", &read("templates/server/seaworthy_client.py"));
     project.write_scenario(fields);
 
-    let guide = read("docs/queues.md");
+    let guide = read("docs/clients.md");
     let client = guide.split("```").find_map(|block| block.strip_prefix("python\n"));
     project.write("client.py", client.expect("the guide has a client"));
     project
@@ -149,7 +149,7 @@ fn no_cumulative_acknowledgement_of_a_workload_or_of_the_drain_hides_a_loss() {
 
 #[test]
 #[ignore = "slow"]
-fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_caveat() {
+fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_warning() {
     needs!(native_engine, system_python);
     let project = broker("proxy", "correct", WORKLOAD);
     let table = r#"[node.store]
@@ -188,7 +188,7 @@ fn a_proxy_may_warm_up_before_the_queue_is_drained() {
 
 #[test]
 #[ignore = "slow"]
-fn a_queue_that_may_deliver_again_gets_a_caveat_if_it_never_stops() {
+fn a_queue_that_may_deliver_again_gets_a_warning_if_it_never_stops() {
     needs!(native_engine, system_python);
     let project = broker("endless", "ignores_ack", r#""steps": []"#);
     let client = std::fs::read_to_string(project.path().join("client.py")).unwrap();

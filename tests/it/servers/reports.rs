@@ -9,7 +9,7 @@ use test_host::needs;
 const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nversion = '1.2'\n\
     settings = { sync = ['on', 'off'] }\nelection_timeout = ['100ms', '200ms']";
 
-/// A write, and then a loss of power.
+/// A write, and then a power loss.
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 

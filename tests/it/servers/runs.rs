@@ -80,7 +80,7 @@ fn commands_that_a_fault_has_interrupted_run_again_on_an_empty_disk() {
 }
 
 #[test]
-fn a_command_may_crash_after_an_error_of_the_disk() {
+fn a_command_may_crash_after_a_disk_error() {
     needs!(native_engine);
     let keys = "before = [['sh', '-c', 'mkdir /data && : >/data/log || kill -SEGV $$']]";
     let project = Project::new("command-crashes", keys);
@@ -176,7 +176,7 @@ fn a_death_has_a_verdict_only_after_the_cluster_has_served() {
 
 #[test]
 #[ignore = "slow"]
-fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
+fn an_unsupported_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
     needs!(native_engine);
     const RESTART: &str = r#"{ "kill": 0 }, { "restart": 0 }, { "sleep": "2s" }"#;
     let get = |key| format!(r#"{{ "call": {{ "get": "{key}" }} }}"#);
@@ -197,7 +197,7 @@ fn a_refused_call_excuses_a_death_unless_the_cluster_has_served_without_it() {
 
 #[test]
 #[ignore = "slow"]
-fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
+fn an_unsupported_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
     needs!(native_engine);
     let project = Project::new("outages", "arguments = ['serve', '/data', 'abort']");
     project.write_scenario(r#""steps": [{ "call": { "get": "hang" } }]"#);
@@ -215,7 +215,7 @@ fn a_refused_call_excuses_an_outage_unless_the_cluster_has_served_without_it() {
 }
 
 #[test]
-fn a_panic_that_the_server_survives_is_a_caveat() {
+fn a_panic_that_the_server_survives_is_a_warning() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";
     let project = Project::new("survived", keys);
@@ -243,7 +243,7 @@ fn a_client_that_never_gives_a_result_is_no_failure_of_the_server() {
 
 #[test]
 #[ignore = "slow"]
-fn the_table_sets_the_limit_of_the_disk() {
+fn the_configuration_sets_the_limit_of_the_disk() {
     needs!(native_engine);
     let project = Project::new("disk", "");
     project.write_scenario(r#""steps": []"#);
@@ -258,7 +258,7 @@ fn the_table_sets_the_limit_of_the_disk() {
 
 #[test]
 #[ignore = "slow"]
-fn a_previous_version_takes_its_keys_from_the_table_that_it_is_like() {
+fn a_previous_version_takes_its_keys_from_the_configuration_that_it_is_like() {
     needs!(native_engine);
     let project = Project::new("previous", "");
     let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();

@@ -45,7 +45,7 @@ files.conf = '{{ settings.c if bugs.lazy }} {{ bugs.late and settings.a }}'"#;
 
 #[test]
 #[ignore = "slow"]
-fn a_fraction_is_the_same_value_in_a_table_and_in_a_scenario() {
+fn a_fraction_is_the_same_value_in_a_configuration_and_in_a_scenario() {
     needs!(native_engine);
     let project = Project::new("fraction", "settings.a = [1, 1.50]\nenvironment.X = '{{ settings.a }}'");
     for (value, code) in [("1.50", 0), ("1.5", 0), ("1.25", 3)] {

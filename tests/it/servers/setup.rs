@@ -1,4 +1,4 @@
-//! `init --server` and `check-node`, with right and wrong tables.
+//! `init --server` and `check-node`, with right and wrong server configurations.
 
 use super::Project;
 use crate::support::root;
@@ -8,14 +8,14 @@ const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}'
 
 #[test]
 #[ignore = "slow"]
-fn a_right_table_passes_all_steps() {
+fn a_right_configuration_passes_all_steps() {
     needs!(native_engine);
     let project = Project::new("passes", &format!("{WITH_SETTING} ['on', 'off']"));
     project.ends("check-node", 0, &["PASS settings", "store@local passed 5 steps; 1 skipped"]);
 }
 
 #[test]
-fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
+fn a_wrong_configuration_fails_its_step_with_the_log_of_the_server() {
     needs!(native_engine);
     let project = Project::new("wrong", "arguments = ['--help']");
     project.ends("check-node", 1, &["FAIL start", "server_ends", "status 2", "| usage: store"]);
@@ -35,7 +35,7 @@ fn every_value_of_a_setting_is_tried() {
     project.ends(&format!("run {}", shown.replace('\'', "")), 3, &["unknown mode of/"]);
 }
 
-/// Runs `init` for the store, and gives the table its command line.
+/// Runs `init` for the store, and gives the server configuration its command line.
 fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
     let project = Project::new(name, "");
     let file = project.path().join("seaworthy.toml");
@@ -71,7 +71,7 @@ fn the_python_client_of_init_leads_to_a_first_write() {
 
 /// The task `rust-client` builds the package, and runs it.
 #[test]
-fn the_rust_client_of_init_is_a_package_whose_program_the_table_names() {
+fn the_rust_client_of_init_is_a_package_whose_program_the_configuration_names() {
     needs!(native_engine);
     let build = "cargo build --release --manifest-path seaworthy/Cargo.toml &&";
     let project = initialised("rust", " --client rust", &["seaworthy/src/main.rs", build]);

@@ -100,7 +100,7 @@ fn a_capsule_knows_the_source_of_a_compiled_module() {
     project.write("early.py", "NAME = 'early'\n");
     project.write("package/late.py", "NAME = 'late'\nvalues = {}\n");
 
-    // The operator does not have the value of another client.
+    // The admin client cannot see a value that another client stores.
     project.write_scenario(r#""steps": [{ "call": { "put": { "key": "a", "value": "1" } } }]"#);
     project.ends(
         "fuzz story.json --seeds 1..2 --no-shrink --no-harm --capsules found",

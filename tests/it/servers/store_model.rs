@@ -45,7 +45,7 @@ fn a_watch_must_report_deletions_and_expiries() {
 
 #[test]
 #[ignore = "slow"]
-fn a_watch_must_report_the_end_of_a_lease_that_only_the_operator_sees() {
+fn a_watch_must_report_the_end_of_a_lease_that_only_the_admin_client_sees() {
     needs!(native_engine);
     let project = Project::raft_store("model-expiry", "watch_omits_expiry", "");
     let work = r#""clients": 1, "operations": 1, "think": ["200ms", "200ms"], "server": { "lease": 1000 }"#;

@@ -8,7 +8,7 @@ use test_host::needs;
 /// Ends a server as some loggers do: the error is indented, and is not the last line.
 const DIE: &str = "{ echo '  [ERROR] store: I do not know who I am'; echo '  [INFO] store: bye'; exit 1; }";
 
-/// Returns a project whose server runs `first` at its first start, and `later` after a loss of power. Each
+/// Returns a project whose server runs `first` at its first start, and `later` after a power loss. Each
 /// start also writes files that nothing reads, more often than the record of a crash can hold.
 fn after_power_loss(name: &str, first: &str, later: &str) -> Project {
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";

@@ -1,4 +1,4 @@
-//! The trials that `fuzz` aims at the moments of a server.
+//! The trials in which `fuzz` targets a server's injection points.
 
 use super::Project;
 use crate::support::root;

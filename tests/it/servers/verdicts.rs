@@ -1,4 +1,5 @@
-//! What makes the verdict on a native server reliable: replays, shared starts, and the hashes of real files.
+//! What makes the verdict on a native server reliable: replays, cluster checkpoints, and the hashes of real
+//! files.
 
 use super::Project;
 use crate::support::{program, root};

@@ -40,7 +40,7 @@ fn a_client_may_have_a_raw_name() {
 
 #[test]
 #[ignore = "slow"]
-fn a_test_completes_a_table_and_drops_the_folders_of_its_client() {
+fn a_test_completes_a_configuration_and_drops_the_folders_of_its_client() {
     needs!(native_engine);
     let path = folder("server-tables").join("seaworthy.toml");
     let text = r"

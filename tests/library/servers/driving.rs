@@ -100,7 +100,7 @@ fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
 
 #[test]
 #[ignore = "slow"]
-fn a_folder_runs_on_the_table_of_a_project_file_with_the_keys_of_the_test() {
+fn a_folder_runs_on_the_configuration_of_a_project_file_with_the_keys_of_the_test() {
     needs!(native_engine);
     let folder = folder("server-project");
     let table = "[node.store]\nprogram = 'missing'\narguments = ['0', '{{ \"no_sync\" if bugs.lazy }}']\n\

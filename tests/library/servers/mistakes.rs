@@ -21,7 +21,7 @@ fn a_wrong_key_of_a_test_is_shown_with_its_value() {
 }
 
 #[test]
-fn a_wrong_table_of_a_project_file_is_shown_with_its_line() {
+fn a_wrong_configuration_of_a_project_file_is_shown_with_its_line() {
     let path = folder("server-mistakes").join("seaworthy.toml");
     let text =
         "\u{feff}[node.store]\r\nprogram = 'x'\r\npanics = 'abort'\r\n[node.raft]\r\ncommand = 'x'\r\n";
@@ -36,7 +36,7 @@ fn a_wrong_table_of_a_project_file_is_shown_with_its_line() {
 }
 
 #[test]
-fn a_table_without_a_client_gets_advice_for_a_test() {
+fn a_configuration_without_a_client_gets_advice_for_a_test() {
     let path = folder("server-without-client").join("seaworthy.toml");
     std::fs::write(&path, "[node.store]\nprogram = 'x'\n").unwrap();
     assert_has(&refusal(Server::from_project(&path, "store")), &["toml:1:7", "add `.client(TEST)`"]);

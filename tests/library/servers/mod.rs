@@ -1,4 +1,4 @@
-//! Tests of a whole server, whose client is this test program. `program.rs` is the server.
+//! Tests of a server, whose client is this test program. `program.rs` is the server.
 
 mod describing;
 mod driving;

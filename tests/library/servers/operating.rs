@@ -1,4 +1,4 @@
-//! The commands of an operator, and what a client learns from its table.
+//! Hooks, and what a client learns from the server configuration.
 
 use super::{PROGRAM, server};
 use crate::support::{assert_has, failure, folder};
@@ -44,7 +44,7 @@ fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
 
 #[test]
 #[ignore = "slow"]
-fn a_test_takes_the_operator_of_a_project() {
+fn a_test_takes_the_hooks_of_a_project() {
     needs!(native_engine);
     let file = folder("server-operator").join("seaworthy.toml");
     let table = "[node.store.operator]\nsetup = [{ run = ['echo', 't0'], output = 'token' }]";

@@ -6,11 +6,11 @@ use seaworthy::prelude::*;
 use seaworthy::scenario::{Step, document};
 use test_host::needs;
 
-const SEARCH: &str = "servers::replaying::the_server_survives_a_loss_of_power";
+const SEARCH: &str = "servers::replaying::the_server_survives_a_power_loss";
 
 #[test]
 #[ignore = "slow"]
-fn the_server_survives_a_loss_of_power() {
+fn the_server_survives_a_power_loss() {
     needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
     let steps: Vec<Step> = document(steps).unwrap();

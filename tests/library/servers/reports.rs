@@ -111,7 +111,7 @@ fn a_server_survives_panics_in_two_runs() {
 
 #[test]
 #[ignore = "slow"]
-fn passing_tests_print_a_panic_once_each_and_the_caveats_of_their_server_once_in_all() {
+fn passing_tests_print_a_panic_once_each_and_the_warnings_of_their_server_once_in_all() {
     needs!(native_engine);
     let mut command = Command::new(std::env::current_exe().unwrap());
     let output = command

@@ -28,7 +28,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
 }
 
 #[test]
-fn an_allowed_exit_before_the_cluster_has_served_gives_no_caveat() {
+fn an_allowed_exit_before_the_cluster_has_served_gives_no_warning() {
     needs!(native_engine);
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "exit 4" }}"#);
     let project = project("early-exit", &(worker + "may_exit = true"));
@@ -61,7 +61,7 @@ fn a_worker_that_ends_soon_after_the_last_restart_fails_the_run() {
 
 #[test]
 #[ignore = "slow"]
-fn after_start_gives_a_caveat_only_if_it_keeps_failing_after_a_restart() {
+fn after_start_gives_a_warning_only_if_it_keeps_failing_after_a_restart() {
     needs!(native_engine);
     let project = project("after-start", "");
     write_steps(&project, r#"{ "kill": "role worker" }"#);
@@ -222,7 +222,7 @@ fn a_worker_must_keep_running_after_a_slow_after_start() {
 
 #[test]
 #[ignore = "slow"]
-fn the_exit_of_a_removed_node_gives_no_caveat() {
+fn the_exit_of_a_removed_node_gives_no_warning() {
     needs!(native_engine);
     let worker = worker("sleep {{ 8 if ordinal else 9999 }}; exit 4");
     let project =

@@ -1,14 +1,14 @@
 //! Clusters whose nodes have roles. Only the store does any work: the other roles are scripts.
 
+mod configurations;
 mod exits;
-mod tables;
 
 use super::Project;
 use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1 --view full";
 
-/// A store that comes first in the table, and three voters.
+/// A store that comes first in the server configuration, and three voters.
 const ROLES: &str = r#"[node.store]
 program = 'sh'
 client = ['./store', 'client']
@@ -99,7 +99,7 @@ fn each_node_has_its_role_and_host_name_and_the_run_repeats() {
 }
 
 #[test]
-fn a_table_without_roles_can_name_its_hosts() {
+fn a_configuration_without_roles_can_name_its_hosts() {
     needs!(native_engine);
     let project = Project::new("roles-host", "host = 'store-{{ id }}'");
     project.ends("exec --node store uname -n", 0, &["store-1"]);
@@ -190,7 +190,7 @@ fn a_setup_that_has_begun_no_longer_waits_for_the_output_of_another_role() {
 
 #[test]
 #[ignore = "slow"]
-fn a_proxy_that_refuses_all_reads_gives_a_caveat() {
+fn a_proxy_that_refuses_all_reads_gives_a_warning() {
     needs!(native_engine);
     let project = project("proxies", "");
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" } } }"#;
@@ -209,7 +209,7 @@ fn a_proxy_that_refuses_all_reads_gives_a_caveat() {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_that_refuses_one_key_gives_a_caveat_only_if_it_does_so_in_the_last_reads() {
+fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_reads() {
     needs!(native_engine);
     let project = with_slow_replica("one-key", &(worker("exec sleep 9999") + "serves_clients = true"));
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
@@ -261,7 +261,7 @@ fn the_search_spares_a_role_and_shrinking_names_the_others() {
 
 #[test]
 #[ignore = "slow"]
-fn a_scenario_whose_roles_do_not_suit_the_table_says_why() {
+fn a_scenario_whose_roles_do_not_suit_the_configuration_says_why() {
     needs!(native_engine);
     let project = project("scenarios", "");
     for (fields, text) in [
@@ -307,7 +307,7 @@ fn a_mistake_in_the_roles_is_named() {
 }
 
 #[test]
-fn a_table_that_is_like_another_replaces_single_keys_of_its_roles() {
+fn a_configuration_that_is_like_another_replaces_single_keys_of_its_roles() {
     needs!(native_engine);
     let old = "[node.old]\nlike = 'store'\n\
                roles.master.arguments = ['-c', 'echo older {{ restart }}; exec sleep 9999']";

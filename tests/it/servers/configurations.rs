@@ -1,4 +1,4 @@
-//! Errors in the table of a program: each has its position, its cause and its remedy.
+//! Errors in a server configuration: each has its position, its cause and its remedy.
 
 use super::{Project, STORE};
 use crate::support::{program, root, text};
@@ -95,7 +95,7 @@ fn a_file_that_cannot_be_used_is_refused() {
 }
 
 #[test]
-fn the_tables_of_the_reference_are_valid() {
+fn the_configurations_of_the_reference_are_valid() {
     needs!(native_engine);
     let page = std::fs::read_to_string(root().join("docs/server-reference.md")).unwrap();
     let blocks = page.split("```").filter_map(|block| block.strip_prefix("toml\n"));
@@ -103,7 +103,7 @@ fn the_tables_of_the_reference_are_valid() {
     project
         .write("seaworthy.toml", &String::from_iter(blocks.filter(|block| block.contains("\nprogram = "))));
 
-    // This error comes after all those of the table.
+    // This error comes after all those of the server configuration.
     project.ends("check-node", 3, &["cannot read target/debug/store"]);
     project.ends("check-node --node old", 3, &["cannot read releases/1.9/store"]);
 }
@@ -145,7 +145,7 @@ fn a_client_that_does_not_describe_itself_is_refused_with_its_log() {
 
 #[test]
 #[ignore = "slow"]
-fn a_program_is_looked_up_in_the_path_of_the_table() {
+fn a_program_is_looked_up_in_the_path_of_the_configuration() {
     needs!(native_engine);
     let keys = "program = 'serve'\nbefore = [['mkdir', '/data'], ['serve', 'format', '/data']]\n\
                 folders = ['store', 'app']\nenvironment.PATH = '/absent:/opt/app/bin/'";

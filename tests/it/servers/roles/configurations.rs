@@ -1,11 +1,11 @@
-//! What the roles of a table share, and what they may be called.
+//! What the roles of a server configuration share, and what they may be called.
 
 use super::{ROLES, RUN, project, worker, write_steps};
 use test_host::needs;
 
 #[test]
 #[ignore = "slow"]
-fn each_role_takes_the_commands_that_it_does_not_set_from_the_table() {
+fn each_role_takes_the_hooks_that_it_does_not_set_from_the_configuration() {
     needs!(native_engine);
     let shared = "operator = { after_start = [['echo', '{{ role }}']], leader = ['false'] }";
     let outer = ROLES.replace("program = 'sh'", &format!("program = 'sh'\n{shared}"));

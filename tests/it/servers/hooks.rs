@@ -1,4 +1,4 @@
-//! The commands of a table's `operator`, and their outputs.
+//! Hooks, which are the commands under the key `operator`, and their outputs.
 
 use super::Project;
 use super::causes::with_old;
@@ -174,7 +174,7 @@ operator.administer.look = ['test', '!', '-e', '/tmp/late']"#;
 
 #[test]
 #[ignore = "slow"]
-fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
+fn a_failed_join_has_no_effect_only_if_the_configuration_says_so() {
     needs!(native_engine);
     let project = Project::new("operator-join", "");
     project.write(
@@ -195,7 +195,7 @@ fn a_failed_join_has_no_effect_only_if_the_table_says_so() {
 
 #[test]
 #[ignore = "slow"]
-fn a_replica_that_serves_despite_a_failing_after_start_gives_a_caveat() {
+fn a_replica_that_serves_despite_a_failing_after_start_gives_a_warning() {
     needs!(native_engine);
     let table = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
     let project = Project::new("operator-failing", table);
@@ -255,7 +255,7 @@ fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
 
 #[test]
 #[ignore = "slow"]
-fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_reads() {
+fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_reads() {
     needs!(native_engine);
     let project = Project::new("operator-overdue", "");
     project.write_scenario(
@@ -282,7 +282,7 @@ fn after_start_gives_a_caveat_exactly_if_it_has_not_succeeded_before_the_last_re
 }
 
 #[test]
-fn a_previous_version_without_after_start_gives_no_caveat() {
+fn a_previous_version_without_after_start_gives_no_warning() {
     needs!(native_engine);
     let project = with_old("operator-old", "operator.after_start = [['true']]", "operator.after_start = []");
     project.write_scenario(
@@ -324,7 +324,7 @@ fn a_setting_that_a_command_reads_is_used() {
 
 #[test]
 #[ignore = "slow"]
-fn a_wrong_operator_is_refused() {
+fn a_wrong_hook_is_refused() {
     needs!(native_engine);
     let project = Project::new("operator-mistakes", "");
     project.write_scenario(RESTART);
@@ -350,7 +350,7 @@ fn a_wrong_operator_is_refused() {
 
 #[test]
 #[ignore = "slow"]
-fn an_operation_that_fails_after_a_refused_call_has_no_verdict() {
+fn an_operation_that_fails_after_an_unsupported_call_has_no_verdict() {
     needs!(native_engine);
     let keys = "operator.administer.raw = ['store', 'raw']\noperator.administer.wrong = ['false']";
     let project = Project::new("operator-refused", keys);
