@@ -29,7 +29,7 @@ fn put(key: &str, value: &str) -> io::Result<()> {
     Ok(())
 }
 
-/// Returns the status and the body of the response. An error of the disk ends the process.
+/// Returns the status and the body of the response. A disk error ends the process.
 fn answer(request: &Request) -> (&'static str, String) {
     let _turn = FILES.lock();
     let result = if request.is_put {

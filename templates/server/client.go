@@ -2,7 +2,7 @@
 
 // Package seaworthy tells Seaworthy how to use your server. No other build includes it.
 // Change it to your API or your client library, and run `seaworthy-go check-node`.
-// See `seaworthy-go manual server-reference`.
+// See `seaworthy-go manual clients`.
 package seaworthy
 
 import (

@@ -22,7 +22,7 @@ fn cluster() -> Builder {
 }
 
 #[test]
-fn a_write_survives_a_loss_of_power() {
+fn a_write_survives_a_power_loss() {
     let mut cluster = cluster().start();
     cluster.put("x", "1").unwrap();
     cluster.crash("all");

@@ -100,7 +100,7 @@ async fn initialize(raft: &Raft, addresses: &[String]) -> Result<()> {
     }
 }
 
-/// Waits until Raft stops, as it does after an error of the disk. Returns the reason.
+/// Waits until Raft stops, as it does after a disk error. Returns the reason.
 async fn stopped(raft: &Raft) -> String {
     match raft.wait(None).metrics(|metrics| metrics.running_state.is_err(), "a fatal error").await {
         Ok(metrics) => format!("{:?}", metrics.running_state),

@@ -49,8 +49,8 @@ impl OpenRaft {
         if server.has_forgotten_lease() {
             self.reset_switches_after(server.lease());
         }
-        if server.is_log_blank && server.founders.is_voter(server.id) {
-            let members = BTreeSet::from_iter(server.founders.members().map(|node| node.0));
+        if server.is_log_blank && server.initial.is_voter(server.id) {
+            let members = BTreeSet::from_iter(server.initial.members().map(|node| node.0));
             self.spawn(|raft| async move { raft.initialize(members).await.expect("the node is new") });
         }
     }

@@ -17,7 +17,7 @@ impl Server {
 
     fn raft_entry(&self, index: u64) -> Option<RaftEntry> {
         let (term, kind) = if index == 0 && self.disk.base.0 == LogIndex::ZERO {
-            (Term(0), EntryKind::Change(Arc::clone(&self.founders)))
+            (Term(0), EntryKind::Change(Arc::clone(&self.initial)))
         } else {
             self.entry(index).map(|entry| (entry.term, entry.kind.clone()))?
         };

@@ -55,7 +55,7 @@ pub(crate) struct Server {
     pub(crate) disk: Durable,
     pub(crate) metadata: Metadata,
     /// The content of entry 0. It is never written: the host provides it at each start.
-    pub(crate) founders: Arc<Configuration>,
+    pub(crate) initial: Arc<Configuration>,
     /// Whether openraft sees a log without entry 0 that was never purged.
     pub(crate) is_log_blank: bool,
     /// How many calls are in progress that leave their joint configuration themselves.
@@ -119,7 +119,7 @@ impl Handle {
             role: Role::Follower,
             disk: start.durable.clone(),
             metadata: Metadata::decode(&start.metadata),
-            founders: Arc::new(start.configuration.clone()),
+            initial: Arc::new(start.configuration.clone()),
             configuration: Default::default(),
             commit: LogIndex::ZERO,
 
@@ -244,7 +244,7 @@ impl Server {
             EntryKind::Change(configuration) => Some((LogIndex(index), configuration)),
             _ => None,
         });
-        let before_log = self.disk.snapshot.as_ref().map_or(&self.founders, |snapshot| &snapshot.membership);
+        let before_log = self.disk.snapshot.as_ref().map_or(&self.initial, |snapshot| &snapshot.membership);
         let (index, configuration) = in_log.unwrap_or((covered, before_log));
         (index, Arc::clone(configuration))
     }
