@@ -1,12 +1,13 @@
 //! Compares two runs of one seed, and confirms the verdicts of nodes that may diverge.
 //!
 //! A native program runs on the real processor, which has a few sources of randomness that no simulator can
-//! intercept. So each failure that a report shows is replayed first, and so is a sample of its passes.
-//! The seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has
-//! no verdict. A replay begins with a cluster that has formed apart from that of the run before it.
+//! intercept. So each failure that a report shows is replayed first, and so is a sample of its passes. The
+//! seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has no
+//! verdict. A replay uses a separately bootstrapped cluster.
 //!
-//! `recordings.rs` makes that replay only once. A campaign leaves it out for most failures of a
-//! kind that is confirmed already (`search/examples.rs`).
+//! `recordings.rs` makes that replay only once. A campaign always replays its first run. Outside the sample,
+//! it replays a failure of a confirmed kind only if that failure is the shortest so far
+//! (`search/examples.rs`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
 use core::fmt;
@@ -98,8 +99,8 @@ pub(crate) fn replay<'a>(scenario: &'a Scenario, limits: Limits, outcome: &Outco
     Run::unchecked(scenario).seed(outcome.seed).limits(limits)
 }
 
-/// Takes the verdict from a run whose replay has differed.
-pub(crate) fn withhold(outcome: &mut Outcome, difference: Unavailable) {
+/// Leaves a run without a verdict, because its replay differed.
+pub(crate) fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
     let facts = Facts::NoVerdict { hindrance: Hindrance::Replay, what: difference.message };
     let end = Stamp { number: outcome.records, at: outcome.at };
     outcome.violations = vec![Violation::of(facts, end, None)];

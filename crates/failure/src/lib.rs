@@ -14,7 +14,7 @@
 // | `replay/` | one run with its records |
 // | `determinism.rs` | two runs of one seed; which verdicts need a replay |
 // | `recordings.rs` | the replay that confirms a verdict, and the records that all analyses share |
-// | `surveyor.rs` | makes the runs and trials from which the aimed search learns |
+// | `surveyor.rs` | makes the runs and trials from which the targeted search learns |
 // | `undecided.rs` | how many runs of a search may be undecided |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |

@@ -1,4 +1,5 @@
-//! Runs work on several threads and returns the results in order. Only this module uses threads.
+//! Runs work on several threads and returns the results in order. No other module of this crate starts a
+//! thread.
 //!
 //! The results do not depend on which thread did which piece of work.
 

@@ -3,7 +3,9 @@
 //! The evidence of a failure, its capsule, its HTML report and its shrink all read the records of one run. A
 //! Raft is so fast that each of them makes the run again. A node that may diverge is a native server, whose
 //! run can take minutes: it is recorded once, and replayed once to confirm it. A search does not capture the
-//! bytes of messages, so a recording of its run gets them from that replay.
+//! bytes of messages, so a recording of its run gets them from that replay. A report needs a third run only
+//! if the records were too many to keep, or belong to another seed. A command that opens a run with
+//! `--digest` makes one more run to check that digest.
 //!
 //! Recordings last only for the work on one failure, because a binary may change between two commands.
 
@@ -88,7 +90,7 @@ impl Recording {
         let has_same_end =
             events_max[0] == events_max[1] || events_max.iter().all(|max| self.outcome.stats.events < *max);
 
-        // Reports show a demanded violation as a failure. A demand for a failed step also changes caveats.
+        // Reports show a demanded violation as a failure. A demand for a failed step also changes warnings.
         let Scenario { expect, shows, .. } = &self.scenario;
         let drops_demand = scenario.expect == Expect::Pass
             && *expect != Expect::Violation(Property::Expectation)
@@ -243,7 +245,7 @@ impl Recordings {
         Ok(again)
     }
 
-    /// Replays a run as [`Self::confirm_always`] does, and withholds its verdict if the replay differs.
+    /// Replays a run as [`Self::confirm_always`] does. The run has no verdict if the replay differs.
     ///
     /// # Errors
     ///
@@ -256,7 +258,7 @@ impl Recordings {
     ) -> Result<(), Unavailable> {
         match self.confirm_always(scenario, limits, outcome) {
             Err(error) if error.is_abandoned() => return Err(error),
-            Err(difference) => determinism::withhold(outcome, difference),
+            Err(difference) => determinism::remove_verdict(outcome, difference),
             Ok(()) => {}
         }
         Ok(())

@@ -1,5 +1,5 @@
-//! Makes the runs from which the aimed search learns. A trial begins where the one before it has left their
-//! parent, if it can.
+//! Makes the runs from which the targeted search learns. If possible, a trial begins where the previous trial
+//! left their common parent.
 
 use crate::recordings::{Recordings, Tape};
 use seaworthy_checker::record::Record;

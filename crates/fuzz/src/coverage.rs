@@ -2,6 +2,9 @@
 //!
 //! Owns the definition of a state. It ignores node numbers, the absolute values of terms and indexes, and
 //! everything except elections and logs. It only reads records, so measuring coverage does not change a run.
+//!
+//! Coverage does not guide the search, because guidance costs more time than it saves. The scoreboard's
+//! option `--guided` measures that.
 
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
 use seaworthy_checker::record::{MessageFacts, Note, Record};

@@ -28,13 +28,13 @@
 // |---|---|
 // | `strategy.rs`, `portfolio.rs` | the strategies' names and shares; the draw for a seed and a node |
 // | `swarm/`, `reactive.rs`, `dense/`, … | one module for each strategy, which opens with its model |
-// | `programs/`, `servers/` | what whole programs get in addition; the one strategy for whole servers |
-// | `trials/` | single faults at the moments that runs of a native server have shown |
+// | `programs/`, `servers/` | what whole programs get in addition; the one strategy for servers |
+// | `trials/` | single faults at the injection points that runs of a native server reveal |
 // | `scope/`, `fault_kinds/`, `timing.rs`, `duration.rs` | narrow a drawn scenario to what a test allows |
 // | `tally/`, `coverage.rs` | what the runs have reached |
 //
-// To add a strategy, write its module. Add its row and its shares in `strategy.rs`, its arm in `portfolio.rs`
-// and in `fault_kinds/mod.rs`, and its row in `docs/campaigns.md`.
+// To add a strategy, write its module. Add its row and its shares in `strategy.rs`, and its arm in
+// `portfolio.rs` and in `fault_kinds/mod.rs`. Describe it in `docs/contributing/design.md`.
 
 mod aimed;
 mod canary;

@@ -1,8 +1,8 @@
-//! Draws the scenario of a seed with the strategy that it picks. No strategy knows about injected bugs.
+//! Draws the scenario of a seed with the strategy that it picks. No strategy is told which bug is injected.
 //!
 //! For another node than the built-in one, the strategy draws as usual. `programs` then adds what only a
-//! whole program has, and the runner's `adapt` removes what the node cannot do. A whole server shares no
-//! strategy with the others: `servers` draws its scenarios.
+//! whole program has, and the runner's `adapt` removes what the node cannot do. A server shares no strategy
+//! with the others: `servers` draws its scenarios.
 
 use crate::{
     Strategy, aimed, crashes, dense, explore, operations, priority, programs, race, reactive, servers, sizes,
@@ -47,7 +47,7 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
 
 /// Draws the scenario of a seed for a node, without what that node cannot do. A whole program also gets
 /// stalls, kills and its own settings. For a node with a previous version, three of four scenarios have a
-/// rolling upgrade or downgrade. A whole server has one strategy of its own.
+/// rolling upgrade or downgrade. A server has one strategy of its own.
 #[must_use]
 pub fn draw_for(strategy: Strategy, seed: u64, node: &Declaration) -> Scenario {
     draw_sized_for(strategy, seed, None, node)

@@ -2,7 +2,8 @@
 //!
 //! A run has two to four `provoke` steps. Each is a chain: it waits for a trigger, such as a new leader,
 //! answers with a reaction, such as a crash, and waits for the next trigger. That reaches bugs that need
-//! several faults in order, which random times rarely give.
+//! several faults in order, which random times rarely give. Fewer chains would make a run cheaper, but rare
+//! bugs would take longer to find.
 //!
 //! Each run uses a random part of the triggers and reactions, so that the remaining ones meet more often.
 //! Some runs end with a leader's comeback, and some have one fault that lasts through all their chains.
@@ -74,7 +75,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     if on.contains(&Trigger::Snapshot) && !features.snapshots {
         scenario.raft.snapshot_chunk = scenario.raft.snapshot_chunk.min(*stream.pick(&[65_536, 16]));
         if stream.coin() {
-            // Followers then compact their logs while a snapshot may still be on its way.
+            // Followers then compact their logs while a snapshot may still be on its way. A late snapshot
+            // causes damage only if its receiver compacted beyond it.
             scenario.raft.snapshot_after = Some(stream.between(1, 2));
             scenario.raft.snapshot_keep = 0;
         }

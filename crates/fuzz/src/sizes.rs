@@ -5,6 +5,8 @@
 //!
 //! High terms and indexes cost nothing, so most runs have them. Long logs and large values cost time, so few
 //! do.
+//!
+//! Empty values are drawn for the held-out bug `cas_confuses_empty_and_absent`.
 
 use crate::insert::insert;
 use crate::shares::weighted;

@@ -59,7 +59,7 @@ impl Strategy {
     ];
 
     /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several
-    /// steps in order. Only `swarm` has all faults of disks, and each of the others is the fastest for some
+    /// steps in order. Only `swarm` draws all disk faults, and each of the others is the fastest for some
     /// bugs.
     pub const SHARES: [(Self, u32); 11] = [
         (Self::Swarm, 20),

@@ -69,7 +69,7 @@ impl Contender {
     }
 
     /// Returns a sentence about the options that the node ran without.
-    pub(super) fn caveat(&self) -> Option<String> {
+    pub(super) fn warning(&self) -> Option<String> {
         let options: Vec<&str> = self.ignored.iter().map(String::as_str).collect();
         (!options.is_empty()).then(|| format!("{} ignores {}.", self.label, options.join(", ")))
     }

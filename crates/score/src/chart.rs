@@ -63,7 +63,7 @@ impl Canvas {
 
         for (contender, colour) in card.contenders.iter().zip(COLOURS.iter().cycle()) {
             canvas.bar(MARGIN, 11, colour);
-            canvas.paragraph(MARGIN + 16, "", contender.caveat().as_ref().unwrap_or(&contender.label));
+            canvas.paragraph(MARGIN + 16, "", contender.warning().as_ref().unwrap_or(&contender.label));
         }
 
         let scales = scales(card);

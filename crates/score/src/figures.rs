@@ -4,7 +4,7 @@ use super::Sample;
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// The figures over all seeds. `docs/scorecard.md` defines them.
+/// The figures over all seeds. `docs/campaigns.md` defines them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Figures {
     /// The sum of the outages of a run, on average.

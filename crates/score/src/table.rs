@@ -76,7 +76,7 @@ fn part(card: &Scorecard, shown: &[usize], columns: usize, ascii: bool) -> (Vec<
         }
     }
 
-    notes.extend(card.contenders.iter().filter_map(Contender::caveat));
+    notes.extend(card.contenders.iter().filter_map(Contender::warning));
     let subject =
         if let [only] = &card.contenders[..] { format!("{}: seeds", only.label) } else { "Seeds".into() };
     notes.push(format!("{subject} {}, virtual time. Lower is better, except for calls.", card.seed_range()));

@@ -34,7 +34,7 @@ pub struct FailedRun {
     /// What led up to its first violation. Empty if it needs the injected bug, and in older results.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub evidence: Evidence,
-    /// For a whole server: its faults, operations, settings and size. Older results lack them.
+    /// For a server: its faults, operations, settings and size. Older results lack them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub features: BTreeSet<String>,
     /// Its steps that did nothing.

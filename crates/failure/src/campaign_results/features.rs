@@ -47,7 +47,7 @@ impl fmt::Display for CommonFeature {
 }
 
 impl Group<'_> {
-    /// Returns what sets these runs of a whole server apart from those that have `passed`, the rarest first.
+    /// Returns what sets these runs of a server apart from those that have `passed`, the rarest first.
     #[must_use]
     pub fn common_features(&self, passed: &Activity) -> Vec<CommonFeature> {
         let of_passes = passed.features();

@@ -80,7 +80,7 @@ pub struct Campaign {
     /// The number of runs in a chunk, if they are so slow that it is below [`CHUNK`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chunk_runs: Option<NonZeroU8>,
-    /// Whether aimed trials follow the runs of each chunk.
+    /// Whether targeted trials follow the runs of each chunk.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub has_trials: bool,
 }
@@ -350,7 +350,7 @@ impl CampaignResults {
         self.runs() + self.trials()
     }
 
-    /// Returns the moments that were reached and tried, if the campaign has trials.
+    /// Returns the injection points that were reached and tried, if the campaign has trials.
     #[must_use]
     pub fn reach(&self) -> Option<Reach> {
         let learned =

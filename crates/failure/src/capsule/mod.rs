@@ -119,7 +119,8 @@ pub struct MinimalReproduction {
     pub replays: u32,
     /// Whether removing any single event was tried and made the violation disappear.
     pub one_minimal: bool,
-    /// For a whole server that fails on a harsher disk than ext4 and XFS: what runs on theirs have shown.
+    /// For a server that fails on a harsher disk than ext4 and XFS: the results of runs on a disk like
+    /// theirs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub milder_disk: Option<DiskTrial>,
 }

@@ -206,7 +206,7 @@ impl Capsule {
 
     fn nearby(&self, number: u64) -> Scenario {
         let scheduled = || self.schedule.scenario(&self.scenario, &self.violation);
-        let shortest = || self.patient_story().unwrap_or_else(scheduled);
+        let shortest = || self.reproduction_with_full_limit().unwrap_or_else(scheduled);
 
         // What a file expects may depend on its times.
         let is_fixed = self.violation.is_failed_step();
@@ -291,7 +291,7 @@ impl Capsule {
 
     /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit
     /// back: shrinking may have set one that a correct cluster misses with other timeouts.
-    pub(super) fn patient_story(&self) -> Option<Scenario> {
+    pub(super) fn reproduction_with_full_limit(&self) -> Option<Scenario> {
         let mut story = self.story.as_ref()?.scenario.clone();
         if abilities(&story).owns_timers
             && matches!((&story.end, &self.scenario.end), (End::Live(_), End::Live(_)))

@@ -28,7 +28,7 @@ struct Version {
 }
 
 /// The most problems that an error lists.
-const FINDINGS_MAX: usize = 5;
+const PROBLEMS_MAX: usize = 5;
 
 /// Returns the origin of the scenario in a capsule that has no field for it.
 fn origin_in_old_name(scenario: &Scenario) -> Origin {
@@ -152,13 +152,13 @@ impl Capsule {
     }
 
     fn check_scenario(&self, field: &str, scenario: &Scenario) -> Result<(), CapsuleError> {
-        let Err(mut findings) = scenario.check() else { return Ok(()) };
-        let more = findings.len().saturating_sub(FINDINGS_MAX);
-        findings.truncate(FINDINGS_MAX);
+        let Err(mut problems) = scenario.check() else { return Ok(()) };
+        let more = problems.len().saturating_sub(PROBLEMS_MAX);
+        problems.truncate(PROBLEMS_MAX);
         if more > 0 {
-            findings.push(format!("and {more} more"));
+            problems.push(format!("and {more} more"));
         }
-        let what = findings.join("\n  ");
+        let what = problems.join("\n  ");
         Err(CapsuleError(format!("invalid capsule: in its `{field}`\n  {what}")))
     }
 }

@@ -187,7 +187,7 @@ impl Capsule {
 
         let whole = self.scenario.clone().seeded(self.seed);
         let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
-        for mut scenario in self.patient_story().into_iter().chain([whole, scheduled]) {
+        for mut scenario in self.reproduction_with_full_limit().into_iter().chain([whole, scheduled]) {
             scenario.expect = Expect::Pass;
             scenario.implementation = self.running_label().or(scenario.implementation);
             if let Some(run) = if_failing(scenario.clone())? {

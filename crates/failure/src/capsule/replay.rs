@@ -202,7 +202,7 @@ impl Capsule {
         let bound = |scenario: &Scenario| self.limits().within(scenario).events_max;
         let first_max = bound(&scheduled);
         let mut others = Vec::new();
-        if let Some(reproduction) = self.patient_story() {
+        if let Some(reproduction) = self.reproduction_with_full_limit() {
             let (outcome, _) = self.follow(&reproduction)?;
             if self.breaks(&outcome) {
                 return Ok(Replayed { answer: Answer::StillFails, outcome });

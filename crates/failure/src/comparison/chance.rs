@@ -2,7 +2,7 @@
 //!
 //! Even a harmless edit can change every run, because one moved message moves all that follows it. But each
 //! run is then as likely to get better as worse, and by as much. Both tests rest on that, and on independent
-//! runs.
+//! runs. The limits follow from these assumptions, and were not fitted to measurements.
 
 /// A sum with random signs reaches this many standard deviations with a probability below `2 exp(-8)`, or 1
 /// in 1,490 (Hoeffding's inequality).

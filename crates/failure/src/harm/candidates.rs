@@ -1,4 +1,4 @@
-//! Draws the scenarios of a search for harm. All have the node and the injected bug of the failure, and fail
+//! Draws the scenarios of the impact search. All use the node and the injected bug of the failure, and fail
 //! only for linearizability.
 
 use super::rounds::Rounds;

@@ -1,12 +1,12 @@
-//! Searches on from a broken rule for its harm: wrong answers to clients, or nodes that apply different
-//! commands.
+//! Searches for the client-visible impact of a broken rule: wrong answers to clients, or nodes that apply
+//! different commands. The API calls that impact [`Harm`].
 //!
-//! A run ends at its first violation, when mostly nothing is lost yet. The runs of this search have
-//! `check_only`, so they go on. One counts if it first breaks the rule of the failure, has no fault outside
-//! the fault model, and then does harm. The result is an ordinary capsule.
+//! A run ends at its first violation, usually before any data is lost. The runs of this search set
+//! `check_only`, so they continue. A run counts if it first breaks the rule of the failure, stays within the
+//! fault model, and then shows an impact. The result is an ordinary capsule.
 //!
-//! `search` has the order of the runs and their budget, `candidates` draws their scenarios, and `rounds` the
-//! steps that look for harm. None of them may know a bug, or the command line.
+//! `search` orders the runs and keeps their budget, `candidates` draws their scenarios, and `rounds` draws
+//! the steps that look for an impact. None of them may know about a particular bug or the command line.
 
 mod candidates;
 mod rounds;
@@ -37,7 +37,7 @@ pub enum Harm {
 }
 
 impl Harm {
-    /// Returns the harm that a violation of a run shows, if any.
+    /// Returns the impact that a violation of a run shows, if any.
     #[must_use]
     pub fn of(violation: &Violation, outcome: &Outcome) -> Option<Self> {
         match violation.rule_id()? {
@@ -60,7 +60,7 @@ impl Harm {
         }
     }
 
-    /// Returns the harm in words.
+    /// Returns the impact in words.
     #[must_use]
     pub const fn phrase(self) -> &'static str {
         match self {
@@ -76,15 +76,16 @@ impl Harm {
 pub struct Searched {
     /// The number of runs, without those that shrank the result.
     pub runs: u32,
-    /// The harm, and the capsule of the run that shows it.
+    /// The impact, and the capsule of the run that shows it.
     pub found: Option<(Harm, Capsule)>,
 }
 
-/// Returns whether a search could add to a failure: not if it is harm already, or is not about safety.
+/// Returns whether a search could add to a failure. It can if the failure concerns safety and shows no impact
+/// yet.
 #[must_use]
 pub fn is_worth_a_search(capsule: &Capsule) -> bool {
     let Violation { property, .. } = capsule.violation;
-    let is_harm = property == Property::Linearizability
+    let is_impact = property == Property::Linearizability
         || matches!(
             capsule.violation.rule_id(),
             Some(
@@ -94,7 +95,7 @@ pub fn is_worth_a_search(capsule: &Capsule) -> bool {
                     | RuleId::ExecutedTwice
             )
         );
-    is_about_safety(property) && !is_harm && capsule.scenario.check_only.is_empty()
+    is_about_safety(property) && !is_impact && capsule.scenario.check_only.is_empty()
 }
 
 fn is_about_safety(property: Property) -> bool {
@@ -103,7 +104,7 @@ fn is_about_safety(property: Property) -> bool {
         && !Property::OUTSIDE.contains(&property)
 }
 
-/// Searches for the harm of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and
+/// Searches for the impact of the rule that a capsule breaks, within a budget such as [`EVENTS_MAX`], and
 /// shrinks the run that it finds. Equal capsules give equal results, unless a node in a child process is so
 /// slow that time runs out.
 ///
@@ -116,10 +117,10 @@ pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
     let (runs, found) = Search::new(capsule, meter, events).run()?;
     let Some(mut found) = found else { return Ok(Searched { runs, found: None }) };
     found.shrink_within(events, |_| {})?;
-    Ok(Searched { runs, found: shown_by(&found)?.map(|harm| (harm, found)) })
+    Ok(Searched { runs, found: shown_by(&found)?.map(|impact| (impact, found)) })
 }
 
-/// Returns the harm in the minimal reproduction of a capsule, or in its run if it has none.
+/// Returns the impact in the minimal reproduction of a capsule, or in its run if it has none.
 ///
 /// # Errors
 ///

@@ -1,5 +1,5 @@
-//! Draws the steps that turn a broken rule into harm: rounds in which a part of the cluster elects a leader
-//! and takes writes, and reads at the end.
+//! Draws the steps that turn a broken rule into a client-visible impact: rounds in which a part of the
+//! cluster elects a leader and takes writes, and reads at the end.
 //!
 //! Raft's rules keep what one leader has committed safe from the next one. So each round has another leader,
 //! whose voters have often missed the round before. All faults are within the fault model.

@@ -1,7 +1,11 @@
-//! The order of the runs of a search for harm, their budget, and which of them count.
+//! Orders the runs of the impact search, keeps their budget, and decides which of them count.
 //!
 //! A run that breaks the rule is continued in several ways. If one of them breaks more properties, it is
-//! nearer to harm, and the search goes on from there.
+//! closer to an impact, and the search continues from there.
+//!
+//! Entries that differ only in their terms, such as the empty entries of two leaders, have no impact. A run
+//! reports only the first violation of each property, so those entries can hide a later difference between
+//! commands.
 
 use super::candidates::Candidates;
 use super::{Harm, is_about_safety};
@@ -18,31 +22,31 @@ const LIMITS: Limits = Limits { events_max: 50_000 };
 /// How often the run of the capsule, and its minimal reproduction, are continued.
 const TRIES_OF_CAPSULE: u32 = 24;
 
-/// How often a drawn run is continued. Most breaches cannot do harm, so each gets only a few tries.
+/// How often a drawn run is continued. Most breaches have no impact, so each gets only a few tries.
 const TRIES_OF_DRAWN: u32 = 3;
 
 /// How often a continuation that has broken more properties is continued.
 const TRIES_OF_NEARER: u32 = 10;
 
-/// After harm was found, this part of the budget may still go to a run with a better [`Rank`].
+/// After impact was found, this part of the budget may still go to a run with a better [`Rank`].
 const IMPROVING_DIVISOR: u64 = 2;
 
-/// A run with more records before its harm is too long to be shrunk within the budget.
+/// A run with more records before its impact is too long to be shrunk within the budget.
 const RECORDS_SHORT: u64 = 1_000;
 
-/// How convincing a run with harm is. The lowest is the best.
+/// How convincing the impact of a run is. The lowest is the best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Rank {
     is_long: bool,
-    /// Whether no client has seen the harm yet.
+    /// Whether no client has seen the impact yet.
     is_hidden: bool,
     records: u64,
 }
 
 impl Rank {
-    fn of(harm: &Violation) -> Self {
-        let is_hidden = harm.property != Property::Linearizability;
-        Self { is_long: harm.record > RECORDS_SHORT, is_hidden, records: harm.record }
+    fn of(impact: &Violation) -> Self {
+        let is_hidden = impact.property != Property::Linearizability;
+        Self { is_long: impact.record > RECORDS_SHORT, is_hidden, records: impact.record }
     }
 }
 
@@ -50,7 +54,7 @@ impl Rank {
 pub(super) struct Search<'a> {
     capsule: &'a Capsule,
     candidates: Candidates<'a>,
-    /// What must come before the harm.
+    /// What must come before the impact.
     lead_up: LeadUp,
     meter: Meter,
     budget: u64,
@@ -73,7 +77,7 @@ impl<'a> Search<'a> {
         Self { capsule, candidates, lead_up, meter, budget, left: budget, runs: 0, found: None }
     }
 
-    /// Returns the number of runs, and the capsule of the most convincing harm, which is not shrunk.
+    /// Returns the number of runs, and the capsule of the most convincing impact, which is not shrunk.
     pub(super) fn run(mut self) -> Result<(u32, Option<Capsule>), Unavailable> {
         for scenario in self.candidates.of_capsule() {
             self.follow(scenario, TRIES_OF_CAPSULE)?;
@@ -107,7 +111,7 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Runs a scenario as closely as possible, and keeps its harm. Returns the outcome if the run begins by
+    /// Runs a scenario as closely as possible, and keeps its impact. Returns the outcome if the run begins by
     /// breaking the rule.
     fn attempt(&mut self, scenario: &Scenario) -> Result<Option<Outcome>, Unavailable> {
         if self.left == 0 {
@@ -133,18 +137,18 @@ impl<'a> Search<'a> {
         Ok(outcome.causes.iter().all(|(cause, _)| !cause.is_fault()).then_some(outcome))
     }
 
-    /// Returns whether a violation is harm that follows the rule.
+    /// Returns whether a violation is an impact that follows the broken rule.
     fn counts(&self, violation: &Violation, outcome: &Outcome) -> bool {
         Harm::of(violation, outcome).is_some() && LeadUp::of(outcome, violation) == self.lead_up
     }
 
-    /// Keeps the capsule of a run with harm, if the harm recurs when its steps run to the letter.
-    fn keep(&mut self, rank: Rank, harm: &Violation, scenario: &Scenario) -> Result<(), Unavailable> {
-        let (ran, again) = up_to(harm, scenario, LIMITS)?;
+    /// Keeps the capsule of a run, if its impact recurs when the steps run exactly as written.
+    fn keep(&mut self, rank: Rank, impact: &Violation, scenario: &Scenario) -> Result<(), Unavailable> {
+        let (ran, again) = up_to(impact, scenario, LIMITS)?;
         self.pay(&again);
         for scenario in [&ran, scenario].into_iter().filter(|scenario| scenario.check().is_ok()) {
             let name = format!("harm_of_{}", self.capsule.violation.property);
-            let check_only = vec![harm.property];
+            let check_only = vec![impact.property];
             let scenario =
                 Scenario { name, check_only, shows: String::new(), schema: None, ..scenario.clone() };
             let outcome = self.play(&scenario, Manner::Strict)?;

@@ -1,4 +1,4 @@
-//! The caveats of a run or of many, in the shapes that reports need. The runner has their sentences.
+//! The warnings of one or many runs, in the forms that reports need. The runner writes their sentences.
 
 use seaworthy_runner::{CaveatKind, CaveatLine, Outcome, Verdict, WarningKind};
 use seaworthy_scenario::Scenario;
@@ -16,7 +16,7 @@ pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<CaveatLine> 
     lines
 }
 
-/// Lines about caveats in the two lists that JSON, traces and pages have. They may contain text of the user.
+/// Warnings, split into the two lists of JSON, traces and HTML reports. They may contain the user's text.
 #[derive(Default)]
 pub struct Sentences {
     /// The sentences that are warnings.

@@ -1,4 +1,4 @@
-//! The conditions under which a whole server has failed: what its maintainer needs besides the finding.
+//! The conditions under which a server failed: what its maintainer needs besides the finding.
 
 use crate::shrink::DiskTrial;
 use crate::words::counted;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use sim_core::order::map_of;
 use sim_core::{ProcessId, VirtualTime};
 
-/// The version of a server whose table has none.
+/// The version of a server whose configuration names none.
 const NO_VERSION: &str = "local";
 
 /// The server, the steps and the disks of a run.
@@ -30,7 +30,7 @@ pub struct Conditions<'a> {
 }
 
 impl<'a> Conditions<'a> {
-    /// Returns the conditions of a run, if its nodes are whole servers.
+    /// Returns the conditions of a run, if its nodes are servers.
     #[must_use]
     pub fn of(scenario: &'a Scenario, outcome: &'a Outcome) -> Option<Self> {
         let run = outcome.happened.server.as_deref()?;

@@ -50,7 +50,7 @@ impl StopFlag {
         abilities(scenario).may_diverge.then(|| self.watch_all())
     }
 
-    /// Does the same for every whole server.
+    /// Does the same for every server.
     pub(super) fn watch_all(&self) -> Watching {
         let stop = self.clone();
         Watcher::abandon_when(move || stop.is_set())
@@ -112,12 +112,12 @@ impl Clock {
         self.stop.is_set() || self.is_done.load(Ordering::Relaxed)
     }
 
-    /// Returns whether the runs of a whole server are abandoned. That is never undone.
+    /// Returns whether the runs of a server are abandoned. That is never undone.
     pub(super) fn abandons_runs(&self) -> bool {
         self.is_over() || self.is_urgent()
     }
 
-    /// Abandons the runs of a whole server on this thread once `is_due` holds.
+    /// Abandons the runs of a server on this thread once `is_due` holds.
     pub(super) fn abandon_when(self: &Arc<Self>, is_due: fn(&Self) -> bool) -> Watching {
         let clock = Arc::clone(self);
         Watcher::abandon_when(move || is_due(&clock))

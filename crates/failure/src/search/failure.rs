@@ -93,7 +93,7 @@ pub(super) fn finding_of(
 
     match failed_run(run, scenario, limits, outcome, has_bug, recordings) {
         Err(difference) if abilities(scenario).may_diverge && !difference.is_abandoned() => {
-            determinism::withhold(outcome, difference);
+            determinism::remove_verdict(outcome, difference);
             failed_run(run, scenario, limits, outcome, has_bug, recordings).map(Some)
         }
         described => described.map(Some),
@@ -130,8 +130,8 @@ impl ReplayedFailure {
 
         let (mut scenario, limits) = scenario_of(campaign, strategy, found.seed.0);
         if let Some((trial, node)) = found.trial.as_ref().zip(seaworthy_node::find(campaign.node())) {
-            let Ok(aimed) = trial.scenario(scenario, node.declaration()) else { return Ok(None) };
-            scenario = aimed;
+            let Ok(targeted) = trial.scenario(scenario, node.declaration()) else { return Ok(None) };
+            scenario = targeted;
         }
 
         let _watching = stop.watch(&scenario);

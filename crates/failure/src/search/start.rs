@@ -9,7 +9,7 @@ use std::sync::OnceLock;
 /// Why a search ends if its node cannot start.
 pub const CANNOT_START: &str = "the search ended early, because even a start without steps has no verdict";
 
-/// The seeds that are tried. They share no start.
+/// The seeds that are tried. They use different cluster checkpoints.
 const SEEDS: [u64; 2] = [0, 1 << 32];
 
 /// The size of the cluster, if the node has no usual one.

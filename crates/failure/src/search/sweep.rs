@@ -39,7 +39,7 @@ pub struct Sweep<'a> {
 
     /// The first failed runs.
     pub failures: Vec<Outcome>,
-    /// The caveats of the runs that passed, and the idle steps of the accepted ones.
+    /// The warnings of the runs that passed, and the idle steps of the accepted ones.
     pub caveats: Caveats,
     /// What was recognised in the nodes, if they are programs.
     pub recognition: Option<Recognition>,
@@ -117,7 +117,7 @@ impl<'a> Sweep<'a> {
         !self.has_passed() || self.caveats.is_urgent()
     }
 
-    /// Returns the lines about the caveats. Their shares leave out the failed runs, as the sum does.
+    /// Returns the lines about the warnings. Their shares leave out the failed runs, as the sum does.
     pub fn caveat_lines(&self) -> Vec<CaveatLine> {
         self.caveats.lines(Some(&self.subject.scenario), self.passed + self.undecided + self.known.runs)
     }
@@ -150,7 +150,7 @@ impl<'a> Sweep<'a> {
 
         observe(&outcome);
         match finding {
-            Some(finding) if finding.lacks_verdict() => self.add_withheld(outcome, finding),
+            Some(finding) if finding.lacks_verdict() => self.add_without_verdict(outcome, finding),
             Some(finding) => {
                 *self.broken.entry(finding.property).or_default() += 1;
                 if self.failures.len() < SHOWN_MAX {
@@ -169,7 +169,7 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    fn add_withheld(&mut self, outcome: Outcome, finding: FailedRun) {
+    fn add_without_verdict(&mut self, outcome: Outcome, finding: FailedRun) {
         match self.withheld.iter_mut().find(|kind| kind.finding.signature == finding.signature) {
             Some(kind) => kind.runs += 1,
             None => self.withheld.push(WithheldRuns { first: outcome, finding, runs: 1 }),
@@ -191,7 +191,7 @@ impl<'a> Sweep<'a> {
         let size = abilities.seeds_per_start();
         let first = seeds.start - seeds.start % size;
 
-        // One thread makes the consecutive runs of a start.
+        // One thread makes the consecutive runs from a cluster checkpoint.
         let work = |index: u64| {
             let start = first + index * size;
             let seeds = start.max(seeds.start)..start.saturating_add(size).min(seeds.end);
@@ -218,7 +218,7 @@ impl<'a> Sweep<'a> {
     }
 }
 
-/// Makes, confirms and describes the runs of seeds that share a start.
+/// Makes, confirms and describes the runs of seeds that share a cluster checkpoint.
 fn runs_of_start(
     subject: &Subject,
     seeds: Range<u64>,

@@ -55,7 +55,7 @@ impl Budget {
         (self.stop)()
     }
 
-    /// Abandons the runs of a whole server once the user wants the best result so far.
+    /// Abandons the runs of a server once the user wants the best result so far.
     pub(super) fn watch(&self) -> Watching {
         let stop = Arc::clone(&self.stop);
         Watcher::abandon_when(move || stop())

@@ -1,4 +1,4 @@
-//! What came before the violation of a run with `check_only`. Such a run shows the harm of a broken rule, and
+//! What came before the violation of a run with `check_only`. That run shows the impact of a broken rule, and
 //! so must its minimal reproduction.
 
 use seaworthy_checker::violation::{Facts, Signature, Violation};

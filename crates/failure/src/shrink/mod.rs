@@ -13,6 +13,9 @@
 //! with `check_only` the same `lead_up`. In a test with a state machine, a panic need only have the same
 //! place. `passes` has the order of the work, and `budget` its limits. Must not know its callers, or
 //! capsules.
+//!
+//! The result is an ordinary scenario. It must run from its file exactly as written, and fail in the same way
+//! twice.
 
 mod budget;
 mod floor;
@@ -75,7 +78,8 @@ pub struct Shrunk {
     pub replays: u32,
     /// Whether removing any single event was tried and made the violation disappear.
     pub is_minimal: bool,
-    /// For a whole server that fails on a harsher disk than ext4 and XFS: what runs on theirs have shown.
+    /// For a server that fails on a harsher disk than ext4 and XFS: the results of runs on a disk like
+    /// theirs.
     pub milder_disk: Option<DiskTrial>,
 }
 
@@ -192,8 +196,9 @@ pub(crate) fn shrink_within(
     } else if method.shortens_liveness_check
         && let Some(ending) = run.outcome.ending
     {
-        // Candidates get an eighth of the time to make progress, which is still some fifty elections.
-        reducer.patience =
+        // Stuck clusters are the costly candidates. An eighth of the time limit still allows about fifty
+        // election rounds.
+        reducer.liveness_limit =
             Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Each pass may spend a part of the budget, and adds reproductions to one list. The shortest wins. Runs of
 //! the built-in node are cheap, so its passes first look for a shorter failure with another seed. A costly
-//! node shrinks only the run that it has, and a whole server only the steps as they are written.
+//! node shrinks only the run that it has, and a server only the steps as they are written.
 
 use super::budget::{EVENTS_MAX, SHARE};
 use super::plan::{self, Form, Plan};
@@ -187,7 +187,7 @@ fn start_from_final_disks(search: &mut Search<'_>) {
 /// Looks for shorter runs with other seeds, fewer nodes and fewer steps, unless a few entries on the disks
 /// cause the failure.
 fn find_other_runs(search: &mut Search<'_>) {
-    // An expectation of the file, a livelock, or the harm of a broken rule depends on the whole run.
+    // An expectation of the file, a livelock, or the impact of a broken rule depends on the whole run.
     let needs_whole_run = search.run.outcome.violation().is_some_and(Violation::is_failed_step)
         || search.scenario.events_max.is_some()
         || search.reducer.lead_up.is_some();
@@ -276,7 +276,7 @@ impl Search<'_> {
     /// Shrinks the first of the forms that fails.
     fn shrink(&mut self, forms: Vec<Plan>, orders: &[(Nearest, End)]) {
         let before = self.results.len();
-        let patience = self.reducer.patience.take();
+        let liveness_limit = self.reducer.liveness_limit.take();
         for form in forms {
             if self.results.len() > before {
                 break;
@@ -288,27 +288,27 @@ impl Search<'_> {
             let limits = reducer.limits;
             let mut first = reducer.fails_within(&form, limits);
             // A run that failed the short liveness check may wait for something else at the end.
-            if first.is_none() && patience.is_some() {
+            if first.is_none() && liveness_limit.is_some() {
                 first = reducer.fails_with_some_seed(&form, limits, SEEDS);
             }
             let Some(first) = first else { continue };
 
             // The reason why such a cluster makes no progress changes over time. Find a time limit with the
             // same reason, or use the full one.
-            if let Some(patience) = patience {
+            if let Some(liveness_limit) = liveness_limit {
                 for sixteenths in 16..32 {
-                    reducer.patience = Some(Span::from_nanos(patience.nanos() / 16 * sixteenths));
+                    reducer.liveness_limit = Some(Span::from_nanos(liveness_limit.nanos() / 16 * sixteenths));
                     if reducer.fails(&first).is_some() {
                         break;
                     }
-                    reducer.patience = None;
+                    reducer.liveness_limit = None;
                 }
             }
 
             self.shrink_in_each_order(&first, orders);
-            self.reducer.patience = None;
+            self.reducer.liveness_limit = None;
         }
-        self.reducer.patience = patience;
+        self.reducer.liveness_limit = liveness_limit;
     }
 
     /// Shrinks in one order after the other, until there is a result and the shrink is no longer cheap.

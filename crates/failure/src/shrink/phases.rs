@@ -87,7 +87,10 @@ fn remove(reducer: &mut Reducer, plan: &mut Plan) {
     groups::fewer(reducer, plan);
     reducer.repeat(REMOVE, plan);
     let mut since = reducer.budget.runs;
-    while plan.form == Form::Timed && is_patient(&plan.header) && reducer.budget.runs < since + IDLE_MAX {
+    while plan.form == Form::Timed
+        && allows_enough_time(&plan.header)
+        && reducer.budget.runs < since + IDLE_MAX
+    {
         let before = reducer.budget.runs;
         reducer.tries_luck = true;
         let changed = reducer.try_each(REMOVE_BY_LUCK, plan);
@@ -103,7 +106,7 @@ fn remove(reducer: &mut Reducer, plan: &mut Plan) {
 }
 
 /// Returns whether a correct cluster passes the end of a scenario with any seed: it allows 30 elections.
-fn is_patient(scenario: &Scenario) -> bool {
+fn allows_enough_time(scenario: &Scenario) -> bool {
     let End::Live(live) = &scenario.end else { return true };
     live.within.is_none_or(|within| within >= scenario.raft.election_timeout.1.times(30))
 }

@@ -1,4 +1,4 @@
-//! An engine that behaves like the native one, without any program. Its store is in the notebook.
+//! An engine that behaves like the native one, without any program. Its store is in the run state.
 
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Action, Bytes, Hash64, ProgramNote};
@@ -94,11 +94,11 @@ impl Engine for Fake {
 
         let now = fx.now();
         let process = fx.id();
-        let notebook = fx.notebook::<Notebook>();
-        notebook.system_calls.add(process, now, &[call]);
-        notebook.refused_calls.insert(if life == 1 { "io_uring_setup" } else { "fallocate" }.into());
+        let state = fx.notebook::<Notebook>();
+        state.system_calls.add(process, now, &[call]);
+        state.refused_calls.insert(if life == 1 { "io_uring_setup" } else { "fallocate" }.into());
         let files = [("libc.so.6", 7), ("server", switches.build)];
-        notebook.files.extend(files.map(|(name, hash)| LoadedFile { name: name.into(), hash: Hash64(hash) }));
+        state.files.extend(files.map(|(name, hash)| LoadedFile { name: name.into(), hash: Hash64(hash) }));
 
         Box::new(Process { caller: None, can_copy: !switches.refuses_copies })
     }

@@ -1,4 +1,5 @@
-//! Tests of what native servers need: replays that confirm, shared starts, and capsules that know binaries.
+//! Tests of what native servers need: replays that confirm, cluster checkpoints, and capsules that know
+//! binaries.
 
 mod binaries;
 mod bookmarks;

@@ -1,4 +1,4 @@
-//! Tests of the replays that confirm verdicts, and of the caveat about refused calls.
+//! Tests of the replays that confirm verdicts, and of the warning about unsupported system calls.
 
 use super::engine::Fake;
 use super::{IDLE, RESTART, campaign, run, scenario, sweep};
@@ -74,7 +74,7 @@ fn a_panic_of_the_engine_is_raised_again_with_any_number_of_threads() {
 }
 
 #[test]
-fn refused_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
+fn unsupported_system_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
     const LINE: &str = "unsupported system calls: fallocate, io_uring_setup";
     let fake = Fake::register("refusing");
     let restart = scenario("refusing", RESTART);

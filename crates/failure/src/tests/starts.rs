@@ -25,7 +25,7 @@ const NODE: Footprint = Footprint { bytes: 1 << 30, processes: 1 };
 
 const NO_LIMIT: Footprint = Footprint { bytes: u64::MAX, processes: u64::MAX };
 
-/// The fake engine with kept starts.
+/// The fake engine with cluster checkpoints.
 struct Keeping {
     fake: Fake,
     kept: KeptStarts,
@@ -66,7 +66,7 @@ impl Keeping {
         engine
     }
 
-    /// Returns the number of clusters that `work` forms, and checks that it has the same result without
+    /// Returns the number of clusters that `work` bootstraps, and checks that it has the same result without
     /// copies.
     #[track_caller]
     fn clusters_of<T: PartialEq + core::fmt::Debug>(&self, work: impl Fn() -> T) -> i64 {
@@ -167,7 +167,7 @@ fn a_run_has_the_same_outcome_and_records_with_and_without_a_copy() {
     let call = r#"{ "call": { "op": { "get": "k" } } }"#;
     let runs = [(IDLE, 5), (RESTART, 7), (r#"{ "restart": 0 }"#, 7), (call, 7), (call, 8), (IDLE, 52)];
 
-    // The observers get the records of a start that none has seen.
+    // The observers get the records of a checkpoint that was made without an observer.
     assert_eq!(engine.clusters_of(|| run(&scenario("copied", IDLE), 4)), 1);
     let clusters =
         runs.map(|(steps, seed)| engine.clusters_of(|| observed(&scenario("copied", steps), seed)));
@@ -177,7 +177,7 @@ fn a_run_has_the_same_outcome_and_records_with_and_without_a_copy() {
 }
 
 #[test]
-fn runs_with_another_name_or_pace_share_a_start_but_not_those_of_another_server() {
+fn runs_with_another_name_or_pace_share_a_checkpoint_but_not_those_of_another_server() {
     let engine = Keeping::register("paced", NO_LIMIT);
     let usual = scenario("paced", IDLE);
     let mut slow = Scenario { name: "slow".into(), ..usual.clone() };
@@ -191,7 +191,7 @@ fn runs_with_another_name_or_pace_share_a_start_but_not_those_of_another_server(
 }
 
 #[test]
-fn a_replay_begins_with_a_cluster_that_has_formed_apart() {
+fn a_replay_begins_with_a_cluster_that_was_bootstrapped_separately() {
     let engine = Keeping::register("replayed", NO_LIMIT);
     engine.fake.switches().diverges = true;
     let scenario = scenario("replayed", IDLE);
@@ -206,13 +206,13 @@ fn a_replay_begins_with_a_cluster_that_has_formed_apart() {
 }
 
 #[test]
-fn a_run_forms_its_own_cluster_if_it_changes_its_seed_or_meets_its_limit_in_the_start() {
+fn a_run_bootstraps_its_own_cluster_if_it_changes_its_seed_or_meets_its_limit_during_bootstrap() {
     let engine = Keeping::register("early", NO_LIMIT);
     let scenario = scenario("early", IDLE);
     let reseeded = |seed, after| Run::new(&scenario).seed(seed).reseed(Reseed { after, next: 99 }).run();
     let limited = |seed| Run::new(&scenario).seed(seed).limits(Limits { events_max: 2 }).run();
 
-    // Neither leaves a start, and neither takes one.
+    // Neither saves a checkpoint, and neither uses one.
     assert_eq!(engine.clusters_of(|| (reseeded(0, 5), limited(1), run(&scenario, 2))), 3);
     assert_eq!(engine.clusters_of(|| (reseeded(3, 5), limited(16))), 2);
 
@@ -221,7 +221,7 @@ fn a_run_forms_its_own_cluster_if_it_changes_its_seed_or_meets_its_limit_in_the_
 }
 
 #[test]
-fn a_run_forms_its_own_cluster_if_no_copy_can_be_made() {
+fn a_run_bootstraps_its_own_cluster_if_no_copy_can_be_made() {
     let engine = Keeping::register("uncopied", NO_LIMIT);
     let scenario = scenario("uncopied", IDLE);
     let clusters_of = |seed| engine.clusters_of(|| observed(&scenario, seed));
@@ -239,7 +239,7 @@ fn a_run_forms_its_own_cluster_if_no_copy_can_be_made() {
 
 #[test]
 #[ignore = "slow"]
-fn starts_that_take_turns_are_found_again_although_only_some_fit() {
+fn checkpoints_that_take_turns_are_found_again_although_only_some_fit() {
     // Each has room for two clusters of three nodes.
     let limits = [
         ("memory", Footprint { bytes: 7 * NODE.bytes, ..NO_LIMIT }),
@@ -251,7 +251,7 @@ fn starts_that_take_turns_are_found_again_although_only_some_fit() {
         let clusters = [0, 4, 8, 1, 5, 9, 2, 6].map(|seed| engine.clusters_of(|| run(&scenario, seed)));
         assert_eq!(clusters, [1, 1, 1, 0, 1, 0, 1, 0], "{name}");
 
-        // Two other starts take turns until they have displaced those.
+        // Two other checkpoints take turns until they displace the earlier ones.
         let seeds = (0..16).flat_map(|run| [64, 68].map(|start| start + run / 4 * 16 + run % 4));
         let clusters = Vec::from_iter(seeds.map(|seed| engine.clusters_of(|| run(&scenario, seed))));
         assert_eq!(clusters[28..], [0; 4], "{name}");
@@ -259,7 +259,7 @@ fn starts_that_take_turns_are_found_again_although_only_some_fit() {
 }
 
 #[test]
-fn few_starts_are_kept_but_always_the_one_in_use() {
+fn few_checkpoints_are_kept_but_always_the_one_in_use() {
     let engine = Keeping::register("many", NO_LIMIT);
     let many = scenario("many", IDLE);
     let clusters_of = |seed| engine.clusters_of(|| run(&many, seed));
@@ -277,7 +277,7 @@ fn few_starts_are_kept_but_always_the_one_in_use() {
 fn a_job_waits_only_for_the_cluster_that_it_needs() {
     let engine = Keeping::register("jobs", NO_LIMIT);
     let scenario = scenario("jobs", IDLE);
-    let (forms, is_forming) = mpsc::channel();
+    let (forms, is_bootstrapping) = mpsc::channel();
     let (finish, may_finish) = mpsc::channel();
     *engine.on_start.lock().unwrap() = Some(Box::new(move || {
         forms.send(()).unwrap();
@@ -286,7 +286,7 @@ fn a_job_waits_only_for_the_cluster_that_it_needs() {
 
     std::thread::scope(|scope| {
         scope.spawn(|| run(&scenario, 0));
-        is_forming.recv().unwrap();
+        is_bootstrapping.recv().unwrap();
         scope.spawn(|| run(&scenario, 1));
         run(&scenario, 4);
         finish.send(()).unwrap();
@@ -296,7 +296,7 @@ fn a_job_waits_only_for_the_cluster_that_it_needs() {
 
 #[test]
 #[ignore = "slow"]
-fn the_drawn_runs_of_a_block_form_four_clusters_that_take_turns() {
+fn the_drawn_runs_of_a_block_bootstrap_four_clusters_that_take_turns() {
     let engine = Keeping::register("drawn", NO_LIMIT);
     let node = seaworthy_node::find("drawn").unwrap();
     let abilities = node.declaration().abilities();
@@ -333,13 +333,13 @@ fn a_campaign_has_the_same_results_with_any_number_of_threads_and_copies() {
     assert_eq!(results.runs(), 8);
     assert_eq!(progress, [1, 2, 3, 4, 5, 6, 7, 8].map(|runs| (runs, 0)));
 
-    // Each of two starts may form once more, for replays.
+    // Each of two checkpoints may be bootstrapped once more, for replays.
     assert!((2..=4).contains(&engine.fake.take_clusters()));
     engine.clusters_of(|| assert_eq!(campaign("campaign", 2).unwrap().0, results));
 }
 
 #[test]
-fn a_range_of_seeds_may_begin_and_end_within_a_start() {
+fn a_range_of_seeds_may_begin_and_end_within_a_checkpoint() {
     Keeping::register("range", NO_LIMIT);
     let scenario = scenario("range", IDLE);
     for seeds in [3..10, 50..55, u64::MAX - 5..u64::MAX] {
@@ -366,7 +366,7 @@ fn most_candidates_of_a_shrink_begin_with_a_copy_and_give_the_same_result() {
 }
 
 #[test]
-fn a_run_that_is_given_a_kept_start_is_the_same() {
+fn a_run_that_is_given_a_kept_checkpoint_is_the_same() {
     let engine = Keeping::register("given", NO_LIMIT);
     let scenario = scenario("given", IDLE);
     let kept = KeptStart::default();

@@ -1,5 +1,7 @@
 //! A crash within the writes of an election. What the node then finds on its disk may be a mix of two terms
 //! or two votes, so its earlier votes differ, and a node with an old log asks it first.
+//!
+//! This sequence was written for `half_written_vote` in hashicorp/raft.
 
 use super::{campaign, sleep};
 use crate::one;

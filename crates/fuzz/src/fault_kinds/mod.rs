@@ -37,7 +37,7 @@ pub enum FaultKind {
     /// new cluster forced from one node.
     Operations,
     /// Faults outside Raft's model, which waive some checks: wiped disks, lost files, old backups and disks
-    /// that ignore syncs. For a whole server, also corruption. Needs `Crashes`.
+    /// that ignore syncs. For a server, also corruption. Needs `Crashes`.
     DataLoss,
 }
 

@@ -1,5 +1,8 @@
 //! A transfer that fails in a calm cluster, and that its operator tries again. With a slow network or stalls,
 //! few leaders last that long, and a costly node has too few runs to get there by chance.
+//!
+//! These runs therefore use no random stalls and the longest `call_timeout`. The sequence was written for
+//! `transfer_never_ends` in hashicorp/raft.
 
 use super::LONG_CALL;
 use crate::shares::Percent;

@@ -177,7 +177,7 @@ impl Scope {
         if let Some(kinds) = &self.faults {
             fault_kinds::retain(scenario, kinds);
         }
-        // A server need not notice that its files are corrupt, so for it that is a loss of data.
+        // A server need not notice that its files are corrupt, so for it that is data loss.
         let is_server = node.is_some_and(|node| node.server().is_some());
         if self.faults.is_none() || (is_server && !self.allows(FaultKind::DataLoss)) {
             fault_kinds::retain_within_model(scenario);

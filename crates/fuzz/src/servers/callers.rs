@@ -5,17 +5,17 @@ use crate::walk::retain_steps;
 use seaworthy_scenario::{Client, Scenario, Step, Target};
 
 /// Removes the workload of a scenario that was drawn for a server, and [spreads](spread) these `call` steps
-/// over the time after its cluster has formed. Their clients get the faults of those of the workload.
+/// over the time after bootstrap. Their clients inherit the faults of the workload's clients.
 pub fn replace_workload(scenario: &mut Scenario, seed: u64, calls: Vec<Step>) {
     scenario.workload = None;
 
     // The first call waits for the cluster, as `start_clients` did.
     let start = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
-    let formed = if scenario.program.while_forming { start.unwrap_or(0) } else { 0 };
-    let forming = Vec::from_iter(scenario.steps.drain(..formed));
+    let bootstrap_end = if scenario.program.while_forming { start.unwrap_or(0) } else { 0 };
+    let bootstrap = Vec::from_iter(scenario.steps.drain(..bootstrap_end));
     scenario.steps.retain(|step| !matches!(step, Step::StartClients(_) | Step::StopClients(_)));
     spread(scenario, seed, calls);
-    scenario.steps.splice(..0, forming);
+    scenario.steps.splice(..0, bootstrap);
 
     let callers = scenario.callers();
     retain_steps(&mut scenario.steps, &mut |step| {

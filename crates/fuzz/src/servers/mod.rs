@@ -4,19 +4,20 @@
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
 //! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model.
 //!
-//! If the server shares starts, all that decides a start is drawn from the start seed: the size, the
-//! settings, the version, the environment and the workload. Its runs differ only in their steps, their seeds
-//! and the pace of their clients.
+//! If the engine uses cluster checkpoints, the start seed decides everything that a checkpoint depends on:
+//! the size, the settings, the version, the environment and the workload. The runs from one checkpoint differ
+//! only in their steps, their seeds and the pace of their clients. The Go engine uses no checkpoints, because
+//! bootstrap is a small part of its runs.
 
+mod bootstrap;
 mod callers;
 mod faults;
-mod forming;
+mod idle;
 mod operations;
 mod size;
 pub(crate) mod steps;
 #[cfg(test)]
 pub(crate) mod tests;
-mod thrift;
 pub(crate) mod victims;
 mod workload;
 
@@ -77,7 +78,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     let wants_upgrade = node.previous().is_some() && !stream_for(start_seed, "versions").one_in(4);
-    scenario.program.while_forming = forming::is_drawn(start_seed, nodes, server);
+    scenario.program.while_forming = bootstrap::is_drawn(start_seed, nodes, server);
 
     let mut drawing = Drawing::new(server, stream, scenario);
     if wants_upgrade
@@ -88,7 +89,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     if node.abilities().shares_starts {
-        drawing.thrift(start_seed, node.abilities());
+        drawing.idle_options(start_seed, node.abilities());
     }
 
     let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));
@@ -105,7 +106,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     scenario
 }
 
-/// Draws the value that a setting has in a start.
+/// Draws the value of a setting from a start seed.
 pub(crate) fn value_of(setting: &Setting, start_seed: u64) -> &String {
     stream_for(start_seed, &format!("setting {}", setting.name)).pick(&setting.values)
 }
@@ -149,11 +150,11 @@ impl<'a> Drawing<'a> {
         self.lulls(first.max(back));
         self.rests(first.max(back));
 
-        let forming = if self.scenario.program.while_forming { self.forming() } else { Vec::new() };
+        let bootstrap = if self.scenario.program.while_forming { self.bootstrap() } else { Vec::new() };
         let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);
         // The version with which the nodes begin must stay the first step.
         let index = usize::from(matches!(steps.first(), Some(Step::RestartWith(_))));
-        steps.splice(index..index, forming);
+        steps.splice(index..index, bootstrap);
 
         if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
             steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
@@ -188,14 +189,14 @@ impl<'a> Drawing<'a> {
 
     /// Returns at least one time from `first` on, and more up to the horizon. In a usual run, they are at
     /// most `gap_max` apart.
-    fn moments(&mut self, first: Span, gap_max: Percent) -> Vec<Span> {
-        let mut moments = Vec::new();
+    fn times(&mut self, first: Span, gap_max: Percent) -> Vec<Span> {
+        let mut times = Vec::new();
         let mut at = first.plus(self.share_of_timeout(Percent(0)..=Percent(100)));
-        while moments.is_empty() || at < self.horizon {
-            moments.push(at);
+        while times.is_empty() || at < self.horizon {
+            times.push(at);
             at = at.plus(self.share_of_timeout(Percent(10)..=gap_max).times(self.stretch));
         }
-        moments
+        times
     }
 
     fn environment(&mut self) {

@@ -49,7 +49,7 @@ impl Drawing<'_> {
         }
 
         let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
-        for at in self.moments(first, Percent(150)) {
+        for at in self.times(first, Percent(150)) {
             let mut node = one_of(&self.victims.all, &mut self.stream);
             let name = *self.stream.pick(&names);
             let able = self.victims.of_operation(name);

@@ -52,8 +52,8 @@ pub(super) fn nodes(stream: &mut RandomStream, sizes: &[u16]) -> u16 {
 }
 
 impl Drawing<'_> {
-    /// Draws the length of the run, and fits the pace of its workload to that.
-    /// The pace takes effect only after the start, so busy and long runs share that too.
+    /// Draws the length of the run, and fits the pace of its workload to that. The pace takes effect only
+    /// after bootstrap, so busy and long runs can use the same cluster checkpoint.
     pub(super) fn length(&mut self) {
         let timeout = self.of_timeout(Percent(100));
         match weighted(&mut self.stream, Length::WEIGHTS) {

@@ -87,7 +87,7 @@ fn each_fault_operation_and_setting_is_in_some_runs_and_missing_in_others() {
 }
 
 #[test]
-fn most_runs_have_a_kill_or_a_loss_of_power() {
+fn most_runs_have_a_kill_or_a_power_loss() {
     let crashes = BTreeSet::from(["kill", "kill_at", "crash", "crash_at"]);
     let count = with_everything().iter().filter(|scenario| !verbs(scenario).is_disjoint(&crashes)).count();
     assert!(count > 650, "{count}");
@@ -176,17 +176,17 @@ fn in_a_ring_each_of_five_nodes_reaches_two_others() {
 
 #[test]
 #[ignore = "slow"]
-fn the_calls_of_a_test_follow_the_forming_and_their_clients_get_the_pauses() {
+fn the_calls_of_a_test_follow_bootstrap_and_their_clients_get_the_pauses() {
     let call = Call { wait: false, ..Call::of(Operation::Execute("1".into())) };
     let mut scenarios = with_everything();
     for scenario in &mut scenarios {
         let start = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));
-        let forming = if scenario.program.while_forming { start } else { None };
+        let bootstrap = if scenario.program.while_forming { start } else { None };
         scenario.test_code.model = true;
         replace_workload(scenario, 1, vec![Step::Call(call.clone()); 20]);
 
         assert_eq!(scenario.check(), Ok(()));
-        assert!(scenario.steps.iter().position(|step| matches!(step, Step::Call(_))) >= forming);
+        assert!(scenario.steps.iter().position(|step| matches!(step, Step::Call(_))) >= bootstrap);
     }
     assert!(count(&texts(&scenarios), "client caller") > 20);
 }
@@ -302,7 +302,7 @@ fn some_runs_end_with_a_kill_of_all_nodes() {
 
 #[test]
 #[ignore = "slow"]
-fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
+fn most_checkpoints_of_a_linux_server_save_idle_time_and_their_clients_rest() {
     let mut program = program(&[ClientOperation::Put, ClientOperation::Get], &[]);
     program.shares_starts = true;
     let node = Declaration::new("server", "1").with_program(program);
@@ -323,13 +323,13 @@ fn most_starts_of_a_linux_server_save_idle_time_and_their_clients_rest() {
         assert_eq!(sixteen.iter().filter(|it| it.program.poll_interval.is_none()).count(), 4);
     }
 
-    let (thrifty, usual): (Vec<_>, Vec<_>) =
+    let (cheap, usual): (Vec<_>, Vec<_>) =
         scenarios.into_iter().partition(|it| it.program.poll_interval.is_some());
-    assert!(thrifty.iter().any(|it| it.program.one_core) && thrifty.iter().any(|it| !it.program.one_core));
+    assert!(cheap.iter().any(|it| it.program.one_core) && cheap.iter().any(|it| !it.program.one_core));
     assert!(usual.iter().all(|it| !it.program.one_core));
 
     let percent_that_stop = |all: &[Scenario]| 100 * count(&texts(all), "stop_clients") / all.len();
-    assert!(percent_that_stop(&thrifty) > percent_that_stop(&usual) + 10);
+    assert!(percent_that_stop(&cheap) > percent_that_stop(&usual) + 10);
     assert!(with_everything().iter().all(|it| it.program.poll_interval.is_none()));
 }
 

@@ -44,7 +44,7 @@ impl Victims {
         if others.is_empty() { side } else { Target::List(vec![side, Target::nodes(others)]) }
     }
 
-    /// Returns the nodes at which the search may aim an administrative operation.
+    /// Returns the nodes that the search may target with an administrative operation.
     pub(crate) fn of_operation(&self, name: &str) -> Vec<u16> {
         if ServerOffer::MEMBERSHIP.contains(&name) {
             return self.voters.clone();

@@ -39,7 +39,7 @@ impl Drawing<'_> {
         if self.stretch > 1 || !self.stream.one_in(BURSTS_ONE_IN) {
             return;
         }
-        for times in self.moments(first, Percent(300)).chunks(2) {
+        for times in self.times(first, Percent(300)).chunks(2) {
             let end = times.get(1).copied().unwrap_or(self.horizon);
             self.lull(times[0], end.max(times[0]));
         }

@@ -1,7 +1,7 @@
 //! A sequence of steps in which a node leads again while its old messages are still in flight.
 //!
-//! It needs three changes of leader and two delays in order. `reactive` gets there too, but takes several
-//! times as many runs.
+//! It needs three leader changes and two delays in order. `reactive` gets there too, but takes several times
+//! as many runs. This sequence was written for the injected bug `earlier_round_answered`.
 
 use super::{MS, work};
 use crate::timeline::Timeline;

@@ -2,10 +2,10 @@
 //! proposals. Most other strategies begin with its [`cluster`].
 //!
 //! This is swarm testing: each run leaves out a random part of the features (Groce et al., "Swarm testing",
-//! ISSTA 2012), and there are many short runs with few commands instead of a few long ones. Many faults hit
-//! the leader, because Raft bugs cluster around changes of leader. A correct node survives all of it. One
-//! scenario in fifty has faults outside Raft's model (disks that ignore syncs or are wiped), and the runner
-//! then waives the properties that they break.
+//! ISSTA 2012), because faults that all come at once hide each other's effects. There are many short runs
+//! with few commands instead of a few long ones. Many faults hit the leader, because Raft bugs cluster around
+//! leader changes. A correct node survives all of it. One scenario in fifty has faults outside Raft's model
+//! (disks that ignore syncs or are wiped), and the runner then waives the properties that they break.
 //!
 //! Each purpose has its own random stream, so a new draw does not change the others.
 
@@ -168,7 +168,7 @@ pub(crate) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario
 }
 
-/// Adds changes of configuration and leader, and snapshots. None of them is a fault.
+/// Adds membership changes, leader changes and snapshots. None of them is a fault.
 pub(crate) fn changes(timeline: &mut Timeline, seed: u64, features: Features, nodes: u16, horizon: Span) {
     if features.members {
         members::changes(timeline, &mut stream_for(seed, "changes"), nodes, horizon);

@@ -88,7 +88,7 @@ pub struct Tally {
     /// In how many runs each situation occurred.
     #[serde(default, skip_serializing_if = "Situations::is_empty")]
     pub situations: Situations,
-    /// For whole servers: their faults and calls. Older results lack it.
+    /// For servers: their faults and calls. Older results lack it.
     #[serde(default, skip_serializing_if = "Activity::is_empty")]
     pub activity: Activity,
     /// A hash of the digests of all runs, in order.
@@ -267,7 +267,7 @@ impl Tally {
         self.digest = both.value();
     }
 
-    /// Returns the caveats, also of older results.
+    /// Returns the warnings, including those of older results.
     fn all_caveats(&self) -> Cow<'_, Caveats> {
         if !self.caveats.is_empty() {
             return Cow::Borrowed(&self.caveats);
@@ -284,7 +284,7 @@ impl Tally {
         Cow::Owned(older)
     }
 
-    /// Adds caveats, and fills the fields that repeat them.
+    /// Adds warnings, and fills the fields that repeat them.
     fn add_caveats(&mut self, next: &Caveats) {
         if let Cow::Owned(older) = self.all_caveats() {
             self.caveats = older;
@@ -358,7 +358,7 @@ impl Tally {
         actions.chain(faults.map(|(name, runs)| (format!("met the disk fault {name}"), *runs))).collect()
     }
 
-    /// Returns lines about what the runs of a whole server have done, and what they have not.
+    /// Returns lines about what the runs of a server did and did not do.
     #[must_use]
     pub fn activity_lines(&self) -> Vec<String> {
         let mut lines = self.activity.lines();
@@ -369,7 +369,7 @@ impl Tally {
         lines
     }
 
-    /// Returns the row of the stalls. A whole server may be in any language.
+    /// Returns the row of the stalls. A server may be in any language.
     fn stall_label(&self) -> &'static str {
         if self.is_seen_inside() { "stalled a goroutine" } else { "stalled a thread" }
     }

@@ -1,9 +1,12 @@
 //! The fault of a trial, and the recovery after it.
 //!
 //! The steps that would have ended the faults of the parent are cut off. The liveness check ends those.
+//!
+//! A power loss on one node, a kill and a disk error hit the exact file operation. A stall or a full disk
+//! begins just before it, and may hit an earlier operation of the same instant or step.
 
 use super::script::Script;
-use super::{Aim, TrialError};
+use super::{Injection, TrialError};
 use crate::one;
 use crate::servers::steps::partition_into;
 use crate::shares::Percent;
@@ -15,10 +18,10 @@ use seaworthy_scenario::{
 };
 use sim_core::Span;
 
-/// One of this many trials ends with a loss of power, which shows what the recovery has left unsynced.
+/// One of this many trials ends with a power loss, which shows what the recovery has left unsynced.
 const LAST_CRASH_ONE_IN: u64 = 4;
 
-/// What a trial does at its moment.
+/// What a trial does at its injection point.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Action {
     Crash,
@@ -35,27 +38,28 @@ pub(super) enum Action {
 }
 
 impl Action {
-    /// The faults at any moment, at a file operation only, and at other moments only.
+    /// The faults for any injection point, for file operations only, and for the other points only.
     pub(super) const ANYWHERE: [Self; 3] = [Self::Crash, Self::Kill, Self::CrashAll];
     pub(super) const AT_FILES: [Self; 3] = [Self::Error, Self::FullDisk, Self::Stall];
     pub(super) const ELSEWHERE: [Self; 3] = [Self::CutOff, Self::Pause, Self::Shutdown];
 
-    /// Returns the actions that fit a file operation, or else another moment.
+    /// Returns the actions for a file operation if `is_at_file`, and otherwise those for the other injection
+    /// points.
     pub(super) fn all(is_at_file: bool, server: &ServerOffer) -> Vec<Self> {
         let own = if is_at_file { Self::AT_FILES } else { Self::ELSEWHERE };
         let operations = server.administration.iter().filter(|name| *name != ServerOffer::JOIN);
         Self::ANYWHERE.into_iter().chain(own).chain(operations.cloned().map(Self::Administer)).collect()
     }
 
-    /// Returns whether a cluster can have it before it has served. If all its nodes crashed then, none might
-    /// show that the simulator can run the server, and the run would have no verdict.
-    pub(super) const fn suits_forming(&self) -> bool {
+    /// Returns whether the action is allowed during bootstrap. If all nodes crashed then, none might show
+    /// that the simulator can run the server, and the run would have no verdict.
+    pub(super) const fn suits_bootstrap(&self) -> bool {
         !matches!(self, Self::CrashAll | Self::Administer(_))
     }
 }
 
-impl Aim {
-    /// Replaces the steps after the moment.
+impl Injection {
+    /// Replaces the steps after the injection point.
     pub(super) fn write(&self, script: &mut Script<'_>) -> Result<(), TrialError> {
         let place = &self.place;
         let is_offered = Action::all(place.visit.is_some(), script.server).contains(&self.action);
@@ -157,9 +161,9 @@ impl Aim {
             Action::Kill => script.kill(node),
             Action::CrashAll => script.add(Step::Crash(Crash::of(script.victims.target()))),
             Action::Shutdown => script.add(Step::Shutdown(one(node))),
-            Action::Error => work_if_formed(script, Percent(20)),
+            Action::Error => work_if_bootstrapped(script, Percent(20)),
             Action::FullDisk => {
-                work_if_formed(script, Percent(30));
+                work_if_bootstrapped(script, Percent(30));
                 script.add(Step::FreeDisk(one(node)));
             }
             Action::Stall => outage(script),
@@ -197,7 +201,7 @@ impl Aim {
         let has_died = Action::ANYWHERE.contains(&self.action) || self.action == Action::Shutdown;
         if matches!(self.action, Action::Stall | Action::CutOff | Action::Pause) {
             // The node may answer from its old state before it hears of the others.
-            work_if_formed(script, Percent(20));
+            work_if_bootstrapped(script, Percent(20));
         }
         script.wait(Percent(5));
         script.stop_clients();
@@ -212,14 +216,14 @@ impl Aim {
         script.restart_crashed();
         script.wait(Percent(50));
         // Further writes can show a damage, but also repair it.
-        if self.round % 2 == 1 || is_forming(script) {
+        if self.round % 2 == 1 || is_bootstrapping(script) {
             script.work(Percent(20));
         }
     }
 }
 
 /// Returns whether the next start of the clients would wait for the first write, and for every node.
-fn is_forming(script: &Script<'_>) -> bool {
+fn is_bootstrapping(script: &Script<'_>) -> bool {
     let has_waited =
         script.scenario.steps.iter().any(|step| matches!(step, Step::StartClients(_) | Step::Call(_)));
     script.scenario.program.while_forming && !has_waited
@@ -232,15 +236,15 @@ fn can_lose_member(script: &Script<'_>, next: Option<&Step>) -> bool {
     script.victims.voters.len() >= 3 + script.scenario.steps.iter().chain(next).filter(removes).count()
 }
 
-fn work_if_formed(script: &mut Script<'_>, share: Percent) {
-    if is_forming(script) { script.wait(share) } else { script.work(share) }
+fn work_if_bootstrapped(script: &mut Script<'_>, share: Percent) {
+    if is_bootstrapping(script) { script.wait(share) } else { script.work(share) }
 }
 
 /// Gives a node calls that it cannot finish, and lets the others elect a leader and take writes.
 fn outage(script: &mut Script<'_>) {
-    work_if_formed(script, Percent(10));
+    work_if_bootstrapped(script, Percent(10));
     script.await_election();
-    work_if_formed(script, Percent(30));
+    work_if_bootstrapped(script, Percent(30));
 }
 
 fn has_isolated_node(steps: &[Step]) -> bool {
@@ -265,10 +269,10 @@ fn change_sides(script: &mut Script<'_>, node: u16) {
     // A leader without a quorum may have backed off.
     for _ in 0..2 {
         script.await_election();
-        work_if_formed(script, Percent(20));
+        work_if_bootstrapped(script, Percent(20));
     }
 
     script.add(join(Target::all_but(Target::Named(name))));
     script.await_election();
-    work_if_formed(script, Percent(20));
+    work_if_bootstrapped(script, Percent(20));
 }

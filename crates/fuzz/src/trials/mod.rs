@@ -1,74 +1,80 @@
-//! Aims single faults at the moments of a whole server. Knows no server, and makes no run itself.
+//! The targeted search, which injects single faults into a server. Knows no particular server, and makes no
+//! runs itself.
 //!
-//! A *moment* is something that a server does: a file operation at one site, a line of its log, an assertion,
-//! or a stage of an election, a catch-up or an operation. A *trial* repeats the steps of a run that has
-//! passed, its *parent*, up to such a moment. It injects one fault there, and lets the cluster recover. The
-//! parent is a random run, another trial, or a *tour*, which causes one kind of work in a quiet cluster.
+//! An *injection point* is something that a server does: a file operation at one site, a log line, an
+//! assertion, or a stage of an election, a catch-up or an operation. A *trial* repeats the steps of a passing
+//! run, its *parent*, up to an injection point. It injects one fault there, and lets the cluster recover. The
+//! parent is a random run, another trial, or a *discovery run*, which causes one kind of work in a quiet
+//! cluster.
+//!
+//! The scenario of a trial depends only on its seed, its name and the node.
+//!
+//! The API and results files call an injection point a `moment`, and a discovery run a `tour`.
 //!
 //! | module | job |
 //! |---|---|
-//! | `tours.rs`, `actions.rs`, `script.rs` | the steps of tours and of faults |
+//! | `discovery.rs`, `actions.rs`, `script.rs` | the steps of discovery runs and of faults |
 //! | `text.rs` | a trial as one word, for replay lines and results |
-//! | `survey/` | finds the moments in the records of a run |
-//! | `moments.rs` | what is known about each moment |
+//! | `survey/` | finds the injection points in the records of a run |
+//! | `points.rs` | what is known about each injection point |
 //! | `aiming/` | chooses the next trials |
 //! | `reach.rs` | says what was not tried |
 
 mod actions;
 mod aiming;
 mod crashes;
-mod moments;
+mod discovery;
+mod points;
 mod reach;
 mod script;
 mod survey;
 #[cfg(test)]
 mod tests;
 mod text;
-mod tours;
 
 pub use aiming::{Aiming, Field, NextTrial, Share};
 pub use crashes::LastOperations;
-pub use moments::Moments;
+pub use points::Moments;
 pub use reach::Reach;
 pub use survey::ObservedRun;
 
 use crate::{stream_for, within_model};
 use actions::Action;
 use core::fmt;
+use discovery::{Discovery, Phase};
 use script::Script;
 use seaworthy_node::Declaration;
 use seaworthy_scenario::{FileSite, Scenario};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
-use tours::{Phase, Tour};
 
 /// The random runs of a server before each series of trials. In a campaign they have the same start, and
 /// threads, shards and results go by such chunks.
 pub const RUNS_PER_CHUNK: u8 = 4;
 
 /// The most faults that one trial aims.
-const AIMS_MAX: usize = 3;
+const INJECTIONS_MAX: usize = 3;
 
 /// All that turns the scenario of a seed into that of a trial. The default changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 pub struct Trial {
     /// What replaces the random steps, if anything does.
-    tour: Option<Tour>,
+    discovery: Option<Discovery>,
     /// Each one replaces the end of the steps so far.
-    aims: Vec<Aim>,
+    injections: Vec<Injection>,
 }
 
-/// One fault at one moment.
+/// One fault at one injection point.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Aim {
+struct Injection {
     action: Action,
-    /// How often the action was tried at this moment before. Each time, it draws its details again.
+    /// How often the action was tried at this injection point before. Each time, it draws its details again.
     round: u64,
     place: Place,
 }
 
-/// Where a run has a moment.
+/// The position of an injection point in a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
 struct Place {
@@ -120,13 +126,13 @@ impl Trial {
     pub fn scenario(&self, drawn: Scenario, node: &Declaration) -> Result<Scenario, TrialError> {
         let server = node.server().ok_or(TrialError::DoesNotFit)?;
         let mut script = Script::new(within_model(drawn), server);
-        if let Some(tour) = self.tour {
-            tour.write(&mut script)?;
+        if let Some(discovery) = self.discovery {
+            discovery.write(&mut script)?;
         }
 
-        for aim in &self.aims {
-            script.stream = stream_for(script.scenario.seed.0, &aim.to_string());
-            aim.write(&mut script)?;
+        for injection in &self.injections {
+            script.stream = stream_for(script.scenario.seed.0, &injection.to_string());
+            injection.write(&mut script)?;
         }
 
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;
@@ -136,26 +142,31 @@ impl Trial {
     /// Returns the number of its steps before its last fault. Its parent has made the same run until then.
     #[must_use]
     pub fn shared_steps(&self) -> usize {
-        self.aims.last().map_or(0, |aim| aim.place.fault_step())
+        self.injections.last().map_or(0, |injection| injection.place.fault_step())
     }
 
     /// Returns the indexes of the steps that arm its faults at file operations. Its other faults act at once.
     #[must_use]
     pub fn arming_steps(&self) -> Vec<usize> {
-        self.aims.iter().filter(|aim| aim.place.visit.is_some()).map(|aim| aim.place.fault_step()).collect()
+        self.injections
+            .iter()
+            .filter(|injection| injection.place.visit.is_some())
+            .map(|injection| injection.place.fault_step())
+            .collect()
     }
 
-    /// Returns the phases of its scenario, if it is a tour without a fault.
+    /// Returns the phases of its scenario, if it is a discovery run without a fault.
     fn phases(&self, scenario: &Scenario, node: &Declaration) -> Vec<Phase> {
-        let (Some(tour), [], Some(server)) = (self.tour, &self.aims[..], node.server()) else {
+        let (Some(discovery), [], Some(server)) = (self.discovery, &self.injections[..], node.server())
+        else {
             return Vec::new();
         };
-        tour.write(&mut Script::new(scenario.clone(), server)).unwrap_or_default()
+        discovery.write(&mut Script::new(scenario.clone(), server)).unwrap_or_default()
     }
 
-    fn with(&self, aim: Aim) -> Self {
+    fn with(&self, injection: Injection) -> Self {
         let mut child = self.clone();
-        child.aims.push(aim);
+        child.injections.push(injection);
         child
     }
 }

@@ -1,10 +1,10 @@
-//! Says which moments a search has reached, and what it has not tried there.
+//! Reports which injection points a search reached, and which faults it did not try there.
 
-use super::moments::{Kind, MOMENTS_MAX, Moment, Moments};
+use super::points::{InjectionPoint, Kind, Moments, POINTS_MAX};
 use seaworthy_text::escaped;
 use serde::Serialize;
 
-/// The last one of this many parts of a search shows whether it still finds new moments.
+/// The last one of this many parts of a search shows whether it still finds new injection points.
 const PARTS: usize = 4;
 
 /// What a search has reached.
@@ -18,11 +18,12 @@ pub struct Reach {
     pub sites_without_error: Vec<String>,
     /// The number of lines, assertions and stages of work.
     pub other_moments: usize,
-    /// Those at which no trial has aimed.
+    /// Those that no trial targeted.
     pub untried_moments: Vec<String>,
-    /// How many moments have first appeared in the last quarter. `None` if the search is too short to say.
+    /// How many injection points first appeared in the last quarter. `None` if the search is too short to
+    /// say.
     pub new_in_last_quarter: Option<usize>,
-    /// Whether further moments were dropped, because there are too many of one kind.
+    /// Whether further injection points were dropped, because there are too many of one kind.
     pub is_full: bool,
 }
 
@@ -33,28 +34,28 @@ impl Reach {
         // With many jobs, the last chunks have only their random runs.
         let with_trials = chunks.iter().filter(|chunk| chunk.trial_cost() > 0).count();
         let (early, late) = chunks.split_at(with_trials - with_trials / PARTS);
-        let mut moments = Moments::default();
+        let mut points = Moments::default();
         for chunk in early {
-            moments.merge(chunk);
+            points.merge(chunk);
         }
-        let early_count = moments.all.len();
+        let early_count = points.all.len();
         for chunk in late {
-            moments.merge(chunk);
+            points.merge(chunk);
         }
 
-        let names = |is_wanted: fn(&Moment) -> bool| {
-            Vec::from_iter(moments.all.iter().filter(|(_, it)| is_wanted(it)).map(|(name, _)| name.clone()))
+        let names = |is_wanted: fn(&InjectionPoint) -> bool| {
+            Vec::from_iter(points.all.iter().filter(|(_, it)| is_wanted(it)).map(|(name, _)| name.clone()))
         };
-        let counts = moments.counts();
+        let counts = points.counts();
         let sites = counts.get(&Kind::Site).copied().unwrap_or(0);
         Self {
             sites,
             sites_without_crash: names(|it| it.kind == Kind::Site && !it.has_crash),
             sites_without_error: names(|it| it.kind == Kind::Site && !it.has_error),
-            other_moments: moments.all.len() - sites,
+            other_moments: points.all.len() - sites,
             untried_moments: names(|it| it.kind != Kind::Site && it.all_tries() <= it.skips),
-            new_in_last_quarter: (with_trials >= PARTS).then(|| moments.all.len() - early_count),
-            is_full: counts.values().any(|count| *count >= MOMENTS_MAX),
+            new_in_last_quarter: (with_trials >= PARTS).then(|| points.all.len() - early_count),
+            is_full: counts.values().any(|count| *count >= POINTS_MAX),
         }
     }
 
@@ -72,7 +73,7 @@ impl Reach {
         );
         let trend = match self.new_in_last_quarter {
             _ if self.is_full => {
-                format!("there may be more injection points: only {MOMENTS_MAX} of each kind are kept")
+                format!("there may be more injection points: only {POINTS_MAX} of each kind are kept")
             }
             None => "the search is too short to say whether new injection points still appear".to_string(),
             Some(0) => "no new injection point appeared in the last quarter of the search".to_string(),

@@ -26,8 +26,11 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
         let action = stream.pick(&Action::all(visit.is_some(), node.server().unwrap())).clone();
         let place =
             Place { step: stream.index(9), offset: Span::from_nanos(stream.below(3)), node: 0, visit };
-        let tour = stream.coin().then(|| *stream.pick(&Tour::ALL));
-        let trial = Trial { tour, aims: vec![Aim { action, round: stream.bits(), place }; stream.index(4)] };
+        let discovery = stream.coin().then(|| *stream.pick(&Discovery::ALL));
+        let trial = Trial {
+            discovery,
+            injections: vec![Injection { action, round: stream.bits(), place }; stream.index(4)],
+        };
 
         let mut word = trial.to_string();
         assert!(word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-+:,@%".contains(c)), "{word}");
@@ -43,7 +46,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
 }
 
 #[test]
-fn each_action_fits_each_step_of_each_tour_and_keeps_the_steps_before_it() {
+fn each_action_fits_each_step_of_each_discovery_run_and_keeps_the_steps_before_it() {
     let node = offering_everything();
     let drawn =
         (0..).map(|seed| draw_for(Strategy::Portfolio, seed, &node)).find(|it| it.nodes == 3).unwrap();
@@ -51,15 +54,15 @@ fn each_action_fits_each_step_of_each_tour_and_keeps_the_steps_before_it() {
         |trial: &Trial| trial.scenario(drawn.clone(), &node).unwrap_or_else(|_| panic!("{trial}"));
     let is_removal = |step: &Step| matches!(step, Step::Administer(it) if it.operation.as_str() == "remove");
 
-    for tour in Tour::ALL {
-        let parent = Trial { tour: Some(tour), aims: Vec::new() };
+    for discovery in Discovery::ALL {
+        let parent = Trial { discovery: Some(discovery), injections: Vec::new() };
         let steps = scenario_of(&parent).steps;
         for (step, kind) in steps.iter().enumerate() {
             for visit in [None, Some((site("/data/*.log", "log.c:7"), 2))] {
                 for action in Action::all(visit.is_some(), node.server().unwrap()) {
                     let offset = Span::from_nanos(matches!(kind, Step::Sleep(_)).into());
                     let place = Place { step, offset, node: 1, visit: visit.clone() };
-                    let trial = parent.with(Aim { action, round: 0, place });
+                    let trial = parent.with(Injection { action, round: 0, place });
                     if trial.to_string().contains(":remove") && steps[..=step].iter().any(is_removal) {
                         assert_eq!(trial.scenario(drawn.clone(), &node), Err(TrialError::DoesNotFit));
                         continue;
@@ -106,26 +109,29 @@ fn a_trial_keeps_the_clients_of_a_test_and_repeats_none_of_their_calls() {
 #[test]
 fn a_trial_outside_the_scope_is_skipped() {
     let node = &offering_everything();
-    let first_tour = |scope: &Scope| {
+    let first_discovery = |scope: &Scope| {
         let draw = &|_| Scope { nodes: Some(vec![3]), ..Scope::default() }.draw(1, Some(node)).unwrap();
-        // After the first rounds, the seed of a tour needs no search.
+        // After the first rounds, the seed of a discovery run needs no search.
         let known = &Moments { tours: (0..600).collect(), ..Moments::default() };
         let whole = Share { index: 0, count: 1 };
         let field = Field { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
 
         let mut aiming = Aiming::default();
         aiming.add_random_run(&Moments { random_cost: 5_000, ..Moments::default() });
-        aiming.next(&field)?.trial.tour
+        aiming.next(&field)?.trial.discovery
     };
 
     let only_crashes = Scope { faults: Some(vec![FaultKind::Crashes]), ..Scope::default() };
-    assert_eq!(first_tour(&Scope::default()), Some(Tour::Election));
-    assert_eq!(first_tour(&only_crashes), Some(Tour::Restart));
-    assert_eq!(first_tour(&Scope { duration_max: Some(Span::from_millis(1)), ..Scope::default() }), None);
+    assert_eq!(first_discovery(&Scope::default()), Some(Discovery::Election));
+    assert_eq!(first_discovery(&only_crashes), Some(Discovery::Restart));
+    assert_eq!(
+        first_discovery(&Scope { duration_max: Some(Span::from_millis(1)), ..Scope::default() }),
+        None
+    );
 }
 
 #[test]
-fn a_trial_aims_at_the_node_and_the_instant_of_an_assertion() {
+fn a_trial_targets_the_node_and_the_instant_of_an_assertion() {
     let node = &offering_everything();
     let drawn = (0..).map(|seed| draw_for(Strategy::Portfolio, seed, node)).find(|it| it.nodes == 3).unwrap();
     let mut scenario = within_model(drawn);
@@ -149,7 +155,7 @@ fn a_trial_aims_at_the_node_and_the_instant_of_an_assertion() {
         step_starts: &[stamp(0, 100), stamp(1, 1_000)],
     }));
 
-    // With this cost, no tour is due.
+    // With this cost, no discovery run is due.
     let known = &Moments { tour_cost: 1, ..Moments::default() };
     let draw = &|_| scenario.clone();
     let scope = &Scope::default();
@@ -158,7 +164,7 @@ fn a_trial_aims_at_the_node_and_the_instant_of_an_assertion() {
     let next = aiming.next(&field).unwrap();
 
     let offset = Span::from_nanos(500);
-    assert_eq!(next.trial.aims[0].place, Place { step: 0, offset, node: 1, visit: None });
+    assert_eq!(next.trial.injections[0].place, Place { step: 0, offset, node: 1, visit: None });
     assert_eq!(next.scenario.steps[0], Step::Sleep(Sleep::For(offset)));
 }
 
@@ -175,7 +181,7 @@ fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
     let mut aiming = Aiming::default();
     for name in [&name("/data/state.Mscuyt", "s.c:4"), &wide].into_iter().chain(&others) {
         let mut run = Moments::default();
-        run.entry(name.clone(), moments::Kind::Site).visits = 1;
+        run.entry(name.clone(), points::Kind::Site).visits = 1;
         aiming.add_random_run(&run);
     }
     assert_eq!(aiming.learned().all.len(), 4);
@@ -185,10 +191,10 @@ fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
 #[test]
 fn a_sync_loses_a_random_name_together_with_its_site() {
     let sync = |path: &str| format!("sync 1 of a catch-up, on {path}");
-    for kind in [moments::Kind::Promise, moments::Kind::Stage] {
+    for kind in [points::Kind::Promise, points::Kind::Stage] {
         let mut run = Moments::default();
         for (path, at) in [("/data/*", "s.c:4"), ("/data/Mscuyt", "s.c:4"), ("/data/snapshot", "s.c:9")] {
-            run.entry(site(path, at).to_string(), moments::Kind::Site).visits = 1;
+            run.entry(site(path, at).to_string(), points::Kind::Site).visits = 1;
             run.entry(sync(path), kind).visits = 1;
         }
 
@@ -202,13 +208,15 @@ fn a_sync_loses_a_random_name_together_with_its_site() {
 fn no_trial_hits_a_role_that_suffers_no_faults() {
     let node = with_roles();
     let mut hit = std::collections::BTreeSet::new();
-    for (seed, tour) in (0..60).zip(Tour::ALL.into_iter().cycle()) {
+    for (seed, discovery) in (0..60).zip(Discovery::ALL.into_iter().cycle()) {
         let drawn = draw_for(Strategy::Portfolio, seed, &node);
         for action in Action::all(false, node.server().unwrap()) {
             for number in 0..drawn.nodes {
                 let place = Place { step: 5, offset: Span::ZERO, node: number, visit: None };
-                let trial =
-                    Trial { tour: Some(tour), aims: vec![Aim { action: action.clone(), round: 0, place }] };
+                let trial = Trial {
+                    discovery: Some(discovery),
+                    injections: vec![Injection { action: action.clone(), round: 0, place }],
+                };
                 hit.extend(
                     trial.scenario(drawn.clone(), &node).iter().flat_map(hit_roles).map(|(_, role)| role),
                 );

@@ -1,15 +1,16 @@
 //! Writes a trial as one word that a shell needs no quotes for, and reads it again.
 //!
-//! The word has the tour or `random`, and then each aim after a `+`. An aim has its action, its round, and
-//! its place: step, nanoseconds and node. A file operation adds its visit, action, path and line:
+//! The word begins with the kind of discovery run or `random`, and each injection follows after a `+`. An
+//! injection consists of its action, its round and its place: step, nanoseconds and node. A file operation
+//! adds its visit, action, path and line:
 //!
 //! ```text
 //! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582
 //! ```
 
 use super::actions::Action;
-use super::tours::Tour;
-use super::{AIMS_MAX, Aim, Place, Trial, TrialError};
+use super::discovery::Discovery;
+use super::{INJECTIONS_MAX, Injection, Place, Trial, TrialError};
 use core::fmt;
 use core::str::FromStr;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
@@ -39,8 +40,8 @@ fn number<T: FromStr>(field: &str) -> Result<T, TrialError> {
 
 impl fmt::Display for Trial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.tour.map_or(RANDOM, Tour::name))?;
-        self.aims.iter().try_for_each(|aim| write!(f, "+{aim}"))
+        f.write_str(self.discovery.map_or(RANDOM, Discovery::name))?;
+        self.injections.iter().try_for_each(|injection| write!(f, "+{injection}"))
     }
 }
 
@@ -50,21 +51,21 @@ impl FromStr for Trial {
     fn from_str(text: &str) -> Result<Self, TrialError> {
         let mut parts = text.split('+');
         let name = parts.next().unwrap_or_default();
-        let tour = Tour::ALL.into_iter().find(|tour| tour.name() == name);
-        if (tour.is_none() && name != RANDOM) || parts.clone().count() > AIMS_MAX {
+        let discovery = Discovery::ALL.into_iter().find(|discovery| discovery.name() == name);
+        if (discovery.is_none() && name != RANDOM) || parts.clone().count() > INJECTIONS_MAX {
             return Err(TrialError::Malformed);
         }
-        Ok(Self { tour, aims: parts.map(str::parse).collect::<Result<_, _>>()? })
+        Ok(Self { discovery, injections: parts.map(str::parse).collect::<Result<_, _>>()? })
     }
 }
 
-impl fmt::Display for Aim {
+impl fmt::Display for Injection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{},{},{}", self.action, self.round, self.place)
     }
 }
 
-impl FromStr for Aim {
+impl FromStr for Injection {
     type Err = TrialError;
 
     fn from_str(text: &str) -> Result<Self, TrialError> {

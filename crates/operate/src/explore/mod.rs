@@ -1,5 +1,5 @@
-//! Tries every order of the next events, from states that a run has reached. `docs/explore.md` describes the
-//! result.
+//! Tries every order of the next events, from states that a run has reached. `docs/campaigns.md` describes
+//! the result.
 //!
 //! A [`Course`] lists the moments of a run. At each chosen one, steps hold all links, disks and Raft timers,
 //! so that nothing happens by itself. Every further event is a scenario step too, and the executor executes
@@ -23,7 +23,7 @@ pub use search::{Batch, Ending, Exploration, Spread, one_by_one, search};
 
 use seaworthy_scenario::Scenario;
 
-/// What a search may vary besides the order and loss of messages. All but `Writes` add interventions.
+/// What a search may vary besides message order and loss. All but `Writes` add interventions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Variation {
     /// Each disk write completes as an event of its own, and not with the event that begins it.

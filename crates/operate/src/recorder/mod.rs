@@ -124,7 +124,7 @@ impl Recorder {
         self.step(Self::declaration(name, self.evaluator().server()))
     }
 
-    /// Returns the step that only creates a client, for whole servers with this offer or for other nodes.
+    /// Returns the step that only creates a client, for servers with this offer or for other nodes.
     #[must_use]
     pub fn declaration(name: &Name, server: Option<&ServerOffer>) -> Step {
         let has_keys = server.is_none_or(ServerOffer::stores_values);
@@ -135,7 +135,7 @@ impl Recorder {
         never::step(all_down(), vec![call])
     }
 
-    /// Returns the step that only asks whole servers whether they lead.
+    /// Returns the step that only asks servers whether they lead.
     #[must_use]
     pub fn leader_question() -> Step {
         // A step asks if its predicate is about the leader.

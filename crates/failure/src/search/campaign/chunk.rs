@@ -28,8 +28,8 @@ struct FinishedRun {
     recordings: Recordings,
     /// The states that it reached, if they are counted.
     states: Option<States>,
-    /// Its moments, if trials follow.
-    moments: Option<Moments>,
+    /// Its injection points, if trials follow.
+    points: Option<Moments>,
 }
 
 /// Which run or trial of a campaign an outcome belongs to.
@@ -96,8 +96,8 @@ impl Worker<'_, '_> {
             if let Some(reached) = &finished.states {
                 states.add(reached);
             }
-            if let Some(moments) = &finished.moments {
-                chunk.trials.get_or_insert_default().aiming.add_random_run(moments);
+            if let Some(points) = &finished.points {
+                chunk.trials.get_or_insert_default().aiming.add_random_run(points);
             }
 
             let is_new = plan.count_new(&finished.failed) > 0;
@@ -186,7 +186,7 @@ impl Worker<'_, '_> {
 
         let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
         let mut states = None;
-        let mut moments = None;
+        let mut points = None;
         let mut outcome = if self.plan.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
             let outcome = plain.observer(&mut coverage).run_for_report()?;
@@ -194,7 +194,7 @@ impl Worker<'_, '_> {
             outcome
         } else if self.plan.campaign.has_trials {
             Surveyor::default()
-                .run(&scenario, limits, 0, &recordings, &mut |run| moments = Some(Aiming::moments_of(run)))?
+                .run(&scenario, limits, 0, &recordings, &mut |run| points = Some(Aiming::moments_of(run)))?
         } else if self.confirmed.is_empty() {
             plain.run_for_report()?
         } else {
@@ -209,7 +209,7 @@ impl Worker<'_, '_> {
         let label = Label { run, trial: None, is_sampled: run == 0 || determinism::is_sampled(seed) };
         let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
         let ends_live = matches!(scenario.end, End::Live(_));
-        Ok(FinishedRun { outcome, ends_live, failed, recordings, states, moments })
+        Ok(FinishedRun { outcome, ends_live, failed, recordings, states, points })
     }
 
     /// Replays a run if it needs that, and describes it if it has failed or has no verdict.

@@ -4,11 +4,15 @@
 //! finish in any order, and join the results in order. So threads, interruptions and shards change no run.
 //! Only the trials of a chunk also depend on earlier chunks of its shard (`waves.rs`).
 //!
-//! A signal or the time limit cuts the chunks in progress. The runs of a whole server are slow, so those in
+//! A signal or the time limit cuts the chunks in progress. The runs of a server are slow, so those in
 //! progress are abandoned, all finished ones are kept, and a later command goes on within each chunk.
 //!
 //! The results list a run without a verdict among the failures. It does not count as one, and ends the
 //! campaign only if the node cannot start at all.
+//!
+//! A server campaign abandons its runs immediately after Ctrl-C, and five seconds after its time limit. With
+//! several jobs, the abandoned runs leave gaps, which count as missing only if the number of runs was
+//! planned. If a failure in a gap ends the resumed campaign, the totals still include the runs after the gap.
 
 mod chunk;
 mod trials;
@@ -252,7 +256,7 @@ impl Plan<'_> {
 
     fn seed_of(&self, run: u64) -> u64 {
         match self.seeds {
-            // Consecutive runs get the seeds of one block, so that they share its starts.
+            // Consecutive runs get the seeds of one block, so that they share its cluster checkpoints.
             Seeds::DerivedFrom(seed) => {
                 let abilities = self.campaign.abilities();
                 abilities.seed_in_block(run_seed(seed, run / abilities.seeds_per_block()), run)

@@ -2,7 +2,11 @@
 //!
 //! The chunks of a shard form *waves*. The trials of a wave begin once all earlier waves are done, and know
 //! only those. So they can run on any number of threads with the same result. The first waves have one chunk
-//! each, because most is learned there. Later ones are wider, and their chunks divide the moments among them.
+//! each, because most is learned there. Later ones are wider, and their chunks divide the injection points
+//! among them.
+//!
+//! The results store everything that a chunk learned, so a resumed campaign chooses the same trials. A thread
+//! whose trials must wait makes the random runs of later chunks.
 
 use crate::campaign_results::{CampaignResults, Chunk};
 use crate::search::Shard;

@@ -93,7 +93,7 @@ pub(super) struct EventFinder {
     /// The highest index that any node has appended, for each term that had a candidate.
     last_indexes: BTreeMap<u64, u64>,
     /// The first configuration with voters. Some Rafts have it in their logs.
-    founders: Option<Members>,
+    initial_members: Option<Members>,
     has_config_changed: bool,
     /// Whether a step has asked for an election that has not begun.
     is_campaign_forced: bool,
@@ -107,7 +107,7 @@ impl EventFinder {
             conflicts: Conflicts::default(),
             nodes: BTreeMap::new(),
             last_indexes: BTreeMap::new(),
-            founders: None,
+            initial_members: None,
             has_config_changed: false,
             is_campaign_forced: false,
         }
@@ -202,7 +202,7 @@ impl EventFinder {
                 if !members.voters.is_empty() {
                     let members: &Members = members;
                     self.has_config_changed |=
-                        self.founders.get_or_insert_with(|| members.clone()) != members;
+                        self.initial_members.get_or_insert_with(|| members.clone()) != members;
                 }
                 let is_voter = members.is_voter(process);
                 let was_voter = node.is_voter.replace(is_voter) == Some(true);

@@ -86,7 +86,8 @@ fn run(reducer: &mut Reducer, plan: &Plan) -> Option<Shown> {
     })
 }
 
-/// Returns a plan with another seed, which shares its start as far as it can. Number 0 is its own seed.
+/// Returns a plan with another seed, which uses the same cluster checkpoint if possible. Number 0 is its own
+/// seed.
 fn with_seed(plan: &Plan, number: u32) -> Plan {
     let mut other = plan.clone();
     other.header.seed = Seed(plan.header.seed.0 ^ u64::from(number));

@@ -60,7 +60,7 @@ pub(super) struct Reducer {
     /// Whether the run passes without its injected bug. The reproduction must then pass too.
     pub(super) needs_bug: bool,
     /// The time for the liveness check of a candidate, if it is shorter than that of the run.
-    pub(super) patience: Option<Span>,
+    pub(super) liveness_limit: Option<Span>,
     /// The node that every candidate must fit: see [`Reducer::may_run`].
     node: Option<Declaration>,
     /// For a broken invariant: the cluster that it was written for. It may well be false in another one.
@@ -86,7 +86,7 @@ pub(super) struct Reducer {
     progress: Progress,
     /// Why the failure has no verdict, if two runs of a reproduction have diverged.
     pub(super) divergence: Option<Unavailable>,
-    /// For a whole server: the runs of its reproduction on a milder disk, if none had the failure.
+    /// For a server: the runs of its reproduction on a milder disk, if none had the failure.
     pub(super) disk_trial: Option<DiskTrial>,
 }
 
@@ -104,7 +104,7 @@ impl Reducer {
             lead_up: None,
             is_endless: None,
             needs_bug: false,
-            patience: None,
+            liveness_limit: None,
             // If the caller has not fitted the original run to its node, no candidate would fit either.
             node: node.map(|node| node.declaration().clone()).filter(|node| fits(scenario, node)),
             cluster: (violation.rule_id() == Some(RuleId::InvariantBroken)).then(|| Shape::of(scenario)),
@@ -212,7 +212,7 @@ impl Reducer {
         let mut digest = Digest::new();
         digest.text(&scenario.to_json());
         let nearest = (form == Form::ByHand).then_some(self.nearest);
-        digest.text(&format!("{form:?} {nearest:?} {:?}", self.patience));
+        digest.text(&format!("{form:?} {nearest:?} {:?}", self.liveness_limit));
         digest.value()
     }
 
@@ -244,7 +244,7 @@ impl Reducer {
             Form::Written => Manner::Strict,
         };
         if let scenario::End::Live(live) = &mut scenario.end {
-            live.within = live.within.or(self.patience);
+            live.within = live.within.or(self.liveness_limit);
         }
 
         let mut done = Vec::new();

@@ -117,14 +117,14 @@ impl Writer {
     }
 
     /// Returns a time in which a healthy cluster elects a leader and answers.
-    fn patience(&self) -> Span {
+    fn time_limit(&self) -> Span {
         WITHIN_DEFAULT.max(self.scenario.raft.election_timeout.1.times(10))
     }
 
     fn await_leader(&mut self) {
         self.push(Step::Until(Until {
             that: Predicate::single_leader(),
-            within: self.patience(),
+            within: self.time_limit(),
             bind: None,
         }));
     }
@@ -145,7 +145,7 @@ impl Writer {
 
     /// Makes a call. If it is `retried` under an id, the network keeps a copy of its request.
     fn call(&mut self, number: u64, operation: &Operation, retried: Option<u64>) {
-        let mut call = Call { within: self.patience(), ..Call::of(operation.clone()) };
+        let mut call = Call { within: self.time_limit(), ..Call::of(operation.clone()) };
         let known = self.clients.iter().position(|client| client.number == number);
         let position = known.unwrap_or(self.clients.len());
         if position > 0 {

@@ -138,7 +138,7 @@ impl Reducer {
     /// Checks that the cluster makes no progress for the full time either, and that no event can go then.
     /// Tries other seeds if needed, because the reason for the missing progress changes over time.
     pub(super) fn with_full_check(&mut self, plan: Plan) -> Option<Plan> {
-        let Some(patience) = self.patience.take() else { return Some(plan) };
+        let Some(liveness_limit) = self.liveness_limit.take() else { return Some(plan) };
         if self.budget.is_stopped() {
             return Some(plan);
         }
@@ -151,7 +151,7 @@ impl Reducer {
             }
             plan
         });
-        self.patience = Some(patience);
+        self.liveness_limit = Some(liveness_limit);
         found
     }
 }

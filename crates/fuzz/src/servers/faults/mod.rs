@@ -2,7 +2,7 @@
 //!
 //! | module | faults |
 //! |---|---|
-//! | `processes.rs` | kills, losses of power, shutdowns, pauses of nodes and clients, stalled threads |
+//! | `processes.rs` | kills, power losses, shutdowns, pauses of nodes and clients, stalled threads |
 //! | `network.rs` | partitions, bad links, reset connections |
 //! | `quorums.rs` | partitions that force one quorum after another |
 //! | `recovery.rs` | crashes while a node starts, catches up or votes |
@@ -112,7 +112,7 @@ impl Drawing<'_> {
     /// Adds the faults of the run, but none before `first`.
     pub(super) fn add_faults(&mut self, first: Span) {
         let gap_max = *self.stream.pick(&[150, 300, 400].map(Percent));
-        for at in self.moments(first, gap_max) {
+        for at in self.times(first, gap_max) {
             self.add_any_fault(at);
         }
     }

@@ -1,4 +1,7 @@
 //! Faults that stop, pause or slow the processes of nodes and clients.
+//!
+//! A *drag* is a short stall at every visit of a site. It widens a window of microseconds until a timer or a
+//! crash can fall into it.
 
 use super::Fault;
 use crate::random_node;
@@ -14,7 +17,7 @@ use sim_core::{Ratio, Span};
 const SLOW_START_ONE_IN: u64 = 4;
 
 impl Fault {
-    /// Returns the step of a kill or a loss of power.
+    /// Returns the step of a kill or a power loss.
     pub(super) const fn step(self, nodes: Target) -> Step {
         if matches!(self, Self::Kill) { Step::Kill(Nodes { nodes }) } else { Step::Crash(Crash::of(nodes)) }
     }
@@ -65,7 +68,7 @@ impl Drawing<'_> {
             Stalls::Long => long,
             Stalls::LongWithKills if self.has_damage() => long,
             Stalls::LongWithKills => {
-                for at in self.moments(first, Percent(200)) {
+                for at in self.times(first, Percent(200)) {
                     self.timeline.at(at, Step::Restart(Nodes { nodes: Target::Crashed }));
                 }
                 StallRandomly { kills: Some(Ratio::from_percent(10)), ..long }

@@ -2,14 +2,19 @@
 //!
 //! Each choice depends only on the [`Field`] and on the [`Aiming`], which results store. So an interrupted
 //! campaign goes on with the same trials.
+//!
+//! Each shard learns alone and prefers its own share of the injection points, so `merge` rejects two versions
+//! of a chunk whose trials differ. The first trials must wait for each other, so a short campaign with many
+//! jobs spends more than half of its time on random runs. Random runs still hit known failures, because each
+//! depends only on its seed.
 
 mod ranking;
 mod starts;
 
 use super::Trial;
-use super::moments::{Kind, Moments, add};
+use super::discovery::{Discovery, Phase};
+use super::points::{Kind, Moments, add};
 use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
-use super::tours::{Phase, Tour};
 use crate::{Scope, stream_for, within_model};
 use seaworthy_node::Declaration;
 use seaworthy_runner::Verdict;
@@ -18,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::RandomStream;
 
 /// Tours cost one part, and the other trials this many.
-const AIMED_PARTS: u64 = 4;
+const TARGETED_PARTS: u64 = 4;
 
 /// A trial without a verdict counts as one of this many parts of the budget. Its real cost is not stable.
 const NO_VERDICT_PARTS: u64 = 4;
@@ -71,7 +76,7 @@ pub struct Aiming {
 struct Planned {
     seed: Seed,
     trial: Trial,
-    /// The moment that it aims at, unless it is a tour.
+    /// The targeted injection point, or `None` for a discovery run. Results files store this field's name.
     moment: Option<(String, Kind)>,
     /// The cost of the steps that it shares with the trial before it.
     shared_cost: u64,
@@ -98,17 +103,17 @@ impl Aiming {
         self.learned.trial_cost() >= self.learned.random_cost
     }
 
-    /// Returns the moments of a random run of a server, for [`Self::add_random_run`].
+    /// Returns the injection points of a random run of a server, for [`Self::add_random_run`].
     #[must_use]
     pub fn moments_of(run: ObservedRun<'_>) -> Moments {
         let may_be_parent = within_model(run.scenario.clone()) == *run.scenario;
-        let (moments, cost) = observe(run, &Trial::default(), &[], may_be_parent);
-        Moments { random_cost: cost.unwrap_or(0), ..moments }
+        let (points, cost) = observe(run, &Trial::default(), &[], may_be_parent);
+        Moments { random_cost: cost.unwrap_or(0), ..points }
     }
 
     /// Learns from a random run. All of those come before the first trial.
-    pub fn add_random_run(&mut self, moments: &Moments) {
-        self.learned.merge(moments);
+    pub fn add_random_run(&mut self, points: &Moments) {
+        self.learned.merge(points);
         join_random_names(&mut self.learned, &Moments::default());
     }
 
@@ -124,7 +129,8 @@ impl Aiming {
                 self.planned = self.plan(field);
             }
 
-            let Planned { seed, trial, .. } = self.planned.last().expect("a plan has at least a tour");
+            let Planned { seed, trial, .. } =
+                self.planned.last().expect("a plan has at least a discovery run");
             match trial.scenario((field.draw)(seed.0), field.node) {
                 Ok(scenario) if field.scope.admits(&scenario) => {
                     return Some(NextTrial { trial: trial.clone(), scenario });
@@ -153,31 +159,32 @@ impl Aiming {
         self.learned.merge(&news);
         self.count(cost, has_failed);
 
-        // The moments that follow in this group would probably fail in the same way.
-        if is_repetition && let Some(aim) = trial.aims.last() {
-            add(self.learned.wasted.entry(aim.action.to_string()).or_default(), cost);
-            self.planned.retain(|it| it.trial.aims.last().is_none_or(|other| other.action != aim.action));
+        // The later trials of this group with the same action would probably fail in the same way.
+        if is_repetition && let Some(injection) = trial.injections.last() {
+            add(self.learned.wasted.entry(injection.action.to_string()).or_default(), cost);
+            self.planned
+                .retain(|it| it.trial.injections.last().is_none_or(|other| other.action != injection.action));
         }
     }
 
     /// Passes over the next trial. It counts as a try, so that it is not chosen again at once.
     fn skip(&mut self, cost: u64) {
-        let aimed_at = self.planned.last().and_then(|it| it.moment.clone());
+        let target = self.planned.last().and_then(|it| it.moment.clone());
         self.count(cost, false);
-        if let Some(moment) = aimed_at.and_then(|(name, _)| self.learned.all.get_mut(&name)) {
-            add(&mut moment.skips, 1);
+        if let Some(point) = target.and_then(|(name, _)| self.learned.all.get_mut(&name)) {
+            add(&mut point.skips, 1);
         }
     }
 
     /// Counts the next trial as made. Each costs something, so that a budget ends.
     fn count(&mut self, cost: u64, has_failed: bool) {
-        let Some(Planned { trial, moment, .. }) = self.planned.pop() else { return };
+        let Some(Planned { trial, moment: target, .. }) = self.planned.pop() else { return };
         let cost = cost.max(PROCESS_COST);
 
-        if let Some(((name, kind), aim)) = moment.zip(trial.aims.last()) {
-            let moment = self.learned.entry(name, kind);
-            add(moment.tries.entry(aim.action.to_string()).or_default(), 1);
-            add(&mut moment.failures, has_failed.into());
+        if let Some(((name, kind), injection)) = target.zip(trial.injections.last()) {
+            let point = self.learned.entry(name, kind);
+            add(point.tries.entry(injection.action.to_string()).or_default(), 1);
+            add(&mut point.failures, has_failed.into());
             add(&mut self.learned.aimed_cost, cost);
         } else {
             add(&mut self.learned.tour_cost, cost);
@@ -188,22 +195,22 @@ impl Aiming {
         }
     }
 
-    /// Returns the next group of trials, or a tour.
+    /// Returns the next group of trials, or a discovery run.
     fn plan(&mut self, field: &Field<'_>) -> Vec<Planned> {
         let mut all = field.known.clone();
         all.merge(&self.learned);
 
-        // Each lane makes up for only its part of the tours that are overdue.
+        // Each lane makes up for only its part of the discovery runs that are overdue.
         let weighed = |known: u64, own: u64| (known / field.lane.count).saturating_add(own);
         let tour_cost = weighed(field.known.tour_cost, self.learned.tour_cost);
         let aimed_cost = weighed(field.known.aimed_cost, self.learned.aimed_cost);
-        if tour_cost.saturating_mul(AIMED_PARTS) > aimed_cost {
+        if tour_cost.saturating_mul(TARGETED_PARTS) > aimed_cost {
             let group = ranking::group(&all, field, &mut self.stream(field));
             if !group.is_empty() {
                 return group;
             }
         }
-        vec![self.tour(field)]
+        vec![self.discovery(field)]
     }
 
     fn stream(&self, field: &Field<'_>) -> RandomStream {
@@ -213,24 +220,25 @@ impl Aiming {
         )
     }
 
-    /// Takes the next tour of this lane. Those of one round have the same seed, and so the same start.
-    fn tour(&mut self, field: &Field<'_>) -> Planned {
+    /// Takes the next discovery run of this lane. The runs of one round share a seed, and therefore a cluster
+    /// checkpoint.
+    fn discovery(&mut self, field: &Field<'_>) -> Planned {
         let mut number = field.lane.index;
         while field.known.tours.contains(&number) || !self.learned.tours.insert(number) {
             number += field.lane.count;
         }
 
-        let kinds = Tour::ALL.len() as u64;
-        let tour = Tour::ALL[usize::try_from(number % kinds).expect("there are few kinds")];
+        let kinds = Discovery::ALL.len() as u64;
+        let discovery = Discovery::ALL[usize::try_from(number % kinds).expect("there are few kinds")];
 
         let round = (number / kinds).saturating_mul(field.shard.count).saturating_add(field.shard.index);
-        let trial = Trial { tour: Some(tour), aims: Vec::new() };
+        let trial = Trial { discovery: Some(discovery), injections: Vec::new() };
         Planned { seed: starts::seed_of_round(round, field), trial, moment: None, shared_cost: 0 }
     }
 }
 
-/// Returns the moments and the failures of a run, and its cost. A run without a verdict need not repeat to
-/// its last record, so it has only its reason.
+/// Returns the injection points and the failures of a run, and its cost. A run without a verdict need not
+/// repeat to its last record, so only its reason is kept.
 fn observe(
     run: ObservedRun<'_>,
     trial: &Trial,
@@ -242,8 +250,8 @@ fn observe(
         return (Moments { signatures, ..Moments::default() }, None);
     }
 
-    // A run that fails may be doomed at any of its moments.
+    // A failed run may already be doomed at any of its injection points.
     let has_passed = run.outcome.verdict == Verdict::Passed;
-    let (moments, cost) = survey(run, trial, phases, may_be_parent && has_passed);
-    (Moments { signatures, ..moments }, Some(cost))
+    let (points, cost) = survey(run, trial, phases, may_be_parent && has_passed);
+    (Moments { signatures, ..points }, Some(cost))
 }

@@ -1,19 +1,23 @@
-//! Chooses which action to try at which moment. The pair with the lowest rank comes first.
+//! Chooses which action to try at which injection point. The pair with the lowest rank comes first.
 //!
 //! Most groups take the *basic* pairs: a crash at each promise, and then a crash and an error at each site.
 //! The other groups keep a server with hundreds of sites from getting nothing else.
+//!
+//! The rank is a sum of the weights below. Their order sets the priorities, and their exact values are
+//! judgements. Each doubling of an injection point's visits also adds 1, because random faults seldom hit
+//! rare points.
 
 use super::{Field, Planned};
-use crate::trials::Aim;
+use crate::trials::Injection;
 use crate::trials::actions::Action;
-use crate::trials::moments::{Kind, Moment, Moments, Sighting, VISITS_MAX};
-use crate::trials::tours::Tour;
+use crate::trials::discovery::Discovery;
+use crate::trials::points::{InjectionPoint, Kind, Moments, Sighting, VISITS_MAX};
 use sim_core::order::sort_by_key;
 use sim_core::{Digest, RandomStream};
 
-/// The most trials of a group, and the most of those at one moment.
+/// The most trials of a group, and the most of those at one injection point.
 const GROUP_MAX: usize = 12;
-const AT_ONE_MOMENT_MAX: usize = 2;
+const AT_ONE_POINT_MAX: usize = 2;
 
 /// A group takes the pairs of its parent up to this much above the lowest rank.
 const GROUP_MARGIN: u64 = 30;
@@ -22,23 +26,32 @@ const GROUP_MARGIN: u64 = 30;
 const OTHERS_ONE_IN: u64 = 6;
 const OTHERS_MAX: usize = 4;
 
-/// What raises the rank of a pair. Each doubling of the visits of its moment adds 1.
+/// What raises the rank of a pair. Each doubling of the visits of its injection point adds 1.
 const FOR_EACH_TRY: u64 = 1_000;
-const FOR_EACH_FAILURE_OF_MOMENT: u64 = 50;
+const FOR_EACH_FAILURE_AT_POINT: u64 = 50;
 const FOR_OTHER_LANE: u64 = 500;
 const FOR_OTHER_SHARD: u64 = 200;
 const FOR_LATER: u64 = 100;
 const FOR_BASIC_SITE: u64 = 45;
 const FOR_RANDOM_PARENT: u64 = 5;
-const FOR_EACH_TRY_OF_MOMENT: u64 = 3;
+const FOR_EACH_TRY_AT_POINT: u64 = 3;
 const BY_CHANCE_MAX: u64 = 4;
+
+// The priorities hold only if each of these weights exceeds the sum of the smaller ones.
+const _: () = {
+    assert!(FOR_EACH_TRY > FOR_OTHER_LANE + FOR_OTHER_SHARD + FOR_LATER + FOR_BASIC_SITE);
+    assert!(FOR_OTHER_LANE > FOR_OTHER_SHARD + FOR_LATER + FOR_BASIC_SITE);
+    assert!(FOR_OTHER_SHARD > FOR_LATER + FOR_BASIC_SITE);
+    assert!(FOR_LATER > FOR_BASIC_SITE + GROUP_MARGIN);
+    assert!(FOR_BASIC_SITE > GROUP_MARGIN);
+};
 
 /// An action rests while its known failures have taken more than one of this many parts of all trials' cost.
 const WASTE_PARTS: u64 = 16;
 
 struct Pair<'a> {
     name: &'a str,
-    moment: &'a Moment,
+    point: &'a InjectionPoint,
     action: &'a Action,
     tries: u64,
     rank: u64,
@@ -46,24 +59,26 @@ struct Pair<'a> {
 
 impl<'a> Pair<'a> {
     fn sightings(&self) -> impl Iterator<Item = &'a Sighting> {
-        let suits = |it: &&Sighting| it.parent.tour != Some(Tour::Forming) || self.action.suits_forming();
-        self.moment.sightings.iter().filter(suits)
+        let suits = |it: &&Sighting| {
+            it.parent.discovery != Some(Discovery::Bootstrap) || self.action.suits_bootstrap()
+        };
+        self.point.sightings.iter().filter(suits)
     }
 
     fn is_basic(&self) -> bool {
-        match (self.moment.kind, self.action) {
-            (Kind::Site, Action::Crash) => !self.moment.has_crash,
-            (Kind::Site, Action::Error) => !self.moment.has_error,
+        match (self.point.kind, self.action) {
+            (Kind::Site, Action::Crash) => !self.point.has_crash,
+            (Kind::Site, Action::Error) => !self.point.has_error,
             (Kind::Promise, Action::Crash) => true,
             _ => false,
         }
     }
 
     /// Returns how many tries do not count. A broken promise shows only if the right node wins the next
-    /// election, so its crash is due again whenever the number of its tours has doubled.
+    /// election, so its crash is due again whenever the number of discovery runs that reached it doubles.
     fn free_tries(&self) -> u64 {
-        let is_promise = self.moment.kind == Kind::Promise && self.is_basic();
-        if is_promise { self.moment.visits.max(1).ilog2().into() } else { 0 }
+        let is_promise = self.point.kind == Kind::Promise && self.is_basic();
+        if is_promise { self.point.visits.max(1).ilog2().into() } else { 0 }
     }
 
     fn rank(&self, field: &Field<'_>, wants_basic: bool) -> u64 {
@@ -71,23 +86,24 @@ impl<'a> Pair<'a> {
         digest.text(self.name);
         let hash = digest.value();
 
-        let tries_of_moment = self.moment.all_tries();
+        let tries_at_point = self.point.all_tries();
         let parts = [
             (FOR_EACH_TRY, self.tries.saturating_sub(self.free_tries())),
-            (FOR_EACH_FAILURE_OF_MOMENT, self.moment.failures),
+            (FOR_EACH_FAILURE_AT_POINT, self.point.failures),
             (FOR_OTHER_LANE, (hash % field.lane.count != field.lane.index).into()),
             (FOR_OTHER_SHARD, ((hash >> 32) % field.shard.count != field.shard.index).into()),
             (FOR_LATER, (self.is_basic() != wants_basic).into()),
-            (FOR_BASIC_SITE, (self.is_basic() && self.moment.kind == Kind::Site).into()),
-            (FOR_RANDOM_PARENT, self.sightings().all(|it| it.parent.tour.is_none()).into()),
-            (FOR_EACH_TRY_OF_MOMENT, tries_of_moment),
-            (1, self.moment.visits.clamp(1, VISITS_MAX).ilog2().into()),
+            (FOR_BASIC_SITE, (self.is_basic() && self.point.kind == Kind::Site).into()),
+            (FOR_RANDOM_PARENT, self.sightings().all(|it| it.parent.discovery.is_none()).into()),
+            (FOR_EACH_TRY_AT_POINT, tries_at_point),
+            (1, self.point.visits.clamp(1, VISITS_MAX).ilog2().into()),
         ];
         parts.into_iter().map(|(weight, count)| weight.saturating_mul(count)).fold(0, u64::saturating_add)
     }
 }
 
-/// Returns the best trials that have one parent, the one with the latest moment first.
+/// Returns the best trials with a common parent, the latest injection point first. One copy of the cluster
+/// moves along the parent, so a group pays for its shared steps once, and a job holds only one copy.
 pub(super) fn group(all: &Moments, field: &Field<'_>, stream: &mut RandomStream) -> Vec<Planned> {
     let Some(server) = field.node.server() else { return Vec::new() };
     let is_wasteful =
@@ -98,11 +114,11 @@ pub(super) fn group(all: &Moments, field: &Field<'_>, stream: &mut RandomStream)
 
     let wants_basic = !stream.one_in(OTHERS_ONE_IN);
     let mut pairs = Vec::new();
-    for (name, moment) in &all.all {
-        let Some(sighting) = moment.sightings.first() else { continue };
+    for (name, point) in &all.all {
+        let Some(sighting) = point.sightings.first() else { continue };
         for action in &actions[usize::from(sighting.place.visit.is_some())] {
-            let tries = moment.tries.get(&action.to_string()).copied().unwrap_or(0);
-            let pair = Pair { name, moment, action, tries, rank: 0 };
+            let tries = point.tries.get(&action.to_string()).copied().unwrap_or(0);
+            let pair = Pair { name, point, action, tries, rank: 0 };
             let rank = pair.rank(field, wants_basic).saturating_add(stream.between(0, BY_CHANCE_MAX));
             if pair.sightings().next().is_some() {
                 pairs.push(Pair { rank, ..pair });
@@ -117,9 +133,10 @@ pub(super) fn group(all: &Moments, field: &Field<'_>, stream: &mut RandomStream)
     let mut planned = Vec::new();
     let mut shared_cost = 0;
     for (pair, Sighting { seed, parent, place, cost }) in chosen {
-        let trial = parent.with(Aim { action: pair.action.clone(), round: pair.tries, place: place.clone() });
-        let moment = Some((pair.name.to_string(), pair.moment.kind));
-        planned.push(Planned { seed: *seed, trial, moment, shared_cost });
+        let trial =
+            parent.with(Injection { action: pair.action.clone(), round: pair.tries, place: place.clone() });
+        let point = Some((pair.name.to_string(), pair.point.kind));
+        planned.push(Planned { seed: *seed, trial, moment: point, shared_cost });
         shared_cost = *cost;
     }
     planned.reverse();
@@ -134,18 +151,18 @@ fn with_one_parent<'a>(
 ) -> Vec<(&'a Pair<'a>, &'a Sighting)> {
     let Some(best) = pairs.first() else { return Vec::new() };
     let mut ways = Vec::from_iter(best.sightings());
-    if best.moment.kind == Kind::Promise && best.tries > 0 {
+    if best.point.kind == Kind::Promise && best.tries > 0 {
         ways.reverse();
     } else {
-        sort_by_key(&mut ways, |sighting| (sighting.parent.tour.is_none(), sighting.cost));
+        sort_by_key(&mut ways, |sighting| (sighting.parent.discovery.is_none(), sighting.cost));
     }
     let way = if best.is_basic() && best.tries <= best.free_tries() { ways[0] } else { *stream.pick(&ways) };
 
     let mut chosen: Vec<(&Pair<'_>, &Sighting)> = Vec::new();
     for pair in pairs.iter().take_while(|pair| pair.rank - best.rank <= GROUP_MARGIN) {
-        let at_moment = chosen.iter().filter(|(other, _)| other.name == pair.name).count();
+        let at_point = chosen.iter().filter(|(other, _)| other.name == pair.name).count();
         if chosen.len() < count
-            && at_moment < AT_ONE_MOMENT_MAX
+            && at_point < AT_ONE_POINT_MAX
             && let Some(sighting) = pair.sightings().find(|it| it.seed == way.seed && it.parent == way.parent)
         {
             chosen.push((pair, sighting));
@@ -166,13 +183,13 @@ mod tests {
         let site = |visits| {
             let place = "1,0,0,1,write,/log,".parse().unwrap();
             let sightings = vec![Sighting { seed: Seed(visits), parent: Trial::default(), place, cost: 0 }];
-            Moment { kind: Kind::Site, visits, sightings, ..Moment::default() }
+            InjectionPoint { kind: Kind::Site, visits, sightings, ..InjectionPoint::default() }
         };
         let all = [("frequent".to_string(), site(900)), ("rare".to_string(), site(1))].into();
         Moments { all, aimed_cost: 1_600, ..Moments::default() }
     }
 
-    /// Returns how many of 60 groups have this action at this moment.
+    /// Returns how many of 60 groups try this action at this injection point.
     fn groups_with(all: &Moments, name: &str, action: &Action) -> usize {
         let node = &offering_everything();
         let whole = Share { index: 0, count: 1 };
@@ -181,7 +198,7 @@ mod tests {
         let field = Field { node, draw, scope, seed: 1, chunk: 0, known: all, lane: whole, shard: whole };
 
         let is_it =
-            |it: &Planned| it.moment.as_ref().unwrap().0 == name && it.trial.aims[0].action == *action;
+            |it: &Planned| it.moment.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
         (0..60)
             .filter(|seed| group(all, &field, &mut RandomStream::new(*seed, "", 0)).iter().any(is_it))
             .count()
@@ -200,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_gets_its_crash_before_a_rarer_site_and_again_after_twice_as_many_tours() {
+    fn a_promise_gets_its_crash_before_a_rarer_site_and_again_after_twice_as_many_discovery_runs() {
         let mut all = two_sites();
         for (visits, tries, is_due) in
             [(1, 0, true), (1, 1, false), (2, 1, true), (3, 2, false), (4, 2, true)]
@@ -215,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn the_search_turns_away_from_the_moment_and_from_the_action_of_a_known_failure() {
+    fn the_search_turns_away_from_the_injection_point_and_from_the_action_of_a_known_failure() {
         let mut all = two_sites();
         all.all.get_mut("rare").unwrap().failures = 1;
         assert_eq!(groups_with(&all, "rare", &Action::Error), 0);

@@ -1,4 +1,4 @@
-//! Chooses the seeds of tours. The first ones take the values of the settings in turn, in a cheap cluster.
+//! Chooses the seeds of discovery runs. The first rounds try each value of each setting on a cheap cluster.
 
 use super::Field;
 use crate::servers::value_of;
@@ -13,7 +13,7 @@ const CANDIDATES: usize = 200;
 /// With fewer keys, later writes hide a lost one. More keys take long to read back.
 const KEYS: u64 = 20;
 
-/// Returns the seed of a round of tours.
+/// Returns the seed of a round of discovery runs.
 pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
     let mut stream = stream_for(field.seed, &format!("tours of round {round}"));
     let settings = field.node.settings();

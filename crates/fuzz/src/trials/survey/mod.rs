@@ -1,4 +1,4 @@
-//! Finds the moments in the records of a run, and where a trial can return to each.
+//! Finds the injection points in the records of a run, and where a trial can return to each.
 //!
 //! A *cost* is a number of system calls. Unlike time, it is the same on every machine.
 
@@ -6,9 +6,9 @@ mod shapes;
 mod stages;
 
 use super::crashes::LastOperations;
-use super::moments::{Kind, Moment, Moments, Sighting};
-use super::tours::{Phase, Tour};
-use super::{AIMS_MAX, Place, Trial};
+use super::discovery::{Discovery, Phase};
+use super::points::{InjectionPoint, Kind, Moments, Sighting};
+use super::{INJECTIONS_MAX, Place, Trial};
 use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_checker::record::{FileOperation, ProgramNote, Record};
@@ -24,7 +24,7 @@ pub(super) const PROCESS_COST: u64 = 500;
 /// The text before the path in the name of a stage that is a sync.
 const BEFORE_PATH: &str = ", on ";
 
-/// A run that was made, with all that shows its moments.
+/// A finished run, with the data that reveals its injection points.
 #[derive(Clone, Copy)]
 pub struct ObservedRun<'a> {
     /// Its scenario.
@@ -37,7 +37,7 @@ pub struct ObservedRun<'a> {
     pub step_starts: &'a [Stamp],
 }
 
-/// One time that a node has had a moment.
+/// One visit of a node to an injection point.
 #[derive(Clone, Copy)]
 struct Visit {
     /// The index of its record.
@@ -53,10 +53,10 @@ struct Survey<'a> {
     victims: Victims,
     /// The cost from the first step up to each record.
     costs: Vec<u64>,
-    found: BTreeMap<String, (Moment, Vec<Visit>)>,
+    found: BTreeMap<String, (InjectionPoint, Vec<Visit>)>,
 }
 
-/// Returns the moments of a run, and its cost. Only a run that `may_be_parent` gets sightings.
+/// Returns the injection points of a run, and its cost. Only a run that `may_be_parent` gets sightings.
 pub(super) fn survey(
     run: ObservedRun<'_>,
     trial: &Trial,
@@ -70,42 +70,42 @@ pub(super) fn survey(
     survey.find_lines();
     survey.find_stages(phases);
 
-    let mut moments = Moments::default();
-    for (name, (mut moment, visits)) in core::mem::take(&mut survey.found) {
-        moment.visits = visits.len() as u64;
-        if may_be_parent && trial.aims.len() < AIMS_MAX {
-            moment.sightings.extend(survey.sighting(&name, visits));
+    let mut points = Moments::default();
+    for (name, (mut point, visits)) in core::mem::take(&mut survey.found) {
+        point.visits = visits.len() as u64;
+        if may_be_parent && trial.injections.len() < INJECTIONS_MAX {
+            point.sightings.extend(survey.sighting(&name, visits));
         }
-        moments.all.insert(name, moment);
+        points.all.insert(name, point);
     }
 
     let copy = PROCESS_COST * u64::from(run.scenario.nodes);
-    (moments, copy + survey.costs.last().copied().unwrap_or(run.outcome.records))
+    (points, copy + survey.costs.last().copied().unwrap_or(run.outcome.records))
 }
 
-/// Joins each site with one that has a `*` in place of one of its words, here or among the `known` moments.
-/// Some random names look like words, and would otherwise be new and rare sites for ever.
+/// Joins each site with one that has a `*` in place of one of its words, here or among the `known` injection
+/// points. Some random names look like words, and would otherwise be new and rare sites for ever.
 ///
 /// The syncs of a stage follow the sites of their path. They have no source line, so their names alone cannot
 /// tell a random name from another file.
-pub(super) fn join_random_names(moments: &mut Moments, known: &Moments) {
+pub(super) fn join_random_names(points: &mut Moments, known: &Moments) {
     let mut joined_paths = BTreeMap::new();
-    for name in moments.names_of(&[Kind::Site]) {
+    for name in points.names_of(&[Kind::Site]) {
         let Some((action, rest)) = name.split_once(" of ") else { continue };
         let (path, at) = rest.split_at(rest.rfind(" at ").unwrap_or(rest.len()));
         let site = |path: &str| format!("{action} of {path}{at}");
-        let exists = |name: String| moments.all.contains_key(&name) || known.all.contains_key(&name);
+        let exists = |name: String| points.all.contains_key(&name) || known.all.contains_key(&name);
 
         let Some(wider) = shapes::wider_shapes(path).find(|it| exists(site(it))) else { continue };
-        moments.rename(&name, site(&wider));
+        points.rename(&name, site(&wider));
         joined_paths.insert(path.to_string(), wider);
     }
 
-    for name in moments.names_of(&[Kind::Promise, Kind::Stage]) {
+    for name in points.names_of(&[Kind::Promise, Kind::Stage]) {
         if let Some((sync, path)) = name.split_once(BEFORE_PATH)
             && let Some(wider) = joined_paths.get(path)
         {
-            moments.rename(&name, format!("{sync}{BEFORE_PATH}{wider}"));
+            points.rename(&name, format!("{sync}{BEFORE_PATH}{wider}"));
         }
     }
 }
@@ -138,7 +138,7 @@ impl<'a> Survey<'a> {
     /// Returns the records with their indexes, except those that the parent has had too.
     fn own_records(&self) -> impl Iterator<Item = (usize, &'a (Stamp, Record))> + use<'a> {
         let first =
-            if self.trial.aims.is_empty() { 0 } else { self.index_of_step(self.trial.shared_steps()) };
+            if self.trial.injections.is_empty() { 0 } else { self.index_of_step(self.trial.shared_steps()) };
         self.run.records.iter().enumerate().skip(first)
     }
 
@@ -148,12 +148,14 @@ impl<'a> Survey<'a> {
         self.run.records.partition_point(|(stamp, _)| stamp.number <= start)
     }
 
-    /// Returns a moment of a node. Each role has its own, even if two roles run the same code.
-    fn entry(&mut self, mut name: String, kind: Kind, node: u16) -> &mut (Moment, Vec<Visit>) {
+    /// Returns an injection point of a node. Each role has its own, even if two roles run the same code.
+    fn entry(&mut self, mut name: String, kind: Kind, node: u16) -> &mut (InjectionPoint, Vec<Visit>) {
         if let Some(role) = self.run.scenario.role_of(node) {
             name = format!("{role}: {name}");
         }
-        self.found.entry(name).or_insert_with(|| (Moment { kind, ..Moment::default() }, Vec::new()))
+        self.found
+            .entry(name)
+            .or_insert_with(|| (InjectionPoint { kind, ..InjectionPoint::default() }, Vec::new()))
     }
 
     fn add(&mut self, name: String, kind: Kind, visit: Visit) {
@@ -162,7 +164,7 @@ impl<'a> Survey<'a> {
         }
     }
 
-    fn site(&mut self, operation: &FileOperation, node: u16) -> &mut Moment {
+    fn site(&mut self, operation: &FileOperation, node: u16) -> &mut InjectionPoint {
         &mut self.entry(site_of(operation).to_string(), Kind::Site, node).0
     }
 
@@ -217,10 +219,10 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// Chooses a visit that a trial can return to. A tour is short, so there it need not be the first.
+    /// Chooses a visit that a trial can return to. A discovery run is short, so any of its visits will do.
     fn sighting(&self, name: &str, mut visits: Vec<Visit>) -> Option<Sighting> {
         let seed = self.run.outcome.seed;
-        if self.trial.tour.is_some() {
+        if self.trial.discovery.is_some() {
             stream_for(seed, name).shuffle(&mut visits);
         }
 
@@ -260,14 +262,15 @@ impl<'a> Survey<'a> {
         ends_step.then_some(Place { step: step + 1, offset: Span::ZERO, node, visit: None })
     }
 
-    /// Returns whether a node may get a fault in a step. Only one may while the cluster forms, so that the
-    /// others show whether the simulator can run the server.
+    /// Returns whether a node may get a fault in a step. During bootstrap, faults hit only one node, so that
+    /// the others show whether the simulator can run the server.
     fn allows_fault(&self, step: usize, node: u16) -> bool {
         let Scenario { program, steps, .. } = self.run.scenario;
         let waits = |step: &Step| matches!(step, Step::StartClients(_) | Step::Call(_));
         if !program.while_forming || steps[..step].iter().any(waits) {
             return true;
         }
-        self.trial.tour == Some(Tour::Forming) && self.trial.aims.iter().all(|aim| aim.place.node == node)
+        self.trial.discovery == Some(Discovery::Bootstrap)
+            && self.trial.injections.iter().all(|injection| injection.place.node == node)
     }
 }

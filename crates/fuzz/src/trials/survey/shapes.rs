@@ -1,6 +1,6 @@
 //! Removes what differs between two visits from a path or from a line of a log.
 //!
-//! These are guesses. A wrong one splits a moment or joins two, and decides no verdict.
+//! These are guesses. A wrong one splits an injection point or joins two, and decides no verdict.
 
 /// The most characters of a template.
 const TEMPLATE_MAX: usize = 80;
@@ -54,7 +54,8 @@ fn add_star(shape: &mut String) {
     if kept.ends_with('*') { shape.truncate(kept.len()) } else { shape.push('*') }
 }
 
-/// Returns the template of a line, unless it only goes on with the line before, as in a stack.
+/// Returns the template of a line, or `None` if it continues the previous line. The indented lines of a stack
+/// trace are therefore never injection points.
 pub(super) fn template(line: &str) -> Option<String> {
     if line.starts_with('\t') || line.starts_with("  ") {
         return None;

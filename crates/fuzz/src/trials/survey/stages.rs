@@ -1,4 +1,4 @@
-//! Finds the stages of the work that a tour causes: its start, its first syncs, and its end.
+//! Finds the stages of the work that a discovery run causes: its start, its first syncs, and its end.
 //!
 //! A server may store everything from one line. Its sites then cannot tell a vote from an entry, but the
 //! order of its syncs can. Their files tell two ways of doing the same work apart, such as a catch-up from
@@ -6,8 +6,8 @@
 
 use super::shapes::masked;
 use super::{BEFORE_PATH, Survey, Visit};
-use crate::trials::moments::Kind;
-use crate::trials::tours::Phase;
+use crate::trials::discovery::Phase;
+use crate::trials::points::Kind;
 use core::ops::Range;
 use seaworthy_checker::record::{ClientNote, FileAction, ProgramNote, Record, Request};
 use sim_core::Fault;
@@ -46,7 +46,7 @@ impl Survey<'_> {
         }
     }
 
-    /// Returns whether the tour has isolated a node, which then has no part in an election.
+    /// Returns whether the discovery run isolated a node, which then takes no part in an election.
     fn is_isolated(&self, node: u16) -> bool {
         self.run.records.iter().any(|(_, record)| {
             matches!(record, Record::Injected { fault: Fault::Isolate { process, .. } } if process.0 == node)
@@ -91,17 +91,17 @@ impl Survey<'_> {
 
     /// Finds the request for an operation and its answer. Those exist even if the node shows nothing.
     fn find_call(&mut self, phase: &Phase, node: u16, records: Range<usize>) {
-        let mut operator = None;
+        let mut admin_client = None;
         for index in records {
             let Some((client, note)) = ClientNote::of(&self.run.records[index].1) else { continue };
             let visit = Visit { index, node, is_at_file: false };
             match note {
                 ClientNote::Request(Request::Administer(_)) => {
-                    operator = Some(client);
+                    admin_client = Some(client);
                     self.add(format!("the request for {}", phase.name), Kind::Stage, visit);
                 }
-                ClientNote::Answer(_) if operator == Some(client) => {
-                    operator = None;
+                ClientNote::Answer(_) if admin_client == Some(client) => {
+                    admin_client = None;
                     self.add(format!("the answer to {}", phase.name), Kind::Stage, visit);
                 }
                 _ => {}

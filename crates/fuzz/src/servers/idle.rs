@@ -1,7 +1,7 @@
 //! Makes the idle time of most runs cheap, on an engine that pays for each system call.
 //!
 //! Most calls of a server come from threads that look for work, and from clients between two faults. Each
-//! saving can hide a bug, so one of the four starts in each block of seeds has none of them.
+//! saving can hide a bug, so one of the four cluster checkpoints in each block of seeds uses none of them.
 
 use super::Drawing;
 use crate::shares::Percent;
@@ -21,9 +21,9 @@ const BEFORE_STEP: Percent = Percent(40);
 /// The shortest rest.
 const REST_MIN: Percent = Percent(30);
 
-/// What a start and its runs save.
+/// What the runs from one cluster checkpoint save.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Thrift {
+enum IdleOptions {
     Nothing,
     /// Pollers wake less often, and clients rest.
     IdleTime,
@@ -31,8 +31,9 @@ enum Thrift {
     Threads,
 }
 
-impl Thrift {
-    /// Draws it for all starts of a block together, so that even sixteen runs have each kind.
+impl IdleOptions {
+    /// Draws the options for all checkpoints of a block together, so that even sixteen runs cover each kind.
+    /// Half of the checkpoints get the cheapest kind.
     fn of(start_seed: u64, abilities: Abilities) -> Self {
         let in_block = start_seed % abilities.seeds_per_block();
         let mut kinds = [Self::Nothing, Self::IdleTime, Self::Threads, Self::Threads];
@@ -43,13 +44,13 @@ impl Thrift {
 
 impl Drawing<'_> {
     /// Draws the options with which the servers save calls.
-    pub(super) fn thrift(&mut self, start_seed: u64, abilities: Abilities) {
-        let thrift = Thrift::of(start_seed, abilities);
+    pub(super) fn idle_options(&mut self, start_seed: u64, abilities: Abilities) {
+        let idle_options = IdleOptions::of(start_seed, abilities);
         let interval = self.of_timeout(POLL_INTERVAL).min(POLL_INTERVAL_MAX);
 
         let program = &mut self.scenario.program;
-        program.poll_interval = (thrift != Thrift::Nothing).then_some(interval);
-        program.one_core = thrift == Thrift::Threads;
+        program.poll_interval = (idle_options != IdleOptions::Nothing).then_some(interval);
+        program.one_core = idle_options == IdleOptions::Threads;
     }
 
     /// Lets the clients of a usual run rest between the repair of one fault and the next step, from `first`

@@ -1,4 +1,4 @@
-//! Faults while the cluster forms: during the first writes to each disk, the first election and the setup.
+//! Faults during bootstrap: the first writes to each disk, the first election and the setup.
 
 use super::Drawing;
 use super::faults::Fault;
@@ -11,10 +11,10 @@ use seaworthy_scenario::{ClientSet, Nodes, Step, Target};
 use sim_core::Span;
 
 /// One of this many starts has such faults.
-const FORMING_ONE_IN: u64 = 10;
+const BOOTSTRAP_ONE_IN: u64 = 10;
 
 /// The time in which they begin.
-const FORMING: Percent = Percent(200);
+const BOOTSTRAP: Percent = Percent(200);
 
 const WEIGHTS: [(Fault, u32); 9] = [
     (Fault::Kill, 4),
@@ -28,17 +28,18 @@ const WEIGHTS: [(Fault, u32); 9] = [
     (Fault::DiskError, 1),
 ];
 
-/// Returns whether a start has such faults. A single node that never serves would not show whether the
-/// simulator can run it. A node that founds the cluster only at its first start may never do so.
+/// Returns whether the runs of a start seed get faults during bootstrap. A single node that never serves
+/// would not show whether the simulator can run it. A node that bootstraps the cluster only at its first
+/// start might never finish.
 pub(super) fn is_drawn(start_seed: u64, nodes: u16, server: &ServerOffer) -> bool {
-    nodes > 1 && !server.restarts_differently && stream_for(start_seed, "forming").one_in(FORMING_ONE_IN)
+    nodes > 1 && !server.restarts_differently && stream_for(start_seed, "forming").one_in(BOOTSTRAP_ONE_IN)
 }
 
 impl Drawing<'_> {
     /// Draws the steps up to the first write. Only one node crashes or has a bad disk: if it never starts
     /// again, the others show that the simulator can run the server, and so the run has a verdict.
-    pub(super) fn forming(&mut self) -> Vec<Step> {
-        let end = self.of_timeout(FORMING);
+    pub(super) fn bootstrap(&mut self) -> Vec<Step> {
+        let end = self.of_timeout(BOOTSTRAP);
         let timeline = take(&mut self.timeline);
         let horizon = replace(&mut self.horizon, end);
         let stretch = replace(&mut self.stretch, 1);

@@ -1,4 +1,4 @@
-//! What runs have shown about the moments of a server, and what was tried there.
+//! The known injection points of a server, and the faults that were tried at each.
 
 use super::{Place, Trial};
 use seaworthy_runner::add_counts;
@@ -6,34 +6,34 @@ use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most moments of each kind. A log with random words would otherwise fill the memory.
-pub(super) const MOMENTS_MAX: usize = 2_000;
+/// The most injection points of each kind. A log with random words would otherwise fill the memory.
+pub(super) const POINTS_MAX: usize = 2_000;
 
-/// The most runs that are kept for a moment.
+/// The most runs that are kept for an injection point.
 const SIGHTINGS_MAX: usize = 4;
 
-/// Visits are counted until a moment has this many. It is not rare then.
+/// Visits are counted until an injection point has this many. It is not rare then.
 pub(super) const VISITS_MAX: u64 = 1_000;
 
-/// The moments of some runs. The tables of several runs or chunks add up.
+/// The injection points of some runs. The results of several runs or chunks can be merged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Moments {
     /// By their descriptions.
-    pub(super) all: BTreeMap<String, Moment>,
+    pub(super) all: BTreeMap<String, InjectionPoint>,
     /// The signatures of all failures.
     pub(super) signatures: BTreeSet<String>,
     /// The cost of the trials that have only repeated such a failure, by their action.
     pub(super) wasted: BTreeMap<String, u64>,
-    /// The numbers of the tours that were planned, with those that the server does not allow.
+    /// The numbers of the planned discovery runs, including those that the server does not allow.
     pub(super) tours: BTreeSet<u64>,
     pub(super) tour_cost: u64,
-    /// The cost of the trials that are no tours.
+    /// The cost of the trials that inject a fault.
     pub(super) aimed_cost: u64,
     pub(super) random_cost: u64,
 }
 
-/// A kind of moment.
+/// A kind of injection point.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Kind {
@@ -50,7 +50,7 @@ pub(super) enum Kind {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub(super) struct Moment {
+pub(super) struct InjectionPoint {
     pub(super) kind: Kind,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) visits: u64,
@@ -78,7 +78,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-/// A moment in a run that has passed.
+/// An injection point in a passing run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Sighting {
@@ -95,16 +95,16 @@ pub(super) const fn add(sum: &mut u64, amount: u64) {
 }
 
 impl Moments {
-    /// Adds the moments of later runs.
+    /// Adds the injection points of later runs.
     pub fn merge(&mut self, later: &Self) {
         let mut counts = self.counts();
-        for (name, moment) in &later.all {
-            let count = counts.entry(moment.kind).or_default();
+        for (name, point) in &later.all {
+            let count = counts.entry(point.kind).or_default();
             if let Some(known) = self.all.get_mut(name) {
-                known.merge(moment);
-            } else if *count < MOMENTS_MAX {
+                known.merge(point);
+            } else if *count < POINTS_MAX {
                 *count += 1;
-                self.all.insert(name.clone(), moment.clone());
+                self.all.insert(name.clone(), point.clone());
             }
         }
 
@@ -116,29 +116,29 @@ impl Moments {
         add(&mut self.random_cost, later.random_cost);
     }
 
-    /// Returns a moment, and adds it if it is new.
-    pub(super) fn entry(&mut self, name: String, kind: Kind) -> &mut Moment {
-        self.all.entry(name).or_insert_with(|| Moment { kind, ..Moment::default() })
+    /// Returns an injection point, and adds it if it is new.
+    pub(super) fn entry(&mut self, name: String, kind: Kind) -> &mut InjectionPoint {
+        self.all.entry(name).or_insert_with(|| InjectionPoint { kind, ..InjectionPoint::default() })
     }
 
-    /// Returns the names of the moments of these kinds.
+    /// Returns the names of the injection points of these kinds.
     pub(super) fn names_of(&self, kinds: &[Kind]) -> Vec<String> {
-        let chosen = self.all.iter().filter(|(_, moment)| kinds.contains(&moment.kind));
+        let chosen = self.all.iter().filter(|(_, point)| kinds.contains(&point.kind));
         chosen.map(|(name, _)| name.clone()).collect()
     }
 
-    /// Renames a moment. If the new name exists, the two moments are merged.
+    /// Renames an injection point. If the new name exists, the two are merged.
     pub(super) fn rename(&mut self, old: &str, new: String) {
-        if let Some(moment) = self.all.remove(old) {
-            self.entry(new, moment.kind).merge(&moment);
+        if let Some(point) = self.all.remove(old) {
+            self.entry(new, point.kind).merge(&point);
         }
     }
 
-    /// Returns the number of moments of each kind.
+    /// Returns the number of injection points of each kind.
     pub(super) fn counts(&self) -> BTreeMap<Kind, usize> {
         let mut counts = BTreeMap::new();
-        for moment in self.all.values() {
-            *counts.entry(moment.kind).or_default() += 1;
+        for point in self.all.values() {
+            *counts.entry(point.kind).or_default() += 1;
         }
         counts
     }
@@ -147,27 +147,27 @@ impl Moments {
         self.tour_cost.saturating_add(self.aimed_cost)
     }
 
-    /// Removes what adds little to the `known` moments, so that results stay small. Only a tour replaces a
-    /// sighting, because it is short and has no other faults.
+    /// Removes what adds little to the `known` injection points, so that results stay small. Only a discovery
+    /// run replaces a sighting, because it is short and has no other faults.
     pub(super) fn retain_news(&mut self, known: &Self) {
         let counts = known.counts();
-        self.all.retain(|name, moment| {
+        self.all.retain(|name, point| {
             let Some(known) = known.all.get(name) else {
-                return counts.get(&moment.kind).is_none_or(|count| *count < MOMENTS_MAX);
+                return counts.get(&point.kind).is_none_or(|count| *count < POINTS_MAX);
             };
 
-            moment.visits = moment.visits.min(VISITS_MAX.saturating_sub(known.visits));
-            moment.has_crash &= !known.has_crash;
-            moment.has_error &= !known.has_error;
+            point.visits = point.visits.min(VISITS_MAX.saturating_sub(known.visits));
+            point.has_crash &= !known.has_crash;
+            point.has_error &= !known.has_error;
             if known.sightings.len() >= SIGHTINGS_MAX / 2 {
-                moment.sightings.retain(|it| it.parent.tour.is_some() && it.parent.aims.is_empty());
+                point.sightings.retain(|it| it.parent.discovery.is_some() && it.parent.injections.is_empty());
             }
-            *moment != Moment { kind: moment.kind, ..Moment::default() }
+            *point != InjectionPoint { kind: point.kind, ..InjectionPoint::default() }
         });
     }
 }
 
-impl Moment {
+impl InjectionPoint {
     /// Returns the number of its trials, with those that were skipped.
     pub(super) fn all_tries(&self) -> u64 {
         self.tries.values().copied().fold(0, u64::saturating_add)

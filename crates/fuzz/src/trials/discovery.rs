@@ -1,4 +1,4 @@
-//! Short runs that cause one kind of work each.
+//! Discovery runs: short runs that cause one kind of work each.
 //!
 //! The clients rest during that work. So all that the nodes do then belongs to it, and its stages can be
 //! counted without knowing the server.
@@ -14,18 +14,18 @@ use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Crash, If, Isolate, Nodes, Predicate, Step, Target};
 use sim_core::{InFlight, Span};
 
-/// A kind of tour.
+/// A kind of discovery run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tour {
+pub(super) enum Discovery {
     Election,
     CatchUp,
     Operations,
     Restart,
     Replacement,
-    Forming,
+    Bootstrap,
 }
 
-/// The part of a tour in which its work happens.
+/// The part of a discovery run in which its work happens.
 pub(super) struct Phase {
     /// The work, such as "an election".
     pub(super) name: String,
@@ -36,9 +36,9 @@ pub(super) struct Phase {
     pub(super) has_promises: bool,
 }
 
-impl Tour {
+impl Discovery {
     pub(super) const ALL: [Self; 6] =
-        [Self::Election, Self::CatchUp, Self::Operations, Self::Restart, Self::Replacement, Self::Forming];
+        [Self::Election, Self::CatchUp, Self::Operations, Self::Restart, Self::Replacement, Self::Bootstrap];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
@@ -47,7 +47,7 @@ impl Tour {
             Self::Operations => "operations",
             Self::Restart => "restart",
             Self::Replacement => "replacement",
-            Self::Forming => "forming",
+            Self::Bootstrap => "forming",
         }
     }
 
@@ -58,20 +58,20 @@ impl Tour {
             Self::Operations => !plain_operations(script.server).is_empty(),
             Self::Restart => true,
             Self::Replacement => victims.has_minority() && script.server.administers(ServerOffer::REMOVE),
-            Self::Forming => victims.voters.len() > 1 && !script.server.restarts_differently,
+            Self::Bootstrap => victims.voters.len() > 1 && !script.server.restarts_differently,
         }
     }
 
-    /// Replaces the steps of a scenario by those of the tour, and returns its phases.
+    /// Replaces the steps of a scenario by those of the discovery run, and returns its phases.
     pub(super) fn write(self, script: &mut Script<'_>) -> Result<Vec<Phase>, TrialError> {
         if !self.suits(script) {
             return Err(TrialError::DoesNotFit);
         }
 
         script.scenario.steps.clear();
-        script.scenario.program.while_forming = self == Self::Forming;
+        script.scenario.program.while_forming = self == Self::Bootstrap;
         set_pace(script);
-        if self == Self::Forming {
+        if self == Self::Bootstrap {
             script.await_election();
         }
         script.work(Percent(30));
@@ -86,7 +86,7 @@ impl Tour {
             Self::Operations => operations(script),
             Self::Restart => vec![restart(script, node)],
             Self::Replacement => replacement(script, node),
-            Self::Forming => Vec::new(),
+            Self::Bootstrap => Vec::new(),
         })
     }
 }
