@@ -17,7 +17,7 @@ pub trait Host {
     /// Adds a record to the run, usually as a [note](Effects::note) of the process.
     fn record(record: FileRecord, fx: &mut Effects<'_, Self::Process>);
 
-    /// Returns the machines' part of the [notebook](Effects::notebook) of the run.
+    /// Returns the machines' part of the [run state](Effects::notebook).
     fn notebook<'a>(fx: &'a mut Effects<'_, Self::Process>) -> &'a mut Notebook;
 }
 
@@ -26,7 +26,7 @@ pub trait Host {
 pub enum FileRecord {
     /// A change or a sync begins.
     Began(FileOperation),
-    /// It returns an error of the disk.
+    /// It returns a disk error.
     Failed(FileOperation),
     /// The last crash has lost or torn the first of these operations, and perhaps others.
     Unsynced(Vec<UnsyncedOperation>),

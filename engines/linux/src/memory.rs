@@ -1,8 +1,9 @@
 //! The files that a machine keeps in memory, like a `tmpfs`, and the [`View`] that joins them with its disk.
 //!
 //! A change of such a file is no storage operation: it has no record, no fault hits it, and it needs no sync.
-//! The files are in the notebook of the run, so they outlast a kill. To notice a crash, we leave a marker in
-//! the directory of the disk that they hide, which every crash empties.
+//! It does not count towards the limits on unsynced changes. The files are part of the run state, so they
+//! survive a kill. To notice a crash, we leave a marker in the directory of the disk that they hide, which
+//! every crash empties.
 
 use crate::errno::Errno;
 use core::ops::Range;

@@ -24,7 +24,7 @@ struct Message {
 pub(crate) struct Backlog {
     /// The messages of the workload.
     messages: SmallMap<Bytes, Message>,
-    /// The messages that the operator has left unacknowledged, since one last came again.
+    /// The messages that the admin client left unacknowledged since one of them was last redelivered.
     withheld: SmallSet<Bytes>,
     /// The time up to which an acknowledgement may cover all enqueues that have begun.
     covered_until: Option<VirtualTime>,
@@ -77,8 +77,8 @@ impl Backlog {
         message.is_awaited || (message.is_abandoned && self.covered_until < Some(message.began))
     }
 
-    /// Notes that the operator does not acknowledge a message. Returns false if it has come again, because a
-    /// queue may then offer the same messages for ever.
+    /// Notes that the admin client does not acknowledge a message. Returns false if it has come again,
+    /// because a queue may then offer the same messages for ever.
     pub(crate) fn withhold(&mut self, value: Bytes) -> bool {
         let is_new = self.withheld.insert(value);
         if !is_new {

@@ -1,7 +1,9 @@
-//! The commands of a table's `operator`: when each one runs, and what a run has learnt from them.
+//! Hooks, which are the commands under the key `operator`: when each one runs, and what a run learned from
+//! them.
 //!
-//! Commands belong to a table, and their outputs to the cluster. The cluster gives a node an [`Order`]
-//! directly, and the reply comes back through the [`CommandLog`], so no fault of the network hits either.
+//! Hooks belong to a server configuration, and their outputs belong to the cluster. The cluster gives a node
+//! an [`Order`] directly, and the reply comes back through the [`CommandLog`], so no fault of the network
+//! hits either.
 
 use crate::task::{Job, Reply};
 use core::fmt;
@@ -17,7 +19,7 @@ pub type NamedTexts = BTreeMap<String, String>;
 /// When a command runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Occasion {
-    /// Once for a new cluster, on the first founder of the role.
+    /// Once for a new cluster, on the first initial member of the role.
     Setup,
     /// After each start of each node.
     AfterStart,
@@ -67,9 +69,9 @@ pub(crate) struct Obstacle {
     /// The words for it.
     pub(crate) text: String,
     pub(crate) first_error: Option<String>,
-    /// Whether the table or the simulator may be the cause, and not the server.
-    pub(crate) is_doubtful: bool,
-    /// Whether the simulator has refused its command a call, or a signal has ended that.
+    /// Whether the server configuration or the simulator may be the cause, rather than the server.
+    pub(crate) is_inconclusive: bool,
+    /// Whether the hook made an unsupported system call, or a signal ended it.
     pub(crate) may_be_limit: bool,
     /// Whether it ends as soon as an output exists.
     pub(crate) awaits_output: bool,
@@ -82,7 +84,7 @@ impl Obstacle {
 
     /// Returns the obstacle of a server or a command that waits for an output.
     pub(crate) fn missing_output(text: &str) -> Self {
-        Self { is_doubtful: true, awaits_output: true, ..Self::new(text) }
+        Self { is_inconclusive: true, awaits_output: true, ..Self::new(text) }
     }
 
     /// Describes the obstacle, and names its node.
@@ -109,21 +111,21 @@ pub(crate) struct OpenSetup {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CommandLog {
     pub(crate) outputs: NamedTexts,
-    /// The occasions for which the cluster's table has commands.
+    /// The occasions for which the cluster has hooks.
     pub(crate) offered: Vec<Occasion>,
 
     /// The nodes that have not finished the `setup` of their roles.
     pub(crate) open_setups: SmallMap<ProcessId, OpenSetup>,
     /// The names of the commands of `setup` and `after_start` that have ever succeeded.
     pub(crate) succeeded: SmallSet<String>,
-    /// The refused calls despite which a command has succeeded.
-    pub(crate) harmless_refusals: SmallSet<String>,
+    /// The unsupported system calls made by hooks that still succeeded.
+    pub(crate) harmless_calls: SmallSet<String>,
 
     /// The number of orders for administrative operations, and the reply to the last one.
     pub(crate) orders: u64,
     pub(crate) reply: Option<Reply>,
-    /// The refused call that may have made a command of the current step fail.
-    pub(crate) missed_call: Option<String>,
+    /// The unsupported system call that may have made a hook fail in the current step.
+    pub(crate) unsupported_call: Option<String>,
 }
 
 impl CommandLog {
@@ -137,9 +139,9 @@ impl CommandLog {
         self.offered.contains(&occasion).then_some(occasion)
     }
 
-    /// Returns the last of these refused calls that no successful command has done without.
-    pub(crate) fn missed_among(&self, refusals: &[String]) -> Option<String> {
-        refusals.iter().rfind(|call| !self.harmless_refusals.contains(call.as_str())).cloned()
+    /// Returns the last of these unsupported system calls that is not known to be harmless.
+    pub(crate) fn last_suspect_call(&self, calls: &[String]) -> Option<String> {
+        calls.iter().rfind(|call| !self.harmless_calls.contains(call.as_str())).cloned()
     }
 }
 

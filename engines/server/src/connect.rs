@@ -85,7 +85,7 @@ enum OfferError {
     QueueAndOthers,
     OrderedWithoutQueue,
     CumulativeWithoutAcknowledge,
-    AlsoInTable(String),
+    AlsoHook(String),
     UnknownSetting(String),
 }
 
@@ -128,7 +128,7 @@ impl fmt::Display for OfferError {
                 f.write_str("declares `Cumulative`, so it also needs `Acknowledge`")
             }
 
-            Self::AlsoInTable(name) => {
+            Self::AlsoHook(name) => {
                 write!(f, "has `{name}`, which is also a hook under `operator`: remove one of them")
             }
             Self::UnknownSetting(name) => {
@@ -222,7 +222,7 @@ fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer,
             }
         };
         if !is_new {
-            return Err(OfferError::AlsoInTable(rule.occasion.to_string()));
+            return Err(OfferError::AlsoHook(rule.occasion.to_string()));
         }
     }
 
@@ -272,14 +272,14 @@ fn idle_choices(server: &Server, client: &ClientDescription) -> Result<Vec<IdleC
     Ok(idle)
 }
 
-/// Returns whether a founder of the usual cluster starts in another way the second time.
+/// Returns whether an initial member of the default cluster is launched differently when it restarts.
 fn restarts_differently(server: &Server) -> bool {
     let voters = server.sizes.first().copied().unwrap_or(1);
     let layout = server.roster.with_voters(voters).expect("the table was tried with this size");
     let defaults = server.settings.iter().map(|setting| (setting.name.clone(), setting.values[0].clone()));
     let usual = Placement { layout, settings: tree(defaults), ..Placement::default() };
 
-    let launch = |node, is_restart| (server.launch)(&Placement { is_restart, ..usual.founder(node) });
+    let launch = |node, is_restart| (server.launch)(&Placement { is_restart, ..usual.initial_member(node) });
     (0..usual.layout.count()).any(|node| launch(node, false) != launch(node, true))
 }
 
@@ -401,9 +401,13 @@ impl ForeignProgram for ServerProgram {
     }
 
     fn node(self: Arc<Self>, choices: Arc<Choices>, node: NodeConfig) -> Arc<dyn ForeignConfig> {
-        let founders = adapter::members(&node.raft.membership).voters;
-        let process =
-            ServerNode::new(self.server.clone(), choices, sim_core::ProcessId(node.raft.id.0), &founders);
+        let initial_members = adapter::members(&node.raft.membership).voters;
+        let process = ServerNode::new(
+            self.server.clone(),
+            choices,
+            sim_core::ProcessId(node.raft.id.0),
+            &initial_members,
+        );
         Arc::new(OnEngine { engine: self.engine.clone(), process })
     }
 }

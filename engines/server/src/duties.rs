@@ -1,8 +1,9 @@
-//! Decides which commands of the table's `operator` run on one node, and what their ends mean.
+//! Decides which hooks run on one node, and what their results mean.
 //!
 //! `setup` and `after_start` are two series that run side by side, because each may need the other. A command
 //! of a series is repeated until it succeeds. One for an [`Order`] runs once. SIGTERM ends them all, so that
-//! none holds up the server's exit.
+//! none holds up the server's exit. Each node runs its own `after_start`. The first initial member of a role
+//! runs that role's `setup`.
 //!
 //! Times are nanoseconds on the clock of the node.
 
@@ -29,7 +30,7 @@ const QUOTE_MAX: usize = 200;
 pub struct CommandStart {
     /// The number of this attempt.
     pub number: u64,
-    /// The index of the command in the table.
+    /// The index of the hook in the server configuration.
     pub index: usize,
     /// Its arguments.
     pub arguments: Vec<String>,
@@ -46,7 +47,7 @@ pub struct CommandEnd {
     pub output: Vec<u8>,
     /// The end of its standard error.
     pub errors: Vec<u8>,
-    /// The calls that the simulator has refused it.
+    /// The unsupported system calls that it made.
     pub refusals: Vec<String>,
 }
 
@@ -115,7 +116,7 @@ impl Duties {
         if command_log(fx).open_setups.contains_key(&id) {
             self.continue_setup(node, due, fx);
         }
-        // The cluster may wait for commands that only another version of the table has.
+        // The cluster may wait for hooks that only another version of the server defines.
         if !self.plan(&Occasion::AfterStart, 0, node, due) {
             note_ready(fx);
         }
@@ -215,12 +216,12 @@ impl Duties {
         }
         let log = command_log(fx);
         if has_succeeded {
-            log.harmless_refusals.extend(end.refusals.iter().cloned());
+            log.harmless_calls.extend(end.refusals.iter().cloned());
         }
 
         if let Some(order) = &duty.order {
             if rule.occasion != Occasion::Leader && order.number == log.orders {
-                log.missed_call = log.missed_among(&end.refusals);
+                log.unsupported_call = log.last_suspect_call(&end.refusals);
             }
             // No record has the error of a poll, and a broken command would look like a follower.
             if rule.occasion == Occasion::Leader
@@ -307,15 +308,15 @@ impl Duties {
         self.lines.push(format!("({name} has failed: {error})"));
 
         let log = command_log(fx);
-        let missed = log.missed_among(&end.refusals);
-        let may_be_limit = missed.is_some() || end.signal.is_some();
-        let is_doubtful = may_be_limit || !log.succeeded.contains(&name);
-        let refusal = missed.map(|call| format!("; Seaworthy has refused it `{call}`")).unwrap_or_default();
+        let unsupported = log.last_suspect_call(&end.refusals);
+        let may_be_limit = unsupported.is_some() || end.signal.is_some();
+        let is_inconclusive = may_be_limit || !log.succeeded.contains(&name);
+        let hint = unsupported.map(|call| format!("; Seaworthy has refused it `{call}`")).unwrap_or_default();
 
         let obstacle = obstacle_of(&node.rules()[index], fx);
         let errors = first_and_last(obstacle.first_error.get_or_insert_with(|| error.clone()), &error);
-        obstacle.text = format!("{name} fails: {errors}{refusal}");
-        obstacle.is_doubtful = is_doubtful;
+        obstacle.text = format!("{name} fails: {errors}{hint}");
+        obstacle.is_inconclusive = is_inconclusive;
         obstacle.may_be_limit = may_be_limit;
     }
 }

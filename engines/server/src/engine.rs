@@ -39,7 +39,7 @@ pub trait Engine: Send + Sync {
         false
     }
 
-    /// Returns where those starts are kept. Without that, each run forms its cluster again.
+    /// Returns where those starts are kept. Without that, each run bootstraps its own cluster.
     fn kept_starts(&self) -> Option<&KeptStarts> {
         None
     }

@@ -29,14 +29,14 @@ pub struct Invocation<'a> {
     pub time_max: Span,
 }
 
-/// The table of a server that is a Linux program.
+/// The server configuration of a Linux program.
 #[derive(Debug)]
 pub struct NodeTable<'a> {
     /// The directory of its project file.
     pub directory: PathBuf,
-    /// All of the table.
+    /// The complete server configuration.
     pub table: &'a ServerTable,
-    /// The position of the node's role among the [tables of nodes](ServerTable::node_tables).
+    /// The index of the node's role in [`ServerTable::node_tables`].
     pub role: usize,
 }
 
@@ -60,7 +60,7 @@ pub type PreparedCommand = Box<dyn FnOnce(Print<'_>) -> Finished>;
 pub struct Finished {
     /// How it has ended.
     pub ending: Ending,
-    /// The names of the calls that the simulator has refused.
+    /// The names of the unsupported system calls that the program made.
     pub refused_calls: Vec<String>,
     /// The digest of its simulation.
     pub digest: u64,

@@ -1,4 +1,4 @@
-//! What the clients and the operator of a run have called, and what they have learnt about its data.
+//! The calls of a run's clients, including the admin client, and what they learned about the data.
 
 use crate::backlog::Backlog;
 use crate::commands::NamedTexts;
@@ -20,7 +20,7 @@ pub(crate) struct Watcher {
     /// The node of its latest watch.
     pub(crate) node: ProcessId,
     has_event: bool,
-    /// The values of the operator's writes that it has seen.
+    /// The values of the admin client's writes that it has seen.
     probes: SmallSet<Bytes>,
     /// The position with which its latest watch began, and all that any of its watches has delivered.
     first: Option<u64>,
@@ -48,8 +48,8 @@ pub(crate) struct Knowledge {
     /// The `call` steps that ended without a connection, by client and number.
     pub(crate) unconnected: SmallSet<(ProcessId, u64)>,
 
-    /// What the clients of the workload do. They take it when they begin, so it is no part of a shared start.
-    /// There is none once the liveness check has begun.
+    /// What the clients of the workload do. They read it when they begin, so it is not part of a cluster
+    /// checkpoint. There is none once the liveness check has begun.
     pub(crate) workload: Option<Workload>,
     pub(crate) backlog: Backlog,
     /// The values with which the run begins, of the settings that the clients read.
@@ -57,11 +57,11 @@ pub(crate) struct Knowledge {
     /// The clients whose programs have started, and are not ready for a task yet.
     pub(crate) loading: SmallSet<ProcessId>,
 
-    /// Whether the client's `Setup` and that of the table have succeeded.
+    /// Whether the client's `Setup` and the `setup` hooks succeeded.
     pub(crate) is_set_up: bool,
-    /// The number of writes that the operator has tried.
+    /// The number of writes that the admin client has tried.
     pub(crate) probes: u64,
-    /// The result of the operator's last task.
+    /// The result of the admin client's last task.
     pub(crate) reply: Option<Reply>,
 
     /// The keys that the scenario's clients have tried to write, with their names.
@@ -80,7 +80,7 @@ pub(crate) struct Knowledge {
     pub(crate) large_bytes: u64,
     /// The calls of the scenario's clients, by operation.
     pub(crate) tallies: Tallies,
-    /// The kinds of calls that have succeeded, also those of the operator.
+    /// The kinds of calls that succeeded, including the admin client's.
     pub(crate) served: ServedCalls,
     /// The watches of the scenario's clients, by client.
     pub(crate) watchers: SmallMap<ProcessId, Watcher>,
@@ -89,7 +89,7 @@ pub(crate) struct Knowledge {
 }
 
 impl Knowledge {
-    /// How each value that the operator writes begins.
+    /// The prefix of each value that the admin client writes.
     pub(crate) const PROBE_PREFIX: &str = "probe.";
 
     /// Returns the key of a new lease, which must expire at the end of the run.
@@ -99,7 +99,7 @@ impl Knowledge {
         key
     }
 
-    /// Notes what the operator must read back after this call.
+    /// Notes what the admin client must read back after this call.
     pub(crate) fn note_call(&mut self, call: &Call) {
         match &call.action {
             Action::Get | Action::Execute(_) => {}

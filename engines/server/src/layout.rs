@@ -2,6 +2,9 @@
 //!
 //! A server without roles has one role without a name, which votes and serves clients. So the other modules
 //! ask what a node does, and not whether there are roles.
+//!
+//! Only voters count towards a quorum. Fitting writes each node's role into the scenario, so reports and
+//! views do not need the server configuration.
 
 use core::ops::Index;
 use minijinja::{Environment, UndefinedBehavior, context};
@@ -17,7 +20,7 @@ const FUEL: u64 = 10_000;
 /// The most bytes in a host name, as on Linux.
 const HOST_MAX: usize = 64;
 
-/// The roles of a server, in the order of its table.
+/// The roles of a server, in the order of the server configuration.
 #[derive(Clone, Debug)]
 pub struct Roster {
     pub(crate) roles: Vec<NodeRole>,
@@ -34,7 +37,7 @@ impl Default for Roster {
 /// Why the nodes of a role get no valid host names.
 #[derive(Clone, Debug)]
 pub(crate) struct HostError {
-    /// The position of that role in the table.
+    /// The index of that role in the server configuration.
     pub(crate) table: usize,
     pub(crate) message: String,
 }
@@ -44,7 +47,7 @@ pub(crate) struct HostError {
 pub struct Identity {
     /// Its role.
     pub role: NodeRole,
-    /// The position of that role in the table.
+    /// The index of that role in the server configuration.
     pub table: usize,
     /// Its number among the nodes of that role, from 0.
     pub ordinal: u16,
@@ -179,7 +182,7 @@ impl Layout {
     }
 
     /// Returns the nodes with which the cluster begins. A scenario can leave out only voters.
-    pub(crate) fn founders(&self, listed: &[ProcessId]) -> Vec<ProcessId> {
+    pub(crate) fn initial_members(&self, listed: &[ProcessId]) -> Vec<ProcessId> {
         ProcessId::all(self.count()).filter(|node| listed.contains(node) || !self[*node].role.votes).collect()
     }
 

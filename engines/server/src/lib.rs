@@ -1,22 +1,22 @@
-//! Operates whole servers and their clients. It must not know an engine, or how a client's tasks are encoded.
+//! Operates servers and their clients. It must not know an engine, or how a client's tasks are encoded.
 //!
 //! # The model
 //!
-//! A whole server is opaque: no record shows its terms, its log or its configuration. Only the calls of its
+//! A server is opaque: no record shows its terms, its log or its configuration. Only the calls of its
 //! clients, the ends of its processes and its own assertions decide a verdict.
 //!
 //! - This crate draws each call, with its node and its time limit. The user's client only executes it, and
 //!   answers that it was served, that it had no effect, or that its outcome is unknown.
 //! - A write with an unknown outcome is repeated only with an identifier, and only if the client declares
 //!   that its server deduplicates. Otherwise it could take effect twice.
-//! - One more client, the *operator*, sets the cluster up, asks who leads, runs administrative operations and
-//!   invariants, and reads everything back at the end.
-//!   A table may name commands for some of that work, which run on the nodes.
+//! - One more client, the *admin client*, sets up the cluster, asks for the leader, runs administrative
+//!   operations and invariants, and reads everything back at the end. A server configuration may assign some
+//!   of that work to *hooks*, which are commands that run on the nodes.
 //! - The death of a client says nothing about the server, so its run has no verdict.
 //!
-//! For example, a client puts `k0 = 1` on node 2, which answers and then loses power. At the end the operator
-//! restarts the node, waits until the cluster takes a write, and reads `k0`. If the value is gone, the check
-//! of linearizability finds that in the records of the two calls.
+//! For example, a client puts `k0 = 1` on node 2, which answers and then loses power. At the end the admin
+//! client restarts the node, waits until the cluster takes a write, and reads `k0`. If the value is gone, the
+//! check of linearizability finds that in the records of the two calls.
 //!
 //! # How an engine uses it
 //!
@@ -28,7 +28,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `table/` | the table of the project file, and its templates |
+//! | `table/` | the server configuration ([`ServerTable`]) and its templates |
 //! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
 //! | `layout.rs` | the role and the host name of each node |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
@@ -36,7 +36,7 @@
 //! | `state.rs` | the phase of the cluster, and the state of each node |
 //! | `verdict/` | what an exit, a crash or an outage means for the run |
 //! | `node/` | how a node starts and ends |
-//! | `commands.rs`, `duties.rs` | the commands of a table's `operator` and their outputs; which of them a node runs |
+//! | `commands.rs`, `duties.rs` | hooks and their outputs; which hooks a node runs |
 //! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have called and seen: keys, positions and watches |
 //! | `tallies.rs`, `served.rs` | how the calls of each operation have ended; which kinds each node has served |

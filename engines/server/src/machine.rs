@@ -215,7 +215,7 @@ impl<T> Machine<T> {
         }
     }
 
-    /// Returns when the program has first stored data since the last error of its disk.
+    /// Returns when the program first stored data after its last disk error.
     fn stored_again_at(&self) -> Option<VirtualTime> {
         let (time, excuses) = self.recovery?;
         (excuses == self.files.excuses()).then_some(time)
@@ -248,9 +248,9 @@ impl<T> Machine<T> {
     }
 
     /// Ends the process after the program of a library has ended. That is a failure, unless its disk excuses
-    /// it. A whole server reports to [its node](crate::ServerNode::on_end).
+    /// it. A server reports to [its node](crate::ServerNode::on_end).
     pub fn on_death(&self, death: Death, fx: Fx<'_, '_>) {
-        let status = Status { exemptions: self.exemptions(fx), doubts: Vec::new() };
+        let status = Status { exemptions: self.exemptions(fx), no_verdict_reasons: Vec::new() };
         match rule(incident_of(death.kind), Phase::Serving, &status) {
             Ruling::Warn(_) => self.stop_after_disk_fault(&death, fx),
             _ => die(death, fx),

@@ -122,7 +122,7 @@ pub fn client_process(
     caller: Caller,
     fx: Fx<'_, '_>,
 ) -> Box<dyn ForeignProcess> {
-    let unstarted = caller.is_operator().then(|| Arc::new(program.clone()));
+    let unstarted = caller.is_admin_client().then(|| Arc::new(program.clone()));
     Process { program, part: Client { caller, unstarted } }.begin(fx)
 }
 
@@ -182,7 +182,7 @@ impl<P: NodeProgram> Part<P> for ServerNode {
 #[derive(Clone, Debug)]
 struct Client<P> {
     caller: Caller,
-    /// The operator's program before its first step, from which it can start again.
+    /// The admin client's program before its first step, from which it can restart.
     unstarted: Option<Arc<P>>,
 }
 

@@ -1,4 +1,4 @@
-//! A whole server, which only its clients see: what it is, and how a node of it starts.
+//! Describes a server, which only its clients can observe, and how its nodes start.
 
 use crate::commands::{CommandRule, NamedTexts, Occasion};
 use crate::layout::{Identity, Layout, Roster};
@@ -47,7 +47,7 @@ impl Server {
         self.operator.iter().flat_map(|operator| &operator.rules).flatten()
     }
 
-    /// Returns those of the role at one position in the table.
+    /// Returns the hook rules of the role with this index.
     pub(crate) fn rules_of(&self, table: usize) -> &[CommandRule] {
         self.operator.as_ref().map(|operator| operator.rules[table].as_slice()).unwrap_or_default()
     }
@@ -110,7 +110,7 @@ pub struct Placement {
     pub node: u16,
     /// All nodes, members or not.
     pub layout: Layout,
-    /// The founders that vote. For a voter that has joined: the current voters, including itself.
+    /// The initial members that vote. For a voter that has joined: the current voters, including itself.
     pub members: Vec<u16>,
     /// The value of every setting.
     pub settings: BTreeMap<String, String>,
@@ -127,8 +127,8 @@ pub struct Placement {
 }
 
 impl Placement {
-    /// Returns the first start of a node in a cluster whose nodes are all founders.
-    pub(crate) fn founder(&self, node: u16) -> Self {
+    /// Returns the first start of a node in a cluster whose nodes are all initial members.
+    pub(crate) fn initial_member(&self, node: u16) -> Self {
         let members = self.layout.nodes(|node| node.role.votes).iter().map(|voter| voter.0).collect();
         Self { node, members, ..self.clone() }
     }
@@ -143,8 +143,8 @@ impl Placement {
     pub(crate) fn all_starts(self) -> impl Iterator<Item = Self> {
         let kinds = [(false, false), (false, true), (true, false), (true, true)];
         (0..self.layout.count()).flat_map(move |node| {
-            let founder = self.founder(node);
-            kinds.map(|(is_joining, is_restart)| Self { is_joining, is_restart, ..founder.clone() })
+            let initial_member = self.initial_member(node);
+            kinds.map(|(is_joining, is_restart)| Self { is_joining, is_restart, ..initial_member.clone() })
         })
     }
 }

@@ -1,4 +1,4 @@
-//! All that this crate remembers about the cluster of a run. It is one page of the run's notebook.
+//! All that this crate remembers about the cluster of a run. It is an extension of the run state.
 //!
 //! What it says about members and leaders comes from answers, so it can be out of date or uncertain. For
 //! example, a node whose `remove` has timed out is neither a member nor removed: its [`Standing`] is
@@ -21,7 +21,7 @@ pub(crate) enum Phase {
     #[default]
     Starting,
     /// It has not served, and the steps run with `while_forming`. One of them may have waited for it in vain.
-    Forming { has_waited: bool },
+    StepsInBootstrap { has_waited: bool },
     /// It has served its first write, or a call of a client.
     Serving,
 }
@@ -31,7 +31,7 @@ pub(crate) enum Phase {
 pub(crate) enum Past {
     /// It began healthy, and its steps have only waited, called it or looked at it.
     Calm,
-    /// That is not so, or not known yet: a shared start must not depend on the steps.
+    /// A fault may have hit it, or that is not known yet: a cluster checkpoint must not depend on the steps.
     #[default]
     Faulty,
 }
@@ -40,7 +40,7 @@ pub(crate) enum Past {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Standing {
     Member,
-    /// It was added, or is a founder under `while_forming`, and has not served yet.
+    /// It was added, or is an initial member under `while_forming`, and has not served yet.
     Joining,
     /// A request to add or to remove it may take effect at any time.
     Uncertain,
@@ -82,17 +82,18 @@ pub(crate) struct NodeState {
     pub(crate) has_crashed_at_start: bool,
 }
 
-/// The system calls that the simulator has refused, and that may explain a failure.
+/// The unsupported system calls that may explain a failure.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MissedCalls {
+pub(crate) struct UnsupportedCalls {
     /// The latest is last. One is removed when its process has worked around it, or when the cluster first
     /// serves.
     pub(crate) open: Vec<(ProcessId, String)>,
-    /// Those that were refused before the cluster had served. Most servers probe for features at their start.
+    /// The calls that were made before the cluster first served. Most servers probe for features at their
+    /// start.
     early: SmallSet<String>,
 }
 
-impl MissedCalls {
+impl UnsupportedCalls {
     pub(crate) fn add(&mut self, process: ProcessId, call: String, phase: Phase) {
         if phase != Phase::Serving {
             self.early.insert(call.clone());
@@ -104,7 +105,7 @@ impl MissedCalls {
     }
 
     pub(crate) fn remove(&mut self, process: ProcessId, call: &str) {
-        self.open.retain(|(other, missed)| *other != process || missed != call);
+        self.open.retain(|(other, unsupported)| *other != process || unsupported != call);
     }
 
     pub(crate) fn last_of(&self, process: ProcessId) -> Option<String> {
@@ -132,8 +133,8 @@ pub(crate) struct ClusterState {
     /// It is empty in a run of a Go library, whose machines use this crate too.
     pub(crate) nodes: Vec<NodeState>,
     pub(crate) leaders: Leaders,
-    pub(crate) missed_calls: MissedCalls,
-    /// The first founder that has ended at its first start before the cluster had served, and how.
+    pub(crate) unsupported_calls: UnsupportedCalls,
+    /// The first initial member that ended at its first start before the cluster served, and how it ended.
     pub(crate) false_start: Option<(ProcessId, String)>,
     /// The different crashes before the cluster had served. They fail the run if the cluster serves later.
     pub(crate) early_crashes: Vec<(ProcessId, Facts)>,
@@ -198,21 +199,22 @@ impl ClusterState {
         self.nodes.iter().any(|node| node.has_crashed_at_start)
     }
 
-    /// Notes that the cluster has served. So it can do without the calls that it was refused before.
+    /// Notes that the cluster has served. It therefore does not need the unsupported system calls that it
+    /// made so far.
     pub(crate) fn note_service(&mut self) {
         if !self.has_served() {
             self.phase = Phase::Serving;
-            self.missed_calls.open.clear();
+            self.unsupported_calls.open.clear();
             self.false_start = None;
         }
     }
 
-    /// Describes what the clients have not tested, and what the table may still hold up.
+    /// Describes what the clients did not test, and what the server configuration may still block.
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
         let mut caveats = self.knowledge.caveats();
         for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
-            let doubtful = state.obstacle.as_ref().filter(|obstacle| obstacle.is_doubtful);
-            caveats.extend(doubtful.map(|obstacle| obstacle.caveat(node)));
+            let inconclusive = state.obstacle.as_ref().filter(|obstacle| obstacle.is_inconclusive);
+            caveats.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));
         }
         caveats
     }

@@ -7,7 +7,7 @@ use seaworthy_runner::{Activity, CallCounts, Caveat, WarningKind};
 use seaworthy_text::escaped;
 use sim_core::small_map::SmallMap;
 
-/// How often an operation must fail, without one success, to get a caveat of its own.
+/// How often an operation must fail, without any success, to get its own warning.
 const FAILURES_MIN: u64 = 10;
 
 /// How the calls of one operation have ended.
@@ -39,7 +39,7 @@ impl Tally {
 pub(crate) struct Tallies {
     /// Those of the scenario's clients.
     clients: SmallMap<String, Tally>,
-    /// Their watches, the operator's administrative operations, and its reads of a replica's state.
+    /// Their watches, the admin client's administrative operations, and its reads of a replica's state.
     others: SmallMap<String, Tally>,
 }
 
@@ -49,8 +49,8 @@ impl Tallies {
         self.clients.get_or_default(job.name().into()).count(error);
     }
 
-    /// Counts a call of the operator, unless it only probes the cluster or reads it back.
-    pub(crate) fn count_of_operator(&mut self, job: &Job, error: Option<&str>) {
+    /// Counts a call by the admin client, unless it only probes the cluster or reads it back.
+    pub(crate) fn count_admin_call(&mut self, job: &Job, error: Option<&str>) {
         if matches!(job, Job::Administer { .. } | Job::State) {
             self.others.get_or_default(job.name().into()).count(error);
         }
@@ -115,12 +115,12 @@ fn not_offered(offer: &ServerOffer) -> Vec<String> {
     operations.chain(missing).map(String::from).collect()
 }
 
-/// Returns the caveat about something that no call has tested.
+/// Returns the warning about something that no call tested.
 pub(crate) fn unserved(what: &str, detail: &str) -> Caveat {
     Caveat::of_server(WarningKind::UnservedOperation, None, what).with_detail(detail)
 }
 
-/// Returns the end of a caveat.
+/// Returns the end of a warning.
 pub(crate) fn last_error(error: &str) -> String {
     if error.is_empty() { String::new() } else { format!("; the last error: {}", escaped(error)) }
 }

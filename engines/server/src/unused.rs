@@ -19,7 +19,7 @@ pub(crate) fn find(server: &ConnectedServer, scenario: &Scenario, unused: &mut U
 /// Adds the settings and the bug of a scenario that do not change how its servers start.
 /// They may matter in other scenarios, for example with more nodes or with another setting.
 fn choices(connected: &ConnectedServer, scenario: &Scenario, unused: &mut UnusedKeys) {
-    // The nodes may then start with other settings, or from the table of another version.
+    // The nodes may then start with other settings, or with another version's server configuration.
     if scenario.has_step(&|step| matches!(step, Step::RestartWith(_))) {
         return;
     }

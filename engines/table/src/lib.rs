@@ -1,12 +1,12 @@
-//! Reads the table that says how a whole server starts, and makes a node of it. The command line and Rust
-//! tests share this crate, so a key means the same in both, and has the same errors.
+//! Reads a server configuration, and creates a node from it. The command line and Rust tests share this
+//! crate, so a key means the same in both, and has the same errors.
 //!
 //! | module | job |
 //! |---|---|
 //! | `values.rs` | TOML values of an expected type, with their positions |
 //! | `read/` | the keys of a `[node.NAME]` table |
-//! | `named.rs` | the table of a Rust test: one of a project file, with the keys that the test sets |
-//! | `load.rs` | finds the programs of a table, on a system that can run them |
+//! | `named.rs` | the server configuration of a Rust test: the project file's keys and the test's own |
+//! | `load.rs` | finds the configured programs, on a system that can run them |
 //!
 //! To add a key, read it in `read/`, store it in [`ServerTable`](seaworthy_server::ServerTable), give it a
 //! method in `src/testing/server.rs` of the root package, and describe it in `docs/server-reference.md`.

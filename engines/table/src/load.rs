@@ -1,5 +1,5 @@
-//! Makes a node of a table whose server is a Linux program, or prepares a single command. On other systems
-//! than Linux on x86-64, it says why it cannot.
+//! Creates a node for a server that is a Linux program, or prepares a single command. On other systems than
+//! Linux on x86-64, it says why it cannot.
 
 use seaworthy_node::Implementation;
 use seaworthy_server::coverage::FunctionCoverage;
@@ -8,15 +8,15 @@ use seaworthy_server::{BuiltClient, NativeTable, ServerError, ServerTable};
 use std::path::Path;
 use std::sync::Arc;
 
-/// Returns the client of a table that has no `client`.
+/// Returns the client to use if `client` is not set.
 pub type BuildClient<'a> = &'a mut dyn FnMut() -> Result<BuiltClient, String>;
 
-/// The node of a table.
+/// The node that a server configuration describes.
 #[derive(Debug)]
 pub struct Loaded {
     /// Its implementation.
     pub node: Implementation,
-    /// A hash of the table and its programs.
+    /// A hash of the server configuration and its programs.
     pub digest: String,
     /// The functions of its server, if they are counted.
     pub coverage: Option<Arc<FunctionCoverage>>,
@@ -49,7 +49,7 @@ pub fn load_program(
 ///
 /// # Errors
 ///
-/// If its table is wrong, a file is missing, or the program cannot start.
+/// If the server configuration is invalid, a file is missing, or the program cannot start.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub fn prepare_command(command: &Invocation<'_>) -> Result<PreparedCommand, ServerError> {
     seaworthy_native::prepare_command(command, traps_cpuid())

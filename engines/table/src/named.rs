@@ -1,4 +1,4 @@
-//! Loads the server of a Rust test: a table of a project file, the keys that the test sets, or both.
+//! Loads the server of a Rust test from a project file, from the keys that the test sets, or from both.
 //!
 //! The test's keys are TOML too, so one reader checks all. Their positions are counted from the end of the
 //! file, so that each error finds its text.
@@ -53,12 +53,12 @@ impl fmt::Display for LoadError {
 
 impl core::error::Error for LoadError {}
 
-/// Loads the table `name` of a project file in `directory`, or a new one without a file. `keys` replace
-/// those of the table, and `client` replaces its client.
+/// Loads the server configuration `name` from a project file in `directory`, or starts a new one if there is
+/// no file. `keys` override its keys, and `client` replaces its client.
 ///
 /// # Errors
 ///
-/// If the table is wrong, its server needs the Go engine, or its programs cannot start.
+/// If the server configuration is invalid, the server needs the Go engine, or its programs cannot start.
 pub fn load_named(
     name: &str,
     file: Option<Source<'_>>,
@@ -91,7 +91,7 @@ pub fn load_named(
     }
 }
 
-/// Reads the table of the file, with `keys` in place of its own.
+/// Reads the server configuration from the file, and overrides its keys with `keys`.
 fn table_of(
     name: &str,
     file: Option<Source<'_>>,
@@ -109,7 +109,7 @@ fn table_of(
         None => (1..1, DeTable::new()),
     };
     let mut keys = parse(keys)?;
-    // In the file, these keys are for the client of the table, or of the one that it is `like`.
+    // In the file, these keys apply to the configured client, which may be inherited through `like`.
     let [keeps_folders, keeps_root, keeps_venv] =
         ["client_folders", "client_root", "client_venv"].map(|key| !has_client || keys.contains_key(key));
     merge_roles(&mut own, &mut keys);
@@ -136,8 +136,8 @@ fn table_of(
     Ok(read.server)
 }
 
-/// Moves the roles of a test into those of a table, if both have some. Each key of a role replaces only that
-/// key, so that a test can name just the program.
+/// Merges a test's roles into the configured roles, if both exist. Each key of a role replaces only that key,
+/// so that a test can name just the program.
 fn merge_roles<'a>(own: &mut DeTable<'a>, keys: &mut DeTable<'a>) {
     let Some(DeValue::Table(roles)) = own.get_mut("roles").map(Spanned::get_mut) else { return };
     let Some(DeValue::Table(of_test)) = keys.remove("roles").map(Spanned::into_inner) else { return };

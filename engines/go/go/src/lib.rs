@@ -10,7 +10,7 @@
 //! | `overlay` | patches Go's standard library, and adds the code in the directory `overlay/` |
 //! | `engine` | rewrites, compiles and runs the result; its `loops` lets time pass in loops |
 //! | `cache` | keeps builds and machine code |
-//! | `server` | makes a node of a whole server and its client |
+//! | `server` | makes a node of a server and its client |
 //!
 //! To add a system call, add its case in `go/internal/linux/`, and a case in `tests/linux/`, which compares
 //! it with Linux. If it needs the disk or the network, it also needs a call in `engines/linux`, which

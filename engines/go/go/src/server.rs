@@ -1,7 +1,7 @@
-//! Makes a node of a whole server, from its table in the project file.
+//! Creates a node from a server configuration in the project file.
 
 use crate::cache::{self, Cache};
-use crate::guest::{self, Guest, whole};
+use crate::guest::{self, Guest, server_build};
 use crate::{Compiled, compiled};
 use seaworthy::cli::{Counting, GoNode, Progress};
 use seaworthy_go_build::BuildError;
@@ -65,10 +65,10 @@ fn build(
     ]);
     let file = format!("{name}.wasm");
 
-    let (guest, code) = whole::with_progress(&format!("compiling the {role}"), progress, |busy| {
+    let (guest, code) = server_build::with_progress(&format!("compiling the {role}"), progress, |busy| {
         let guest = cache::in_turn(&cache, &name, || match server {
-            Some(server) => whole::server(directory, server, counting.is_some(), &cache, &file, busy),
-            None => whole::client(directory, &cache, &file, busy),
+            Some(server) => server_build::server(directory, server, counting.is_some(), &cache, &file, busy),
+            None => server_build::client(directory, &cache, &file, busy),
         })?;
         compiled(&guest, counting, &cache, busy).map(|code| (guest, code))
     })?;

@@ -64,7 +64,7 @@ impl<H: Host> Files<H> {
         }
     }
 
-    /// Takes note of a change of the disk.
+    /// Records a change to the disk.
     pub(super) fn on_change(inode: Inode, operation: &FileOperation, fx: Fx<'_, '_, H>) {
         let Some(losses) = Self::losses(fx) else { return };
         match &operation.action {

@@ -84,7 +84,7 @@ pub struct Files<H> {
     excuses_before_sync: u64,
     /// The directory of the disk that the files in memory hide.
     mount_point: Option<Inode>,
-    /// Those files, during a call. Otherwise the notebook has them.
+    /// Those files, during a call. Between calls, the run state holds them.
     memory: MemoryFiles,
     host: PhantomData<H>,
 }
@@ -138,7 +138,7 @@ impl<H: Host> Files<H> {
         }
     }
 
-    /// Returns whether a call has returned an error of the disk, or a write was cut short.
+    /// Returns whether a call returned a disk error, or a write was cut short.
     #[must_use]
     pub const fn has_failed(&self) -> bool {
         self.has_failed
@@ -194,7 +194,7 @@ impl<H: Host> Files<H> {
         None
     }
 
-    /// Takes the files in memory from the notebook, or puts them back.
+    /// Takes the in-memory files from the run state, or puts them back.
     fn swap_memory(&mut self, fx: Fx<'_, '_, H>) {
         if self.mount_point.is_some() {
             let id = fx.id();

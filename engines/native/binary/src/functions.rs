@@ -3,6 +3,10 @@
 //! Those are the start of each instance, and the start of each piece that is inlined elsewhere. Functions
 //! with one name count as one, such as the instances of a generic. Closures and the wrappers that Go
 //! generates are not listed, but the functions that are inlined in them are.
+//!
+//! Optimisation makes the list inexact. An inlined call that left no instruction does not count, an
+//! instruction hoisted out of a branch counts even if the branch is not taken, and merged functions are
+//! reached together. An `async fn` counts as soon as it is called. The C code of a Go program is not listed.
 
 use crate::dwarf::{DebugInfo, SourceCall};
 use crate::go::{self, GoCall};

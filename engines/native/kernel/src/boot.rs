@@ -1,10 +1,10 @@
 //! What a machine keeps until it loses power: its boot id, its monotonic clock and its last process id.
 //!
 //! A kernel ends with its first program, but after a kill or an exit the machine runs on. The next kernel
-//! then continues the [`Boot`] of the last one. It learns of a loss of power from a mark in a directory that
-//! every crash empties. A machine with a new disk lacks that mark too.
+//! then continues the [`Boot`] of the last one. It detects a power loss through a marker in a directory that
+//! every crash empties. A machine with a new disk lacks that marker too.
 //!
-//! Only the knowledge of the [copies](Copies) on the disk outlasts a loss of power.
+//! Only the list of [copies](Copies) on the disk survives a power loss.
 
 use crate::files::Copies;
 use crate::time::SECOND;
@@ -18,8 +18,8 @@ use std::sync::Arc;
 const DIRECTORY: &[u8] = b"/proc";
 const MARK: &[u8] = b"/proc/booted";
 
-/// The least and the most uptime when a machine starts its first program, and the first after a loss of
-/// power. So the clock usually goes back at a reboot, as on a real server.
+/// The minimum and maximum uptime at which a machine starts its first program, also after a power loss. So
+/// the clock usually goes back at a reboot, as on a real server.
 const FIRST_UPTIME: [u64; 2] = [3_600 * SECOND, 240 * 3_600 * SECOND];
 const LATER_UPTIME: [u64; 2] = [5 * SECOND, 120 * SECOND];
 

@@ -12,8 +12,8 @@
 //! that must wait is tried again when something has changed. For example, a thread reads an empty pipe and
 //! waits. Another thread writes to the pipe, which is a change, and the read then succeeds.
 //!
-//! Computing and printing take no time, and any other call takes a microsecond. A call that we do not know is
-//! [refused](Report::Refused). A limit, or a loop that no thread ends, is a death of the kind
+//! Computing and printing take no time, and any other call takes a microsecond. An unsupported system call
+//! fails and is [reported](Report::Refused). A limit, or a loop that no thread ends, is a death of the kind
 //! [`Unsupported`](DeathKind::Unsupported): no verdict.
 //!
 //! This file has the state of a machine. Most modules below own a part of that state, and have the rows and
@@ -23,7 +23,7 @@
 //! |---|---|
 //! | `scheduler` | which thread runs, how time passes, and what ends a loop without calls |
 //! | `busy_waits` | what a run has learnt about such loops |
-//! | `boot` | what outlasts a kill but no loss of power: process ids and the monotonic clock |
+//! | `boot` | what survives a kill but not a power loss: process ids and the monotonic clock |
 //! | `calls` | the table of system calls, the types of their arguments, the dispatch and the log |
 //! | `call` | the result of a call, how it waits, and how it reads and writes memory |
 //! | `abi` | the structures of Linux |
@@ -39,8 +39,8 @@
 //!
 //! # To add a system call
 //!
-//! 1. Add a row to the `system_calls!` of its module, with the types of `calls/arguments.rs`. If the call is
-//!    refused so far, remove that row. Name a new module after `include` in its parent.
+//! 1. Add a row to the `system_calls!` of its module, with the types of `calls/arguments.rs`. If a row marks
+//!    the call as unsupported, remove that row. Name a new module after `include` in its parent.
 //!
 //!    ```text
 //!    clock_gettime(clock: Int, time: Out<Time>) => this.get_time(clock, time);

@@ -3,7 +3,7 @@
 //! - All system calls, and all bytes that a program sends, writes or prints, enter the digest. One record
 //!   has the hash of all that a machine does in an event, and in the hidden wake-ups before it.
 //! - The calls themselves go into a log, which then shows the call that differs.
-//! - Refused calls become a caveat, and the hashes of real files go into capsules.
+//! - Unsupported system calls cause a warning, and the hashes of real files go into capsules.
 
 use seaworthy_checker::record::{Hash64, Observation, ProgramNote};
 use seaworthy_kernel::{CallRecord, Report};
@@ -14,8 +14,9 @@ use seaworthy_server::MachineHost;
 use sim_core::Digest;
 use sim_core::small_map::SmallSet;
 
-/// The most refused calls that a run lists. A name may have a number that the program has chosen.
-const REFUSED_MAX: usize = 64;
+/// The maximum number of unsupported system calls that a run lists. A name may have a number that the program
+/// has chosen.
+const UNSUPPORTED_CALLS_MAX: usize = 64;
 
 /// The calls of a machine since its last record of them.
 #[derive(Clone, Debug, Default)]
@@ -45,7 +46,7 @@ pub(crate) struct Audit {
     /// The hash of the bytes since the last call has returned.
     bytes: Option<Digest>,
     calls: u64,
-    refused: SmallSet<String>,
+    unsupported: SmallSet<String>,
     files: Vec<LoadedFile>,
 }
 
@@ -55,8 +56,8 @@ impl Audit {
         match report {
             Report::Called(call) => self.add_call(call, fx),
             Report::Printed(_, bytes) | Report::Asserted { bytes, .. } => self.on_bytes(bytes),
-            Report::Refused(call) if self.refused.len() < REFUSED_MAX => {
-                self.refused.insert((*call).to_string());
+            Report::Refused(call) if self.unsupported.len() < UNSUPPORTED_CALLS_MAX => {
+                self.unsupported.insert((*call).to_string());
             }
             Report::Used { path, hash } => {
                 self.files
@@ -115,8 +116,8 @@ impl Audit {
 
         let notebook = fx.notebook::<Notebook>();
         notebook.files.extend(self.files);
-        for call in self.refused {
-            if notebook.refused_calls.len() < REFUSED_MAX {
+        for call in self.unsupported {
+            if notebook.refused_calls.len() < UNSUPPORTED_CALLS_MAX {
                 notebook.refused_calls.insert(call);
             }
         }

@@ -3,9 +3,9 @@
 use crate::installation::{Installation, Position};
 use crate::protocol::{Conversation, Line, SILENT};
 use crate::python::{CompiledModules, packages};
-use crate::refusals::{Change, hinders_client};
 use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
+use crate::unsupported_calls::{Change, hinders_client};
 use core::fmt::Display;
 use seaworthy_checker::record::Observation;
 use seaworthy_kernel::Setup;
@@ -80,9 +80,9 @@ impl NativeClient {
         fx.notebook::<Notebook>().files.extend(self.modules.sources.iter().cloned());
 
         let layout = Caller::layout(fx);
-        let founders = caller.founders(fx);
+        let initial_members = caller.founders(fx);
         let conversation =
-            Conversation::begin(layout.clone(), &founders, caller.users(), Caller::settings(fx));
+            Conversation::begin(layout.clone(), &initial_members, caller.users(), Caller::settings(fx));
         let mut program = RunningKernel::new(machine, conversation);
         program.begin(self.setup(Position { machine: fx.id().0, cluster: Some(&layout) }).into());
         program
@@ -102,10 +102,10 @@ impl ClientProgram for RunningKernel<Conversation> {
                 return;
             }
 
-            for change in seen.refusals {
+            for change in seen.unsupported_calls {
                 match change {
-                    Change::Refused(call) if hinders_client(&call) => ServerNode::note_refusal(call, fx),
-                    Change::Refused(_) => {}
+                    Change::Unsupported(call) if hinders_client(&call) => ServerNode::note_refusal(call, fx),
+                    Change::Unsupported(_) => {}
                     Change::WorkedAround(call) => ServerNode::note_workaround(&call, fx),
                 }
             }

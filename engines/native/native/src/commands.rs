@@ -1,21 +1,21 @@
-//! Runs the commands of a table's `operator` in the kernel of a node. Its [`Duties`] decide which, and when.
+//! Runs hooks in the kernel of a node. Its [`Duties`] decide which, and when.
 
 use seaworthy_kernel::{CommandResult, Kernel};
 use seaworthy_runner::adapter::program::Fx;
 use seaworthy_server::{CommandEnd, CommandStart, Duties, Machine, ServerNode};
 use sim_core::small_map::SmallMap;
 
-/// The most refused calls that are kept of one attempt.
-const REFUSALS_MAX: usize = 64;
+/// The maximum number of unsupported system calls kept for one attempt.
+const UNSUPPORTED_CALLS_MAX: usize = 64;
 
 /// The commands of one node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Commands {
     pub(crate) duties: Duties,
-    /// The program of each command of the table.
+    /// The program of each hook.
     programs: Vec<String>,
-    /// The refused calls of each attempt that runs.
-    refusals: SmallMap<u64, Vec<String>>,
+    /// The unsupported system calls of each running attempt.
+    unsupported_calls: SmallMap<u64, Vec<String>>,
 }
 
 impl Commands {
@@ -44,13 +44,13 @@ impl Commands {
         for CommandStart { number, index, mut arguments } in self.duties.take_starts(node, now, fx) {
             arguments.insert(0, self.programs[index].clone());
             kernel.add_command(number, arguments, CommandEnd::OUTPUT_MAX + 1);
-            self.refusals.insert(number, Vec::new());
+            self.unsupported_calls.insert(number, Vec::new());
         }
     }
 
-    pub(crate) fn note_refusal(&mut self, number: u64, call: String) {
-        if let Some(calls) = self.refusals.get_mut(&number)
-            && calls.len() < REFUSALS_MAX
+    pub(crate) fn note_unsupported_call(&mut self, number: u64, call: String) {
+        if let Some(calls) = self.unsupported_calls.get_mut(&number)
+            && calls.len() < UNSUPPORTED_CALLS_MAX
             && !calls.contains(&call)
         {
             calls.push(call);
@@ -75,7 +75,7 @@ impl Commands {
 
     fn take(&mut self, number: u64, kernel: &mut Kernel) -> CommandEnd {
         let CommandResult { status, signal, output, errors } = kernel.take_command(number);
-        let refusals = self.refusals.remove(&number).unwrap_or_default();
-        CommandEnd { status, signal, output, errors, refusals }
+        let unsupported_calls = self.unsupported_calls.remove(&number).unwrap_or_default();
+        CommandEnd { status, signal, output, errors, refusals: unsupported_calls }
     }
 }

@@ -7,8 +7,8 @@
 //! Rust prints a panic on the thread that has it, and before it unwinds. So the stack at that moment is its
 //! backtrace, which the program need not read itself.
 //!
-//! The kind of a death matters too: SIGTERM or an error of the disk can excuse an exit, but never a crash.
-//! Go's runtime and a shell both report a crash with an exit.
+//! The kind of a death matters too. SIGTERM excuses only an exit. A disk error also excuses a panic and
+//! SIGBUS, and damaged files excuse any crash. Go's runtime and a shell both report a crash with an exit.
 
 use seaworthy_checker::record::LogLine;
 use seaworthy_checker::violation::FURTHER_LINES;

@@ -6,7 +6,7 @@ use seaworthy_server::{Launch, Layout};
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
-/// The directory in which a machine sees the real files that the table names.
+/// The directory in which a machine sees the real files named in the server configuration.
 pub(crate) const NAMED: &str = "/opt";
 
 /// The directories with the system's programs, in the order of `PATH`.
@@ -18,7 +18,7 @@ pub(crate) const SYSTEM_PATH: [&str; 6] =
 const ENVIRONMENT: [(&str, &str); 5] =
     [("HOME", "/"), ("LANG", "C.UTF-8"), ("PYTHONDONTWRITEBYTECODE", "1"), ("TZ", "UTC"), ("USER", "user")];
 
-/// The user that a table names.
+/// The user named in the server configuration.
 #[derive(Clone, Debug)]
 pub(crate) struct User {
     /// Its id, and that of its group.

@@ -4,21 +4,21 @@
 //! # The model
 //!
 //! Each node and each client is a machine with a kernel of its own. Besides its disk and the system's
-//! programs, it sees only the real files that the table names, at paths that do not depend on where the
-//! project lies. For example, `program = "target/debug/store"` runs as `/opt/store`.
+//! programs, it sees only the real files that the server configuration names, at paths that do not depend on
+//! where the project lies. For example, `program = "target/debug/store"` runs as `/opt/store`.
 //!
 //! | module | job |
 //! |---|---|
-//! | `table/` | finds and checks the files that a table names, and makes a node of it |
+//! | `table/` | finds and checks the files named in a server configuration, and creates the node |
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
-//! | `starts.rs` | how much of the real machine the copies of formed clusters may take |
+//! | `starts.rs` | the limits on the real resources that cluster checkpoints use |
 //! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
-//! | `commands.rs` | the commands of the table's `operator`, next to a server |
+//! | `commands.rs` | the hooks that run next to a server |
 //! | `client.rs`, `protocol/` | the program of a client; its JSON lines |
 //! | `python/` | compiles the modules of a client in Python, once for all runs |
 //! | `audit.rs` | the calls and real files of a run, by which a replay is compared |
 //! | `assertions/` | the server's own assertions |
-//! | `refusals.rs` | the refused calls that a program has not worked around |
+//! | `unsupported_calls.rs` | the unsupported system calls that a program has not worked around |
 //! | `trial.rs`, `printing.rs` | runs one program outside any run, also for `seaworthy exec`; its output |
 //! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |
 //! | `log.rs`, `deaths.rs` | what it prints; the words for its end |
@@ -37,12 +37,12 @@ mod node;
 mod printing;
 mod protocol;
 mod python;
-mod refusals;
 mod running;
 mod starts;
 mod table;
 mod trial;
 mod udp;
+mod unsupported_calls;
 mod world;
 
 pub use table::{Surroundings, load, prepare_command};

@@ -6,19 +6,19 @@
 //! prepared once the last sync has ended. If the node stops earlier, its next start gets an empty disk and
 //! runs all commands again, because a command such as `format` cannot run twice.
 //!
-//! Nothing runs while a template of the node misses an output of the `operator`.
+//! Nothing runs while one of the node's templates waits for a hook's output.
 //!
 //! # Ends
 //!
-//! This module reports how each process of the server has ended, and which calls the kernel has refused.
-//! `seaworthy-server` decides what that means. The commands of the `operator` are no processes of the server.
+//! This module reports how each server process ended, and which unsupported system calls it made.
+//! `seaworthy-server` decides what that means. Hooks do not count as server processes.
 
 use crate::assertions;
 use crate::commands::Commands;
 use crate::deaths::is_crash;
 use crate::installation::{Installation, Position};
-use crate::refusals::Change;
 use crate::running::{RunningKernel, State};
+use crate::unsupported_calls::Change;
 use crate::world::{EPOCH, Seen};
 use core::mem::take;
 use seaworthy_checker::record::ProgramNote;
@@ -45,8 +45,8 @@ pub(crate) struct NativeServer {
     pub(crate) program: String,
     /// The program of each command of `before`.
     pub(crate) before: Vec<String>,
-    /// The program of each command of the `operator`.
-    pub(crate) operator: Vec<String>,
+    /// The program of each hook.
+    pub(crate) hooks: Vec<String>,
     /// Whether a panic in Rust ends the node even if its server would survive it.
     pub(crate) fails_on_panic: bool,
     pub(crate) coverage: Option<Arc<FunctionCoverage>>,
@@ -98,7 +98,7 @@ impl NativeServer {
         let mut role = Node {
             server: self.clone(),
             awaits_output: false,
-            commands: Commands::new(self.operator.clone()),
+            commands: Commands::new(self.hooks.clone()),
             waiting: VecDeque::new(),
             current: String::new(),
             is_cancelled: false,
@@ -163,9 +163,9 @@ impl NodeProgram for RunningKernel<Node> {
         let (state, seen) = self.step_with_commands(node, fx);
         let panic = self.log.last_panic.unreported.take();
         if !self.is_preparing() {
-            for change in seen.refusals {
+            for change in seen.unsupported_calls {
                 match change {
-                    Change::Refused(call) => ServerNode::note_refusal(call, fx),
+                    Change::Unsupported(call) => ServerNode::note_refusal(call, fx),
                     Change::WorkedAround(call) => ServerNode::note_workaround(&call, fx),
                 }
             }
@@ -229,8 +229,8 @@ impl RunningKernel<Node> {
         }
 
         let (state, mut seen) = self.step_without_record(&[], fx);
-        for (number, call) in take(&mut seen.command_refusals) {
-            self.role.commands.note_refusal(number, call);
+        for (number, call) in take(&mut seen.unsupported_hook_calls) {
+            self.role.commands.note_unsupported_call(number, call);
         }
         if !fx.has_stopped()
             && let Some(kernel) = &mut self.kernel
@@ -271,7 +271,7 @@ impl RunningKernel<Node> {
     fn end(&self, death: Death, shell_status: Option<u8>, node: &ServerNode, fx: Fx<'_, '_>) {
         let process = if self.is_preparing() && !self.role.is_cancelled {
             let program = self.role.current.clone();
-            NodeProcessKind::Preparation { program, has_missed_call: self.refusals.is_any_open() }
+            NodeProcessKind::Preparation { program, has_missed_call: self.unsupported_calls.is_any_open() }
         } else {
             NodeProcessKind::Server
         };

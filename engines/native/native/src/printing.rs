@@ -10,7 +10,7 @@ use seaworthy_server::exec::{Print, Printed};
 
 scoped_thread_local!(static mut PRINTER: for<'a> &'a mut (dyn FnMut(Printed) -> bool + 'a));
 
-/// The page of the notebook that exists once the printer has refused some bytes.
+/// A run state extension that exists once the printer has rejected some bytes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OutputClosed;
 
@@ -19,7 +19,7 @@ pub(crate) fn with_printer<T>(print: Print<'_>, run: impl FnOnce() -> T) -> T {
     PRINTER.set(&mut |printed| print(printed).is_continue(), run)
 }
 
-/// Gives some bytes to the printer, if there is one. Stops the machine if the printer refuses them.
+/// Gives some bytes to the printer, if there is one. Stops the machine if the printer rejects them.
 pub(crate) fn pass_on(stream: Stream, bytes: &[u8], fx: Fx<'_, '_>) {
     if !PRINTER.is_set() {
         return;

@@ -3,8 +3,8 @@
 use crate::assertions::Assertions;
 use crate::audit::Unrecorded;
 use crate::log::Log;
-use crate::refusals::Refusals;
 use crate::udp;
+use crate::unsupported_calls::UnsupportedCalls;
 use crate::world::{ProcessWorld, Seen};
 use core::fmt::Debug;
 use seaworthy_checker::record::Observation;
@@ -19,7 +19,7 @@ use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
-/// The page of the run's notebook with the last boot of each machine.
+/// The run state extension that holds the last boot of each machine.
 #[derive(Clone, Debug, Default)]
 struct Boots(SmallMap<ProcessId, Boot>);
 
@@ -39,7 +39,7 @@ pub(crate) struct RunningKernel<R> {
     /// Whether the command is a server. gdb sees no other, and only a server's assertions count.
     pub(crate) is_server: bool,
     unrecorded: Unrecorded,
-    pub(crate) refusals: Refusals,
+    pub(crate) unsupported_calls: UnsupportedCalls,
 }
 
 /// What a step has led to.
@@ -64,14 +64,14 @@ impl<R> RunningKernel<R> {
             has_answers: false,
             is_server: false,
             unrecorded: Unrecorded::default(),
-            refusals: Refusals::default(),
+            unsupported_calls: UnsupportedCalls::default(),
         }
     }
 
     /// Lets the next step start a command on a new kernel.
     pub(crate) fn begin(&mut self, setup: Arc<Setup>) {
         self.has_answers = setup.has_input;
-        self.refusals = Refusals::default();
+        self.unsupported_calls = UnsupportedCalls::default();
         self.next = Some(setup);
     }
 
@@ -103,7 +103,7 @@ impl<R> RunningKernel<R> {
         let mut world = ProcessWorld::new(
             &mut self.machine,
             &mut self.log,
-            &mut self.refusals,
+            &mut self.unsupported_calls,
             self.is_server.then_some(&mut self.assertions),
             self.has_answers,
             fx,

@@ -1,4 +1,4 @@
-//! The clusters that have formed, and that later runs of any native server in this process copy.
+//! The cluster checkpoints of all native servers in this process, which later runs copy.
 
 use seaworthy_runner::adapter::program::{Footprint, KeptStarts};
 use std::fs::read_to_string;

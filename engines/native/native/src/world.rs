@@ -4,7 +4,7 @@ use crate::assertions::Assertions;
 use crate::audit::{Audit, Unrecorded};
 use crate::deaths::announces_panic;
 use crate::log::Log;
-use crate::refusals::{Change, Refusals};
+use crate::unsupported_calls::{Change, UnsupportedCalls};
 use crate::{printing, udp};
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{BusyWaits, Report, Stream, World};
@@ -23,10 +23,10 @@ pub(crate) const EPOCH: u64 = 0;
 pub(crate) struct Seen {
     /// The standard output, unless that is part of the log.
     pub(crate) output: Vec<u8>,
-    /// The calls that the kernel has refused, and those that the program has worked around.
-    pub(crate) refusals: Vec<Change>,
-    /// The calls that it has refused the operator's commands, each with the number of its command.
-    pub(crate) command_refusals: Vec<(u64, String)>,
+    /// The unsupported system calls that the program made or worked around.
+    pub(crate) unsupported_calls: Vec<Change>,
+    /// The unsupported system calls of hooks, each with the number of its command.
+    pub(crate) unsupported_hook_calls: Vec<(u64, String)>,
     /// The crashes of other processes than the first, each with the status that a shell would report.
     pub(crate) crashes: Vec<(Death, u8)>,
 }
@@ -35,11 +35,11 @@ pub(crate) struct Seen {
 pub(crate) struct ProcessWorld<'a, 'w> {
     machine: &'a mut Machine,
     log: &'a mut Log,
-    refusals: &'a mut Refusals,
+    unsupported_calls: &'a mut UnsupportedCalls,
     assertions: Option<&'a mut Assertions>,
     /// Whether the standard output has the answers of a client.
     has_answers: bool,
-    /// The operator's command that runs now. What it does says nothing about the server.
+    /// The hook that is running. What it does says nothing about the server.
     command: Option<u64>,
     seen: Seen,
     audit: Audit,
@@ -50,7 +50,7 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
     pub(crate) fn new(
         machine: &'a mut Machine,
         log: &'a mut Log,
-        refusals: &'a mut Refusals,
+        unsupported_calls: &'a mut UnsupportedCalls,
         assertions: Option<&'a mut Assertions>,
         has_answers: bool,
         fx: Fx<'a, 'w>,
@@ -58,7 +58,7 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
         Self {
             machine,
             log,
-            refusals,
+            unsupported_calls,
             assertions,
             has_answers,
             command: None,
@@ -76,7 +76,7 @@ impl<'a, 'w> ProcessWorld<'a, 'w> {
 
         self.log.end_step(self.fx);
         self.audit.finish(unrecorded, self.fx);
-        Seen { refusals: core::mem::take(&mut self.refusals.changes), ..self.seen }
+        Seen { unsupported_calls: core::mem::take(&mut self.unsupported_calls.changes), ..self.seen }
     }
 
     /// Notes that the program does something that others can see.
@@ -104,7 +104,7 @@ impl World for ProcessWorld<'_, '_> {
         self.note_activity();
         self.audit.on_socket(&call);
         if self.command.is_none() && matches!(call, SocketCall::Send(_)) {
-            self.refusals.on_send();
+            self.unsupported_calls.on_send();
         }
         self.machine.sockets.call(number, call, self.fx)
     }
@@ -113,7 +113,7 @@ impl World for ProcessWorld<'_, '_> {
         self.note_activity();
         self.audit.on_bytes(&datagram.bytes);
         if self.command.is_none() {
-            self.refusals.on_send();
+            self.unsupported_calls.on_send();
         }
         datagram.send::<MachineHost>(udp::message, self.fx)
     }
@@ -157,10 +157,10 @@ impl World for ProcessWorld<'_, '_> {
             }
             Report::Stack(frames) => self.log.last_panic.next_stack = frames,
             Report::Refused(call) => match self.command {
-                Some(number) => self.seen.command_refusals.push((number, call.into())),
-                None => self.refusals.on_refusal(call),
+                Some(number) => self.seen.unsupported_hook_calls.push((number, call.into())),
+                None => self.unsupported_calls.on_unsupported(call),
             },
-            Report::Called(call) => self.refusals.on_call(&call),
+            Report::Called(call) => self.unsupported_calls.on_call(&call),
             Report::ChildFailed { death, shell_status, has_exited } => {
                 let now = self.machine.now();
                 if let Some(crash) = self.log.last_panic.crash_of_child(death, shell_status, has_exited, now)

@@ -15,7 +15,7 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 /// How long the owner waits for a turn before it looks whether the process still exists.
-const PATIENCE: Duration = Duration::from_millis(100);
+const SLEEP_MAX: Duration = Duration::from_millis(100);
 
 /// The address, in the process, of the data that the arguments of a call point to.
 pub(crate) const BUFFER: u64 = control::ADDRESS + offset::BUFFER as u64;
@@ -68,7 +68,7 @@ impl Child {
     }
 
     fn await_turn(&mut self) -> Result<(), HostError> {
-        while !turns::sleep(&self.area, PATIENCE) {
+        while !turns::sleep(&self.area, SLEEP_MAX) {
             self.reap(libc::WNOHANG);
             self.check_alive()?;
         }

@@ -13,6 +13,12 @@
 //! over the turn. A frequent call can get a shortcut, which needs no signal. The stub also makes the few
 //! real calls that the owner needs, such as `mmap`.
 //!
+//! Each turn switches processes twice, which is most of the cost of a system call. Running the simulator in
+//! the guest's process would avoid that, but a stray write could then change a verdict. A stray write can
+//! still reach the stub's control area, so the owner validates the clock and the frame that it reads there.
+//!
+//! Shortcuts, windows, deferred writes and yields only make a turn faster, and must not change any digest.
+//!
 //! # What keeps a guest from the real machine
 //!
 //! - The dispatch stops every call outside the stub.

@@ -53,17 +53,18 @@ fn has_turn(area: &ControlArea) -> bool {
     area.turn().load(Ordering::Acquire) & OWNER_TURN != 0
 }
 
-/// Sleeps until the turn comes back, but not longer than `patience` or until a signal. Returns whether it
-/// has.
-pub(crate) fn sleep(area: &ControlArea, patience: Duration) -> bool {
+/// Sleeps until the turn comes back, a signal arrives or `time_limit` passes. Returns whether it has.
+pub(crate) fn sleep(area: &ControlArea, time_limit: Duration) -> bool {
     let asleep = STUB_TURN | OTHER_SLEEPS;
     let _ = area.turn().compare_exchange(STUB_TURN, asleep, Ordering::AcqRel, Ordering::Acquire);
     if has_turn(area) {
         return true;
     }
 
-    let limit =
-        libc::timespec { tv_sec: patience.as_secs().cast_signed(), tv_nsec: patience.subsec_nanos().into() };
+    let limit = libc::timespec {
+        tv_sec: time_limit.as_secs().cast_signed(),
+        tv_nsec: time_limit.subsec_nanos().into(),
+    };
     // SAFETY: Linux only reads the word and the limit, which both outlast the call.
     unsafe { libc::syscall(libc::SYS_futex, area.turn().as_ptr(), libc::FUTEX_WAIT, asleep, &limit) };
     has_turn(area)

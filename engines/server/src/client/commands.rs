@@ -1,5 +1,5 @@
-//! What a client has to do with the table: it gets settings and outputs, and the operator records the
-//! administrative operations that commands do, like its own.
+//! Connects a client to the server configuration. Clients receive settings and hook outputs, and the admin
+//! client records the administrative operations of hooks as its own.
 
 use super::{Attempt, Caller};
 use crate::commands::NamedTexts;
@@ -7,7 +7,7 @@ use crate::state::{command_log, knowledge};
 use seaworthy_runner::adapter::program::Fx;
 
 /// The least time between two looks for the reply of a command, in nanoseconds. Only a message could wake the
-/// operator, and faults would hit that.
+/// admin client, and faults would hit that message.
 pub(super) const LOOK_MIN: u64 = 2_000_000;
 
 /// It grows to one of this many parts of the time that the command has taken.

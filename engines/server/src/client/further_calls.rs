@@ -1,4 +1,4 @@
-//! Draws the calls that only a whole server has: ranges, transactions, leases and permissions.
+//! Draws the calls that only servers support: ranges, transactions, leases and permissions.
 //!
 //! Transactions and leases have keys of their own. Ranges read those, and the keys of the workload.
 

@@ -1,7 +1,7 @@
-//! Lets the operator check the client's invariants, once in each election timeout.
+//! Lets the admin client check the user's invariants, once per election timeout.
 //!
 //! The client asks the voters, and reports a failed assertion if their answers break the invariant. The
-//! checks run next to the operator's open task, and have no records of their own.
+//! checks run next to the admin client's open task, and have no records of their own.
 
 use super::Caller;
 use crate::state::{knowledge, state};
@@ -9,7 +9,7 @@ use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::small_map::SmallMap;
 
-/// The checks of the operator.
+/// The admin client's invariant checks.
 #[derive(Clone, Default)]
 pub(super) struct Invariants {
     /// When the next ones begin.

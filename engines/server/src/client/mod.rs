@@ -1,22 +1,22 @@
 //! Drives one instance of a server's client: gives it tasks and watches, and ends them at their limits.
 //!
-//! A client has at most one open task, besides its watches, and the operator's polls and invariants. A task
-//! without an answer at its limit has an unknown outcome, and the client goes on as a new process of the
+//! A client has at most one open task, besides its watches, and the admin client's polls and invariants. A
+//! task without an answer at its limit has an unknown outcome, and the client goes on as a new process of the
 //! history. A `call` step is tried again after an error, unless it could then take effect twice. If the
 //! server deduplicates writes, a workload may repeat one with its identifier. All attempts are one call.
 //!
 //! Times are nanoseconds on the clock of that instance.
 
+mod admin_client;
 mod commands;
 mod further_calls;
 mod invariants;
 pub(crate) mod large_values;
-mod operator;
 mod records;
 mod watches;
 mod worker;
 
-pub(crate) use operator::Reconnect;
+pub(crate) use admin_client::Reconnect;
 pub(crate) use worker::append;
 
 use crate::layout::Layout;
@@ -46,7 +46,7 @@ enum Source {
     Workload(Box<Worker>),
     /// The first one is the open call, if there is one.
     Scripts(VecDeque<Script>),
-    Operator,
+    AdminClient,
 }
 
 #[derive(Clone)]
@@ -84,8 +84,8 @@ impl Attempt {
 pub(crate) struct Surroundings {
     /// The number of nodes, members or not.
     pub(crate) nodes: u16,
-    pub(crate) founders: Vec<ProcessId>,
-    /// The number of clients, with the operator.
+    pub(crate) initial_members: Vec<ProcessId>,
+    /// The number of clients, including the admin client.
     pub(crate) clients: u16,
     pub(crate) has_users: bool,
     pub(crate) has_large_values: bool,
@@ -123,7 +123,7 @@ impl fmt::Debug for Caller {
 }
 
 impl Caller {
-    /// Creates the client with this number. Without a configuration, it is the operator.
+    /// Creates the client with this number. Without a configuration, it is the admin client.
     pub(crate) fn new(
         server: Arc<ConnectedServer>,
         surroundings: Arc<Surroundings>,
@@ -133,7 +133,7 @@ impl Caller {
         let source = match config {
             Some(ClientConfig::Workload { .. }) => Source::Workload(Box::new(Worker::new(id))),
             Some(ClientConfig::Scripted { .. }) => Source::Scripts(VecDeque::new()),
-            None => Source::Operator,
+            None => Source::AdminClient,
         };
 
         Self {
@@ -166,7 +166,7 @@ impl Caller {
 
     /// Returns the nodes with which the cluster begins.
     pub fn founders(&self, fx: Fx<'_, '_>) -> Vec<ProcessId> {
-        state(fx).layout.founders(&self.surroundings.founders)
+        state(fx).layout.initial_members(&self.surroundings.initial_members)
     }
 
     /// Returns the users that the setup of the cluster must create. Only a run with permissions has some.
@@ -207,7 +207,7 @@ impl Caller {
         match &self.source {
             Source::Workload(worker) => worker.has_more_to_do().then_some(worker.due),
             Source::Scripts(scripts) => (!scripts.is_empty()).then_some(0),
-            Source::Operator => None,
+            Source::AdminClient => None,
         }
     }
 
@@ -222,7 +222,7 @@ impl Caller {
         next.into_iter().chain(self.watches.deadline()).chain(self.invariants.due).min()
     }
 
-    /// Handles a request of the scenario, or a task for the operator.
+    /// Handles a request of the scenario, or a task for the admin client.
     pub fn on_request(&mut self, request: Request, now: u64, fx: Fx<'_, '_>) {
         match (request, &mut self.source) {
             // A client that was paused gets this request late, and must not write during the final reads.
@@ -231,11 +231,11 @@ impl Caller {
                 worker.start(now, &self.server, fx);
                 self.start_watches(now);
             }
-            (Request::Start, Source::Operator) => self.invariants.due = Some(now),
+            (Request::Start, Source::AdminClient) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
             (Request::Call(script), Source::Scripts(scripts)) => scripts.push_back(*script),
             (Request::Operate(what), _) if what.is::<Reconnect>() => self.forget_tasks(now, fx),
-            (Request::Operate(task), Source::Operator) => {
+            (Request::Operate(task), Source::AdminClient) => {
                 let task = task.downcast().expect("only this crate gives the operator tasks");
                 self.operate(Arc::unwrap_or_clone(task), now, fx);
             }
@@ -275,7 +275,7 @@ impl Caller {
                         None => Task::new(job, self.node_for_script(fx), limit),
                     }
                 }
-                Source::Operator => return,
+                Source::AdminClient => return,
             };
             self.begin(task, now, fx);
         }
@@ -314,7 +314,7 @@ impl Caller {
             call.number = self.calls;
         }
         if let Job::Key(call) = &task.job
-            && !matches!(self.source, Source::Operator)
+            && !matches!(self.source, Source::AdminClient)
         {
             knowledge(fx).note_call(call);
         }
@@ -352,6 +352,7 @@ impl Caller {
             && open.retries < worker.server_work().retries
             && worker.is_running
         {
+            assert!(self.server.offer.deduplicates, "only a server that deduplicates gets a write twice");
             fx.note(ClientNote::Error(error.into()).into());
             let limit = worker.time_limit().nanos();
             open.retries += 1;
@@ -405,8 +406,8 @@ impl Caller {
                     knowledge(fx).unconnected.insert((client, self.calls));
                 }
             }
-            Source::Operator => {
-                knowledge(fx).tallies.count_of_operator(&job, reply.error());
+            Source::AdminClient => {
+                knowledge(fx).tallies.count_admin_call(&job, reply.error());
                 knowledge(fx).reply = Some(reply);
                 return;
             }

@@ -5,8 +5,8 @@
 //! near the highest known one, long before it, or in the future. They ask the node of watch 0, so that they
 //! can share its connection, and move on if they get no events there.
 //!
-//! The operator watches from a position only to see whether a node serves that. Its watch ends at the first
-//! event.
+//! The admin client watches from a position only to see whether a node serves that operation. Its watch ends
+//! at the first event.
 
 use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};
@@ -37,8 +37,8 @@ const LIFETIME_MAX: u64 = 4;
 const RECENT: u64 = 4;
 const FUTURE: u64 = 20;
 
-/// The number of the operator's watch.
-const OF_OPERATOR: usize = 1;
+/// The number of the admin client's watch.
+const ADMIN_WATCH: usize = 1;
 
 /// The watches of one client, by their numbers.
 #[derive(Clone, Default)]
@@ -151,19 +151,19 @@ impl Caller {
         self.send_watch(watch, task, from, fx);
     }
 
-    /// Begins the watch of the operator.
-    pub(super) fn begin_watch_of_operator(&mut self, task: Task, position: u64, now: u64, fx: Fx<'_, '_>) {
+    /// Begins the admin client's watch.
+    pub(super) fn begin_admin_watch(&mut self, task: Task, position: u64, now: u64, fx: Fx<'_, '_>) {
         let deadline = Some(now.saturating_add(task.limit.nanos()));
-        self.watches.slots = vec![Slot::default(); OF_OPERATOR + 1];
-        self.watches.slots[OF_OPERATOR] = Slot { deadline, is_counted: true, ..Slot::default() };
-        self.send_watch(OF_OPERATOR, task, Some(position), fx);
+        self.watches.slots = vec![Slot::default(); ADMIN_WATCH + 1];
+        self.watches.slots[ADMIN_WATCH] = Slot { deadline, is_counted: true, ..Slot::default() };
+        self.send_watch(ADMIN_WATCH, task, Some(position), fx);
     }
 
-    /// Ends the watch of the operator, if it has one.
-    pub(super) fn end_watch_of_operator(&mut self, error: Option<&str>, fx: Fx<'_, '_>) {
+    /// Ends the admin client's watch, if there is one.
+    pub(super) fn end_admin_watch(&mut self, error: Option<&str>, fx: Fx<'_, '_>) {
         let slots = core::mem::take(&mut self.watches.slots);
-        let Some(slot) = slots.get(OF_OPERATOR) else { return };
-        self.watches.note(OF_OPERATOR, ClientNote::WatchEnds(error.map(Into::into)), fx);
+        let Some(slot) = slots.get(ADMIN_WATCH) else { return };
+        self.watches.note(ADMIN_WATCH, ClientNote::WatchEnds(error.map(Into::into)), fx);
 
         knowledge(fx).reply = Some(match slot.unserved {
             Some(_) => Reply::Unknown(error.unwrap_or(SILENCE).into()),
@@ -187,8 +187,8 @@ impl Caller {
     }
 
     pub(super) fn end_watch(&mut self, watch: usize, error: Option<&str>, now: u64, fx: Fx<'_, '_>) {
-        if let Source::Operator = self.source {
-            return self.end_watch_of_operator(error, fx);
+        if let Source::AdminClient = self.source {
+            return self.end_admin_watch(error, fx);
         }
         if watch == 0 {
             let client = fx.id();
@@ -229,8 +229,8 @@ impl Caller {
         if let Some((task, began)) = self.watches.slots[watch].unserved.take() {
             note_success(&task.job, task.node, began, fx);
         }
-        if let Source::Operator = self.source {
-            self.end_watch_of_operator(None, fx);
+        if let Source::AdminClient = self.source {
+            self.end_admin_watch(None, fx);
         }
     }
 

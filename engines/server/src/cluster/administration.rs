@@ -1,10 +1,10 @@
-//! The step `administer` on whole servers, and the changes of the members among its operations.
+//! Runs the step `administer` on servers, including membership changes.
 //!
 //! A `join` or `remove` without an answer may take effect at any later time. Its node then stays uncertain:
 //! it need not serve, may exit, and blocks every later `join`.
 
+use super::admin_client::{ask_last, assign, operate, reachable, state};
 use super::damage;
-use super::operator::{ask_last, assign, operate, reachable, state};
 use crate::state::Standing;
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::StepRefusal;
@@ -15,10 +15,10 @@ use seaworthy_scenario::Administer;
 use seaworthy_text::escaped;
 use sim_core::{Fault, ProcessId, Span};
 
-/// The pause before a change of the members that was refused is asked of the next node.
+/// The pause before a refused membership change is sent to the next node.
 const RETRY: Span = Span::from_millis(100);
 
-/// The result of an operation. A change of the members is asked of another node than its subject.
+/// The result of an operation. A membership change is sent to a node other than its subject.
 struct Answered {
     /// The last node that was asked.
     by: Option<ProcessId>,
@@ -34,7 +34,7 @@ impl Answered {
 pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt> {
     let name = step.operation.as_str();
     let limit = step.within;
-    state(driver).commands.missed_call = None;
+    state(driver).commands.unsupported_call = None;
     let task = Task::new(Job::Administer { name: name.into(), subject: None }, node, limit);
     let Answered { by, reply } = match name {
         ServerOffer::JOIN => add_server(driver, node, limit)?,
@@ -50,7 +50,7 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
     match reply {
         Reply::Served(_) => driver.result.add_effect(true),
         Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) if !step.may_fail => {
-            if let Some(call) = state(driver).commands.missed_call.take() {
+            if let Some(call) = state(driver).commands.unsupported_call.take() {
                 let why = format!("`{name}` has failed after Seaworthy had refused it `{call}`: {error}");
                 driver.sim.notebook_mut::<Notebook>().withhold_verdict(by.unwrap_or(node), why);
             }

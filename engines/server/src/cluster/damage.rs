@@ -4,17 +4,17 @@
 //! nodes 0 and 1 acknowledge a write, node 1 loses it, and elects node 2, which never had it. No node is at
 //! fault. So the damage of a node counts as *confined*, and waives nothing, only if all of this holds:
 //!
-//! - All nodes that were ever damaged are a minority, and the members are still the founders. Otherwise
-//!   disks without data could form a quorum, perhaps of an old configuration.
+//! - All nodes that were ever damaged are a minority, and the cluster still consists of its initial members.
+//!   Otherwise disks without data could form a quorum, perhaps of an old configuration.
 //! - Before each start of the node, the cluster takes a new write without it. A majority of other nodes then
 //!   holds all earlier writes, and refuses its votes to a node that lacks them. Without such a write, the
 //!   node stays down.
-//! - It is not the first founder with a wiped disk, which in many servers creates a new cluster.
+//! - It is not the first initial member with a wiped disk, which in many servers creates a new cluster.
 //! - With roles, it is a voter, and the voters hold all data.
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
 
-use super::operator::{layout, state};
+use super::admin_client::{layout, state};
 use super::service::{Outage, Service};
 use crate::server::ConnectedServer;
 use crate::state::Standing;
@@ -39,7 +39,7 @@ pub(super) fn confine(
     let mut others = state(driver).serving();
     let is_wiped = driver.damages.losses.get(&node) == Some(&Cause::WipedDisk);
     let may_found = is_wiped && layout(driver).voters(&others).first() == Some(&node);
-    // With `check_anyway`, a scenario asks for the harm of a start at this very moment.
+    // With `check_anyway`, a scenario tests the impact of starting the node right now.
     let is_checked_anyway = [Property::Linearizability, Property::Convergence]
         .iter()
         .any(|property| driver.scenario.check_anyway.contains(property));
@@ -102,17 +102,17 @@ pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
 /// members have not changed, and earlier damage was confined.
 fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
     let layout = layout(driver);
-    let founders = layout.founders(&adapter::members(&driver.founders()).voters);
+    let initial_members = layout.initial_members(&adapter::members(&driver.founders()).voters);
     let cluster = state(driver);
-    let has_founders = cluster.nodes.iter().all(|node| !node.has_joined)
-        && cluster.nodes_where(|node| node.standing == Standing::Member) == founders;
+    let has_initial_members = cluster.nodes.iter().all(|node| !node.has_joined)
+        && cluster.nodes_where(|node| node.standing == Standing::Member) == initial_members;
 
     let started = cluster.nodes_where(|node| node.is_damaged);
     let is_damaged = |node: &ProcessId| started.contains(node) || driver.damages.affects(*node);
     let damaged: Vec<ProcessId> = all_nodes(&driver.sim).filter(is_damaged).collect();
 
     let have_replicas = server.offer.voters_hold_all_data() && layout.voters(&damaged) == damaged;
-    let healthy = Vec::from_iter(founders.iter().copied().filter(|node| !damaged.contains(node)));
-    let is_minority = has_founders && have_replicas && layout.is_majority(&healthy, &founders);
+    let healthy = Vec::from_iter(initial_members.iter().copied().filter(|node| !damaged.contains(node)));
+    let is_minority = has_initial_members && have_replicas && layout.is_majority(&healthy, &initial_members);
     if is_minority && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
 }

@@ -1,9 +1,10 @@
-//! Asks servers whether they lead, when a step needs to know.
+//! Asks servers whether they lead, when a step needs to know. It asks no more often than that, because each
+//! poll changes the run.
 //!
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::operator::{layout, poll, reachable, state, supervise};
+use super::admin_client::{layout, poll, reachable, state, supervise};
 use crate::server::ConnectedServer;
 use crate::task::Reply;
 use seaworthy_runner::Evaluator;

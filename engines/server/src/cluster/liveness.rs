@@ -1,14 +1,13 @@
-//! The liveness check for whole servers: after healing, the cluster must take a write and every member must
-//! serve. Everything is read back at once, and again when the cluster has settled. Then the replicas are
-//! compared, each kind of call must succeed again, each lease must expire, and each watch must report a new
-//! write.
+//! The liveness check for servers: after healing, the cluster must take a write and every member must serve.
+//! Everything is read back at once, and again when the cluster has settled. Then the replicas are compared,
+//! each kind of call must succeed again, each lease must expire, and each watch must report a new write.
 //!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 
+use super::admin_client::{knowledge, layout, state, with_obstacle};
 use super::damage;
-use super::operator::{knowledge, layout, state, with_obstacle};
 use super::outage::rule_on;
-use super::service::{Breach, Outage, Service, patience};
+use super::service::{Breach, Outage, Service, wait_limit};
 use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::verdict::{Exemption, Incident, Ruling};
@@ -22,8 +21,8 @@ use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
 
-/// If convergence is waived, the run goes on only for the remaining properties, and is this many times
-/// less patient.
+/// If convergence is waived, the run continues only for the remaining properties, and its time limit is
+/// divided by this number.
 const WAIVED_DIVISOR: u64 = 8;
 
 /// A node whose disk has failed gets this many of the longest election timeouts for an answer.
@@ -53,7 +52,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let driver = &mut *liveness.driver;
     await_clients(driver)?;
     let divisor = if driver.is_waived(Property::Convergence) { WAIVED_DIVISOR } else { 1 };
-    let usual = Span::from_nanos(patience(driver, server).nanos() / divisor).plus(stragglers);
+    let usual = Span::from_nanos(wait_limit(driver, server).nanos() / divisor).plus(stragglers);
     let within = liveness.live.within.unwrap_or(usual);
 
     let mut serving = state(driver).serving();
@@ -77,7 +76,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
 
     let (node, error) = match found {
         Ok(None) if server.invariants.is_empty() => return Ok(()),
-        // The operator begins and ends one more check of the invariants in this time.
+        // The admin client begins and ends one more check of the invariants in this time.
         Ok(None) => return driver.advance(server.election_timeout_min().times(2)),
         Ok(Some(Breach { node, facts, error })) => {
             rule_on(driver, Incident::BrokenPromise, Vec::new(), past, &error);
@@ -134,7 +133,7 @@ fn ask_failed_nodes(
     await_clients(driver)?;
     driver.annotate(MarkKind::Check, format!("end: call {} after a disk error", node_list(&asked)));
 
-    let for_replicas = patience(driver, server).plus(stragglers);
+    let for_replicas = wait_limit(driver, server).plus(stragglers);
     let for_answers = server.election_timeout_max().times(FAILED_TIMEOUTS);
     Service::new(driver, server, serving, for_answers).ask_failed_nodes(&asked, for_replicas)?;
     Ok(stragglers)

@@ -1,14 +1,14 @@
-//! A cluster that is seen through its clients: what the runner's steps and checks mean for whole servers.
+//! A cluster that is seen through its clients: what the runner's steps and checks mean for servers.
 //!
-//! All that it knows comes from the answers to clients, and all that it does goes through the operator
-//! (`operator.rs`) or through a fault.
+//! This module knows only the answers that clients received. It acts only through the admin client
+//! (`admin_client.rs`) or through faults.
 
+mod admin_client;
 mod administration;
 mod damage;
 mod health;
 mod leaders;
 mod liveness;
-mod operator;
 mod outage;
 mod service;
 mod shutdown;
@@ -19,7 +19,7 @@ use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{ClusterState, Past, Standing};
-use operator::{knowledge, layout, reachable, state, state_in, supervise};
+use admin_client::{knowledge, layout, reachable, state, state_in, supervise};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
@@ -32,7 +32,7 @@ use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
 use std::sync::Arc;
 
-/// The kind of a cluster of whole servers.
+/// The kind of a cluster of servers.
 pub(crate) struct ThroughClients {
     /// The server in its current version, whose client all clients run.
     server: Arc<ConnectedServer>,
@@ -60,7 +60,12 @@ fn is_fixed(target: &Target) -> bool {
 }
 
 impl ClusterKind for ThroughClients {
-    fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig> {
+    fn clients(
+        &self,
+        nodes: u16,
+        initial_members: &Members,
+        clients: Vec<ClientConfig>,
+    ) -> Vec<ProcessConfig> {
         let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
         let work = match clients.first() {
             Some(ClientConfig::Workload { workload, .. }) => self.server.offered(workload.server),
@@ -68,7 +73,7 @@ impl ClusterKind for ThroughClients {
         };
         let surroundings = Arc::new(Surroundings {
             nodes,
-            founders: founders.voters.clone(),
+            initial_members: initial_members.voters.clone(),
             clients: count,
             has_users: work.permission > 0,
             has_large_values: work.value_size > 0,
@@ -155,7 +160,7 @@ impl ClusterKind for ThroughClients {
         }
         supervise(driver)?;
         if let Step::StartClients(_) | Step::Call(_) = step {
-            start::finish_forming(driver, &self.server)?;
+            start::finish_bootstrap(driver, &self.server)?;
         }
         if step.needs_leader() {
             leaders::find_leaders(driver, &self.server)?;

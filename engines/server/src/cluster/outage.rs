@@ -1,27 +1,27 @@
 //! Collects what may explain an outage, and carries out the [ruling](rule) on it.
 
-use super::operator::{obstacles, state};
+use super::admin_client::{obstacles, state};
 use crate::commands::Obstacle;
 use crate::state::Past;
-use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
+use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::Driver;
 use sim_core::ProcessId;
 
-/// A doubt, with its node and its words.
+/// A reason to give no verdict, with its node and its message.
 pub(super) struct Reason {
-    doubt: Doubt,
+    kind: NoVerdictReason,
     node: ProcessId,
     text: String,
-    /// Whether neither a fault nor the simulator seems to be the cause, which leaves the table.
+    /// Whether the server configuration seems to be the cause, rather than a fault or the simulator.
     is_mistake: bool,
 }
 
 impl Reason {
-    /// Returns the doubt that an obstacle gives.
+    /// Returns the reason that corresponds to an obstacle.
     pub(super) fn of_command(node: ProcessId, text: String, obstacle: &Obstacle, past: Past) -> Self {
         Self {
-            doubt: Doubt::TableCommand,
+            kind: NoVerdictReason::FailedCommand,
             node,
             text,
             is_mistake: past == Past::Calm && !obstacle.may_be_limit,
@@ -31,9 +31,9 @@ impl Reason {
     /// Leaves the run without a verdict. `error` is the last one of the client.
     pub(super) fn withhold_verdict(self, driver: &mut Driver<'_>, error: &str) {
         let why = if error.is_empty() { self.text } else { format!("{}: {error}", self.text) };
-        let has_missed_call = !state(driver).missed_calls.open.is_empty();
+        let has_unsupported_call = !state(driver).unsupported_calls.open.is_empty();
         let notebook = driver.sim.notebook_mut::<Notebook>();
-        if self.is_mistake && !has_missed_call {
+        if self.is_mistake && !has_unsupported_call {
             notebook.blame_table(self.node, why);
         } else {
             notebook.withhold_verdict(self.node, why);
@@ -41,7 +41,8 @@ impl Reason {
     }
 }
 
-/// Returns the ruling on an outage or a broken promise. If that is a doubt, the run now has no verdict.
+/// Returns the ruling on an outage or a broken promise. An inconclusive ruling leaves the run without a
+/// verdict.
 pub(super) fn rule_on(
     driver: &mut Driver<'_>,
     incident: Incident,
@@ -50,10 +51,11 @@ pub(super) fn rule_on(
     error: &str,
 ) -> Ruling {
     let reasons = reasons(driver, past);
-    let status = Status { exemptions, doubts: reasons.iter().map(|reason| reason.doubt).collect() };
+    let status =
+        Status { exemptions, no_verdict_reasons: reasons.iter().map(|reason| reason.kind).collect() };
     let ruling = rule(incident, state(driver).phase, &status);
 
-    if let Some(reason) = reasons.into_iter().find(|reason| ruling == Ruling::Inconclusive(reason.doubt)) {
+    if let Some(reason) = reasons.into_iter().find(|reason| ruling == Ruling::Inconclusive(reason.kind)) {
         reason.withhold_verdict(driver, error);
     }
     ruling
@@ -62,16 +64,16 @@ pub(super) fn rule_on(
 fn reasons(driver: &mut Driver<'_>, past: Past) -> Vec<Reason> {
     let cluster = state(driver);
     let mut reasons = Vec::new();
-    if let Some((node, call)) = cluster.missed_calls.open.last() {
+    if let Some((node, call)) = cluster.unsupported_calls.open.last() {
         let text = format!("Seaworthy has refused it `{call}`, and the cluster does not serve");
-        reasons.push(Reason { doubt: Doubt::MissedCall, node: *node, text, is_mistake: false });
+        reasons.push(Reason { kind: NoVerdictReason::UnsupportedCall, node: *node, text, is_mistake: false });
     }
 
-    // The commands of the table cannot succeed on a server that does not start.
+    // Hooks cannot succeed on a server that does not start.
     match &cluster.false_start {
         Some((node, death)) => {
             let text = format!("{death}; it ended at its first start, and the cluster has never served");
-            reasons.push(Reason { doubt: Doubt::FalseStart, node: *node, text, is_mistake: false });
+            reasons.push(Reason { kind: NoVerdictReason::FalseStart, node: *node, text, is_mistake: false });
         }
         None => reasons.extend(unfinished_command(driver, past)),
     }
@@ -84,6 +86,6 @@ fn unfinished_command(driver: &mut Driver<'_>, past: Past) -> Option<Reason> {
         return Some(Reason::of_command(*node, text, &setup.obstacle, past));
     }
 
-    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_doubtful)?;
+    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_inconclusive)?;
     Some(Reason::of_command(node, format!("{}; the cluster does not serve", obstacle.text), &obstacle, past))
 }

@@ -1,14 +1,18 @@
 //! Starts a cluster of servers, and waits until it serves.
 //!
-//! The steps begin after the first write. A cluster that takes none fails the run only if all its founders
-//! have started, and its links and disks are healthy.
+//! The steps begin after the first write. A cluster that accepts no write fails the run only if all its
+//! initial members started, and its links and disks are healthy.
 //!
-//! With `while_forming`, the steps begin before that write, and [`finish_forming`] waits for it later.
+//! With `while_forming`, the steps begin before that write, and [`finish_bootstrap`] waits for it later.
+//!
+//! A crash during bootstrap is reported at the end of the run, provided that the cluster served afterwards.
+//! The later steps are therefore checked even if the user accepts that crash. The run ends early only if the
+//! crash leaves an initial member down before the first step.
 
+use super::admin_client::{knowledge, layout, start_invariants, state, state_in, with_obstacle};
 use super::health::begins_healthy;
-use super::operator::{knowledge, layout, start_invariants, state, state_in, with_obstacle};
 use super::outage::rule_on;
-use super::service::{Outage, Service, patience};
+use super::service::{Outage, Service, wait_limit};
 use crate::commands::{Obstacle, Occasion, OpenSetup};
 use crate::server::ConnectedServer;
 use crate::state::{NodeState, Past, Phase, Standing};
@@ -20,25 +24,26 @@ use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
 
-/// Starts the clients and the founders, role by role, and waits for a first write.
+/// Starts the clients and the initial members, role by role, and waits for a first write.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     let layout = server.layout(driver.scenario.nodes, &driver.scenario.roles);
-    let founders = layout.founders(&adapter::members(&driver.founders()).voters);
-    let is_forming = driver.scenario.program.while_forming;
-    let of_founder = if is_forming { Standing::Joining } else { Standing::Member };
-    let standing = |node| if founders.contains(&node) { of_founder } else { Standing::Spare };
+    let initial_members = layout.initial_members(&adapter::members(&driver.founders()).voters);
+    let while_forming = driver.scenario.program.while_forming;
+    let initial_standing = if while_forming { Standing::Joining } else { Standing::Member };
+    let standing = |node| if initial_members.contains(&node) { initial_standing } else { Standing::Spare };
     let new_node = |node| NodeState { standing: standing(node), ..NodeState::default() };
     state(driver).nodes = all_nodes(&driver.sim).map(new_node).collect();
     state(driver).layout = layout.clone();
-    state(driver).phase = if is_forming { Phase::Forming { has_waited: false } } else { Phase::Starting };
-    note_table(driver, server);
+    state(driver).phase =
+        if while_forming { Phase::StepsInBootstrap { has_waited: false } } else { Phase::Starting };
+    note_hooks_and_settings(driver, server);
 
     for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
         driver.inject(&Fault::Restart { process })?;
     }
     // The start ends before any call, and should still spare its runs the loading of their clients.
-    if is_forming {
-        let within = patience(driver, server);
+    if while_forming {
+        let within = wait_limit(driver, server);
         driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.knowledge.loading.is_empty()))?;
     }
 
@@ -53,16 +58,16 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         }
     }
     driver.check()?;
-    if is_forming {
+    if while_forming {
         return Ok(());
     }
 
-    if layout.is_majority(&starting, &founders) {
-        let must_serve = starting.len() == founders.len() && begins_healthy(&driver.scenario, server);
+    if layout.is_majority(&starting, &initial_members) {
+        let must_serve = starting.len() == initial_members.len() && begins_healthy(&driver.scenario, server);
         await_first_write(driver, server, starting.clone(), must_serve)?;
 
         if must_serve {
-            let within = patience(driver, server);
+            let within = wait_limit(driver, server);
             Service::new(driver, server, starting, within).require_after_start()?;
         }
     }
@@ -72,8 +77,8 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     driver.check()
 }
 
-/// Notes the commands of the table, and the settings for the clients, before any process starts.
-fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
+/// Records the hooks and the client settings before any process starts.
+fn note_hooks_and_settings(driver: &mut Driver<'_>, server: &ConnectedServer) {
     for setting in server.server.settings.iter().filter(|it| server.client_settings.contains(&it.name)) {
         let default = &setting.values[0];
         let value = driver.scenario.program.settings.get(&setting.name).unwrap_or(default).clone();
@@ -81,11 +86,11 @@ fn note_table(driver: &mut Driver<'_>, server: &ConnectedServer) {
     }
 
     let layout = layout(driver);
-    let founders = state(driver).serving();
+    let initial_members = state(driver).serving();
     let log = &mut state(driver).commands;
     log.offered = server.server.rules().map(|rule| rule.occasion.clone()).collect();
 
-    for node in founders {
+    for node in initial_members {
         let is_first = log.open_setups.keys().all(|other| layout[*other].table != layout[node].table);
         if is_first && server.server.has_command_on(&layout[node], &Occasion::Setup) {
             let obstacle = Obstacle::new("no command of `setup` has ended");
@@ -109,12 +114,14 @@ pub(super) fn start_workload(driver: &mut Driver<'_>) -> Result<(), Halt> {
 
 /// Waits for the first write, if the steps have begun without it. Faults may go on, so only the liveness
 /// check decides whether the cluster must serve.
-pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    let Phase::Forming { has_waited: has_waited @ false } = &mut state(driver).phase else { return Ok(()) };
+pub(super) fn finish_bootstrap(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
+    let Phase::StepsInBootstrap { has_waited: has_waited @ false } = &mut state(driver).phase else {
+        return Ok(());
+    };
     *has_waited = true;
 
     let nodes = state(driver).serving();
-    let within = patience(driver, server);
+    let within = wait_limit(driver, server);
     let written = Service::new(driver, server, nodes.clone(), within).await_write();
     let served = written.and_then(|probe| {
         state(driver).note_service();
@@ -137,12 +144,12 @@ pub(super) fn finish_forming(driver: &mut Driver<'_>, server: &ConnectedServer) 
     driver.check()
 }
 
-/// Fails the run if a process has crashed while the cluster formed, and the cluster has served since.
+/// Fails the run if a process crashed during bootstrap, and the cluster served afterwards.
 pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
     let cluster = state(driver);
     let Some((node, facts)) = cluster.early_crashes.first().cloned() else { return Ok(()) };
     if !cluster.has_served() {
-        // Only `while_forming` lets a run pass in which a founder has ended before any service.
+        // If an initial member ended before the cluster served, the run can pass only with `while_forming`.
         if cluster.has_crash_at_start() {
             rule_on(driver, Incident::Outage, Vec::new(), Past::Faulty, "");
         }
@@ -155,7 +162,7 @@ pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
     Err(Halt::Failed(Violation::of(facts, stamp, Some(node)).into()))
 }
 
-/// Returns each crash while the cluster formed, if the cluster has served since.
+/// Returns each crash during bootstrap, if the cluster served afterwards.
 pub(super) fn early_crashes(driver: &mut Driver<'_>) -> Vec<Violation> {
     let stamp = driver.now();
     let cluster = state(driver);
@@ -173,7 +180,7 @@ fn await_first_write(
     nodes: Vec<ProcessId>,
     must_serve: bool,
 ) -> Result<(), Halt> {
-    let within = patience(driver, server);
+    let within = wait_limit(driver, server);
     let mut service = Service::new(driver, server, nodes, within);
     let written = service.await_write();
     let has_written = written.is_ok();
@@ -185,7 +192,7 @@ fn await_first_write(
         return Err(halt);
     }
 
-    // The steps must not begin without a founder, and the others have shown that the server can run.
+    // The steps need every initial member, and the other members showed that the server can run.
     if has_written && state(service.driver).has_crash_at_start() {
         state(driver).note_service();
         return check_early_crash(driver);

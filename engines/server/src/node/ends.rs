@@ -3,7 +3,7 @@
 use super::ServerNode;
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
-use crate::verdict::{Doubt, Exemption, Incident, Ruling, Status, rule};
+use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_checker::violation::Facts;
 use seaworthy_program::{Death, DeathKind};
@@ -24,11 +24,11 @@ pub enum NodeProcessKind {
     Server,
     /// Another process of the server. An engine reports only its crash: its exit concerns only its parent.
     Child,
-    /// A command of the table's `before`. An engine reports only its failure.
+    /// A `before` command. An engine reports only its failure.
     Preparation {
         /// Its program.
         program: String,
-        /// Whether it was refused a system call, and has not worked around that.
+        /// Whether it made an unsupported system call, and did not work around it.
         has_missed_call: bool,
     },
 }
@@ -62,22 +62,25 @@ impl ProcessEnd {
         }
     }
 
-    /// Returns whether only the table can be its cause: a command exits by itself while the cluster starts.
+    /// Returns whether the server configuration must be the cause: a command exits by itself during
+    /// bootstrap, before any step.
     fn is_mistake(&self, fx: Fx<'_, '_>) -> bool {
         matches!(self.process, NodeProcessKind::Preparation { has_missed_call: false, .. })
             && self.death.kind == DeathKind::Exit
             && state(fx).phase == Phase::Starting
     }
 
-    /// Words a doubt about it, unless its own message does that.
-    fn reason(&self, doubt: Doubt, fx: Fx<'_, '_>) -> Option<String> {
+    /// Explains why the run has no verdict, unless the death's own message does that.
+    fn reason(&self, kind: NoVerdictReason, fx: Fx<'_, '_>) -> Option<String> {
         if let NodeProcessKind::Preparation { program, .. } = &self.process {
             return Some(format!("`{program}` of `before` has failed"));
         }
-        match doubt {
-            Doubt::Limit | Doubt::TableCommand => None,
-            Doubt::MissedCall => Some(format!("it ended after Seaworthy had refused `{}`", missed_call(fx)?)),
-            Doubt::FalseStart | Doubt::NoMajority => {
+        match kind {
+            NoVerdictReason::Limit | NoVerdictReason::FailedCommand => None,
+            NoVerdictReason::UnsupportedCall => {
+                Some(format!("it ended after Seaworthy had refused `{}`", unsupported_call(fx)?))
+            }
+            NoVerdictReason::FalseStart | NoVerdictReason::NoMajority => {
                 let is_success = self.shell_status == Some(0);
                 let hint = if is_success { "as a daemon does" } else { "so check its `arguments` first" };
                 Some(format!("it ended before the cluster had served, {hint}"))
@@ -103,8 +106,8 @@ impl ServerNode {
 
         match ruling {
             Ruling::Fail => die(end.death, fx),
-            Ruling::Inconclusive(doubt) => {
-                if let Some(reason) = end.reason(doubt, fx) {
+            Ruling::Inconclusive(kind) => {
+                if let Some(reason) = end.reason(kind, fx) {
                     let message = format!("{reason}: {}{}", end.death.message, end.last_words);
                     if end.is_mistake(fx) {
                         fx.notebook::<Notebook>().blame_table(self.id, message.clone());
@@ -124,7 +127,8 @@ impl ServerNode {
         }
     }
 
-    /// Returns whether its table makes a panic end the node, even if its server would survive that.
+    /// Returns whether the server configuration makes a panic end the node, even if the server would survive
+    /// it.
     #[must_use]
     pub fn fails_on_panic(&self) -> bool {
         self.server.server.fail_on.contains(&WarningKind::SurvivedPanic)
@@ -161,10 +165,10 @@ impl ServerNode {
 
     /// Takes one that is not excused. The checker fails the run for its record, unless that has no verdict.
     pub fn on_failed_assertion(message: &str, fx: Fx<'_, '_>) {
-        let status = Status { exemptions: Vec::new(), doubts: doubts(fx) };
+        let status = Status { exemptions: Vec::new(), no_verdict_reasons: no_verdict_reasons(fx) };
         if let Ruling::Inconclusive(_) = rule(Incident::FailedAssertion, state(fx).phase, &status) {
             let node = fx.id();
-            let call = missed_call(fx).unwrap_or_default();
+            let call = unsupported_call(fx).unwrap_or_default();
             let why = format!("the assertion `{message}` failed after Seaworthy had refused `{call}`");
             fx.notebook::<Notebook>().withhold_verdict(node, why);
         }
@@ -172,7 +176,7 @@ impl ServerNode {
 
     /// Returns what holds for each process of the current node.
     fn status_of_machine<T>(machine: &Machine<T>, fx: Fx<'_, '_>) -> Status {
-        Status { exemptions: machine.exemptions(fx), doubts: doubts(fx) }
+        Status { exemptions: machine.exemptions(fx), no_verdict_reasons: no_verdict_reasons(fx) }
     }
 
     /// Adds what holds for the node as a whole, which is about to stop.
@@ -184,12 +188,12 @@ impl ServerNode {
         status.exemptions.extend(is_supervised.then_some(Exemption::Supervised));
         status.exemptions.extend((!is_member).then_some(Exemption::NotMember));
 
-        let mut running = self.founders.clone();
+        let mut running = self.initial_members.clone();
         running.retain(|node| *node != self.id && !cluster.node(*node).has_crashed_at_start);
-        let can_write = self.layout.is_majority(&running, &self.founders);
+        let can_write = self.layout.is_majority(&running, &self.initial_members);
         let has_written = !cluster.knowledge.served.kinds().is_empty();
         if cluster.phase == Phase::Starting && !can_write && !has_written {
-            status.doubts.push(Doubt::NoMajority);
+            status.no_verdict_reasons.push(NoVerdictReason::NoMajority);
         }
     }
 
@@ -273,11 +277,11 @@ fn warn(caveat: Caveat, fx: Fx<'_, '_>) {
     fx.notebook::<Notebook>().warn(caveat);
 }
 
-fn doubts(fx: Fx<'_, '_>) -> Vec<Doubt> {
-    Vec::from_iter(missed_call(fx).is_some().then_some(Doubt::MissedCall))
+fn no_verdict_reasons(fx: Fx<'_, '_>) -> Vec<NoVerdictReason> {
+    Vec::from_iter(unsupported_call(fx).is_some().then_some(NoVerdictReason::UnsupportedCall))
 }
 
-fn missed_call(fx: Fx<'_, '_>) -> Option<String> {
+fn unsupported_call(fx: Fx<'_, '_>) -> Option<String> {
     let node = fx.id();
-    state(fx).missed_calls.last_of(node)
+    state(fx).unsupported_calls.last_of(node)
 }

@@ -24,7 +24,7 @@ pub struct ServerNode {
     choices: Arc<Choices>,
     layout: Layout,
     id: ProcessId,
-    founders: Vec<ProcessId>,
+    initial_members: Vec<ProcessId>,
     /// Whether it has got SIGTERM.
     is_terminating: bool,
 }
@@ -43,7 +43,7 @@ impl ServerNode {
     /// How often a node or a command looks for an output that it waits for.
     pub const OUTPUT_POLL: Span = Span::from_millis(100);
 
-    /// Returns the process of a node. `listed` has the founders according to the scenario.
+    /// Returns the process of a node. `listed` contains the scenario's initial members.
     pub(crate) fn new(
         server: Arc<ConnectedServer>,
         choices: Arc<Choices>,
@@ -51,10 +51,17 @@ impl ServerNode {
         listed: &[ProcessId],
     ) -> Self {
         let layout = server.layout(choices.nodes, &choices.roles);
-        Self { server, choices, founders: layout.founders(listed), layout, id, is_terminating: false }
+        Self {
+            server,
+            choices,
+            initial_members: layout.initial_members(listed),
+            layout,
+            id,
+            is_terminating: false,
+        }
     }
 
-    /// Returns all nodes, as the table of this node's version describes them.
+    /// Returns all nodes, according to the server configuration of this node's version.
     #[must_use]
     pub const fn layout(&self) -> &Layout {
         &self.layout
@@ -131,7 +138,7 @@ impl ServerNode {
         let node = fx.id();
         let cluster = state(fx);
         let is_joining = cluster.node(node).has_joined;
-        let mut members = if is_joining { cluster.members() } else { self.founders.clone() };
+        let mut members = if is_joining { cluster.members() } else { self.initial_members.clone() };
         if let Err(index) = members.binary_search(&node) {
             members.insert(index, node);
         }
@@ -150,18 +157,18 @@ impl ServerNode {
         }
     }
 
-    /// Notes that the simulator has refused a server or a client a system call. If the cluster has not shown
-    /// that it can do without that call, a later failure has no verdict.
+    /// Notes that a server or a client made an unsupported system call. If the cluster has not shown that it
+    /// can do without that call, a later failure has no verdict.
     pub fn note_refusal(call: String, fx: Fx<'_, '_>) {
         let process = fx.id();
         let cluster = state(fx);
-        cluster.missed_calls.add(process, call, cluster.phase);
+        cluster.unsupported_calls.add(process, call, cluster.phase);
     }
 
-    /// Notes that the program has taken another way after the refusal of a system call.
+    /// Notes that the program worked around an unsupported system call.
     pub fn note_workaround(call: &str, fx: Fx<'_, '_>) {
         let process = fx.id();
-        state(fx).missed_calls.remove(process, call);
+        state(fx).unsupported_calls.remove(process, call);
     }
 
     /// Notes that the program gets SIGTERM.
@@ -170,7 +177,7 @@ impl ServerNode {
     }
 }
 
-/// Ends the run without a verdict, because of a mistake in the table.
+/// Ends the run without a verdict, because of a mistake in the server configuration.
 pub(crate) fn blame_table(what: &str, fx: Fx<'_, '_>) -> ! {
     let node = fx.id();
     fx.notebook::<Notebook>().blame_table(node, what.into());

@@ -1,4 +1,4 @@
-//! Finds the settings and the bugs of a table that change nothing. Only templates bring them to a server.
+//! Finds the configured settings and bugs that have no effect. Only templates bring them to a server.
 //!
 //! A setting may matter only for one node, only at a restart, or only together with another setting. So two
 //! values count as equal only if each template gives the same text in all those situations. If there are too
@@ -11,7 +11,7 @@ use seaworthy_node::{IdleChoice, Setting};
 /// The most texts that are rendered for one setting or bug.
 const RENDERINGS_MAX: usize = 10_000;
 
-/// Returns the choices that make no difference in a cluster of any of the table's sizes.
+/// Returns the choices that make no difference at any configured cluster size.
 pub(super) fn idle_choices(table: &ServerTable, templates: &Templates) -> Vec<IdleChoice> {
     let mut idle = Vec::new();
     for setting in table.settings.iter().filter(|it| !table.is_read_in_run("settings", &it.name)) {

@@ -1,4 +1,4 @@
-//! What the project file says about a whole server, and the [`Server`] that follows from it.
+//! The server configuration from the project file, and the [`Server`] that it describes.
 
 mod effects;
 mod native;
@@ -30,18 +30,19 @@ const LOCAL: &str = "local";
 /// The most bytes that the templates of a node give together.
 const SIZE_MAX: usize = 1 << 20;
 
-/// A `[node.NAME]` table with a `program` or a `server`. `docs/server-reference.md` explains the keys.
+/// A server configuration: a `[node.NAME]` table with a `program` or a `server`. `docs/server-reference.md`
+/// explains the keys.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ServerTable {
     /// The name that the node declares.
     pub name: String,
-    /// The name of the table, if it is `like` the one with that name.
+    /// The name of this server configuration, if it is `like` the one with that name.
     pub variant: Option<String>,
-    /// The version, if the table has one.
+    /// The version, if one is configured.
     pub version: Option<String>,
-    /// The main package in Go: an import path, or a path from the directory of the client. It is empty if the
-    /// table has a program.
+    /// The main package in Go: an import path, or a path from the directory of the client. It is empty if
+    /// `program` is set.
     pub package: String,
     /// The program, and the keys that only a program has.
     pub native: Option<NativeTable>,
@@ -73,13 +74,13 @@ pub struct ServerTable {
     pub host: Option<Template>,
     /// What its nodes are for.
     pub role: NodeRole,
-    /// The table of each role, with all keys that it inherits. If there are any, the other fields are those
-    /// of the first role that votes.
+    /// The server configuration of each role, including inherited keys. If there are any, the other fields
+    /// are those of the first role that votes.
     pub roles: Vec<Self>,
 }
 
 impl ServerTable {
-    /// Returns the table of each kind of node: those of the roles, or else this one.
+    /// Returns the server configuration of each role, or this one if there are no roles.
     #[must_use]
     pub fn node_tables(&self) -> &[Self] {
         if self.roles.is_empty() { core::slice::from_ref(self) } else { &self.roles }
@@ -131,7 +132,7 @@ impl ServerTable {
         let mut essence =
             json!([arguments, texts(&self.environment), texts(&self.files), settings, self.sizes, timing]);
 
-        // Stored results have the digest of a table without these.
+        // Stored results contain the digest of a server configuration without these.
         if !self.typed_values.is_empty() {
             essence = json!([essence, Vec::from_iter(self.typed_values.keys())]);
         }
@@ -141,7 +142,7 @@ impl ServerTable {
         essence.to_string()
     }
 
-    /// Returns the server of this table. `built` is the version that its build shows, if any.
+    /// Returns the configured server. `built` is the version that its build shows, if any.
     #[must_use]
     pub fn server(&self, templates: Templates, built: Option<&str>) -> Server {
         let version = self.version.as_deref().or(built).or(self.variant.as_deref()).unwrap_or(LOCAL);
@@ -266,7 +267,7 @@ impl Template {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum ServerError {
-    /// A template or another string of the table is wrong.
+    /// A template or another string in the server configuration is invalid.
     Template {
         /// The string.
         template: Template,
@@ -277,7 +278,7 @@ pub enum ServerError {
     },
     /// The server or its client cannot be built or started.
     Build(String),
-    /// This machine cannot run Linux programs, whatever the table says.
+    /// This machine cannot run Linux programs, regardless of the server configuration.
     Host(String),
 }
 

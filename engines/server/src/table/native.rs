@@ -1,4 +1,4 @@
-//! The keys of a table whose server is a Linux program. Paths are as the user has written them.
+//! The server configuration keys for a Linux program. Paths are as the user has written them.
 
 use super::Template;
 use crate::commands::{CommandRule, Occasion};
@@ -6,7 +6,7 @@ use seaworthy_linux::FileOptions;
 use seaworthy_node::ServerOffer;
 use std::path::PathBuf;
 
-/// The keys that only a table with a `program` has.
+/// The keys that require a `program`.
 #[derive(Clone, Debug, Default)]
 pub struct NativeTable {
     /// The path or the name of the server.
@@ -33,13 +33,13 @@ pub struct NativeTable {
     pub user: Option<Template>,
     /// The modes of the configuration files, and which of them are on the disk.
     pub file_options: FileOptions,
-    /// The most bytes of memory of a node, if the table sets them.
+    /// A node's memory limit in bytes, if one is configured.
     pub memory: Option<u64>,
     /// Whether a panic in Rust fails the run even if the server survives it.
     pub fails_on_panic: bool,
 }
 
-/// A client that no table names: one that was built from a Go package, or a test program.
+/// A client that the server configuration does not name: a built Go package or a test program.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct BuiltClient {
     /// The real path of its program.
@@ -57,7 +57,7 @@ pub struct Command {
     pub arguments: Vec<Template>,
 }
 
-/// A command of the table's `operator`.
+/// A hook: a command under the key `operator`.
 #[derive(Clone, Debug)]
 pub struct OperatorCommand {
     /// What runs. Its arguments are templates.
@@ -77,7 +77,7 @@ impl OperatorCommand {
 /// A real file or folder that a machine may read.
 #[derive(Clone, Debug, Default)]
 pub struct Folder {
-    /// Its absolute path on the machine, if the table chooses one.
+    /// Its absolute path on the machine, if one is configured.
     pub path: Option<String>,
     /// Its real path.
     pub real: Template,

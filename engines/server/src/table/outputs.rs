@@ -197,7 +197,11 @@ pub(super) fn join(
     filters::join(state, &items, joiner, attribute, named)
 }
 
-/// The filter `tojson`. It keeps the text of an output, and refuses what is undefined.
+/// The filter `tojson`. It keeps the text of an output, and rejects undefined values.
+///
+/// It quotes a number such as `1.5` inside a list or an object if `indent` is given, or if the template built
+/// the value. A template must apply this filter to a boolean or a `null` from an output before it joins the
+/// value to a string with `~`.
 pub(super) fn to_json(value: &Value, indent: Option<usize>, named: Kwargs) -> Result<String, Error> {
     let indent = indent.or(named.get("indent")?).map(|spaces| spaces.min(INDENT_MAX));
     if value.is_undefined() {

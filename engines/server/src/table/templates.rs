@@ -19,7 +19,7 @@ use std::sync::Arc;
 /// The most instructions that a template executes.
 const FUEL: u64 = 100_000;
 
-/// The templates of a table, compiled. The name of each is its text.
+/// The compiled templates of a server configuration. The name of each is its text.
 pub struct Templates {
     table: ServerTable,
     compiled: Environment<'static>,
@@ -102,8 +102,8 @@ impl Templates {
         Ok(templates)
     }
 
-    /// Returns the first node of a role in the usual cluster, and what it starts with. `role` is a position
-    /// among the [tables of nodes](ServerTable::node_tables).
+    /// Returns the first node of a role in the usual cluster, and what it starts with. `role` is an index
+    /// into [`ServerTable::node_tables`].
     #[must_use]
     pub fn first_launch(&self, role: usize) -> (Placement, Launch) {
         let first = samples(&self.table, &self.layouts).find(|placement| placement.identity().table == role);
@@ -121,7 +121,7 @@ impl Templates {
         self.fill(placement).map_err(LaunchError::from)
     }
 
-    /// Returns the arguments of the operator's command with an index.
+    /// Returns the arguments of the hook with this index.
     pub(super) fn launch_command(&self, index: usize, placement: &Placement) -> Result<Launch, LaunchError> {
         self.fill_command(index, placement).map_err(LaunchError::from)
     }
@@ -227,8 +227,8 @@ impl<'a> Filler<'a> {
     }
 }
 
-/// Lets the templates that read a boolean setting or output print `true` and `false`, as servers expect.
-/// The others print `True` and `False`, as Jinja does, because existing tables rely on that.
+/// Lets the templates that read a boolean setting or output print `true` and `false`, as servers expect. The
+/// others print `True` and `False`, as Jinja does, because existing server configurations rely on that.
 fn print_booleans_in_lower_case(table: &ServerTable, compiled: &mut Environment<'static>) {
     let mut affected = SmallSet::new();
     for ((name, _), value) in &table.typed_values {
@@ -323,20 +323,20 @@ fn host_error(HostError { table: role, message }: HostError, table: &ServerTable
 /// Returns every node of these clusters at each kind of start, and then the first node of each role with each
 /// other value and each bug.
 fn samples(table: &ServerTable, layouts: &[Layout]) -> impl Iterator<Item = Placement> {
-    let founders = |layout: &Layout| {
+    let initial_members = |layout: &Layout| {
         let settings = tree(table.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())));
         let cluster = Placement { layout: layout.clone(), settings, ..Placement::default() };
-        (0..layout.count()).map(move |node| cluster.founder(node))
+        (0..layout.count()).map(move |node| cluster.initial_member(node))
     };
 
-    let nodes = layouts.iter().flat_map(founders);
+    let nodes = layouts.iter().flat_map(initial_members);
     let starts = nodes.flat_map(|node| {
         let restarted = Placement { is_restart: true, ..node.clone() };
         let joining = Placement { is_joining: node.members.len() > 1, ..node.clone() };
         [node, restarted, joining]
     });
 
-    let firsts = founders(&layouts[0]).filter(|node| node.identity().ordinal == 0);
+    let firsts = initial_members(&layouts[0]).filter(|node| node.identity().ordinal == 0);
     starts.chain(firsts.flat_map(|first| variations(&first, table)))
 }
 

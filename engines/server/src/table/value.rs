@@ -6,7 +6,7 @@ use core::fmt;
 use minijinja::Value;
 use serde_json::Number;
 
-/// The value of a setting in a table.
+/// The value of a setting in a server configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SettingValue {
     /// A string, which is true in a condition unless it is empty.

@@ -1,7 +1,7 @@
 //! Decides what an exit, a crash or an outage of a server means for its run.
 //!
-//! An engine reports what has happened to a process, and the operator what the cluster has not done. The
-//! caller of [`rule`] adds what is known about the node, and carries the ruling out: `node/ends.rs` for
+//! An engine reports what happened to a process, and the admin client reports what the cluster failed to do.
+//! The caller of [`rule`] adds what is known about the node, and carries the ruling out: `node/ends.rs` for
 //! processes, and `cluster/outage.rs`, `cluster/shutdown.rs` and `cluster/service/refusals.rs` for the rest.
 //!
 //! Wrong answers are not decided here. The checker finds them, and no exemption covers one.
@@ -29,7 +29,7 @@ pub(crate) enum Incident {
     SurvivedPanic,
     /// An assertion of the server's Antithesis SDK is false.
     FailedAssertion,
-    /// A command of the table's `before` has failed.
+    /// A `before` command failed.
     FailedPreparation,
     /// A process needs more than the simulator offers.
     Limit,
@@ -50,7 +50,7 @@ pub(crate) enum Exemption {
     AskedToStop,
     /// It is a member whose role has `may_exit`.
     Supervised,
-    /// It joins, is a founder under `while_forming` that has not served, or is or may be removed.
+    /// It joins, is an initial member under `while_forming` that has not served, or is or may be removed.
     NotMember,
     /// Its disk has given it an error, and it has not stored data and served a write since. For an ignored
     /// SIGTERM, only an error since that signal counts.
@@ -69,18 +69,18 @@ pub(crate) enum Exemption {
     Follower,
 }
 
-/// Why the simulator or the table may be at fault, and not the server.
+/// Why the simulator or the server configuration may be at fault, rather than the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Doubt {
+pub(crate) enum NoVerdictReason {
     /// The simulator has met its limit.
     Limit,
-    /// A command of the table does not succeed, or a template waits for an output.
-    TableCommand,
-    /// The simulator has refused a system call, and nothing shows that the program can do without it.
-    MissedCall,
-    /// A founder has ended at its first start, and the cluster has never served.
+    /// A hook or a `before` command does not succeed, or a template waits for an output.
+    FailedCommand,
+    /// The program made an unsupported system call, and nothing shows that it can do without the call.
+    UnsupportedCall,
+    /// An initial member ended at its first start, and the cluster never served.
     FalseStart,
-    /// Without `while_forming`, half of the founders have crashed before any write, so none can follow.
+    /// Without `while_forming`, half of the initial members crashed before any write, so no write can follow.
     NoMajority,
 }
 
@@ -88,7 +88,7 @@ pub(crate) enum Doubt {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Status {
     pub(crate) exemptions: Vec<Exemption>,
-    pub(crate) doubts: Vec<Doubt>,
+    pub(crate) no_verdict_reasons: Vec<NoVerdictReason>,
 }
 
 /// What an incident means for the run.
@@ -98,33 +98,38 @@ pub(crate) enum Ruling {
     Expected,
     /// The run goes on with a warning.
     Warn(WarningKind),
-    /// The run passes with the caveat that its liveness was not checked.
+    /// The run passes with the warning that its liveness was not checked.
     Unchecked(Exemption),
     /// The run goes on, and fails if the cluster serves later.
     Defer,
     /// The run gets the warning `slow_shutdown`. The node gets SIGTERM again, and the rule then applies anew.
     SignalAgain,
     /// The run has no verdict.
-    Inconclusive(Doubt),
+    Inconclusive(NoVerdictReason),
     Fail,
 }
 
-/// Returns the meaning of an incident. An exemption that covers it comes first, then a doubt that may explain
-/// it. Otherwise the run fails.
+/// Returns the meaning of an incident. An exemption that covers it comes first, then a reason to give no
+/// verdict. Otherwise the run fails.
 pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling {
     use Exemption::*;
     use Incident::*;
+    use NoVerdictReason::{FailedCommand, FalseStart, NoMajority, UnsupportedCall};
     use Ruling::*;
 
     let has = |exemption| status.exemptions.contains(&exemption);
     let has_served = phase == Phase::Serving;
     let has_disk_fault = has(DiskError) || has(LowSpace) || has(Damaged);
-    let unless_doubted = |doubts: &[Doubt], ruling| {
-        doubts.iter().copied().find(|doubt| status.doubts.contains(doubt)).map_or(ruling, Inconclusive)
+    let inconclusive_or = |reasons: &[NoVerdictReason], ruling| {
+        reasons
+            .iter()
+            .copied()
+            .find(|reason| status.no_verdict_reasons.contains(reason))
+            .map_or(ruling, Inconclusive)
     };
 
     match incident {
-        Limit => Inconclusive(Doubt::Limit),
+        Limit => Inconclusive(NoVerdictReason::Limit),
 
         Exit if has(AskedToStop) => Expected,
         // A node with `may_exit` may wait for the others in this way.
@@ -140,10 +145,10 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         Crash if has(Damaged) => Warn(WarningKind::AfterDiskFault),
 
         SurvivedPanic => Warn(WarningKind::SurvivedPanic),
-        FailedPreparation => Inconclusive(Doubt::TableCommand),
-        Exit if !has_served => Inconclusive(Doubt::FalseStart),
-        Panic | BusError | Crash if !has_served => unless_doubted(&[Doubt::NoMajority], Defer),
-        Exit | Panic | BusError | Crash | FailedAssertion => unless_doubted(&[Doubt::MissedCall], Fail),
+        FailedPreparation => Inconclusive(FailedCommand),
+        Exit if !has_served => Inconclusive(FalseStart),
+        Panic | BusError | Crash if !has_served => inconclusive_or(&[NoMajority], Defer),
+        Exit | Panic | BusError | Crash | FailedAssertion => inconclusive_or(&[UnsupportedCall], Fail),
 
         IgnoredSigterm if has(ActiveFault) => Warn(WarningKind::SlowShutdown),
         // It may stay up to keep the data that it could not save.
@@ -153,9 +158,7 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         Outage if has(ActiveFault) => Expected,
         Outage if has(UncertainQuorum) => Unchecked(UncertainQuorum),
         Outage if has(InterruptedSetup) => Unchecked(InterruptedSetup),
-        Outage | BrokenPromise => {
-            unless_doubted(&[Doubt::TableCommand, Doubt::MissedCall, Doubt::FalseStart], Fail)
-        }
+        Outage | BrokenPromise => inconclusive_or(&[FailedCommand, UnsupportedCall, FalseStart], Fail),
 
         Refusal if has(Follower) => Expected,
         Refusal => Warn(WarningKind::RefusingNode),

@@ -1,15 +1,18 @@
 //! Pins the ruling on each case, and writes the manual's table from those cases.
 
-use super::Doubt::{FalseStart, MissedCall, NoMajority, TableCommand};
 use super::Exemption::*;
 use super::Incident::*;
+use super::NoVerdictReason::{FailedCommand, FalseStart, NoMajority, UnsupportedCall};
 use super::Ruling::*;
 use super::*;
 use WarningKind::{AfterDiskFault, EarlyExit, RefusingNode, SlowShutdown, SupervisedExit};
 use std::path::Path;
 
-const EARLY: &[Phase] =
-    &[Phase::Starting, Phase::Forming { has_waited: false }, Phase::Forming { has_waited: true }];
+const EARLY: &[Phase] = &[
+    Phase::Starting,
+    Phase::StepsInBootstrap { has_waited: false },
+    Phase::StepsInBootstrap { has_waited: true },
+];
 const LATE: &[Phase] = &[Phase::Serving];
 const ALWAYS: &[Phase] = &[EARLY[0], EARLY[1], EARLY[2], LATE[0]];
 
@@ -43,14 +46,14 @@ const EXEMPTIONS: [Exemption; 10] = [
     InterruptedSetup,
     Follower,
 ];
-const DOUBTS: [Doubt; 4] = [TableCommand, MissedCall, FalseStart, NoMajority];
+const REASONS: [NoVerdictReason; 4] = [FailedCommand, UnsupportedCall, FalseStart, NoMajority];
 
 /// What a row needs besides its incident and its phase.
 #[derive(Clone, Copy)]
 enum Needs {
     Nothing,
     AnyOf(&'static [Exemption]),
-    Doubted(Doubt),
+    Reason(NoVerdictReason),
 }
 use Needs::*;
 
@@ -61,7 +64,7 @@ type Row = (&'static str, &'static [Incident], &'static [Phase], Needs, Ruling);
 #[rustfmt::skip]
 const ROWS: &[Row] = &[
     ("A program reaches a limit of the simulator.",
-        &[Limit], ALWAYS, Nothing, Inconclusive(Doubt::Limit)),
+        &[Limit], ALWAYS, Nothing, Inconclusive(NoVerdictReason::Limit)),
 
     ("A node exits after SIGTERM.",
         &[Exit], ALWAYS, AnyOf(&[AskedToStop]), Expected),
@@ -83,16 +86,16 @@ const ROWS: &[Row] = &[
     ("A thread panics, and its process keeps running.",
         &[SurvivedPanic], ALWAYS, Nothing, Warn(WarningKind::SurvivedPanic)),
     ("A `before` command fails.",
-        &[FailedPreparation], ALWAYS, Nothing, Inconclusive(TableCommand)),
+        &[FailedPreparation], ALWAYS, Nothing, Inconclusive(FailedCommand)),
     ("A node exits during bootstrap.",
         &[Exit], EARLY, Nothing, Inconclusive(FalseStart)),
     ("Without `while_forming`, at least half of the initial voters crash before the first write.",
-        CRASHES, EARLY, Doubted(NoMajority), Inconclusive(NoMajority)),
+        CRASHES, EARLY, Reason(NoMajority), Inconclusive(NoMajority)),
     ("A process crashes during bootstrap.",
         CRASHES, EARLY, Nothing, Defer),
     ("After an unsupported system call, the same node exits, crashes or fails an assertion.",
         &[Exit, Panic, BusError, Crash, FailedAssertion],
-        ALWAYS, Doubted(MissedCall), Inconclusive(MissedCall)),
+        ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
     ("A node exits, a process crashes or an assertion fails.",
         &[Exit, Panic, BusError, Crash, FailedAssertion], ALWAYS, Nothing, Fail),
 
@@ -110,11 +113,11 @@ const ROWS: &[Row] = &[
     ("A healed cluster does not serve, and a fault may have interrupted a `setup` hook.",
         &[Outage], ALWAYS, AnyOf(&[InterruptedSetup]), Unchecked(InterruptedSetup)),
     ("A `convergence` rule is broken, and a hook may be the cause.",
-        OUTAGES, ALWAYS, Doubted(TableCommand), Inconclusive(TableCommand)),
+        OUTAGES, ALWAYS, Reason(FailedCommand), Inconclusive(FailedCommand)),
     ("A `convergence` rule is broken after an unsupported system call on any node.",
-        OUTAGES, ALWAYS, Doubted(MissedCall), Inconclusive(MissedCall)),
+        OUTAGES, ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
     ("The cluster never serves, and a node died at its first start.",
-        OUTAGES, ALWAYS, Doubted(FalseStart), Inconclusive(FalseStart)),
+        OUTAGES, ALWAYS, Reason(FalseStart), Inconclusive(FalseStart)),
     ("The cluster or a node does not serve, an operation fails, a watch stays silent or a lease never ends.",
         OUTAGES, ALWAYS, Nothing, Fail),
 
@@ -133,9 +136,11 @@ fn each_combination_of_facts_has_the_ruling_of_the_first_row_that_fits() {
     let mut is_used = [false; ROWS.len()];
     // No row combines more than two exemptions.
     for exemptions in (0_usize..1 << EXEMPTIONS.len()).filter(|bits| bits.count_ones() <= 3) {
-        for doubts in 0..1 << DOUBTS.len() {
-            let status =
-                Status { exemptions: subset(&EXEMPTIONS, exemptions), doubts: subset(&DOUBTS, doubts) };
+        for reasons in 0..1 << REASONS.len() {
+            let status = Status {
+                exemptions: subset(&EXEMPTIONS, exemptions),
+                no_verdict_reasons: subset(&REASONS, reasons),
+            };
             for incident in INCIDENTS {
                 for phase in ALWAYS {
                     let row = first_row(incident, *phase, &status);
@@ -157,7 +162,7 @@ fn first_row(incident: Incident, phase: Phase, status: &Status) -> usize {
         let has_facts = match needs {
             Nothing => true,
             AnyOf(exemptions) => exemptions.iter().any(|exemption| status.exemptions.contains(exemption)),
-            Doubted(doubt) => status.doubts.contains(doubt),
+            Reason(reason) => status.no_verdict_reasons.contains(reason),
         };
         has_facts && incidents.contains(&incident) && phases.contains(&phase)
     });

@@ -1,4 +1,4 @@
-//! Reads the `[node.NAME]` table of a whole server.
+//! Reads the `[node.NAME]` table of a server.
 
 mod files;
 mod native;
@@ -14,7 +14,7 @@ use seaworthy_text::short;
 use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
-/// The keys of the table. Only `go` also belongs to other nodes.
+/// The keys of a server configuration. Only `go` also belongs to other nodes.
 const KEYS: [&str; 30] = [
     "go",
     "server",
@@ -56,10 +56,10 @@ const ELECTION_TIMEOUT_DEFAULT: Span = Span::from_secs(1);
 const INTERVAL_MIN: Span = Span::from_millis(1);
 const INTERVAL_MAX: Span = Span::from_secs(60);
 
-/// The limits of memory and disk that a table can set, in bytes.
+/// The memory and disk limits that a server configuration can set, in bytes.
 const LIMITS: RangeInclusive<u64> = 1 << 20..=1 << 40;
 
-/// What the table of a server says.
+/// A parsed server configuration.
 #[derive(Debug)]
 pub struct Table {
     /// The directory of its client, if that is in Go.
@@ -79,7 +79,7 @@ pub fn read<'a>(name: Text<'a>, own: &'a DeTable<'a>, nodes: &'a DeTable<'a>) ->
     read_keys(name, own, nodes, true)
 }
 
-/// Reads a table, which may lack a client unless `needs_client` is set.
+/// Reads a server configuration, which may lack a client unless `needs_client` is set.
 pub(crate) fn read_keys<'a>(
     Text { span, text: name }: Text<'a>,
     own: &'a DeTable<'a>,

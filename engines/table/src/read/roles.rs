@@ -1,4 +1,5 @@
-//! Reads the `roles` of a table. A role takes each key that it does not set from the table around it.
+//! Reads the `roles` of a server configuration. A role takes each key that it does not set from the table
+//! around it.
 
 use super::{Keys, alternatives, read_node, size};
 use crate::values::{SpannedError, Text, Value, boolean, fields, table};
@@ -32,7 +33,7 @@ const KEYS: [&str; 19] = [
 ];
 const OWN_KEYS: usize = 5;
 
-/// The keys of an `operator` that only the roles that vote take from the table around them.
+/// The hooks that only voting roles inherit from the enclosing table.
 const VOTERS_COMMANDS: [&str; 3] = ["leader", "join", "remove"];
 
 const ROLES_MAX: usize = 16;
@@ -43,7 +44,7 @@ struct Written<'a> {
     keys: Keys<'a>,
 }
 
-/// Reads a table that has `roles`.
+/// Reads a server configuration with `roles`.
 pub(super) fn read(keys: Keys<'_>) -> Result<ServerTable, SpannedError> {
     let written = find(keys)?;
     check_outer_keys(keys, &written)?;
@@ -166,7 +167,7 @@ impl<'a> Written<'a> {
         own.is_none() && (votes || !VOTERS_COMMANDS.contains(&key))
     }
 
-    /// Returns its keys, with an `operator` that also has the commands that it inherits.
+    /// Returns its keys, with the inherited hooks added to `operator`.
     fn with_shared_commands(&self) -> Result<DeTable<'a>, SpannedError> {
         let mut all: DeTable<'a> =
             self.keys.role.into_iter().rev().flatten().flat_map(Clone::clone).collect();

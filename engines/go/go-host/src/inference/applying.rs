@@ -135,8 +135,10 @@ impl NodeInference<'_> {
 
     fn snapshot_facts(&self, index: u64, state: Hash64) -> Box<SnapshotFacts> {
         let committed = &self.all.committed;
-        let members =
-            self.all.configuration(committed, index).map_or(&self.all.founders, |(_, members)| members);
+        let members = self
+            .all
+            .configuration(committed, index)
+            .map_or(&self.all.initial_members, |(_, members)| members);
         Box::new(SnapshotFacts {
             index,
             term: committed.term_at(index).unwrap_or(0),

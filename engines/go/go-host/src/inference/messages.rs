@@ -97,7 +97,7 @@ impl NodeInference<'_> {
             disk.term == term && disk.vote == Some(self.id)
         };
         let is_candidate = self.node().role == Role::Candidate && self.node().term == term;
-        is_candidate && self.all.founders.is_quorum(has_voted)
+        is_candidate && self.all.initial_members.is_quorum(has_voted)
     }
 
     /// Reports a new leader that has needed its own vote, and has also voted for another node.
@@ -108,7 +108,7 @@ impl NodeInference<'_> {
 
         let history = &self.all.histories[first.index()];
         let supports = |voter| history.supporters.get(&voter) == Some(&term);
-        let voters = &self.all.founders;
+        let voters = &self.all.initial_members;
         let is_needed = !voters.is_quorum(supports) && voters.is_quorum(|it| it == first || supports(it));
         if self.shows.votes && history.asked_in == term && is_needed {
             self.note(ProgramNote::Broke(BrokenRule::of(Facts::VotedTwice { term, first, second })));
@@ -183,7 +183,7 @@ impl NodeInference<'_> {
 
     /// The node has started. If it is the only voter, it makes no calls, and counts as the leader at once.
     pub(crate) fn lead_if_alone(&mut self) {
-        if !self.shows.status && self.all.founders.voters == [self.id] {
+        if !self.shows.status && self.all.initial_members.voters == [self.id] {
             let term = self.node().term + 1;
             self.uses_term(term);
             self.votes(term, self.id);

@@ -55,7 +55,7 @@ pub(crate) struct ClusterInference {
     states: BTreeMap<u64, Hash64>,
     /// The configurations in any log, by index and term.
     configurations: BTreeMap<(u64, u64), Members>,
-    founders: Members,
+    initial_members: Members,
 }
 
 /// What is known about a node besides its [`NodeState`].
@@ -83,7 +83,7 @@ struct NodeHistory {
     log_shown_in: u64,
     /// The term in which its status began to say that it leads.
     won: Option<u64>,
-    /// The changes of the members that it was asked for since it started, and has neither stored nor refused.
+    /// The membership changes requested since its start that it has neither stored nor refused.
     unstored_changes: u32,
     /// The leader that it has heard from last, with its term.
     leader: Option<(u64, ProcessId)>,
@@ -104,7 +104,7 @@ impl Default for ClusterInference {
             committed: LogState::default(),
             states: BTreeMap::new(),
             configurations: BTreeMap::new(),
-            founders: Members::default(),
+            initial_members: Members::default(),
         }
     }
 }
@@ -119,13 +119,13 @@ pub(crate) struct NodeInference<'a> {
 
 impl ClusterInference {
     /// Begins a run, unless another node has done so.
-    pub(crate) fn begin(&mut self, nodes: u16, founders: impl FnOnce() -> Members) {
+    pub(crate) fn begin(&mut self, nodes: u16, initial_members: impl FnOnce() -> Members) {
         if self.histories.is_empty() {
             let histories = vec![NodeHistory::default(); nodes.into()];
             *self = Self {
                 cluster: ClusterState::new(nodes),
                 histories,
-                founders: founders(),
+                initial_members: initial_members(),
                 ..Self::default()
             };
         }
@@ -266,7 +266,7 @@ impl NodeInference<'_> {
         let log = &self.node().log;
         match self.all.configuration(log, log.last_index()) {
             Some((index, members)) => (index, members.clone()),
-            None if self.all.founders.contains(self.id) => (0, self.all.founders.clone()),
+            None if self.all.initial_members.contains(self.id) => (0, self.all.initial_members.clone()),
             None => (0, Members::default()),
         }
     }

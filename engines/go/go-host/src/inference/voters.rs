@@ -22,7 +22,7 @@ impl NodeInference<'_> {
             end = index - 1;
         }
 
-        found.push(&self.all.founders);
+        found.push(&self.all.initial_members);
         found
     }
 

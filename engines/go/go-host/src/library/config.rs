@@ -91,14 +91,14 @@ impl LibraryConfig {
     }
 
     /// Returns the initial configuration of the cluster.
-    pub(super) fn founders(&self) -> Members {
+    pub(super) fn initial_members(&self) -> Members {
         adapter::members(&self.node.raft.membership)
     }
 
     /// Writes the frame that starts the node with these contents of its storage.
     pub(super) fn start(&self, stored: &Pairs, out: &mut Vec<u8>) {
         let options = &self.node.raft.options;
-        let founders = self.founders();
+        let initial_members = self.initial_members();
         let numbers = [
             self.node.raft.id.0.into(),
             self.choices.nodes.into(),
@@ -114,8 +114,8 @@ impl LibraryConfig {
             self.call_timeout(),
         ];
         let rest = [
-            Value::list(founders.voters),
-            Value::list(founders.learners),
+            Value::list(initial_members.voters),
+            Value::list(initial_members.learners),
             Value::list(self.choices.settings.iter().map(String::as_str)),
             self.choices.bug.as_deref().unwrap_or_default().into(),
             Value::list(stored.iter().map(|(key, value)| Value::list([&key[..], &value[..]]))),

@@ -1,4 +1,7 @@
 //! Asks a program what it is, and decides which properties can be checked in it.
+//!
+//! The records of a Go program are inferred, and may arrive late. This module switches off each check that
+//! could then fail a correct program, and gives the reason.
 
 use super::config::Library;
 use super::methods::{Method, MethodKind};
@@ -194,12 +197,12 @@ fn unchecked_in_calls(methods: &[Method], shows: Visibility) -> Vec<(Vec<Propert
 
     // Only a request for votes shows where the log of a new leader ends.
     if !shows.votes {
-        let doubt = methods.iter().find_map(|method| method.doubt.clone());
+        let ambiguity = methods.iter().find_map(|method| method.ambiguity.clone());
         let properties =
             if shows.entries { vec![DurableVote, LeaderCompleteness] } else { vec![DurableVote] };
         unchecked.push((
             properties,
-            doubt.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()),
+            ambiguity.unwrap_or_else(|| "no method is recognised as RequestVote".to_string()),
         ));
     }
     if shows.entries

@@ -119,7 +119,7 @@ impl LibraryProcess {
         let (journal, mut contents) = Journal::open(disk.read(LOG), library.shift);
         let (program, is_wiped) = RunningProgram::start(instance, library.has_strict_files, life, fx);
 
-        evidence(fx).inference.begin(config.choices.nodes, || config.founders());
+        evidence(fx).inference.begin(config.choices.nodes, || config.initial_members());
         let mut node = Self {
             program,
             life,

@@ -1,4 +1,4 @@
-//! The program of a whole server.
+//! The program of a server.
 
 use super::frames::write_launch;
 use super::system_call;

@@ -1,4 +1,4 @@
-//! Tests how whole servers are started, called, operated and checked.
+//! Tests how servers are started, called, operated and checked.
 
 use super::fake_server::Deed::{self, *};
 use super::fake_server::{Asked, Fake};
@@ -161,7 +161,7 @@ fn only_a_stale_read_may_miss_an_entry() {
 }
 
 #[test]
-fn replicas_that_nothing_reads_get_a_caveat() {
+fn replicas_that_nothing_reads_get_a_warning() {
     let caveats = passes(&Fake::new("Put Get", only_the_leader), WORK).program_caveats;
     assert!(caveats.concat().contains("no `State`"), "{caveats:?}");
 }
@@ -184,7 +184,7 @@ fn a_wiped_majority_waives_what_rests_on_its_disks() {
 }
 
 #[test]
-fn a_wiped_minority_waives_nothing_and_stays_down_with_a_caveat() {
+fn a_wiped_minority_waives_nothing_and_stays_down_with_a_warning() {
     let wipe = r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#;
     let outcome = passes(&Fake::new(STORE, |it| when(it.node == 1 && it.at > 0, Fail)), wipe);
     assert_eq!(outcome.voided.iter().find(|(property, _)| !property.is_inner()), None);
@@ -277,7 +277,7 @@ fn replicas_may_differ_for_a_while() {
 }
 
 #[test]
-fn calls_that_never_succeed_get_a_caveat() {
+fn calls_that_never_succeed_get_a_warning() {
     let all = Fake::new("Put Get", |it| when(it.at < 3 && it.key.starts_with('k'), Fail));
     assert_eq!(passes(&all, WORK).program_caveats.len(), 2);
 
@@ -299,7 +299,7 @@ fn the_keys_of_the_workload_must_take_writes_at_the_end() {
 }
 
 #[test]
-fn a_panic_fails_while_the_cluster_forms_and_after_a_removal() {
+fn a_panic_fails_during_bootstrap_and_after_a_removal() {
     let panicking = Fake { at_signal: Some(DeathKind::Panic), ..healthy() };
     for fields in [
         r#""program": { "while_forming": true }, "steps": [{ "shutdown": 2 }]"#,

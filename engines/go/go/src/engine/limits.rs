@@ -32,7 +32,7 @@ pub(super) fn of_machine(error: &wasmtime::Error) -> Death {
 }
 
 /// Returns the end of a program that may have run away, or may only need more than the simulator offers.
-fn doubtful(need: &str, suspicion: &str, stack: Vec<Frame>) -> Death {
+fn inconclusive(need: &str, suspicion: &str, stack: Vec<Frame>) -> Death {
     let message = format!("{need}, and may be {suspicion}; {SEE_LIMITS}");
     Death { kind: DeathKind::Unsupported, message, stack }
 }
@@ -45,17 +45,17 @@ pub(super) fn of_memory(death: Death, has_waited: bool, request: u64) -> Death {
     }
 
     let need = format!("the program needs more memory than the simulator's {} MiB", SIZE_MAX >> 20);
-    doubtful(&need, "allocating without end", death.stack)
+    inconclusive(&need, "allocating without end", death.stack)
 }
 
 /// Returns the end of a goroutine that has filled its stack. Native Go allows 1 GB.
 pub(super) fn of_stack(stack: Vec<Frame>) -> Death {
-    doubtful("a goroutine needs more stack than the simulator's 4 MiB", "in an endless recursion", stack)
+    inconclusive("a goroutine needs more stack than the simulator's 4 MiB", "in an endless recursion", stack)
 }
 
 /// Returns the end of a computation that is not known to be endless.
 pub(super) fn of_work(stack: Vec<Frame>) -> Death {
-    doubtful("a goroutine computes beyond the simulator's work limit", "in an endless loop", stack)
+    inconclusive("a goroutine computes beyond the simulator's work limit", "in an endless loop", stack)
 }
 
 /// Turns a death into an error of the tool if its reason names cgo, as the error of a stub does. `packages`

@@ -2,7 +2,7 @@
 //! used before.
 //!
 //! A page fault costs far more than a copy of the page, so memories are reused and never given back to the
-//! system.
+//! system. The largest run therefore determines the peak memory of a campaign.
 
 use std::fs::File;
 use std::sync::Arc;

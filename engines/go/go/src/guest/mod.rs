@@ -4,7 +4,7 @@
 //!
 //! 1. `seaworthy-go-build` finds Go and adds our module, and `go list` describes the package.
 //! 2. [`crate::overlay`] adapts the standard library. `course` connects the Raft lab and eliben/raft, and
-//!    `whole` builds a server and its client.
+//!    `server_build` builds a server and its client.
 //! 3. `inputs` skips the rest if nothing has changed since the last build.
 //! 4. `linux` chooses the files that Linux would get. `counting` reports executed blocks, and `answers` marks
 //!    the lines that set replies; both ask Go's parser through `outline`.
@@ -18,9 +18,9 @@ mod diagnosis;
 mod inputs;
 mod linux;
 mod outline;
+pub(crate) mod server_build;
 #[cfg(test)]
 mod tests;
-pub(crate) mod whole;
 
 pub(crate) use course::Course;
 pub(crate) use linux::original_name;

@@ -1,4 +1,4 @@
-//! What Linux shows only after a loss of power or an error of the disk.
+//! Behaviour that Linux shows only after a power loss or a disk error.
 
 use crate::linux::{PROGRAM, command, printed, printed_in};
 use crate::support::{CommandOutput, Package, program, root};

@@ -7,7 +7,7 @@ use test_host::{bulk, skips_until_night};
 const STORES: &str = "examples/hashicorp/filestore";
 
 #[test]
-fn each_fault_of_a_disk_reaches_the_files() {
+fn each_disk_fault_reaches_the_files() {
     let a = command("aaaa");
     let b = command("bbbb");
     for (before, after, found) in [
@@ -58,7 +58,7 @@ fn a_program_may_end_when_it_sees_that_its_disk_is_full() {
 }
 
 #[test]
-fn removed_files_do_not_count_for_the_limit_of_a_disk() {
+fn removed_files_do_not_count_towards_the_disk_limit() {
     on_one_node("run s.json", &command("file 3 discard")).ends(0, &[]);
 }
 

@@ -222,7 +222,7 @@ fn each_stand_in_behaves_like_its_real_part() {
 
 #[test]
 fn the_guide_shows_real_lines() {
-    let guide = fs::read_to_string(root().join("docs/hashicorp.md")).unwrap();
+    let guide = fs::read_to_string(root().join("docs/go.md")).unwrap();
     let shown = guide.lines().filter(|line| line.contains("ms  node "));
     let shown: Vec<&str> = shown.map(|line| line.trim_end_matches('…').trim_end()).collect();
     assert_eq!(shown.len(), 4);
@@ -412,7 +412,7 @@ fn a_correct_state_machine_passes_also_if_a_fault_delays_it_or_fails_its_sink() 
 }
 
 #[test]
-fn a_state_machine_is_not_blamed_for_an_error_of_its_disk() {
+fn a_state_machine_is_not_blamed_for_a_disk_error() {
     let package = Package::new(&[]);
     let steps = r#"{ "sleep": "50ms" }, { "elect": 0 }, { "propose": "a" }, { "sleep": "300ms" },
         { "fail_write": { "nodes": 1, "what": "fsync" } }, { "snapshot": 1 }, { "sleep": "100ms" }"#;

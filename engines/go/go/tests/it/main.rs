@@ -14,7 +14,7 @@
 //! | `examples/hashicorp` | hashicorp/raft | its settings |
 //! | `tests/fsm`, `faulty_stores` in `files.rs` | the user's code in it | `entries_per_append` |
 //! | `faulty` in `labs.rs` | the lab | the size of the cluster |
-//! | `examples/httpstore` | a server and its client | the arguments in its table |
+//! | `examples/httpstore` | a server and its client | the arguments in its server configuration |
 //!
 //! A program registers before it sees a scenario, so a mode cannot change what it declares. Only a test of
 //! another declaration, layout or build needs a program of its own.

@@ -6,7 +6,7 @@ use std::process::Command;
 
 const MODULE: &str = "tests/released/third/go";
 
-/// The module of the first version with whole servers.
+/// The module of the first version that supported servers.
 const SERVERS: &str = "tests/released/fourth/go";
 
 #[test]
@@ -18,7 +18,7 @@ fn an_adapter_runs_by_its_name_in_a_project_file() {
 }
 
 #[test]
-fn the_table_of_a_server_starts_it() {
+fn the_server_configuration_starts_its_server() {
     go(SERVERS, "run local_read.json --node httpstore").ends(0, &["PASS"]);
     go(SERVERS, "run local_read.json --node httpstore --mutation local_read").ends(1, &["linearizability"]);
 }

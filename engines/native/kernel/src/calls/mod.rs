@@ -3,6 +3,9 @@
 //! Each module lists its rows with `system_calls!`, next to their handlers. The compiler joins them into one
 //! [`Table`], and rejects a call that has two rows. The [type of an argument](arguments) decides which value
 //! the handler gets, and how the [`log`] shows it.
+//!
+//! A call without a row is unsupported, and returns `ENOSYS`. No argument may make a handler panic, hang or
+//! allocate without bound. `tests/it/extremes.rs` tries the rows with extreme arguments.
 
 pub(crate) mod arguments;
 mod log;
@@ -135,7 +138,8 @@ impl Current<'_> {
         }
     }
 
-    /// Refuses and ends a call of 32 bits, or one whose number has no name. A newer Linux may have that.
+    /// Fails a 32-bit call, or a call with an unknown number, as unsupported. A newer Linux may know the
+    /// number.
     pub(crate) fn refuse_unnamed_call(&mut self, name: &str) {
         let Registers { rax, rip, .. } = self.thread().context.registers;
         let result = -Errno::ENOSYS.into_raw();
@@ -155,7 +159,7 @@ impl Current<'_> {
         self.thread().state = State::Computes;
     }
 
-    /// [Refuses](Self::refuse) the call that this thread makes, and reports its name.
+    /// [Fails](Self::refuse) this thread's current call as unsupported, and reports its name.
     pub(crate) fn refuse_call(&mut self, error: Errno) -> Result {
         let call = Call::of(&self.thread().context.registers).expect("Linux has the call");
         Err(self.refuse(call.number.name(), error))

@@ -1,4 +1,4 @@
-//! The names of Linux's constants, with which a report describes a refused call.
+//! The names of Linux's constants, which reports use to describe an unsupported system call.
 
 /// The constants for one argument. They are a text because `libc` lacks many of them.
 pub(crate) struct Names {

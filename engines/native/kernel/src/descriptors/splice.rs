@@ -127,7 +127,8 @@ impl Current<'_> {
         }
     }
 
-    /// Refuses the call. Programs then copy the bytes themselves, as for a file system without it.
+    /// Fails the call as unsupported. Programs then copy the bytes themselves, as for a file system without
+    /// it.
     fn refuse_splice(&mut self) -> Incomplete {
         self.refuse("splice", Errno::EINVAL)
     }

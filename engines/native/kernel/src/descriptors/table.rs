@@ -247,12 +247,12 @@ impl Current<'_> {
         }
     }
 
-    /// Refuses a command of `fcntl`.
+    /// Fails an unsupported `fcntl` command.
     pub(crate) fn refuse_command(&mut self, command: i32) -> Incomplete {
         self.refuse(&format!("fcntl({})", names::DESCRIPTOR_COMMANDS.of(command)), Errno::EINVAL)
     }
 
-    /// Refuses a request of `ioctl`.
+    /// Fails an unsupported `ioctl` request.
     pub(crate) fn refuse_request(&mut self, request: u64) -> Incomplete {
         let name = match names::DEVICE_REQUESTS.find(int(request)) {
             Some(name) => name,

@@ -99,8 +99,8 @@ impl Current<'_> {
         }
     }
 
-    /// Answers the questions with which glibc and musl recognize a terminal. They then flush each line, so
-    /// an SDK that never flushes loses no assertion.
+    /// Answers the questions with which glibc and musl recognize a terminal. They then flush each line, so an
+    /// SDK that never flushes, such as the C++ SDK 0.4.5, loses no assertion.
     pub(super) fn pose_as_terminal(&mut self, request: u64, address: u64) -> Result {
         const SETTINGS: &[u8] = &[0; 36];
         const WINDOW_SIZE: &[u8] = &[0; 8];

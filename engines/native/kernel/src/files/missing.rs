@@ -1,4 +1,4 @@
-//! Decides whether the miss of a path in `/proc`, `/sys` or `/dev` counts as a refused call.
+//! Decides whether a failed lookup in `/proc`, `/sys` or `/dev` counts as an unsupported system call.
 //!
 //! It does if an ordinary Linux has that path, because a correct program may then rely on it. It does not if
 //! the name is that of a process or a device that does not exist, or of a feature for which programs probe

@@ -25,7 +25,7 @@
 //! |---|---|
 //! | `node.rs`, `paths.rs` | what a path names, and how it is found |
 //! | `mounts/`, `generated/`, `processes.rs` | the mounts; the texts that we provide; `/proc/PID` |
-//! | `live.rs`, `missing.rs` | the texts that change; the paths whose miss is a refused call |
+//! | `live.rs`, `missing.rs` | the texts that change; the missing paths that count as unsupported |
 //! | `disk.rs` | the calls to `seaworthy-linux`, and the wait for a sync |
 //! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
 //! | `transfers.rs`, `reads.rs`, `aio.rs` | reads, writes and syncs; the same with Linux AIO |

@@ -116,7 +116,8 @@ impl Current<'_> {
         Ok(())
     }
 
-    /// Serves a read of `mem`. glog needs it for the stack of a crash, which a refusal would excuse.
+    /// Serves a read of `mem`. glog needs it to print the stack of a crash, and an unsupported read would
+    /// leave that crash without a verdict.
     pub(super) fn read_memory_file(&mut self, space: SpaceId, address: u64, count: u64) -> Result<Vec<u8>> {
         if count == 0 {
             return Ok(Vec::new());

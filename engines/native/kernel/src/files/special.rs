@@ -25,7 +25,7 @@ impl Current<'_> {
         if flags & libc::MFD_HUGETLB != 0 {
             return Err(self.refuse("memfd_create(MFD_HUGETLB)", Errno::EINVAL));
         }
-        // `fcntl` refuses the seals themselves.
+        // The seals themselves are unsupported in `fcntl`.
         let execution = libc::MFD_EXEC | libc::MFD_NOEXEC_SEAL;
         let known = libc::MFD_CLOEXEC | libc::MFD_ALLOW_SEALING | execution;
         fail_if(flags & !known != 0 || flags & execution == execution, Errno::EINVAL)?;

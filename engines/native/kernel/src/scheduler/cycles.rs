@@ -16,8 +16,8 @@ use sim_core::Digest;
 /// The most instructions of a cycle. That of the sweeper in Go 1.19 has 154.
 const CYCLE_MAX: usize = 512;
 
-/// What single steps have found.
-pub(super) enum Finding {
+/// The result of single-stepping a thread to find a cycle.
+pub(super) enum CycleCheck {
     /// The thread is in a cycle.
     Spins,
     /// Nothing is proven.
@@ -35,11 +35,11 @@ struct State {
 }
 
 impl Current<'_> {
-    pub(super) fn look_for_cycle(&mut self, clock: &mut SharedClock) -> Result<Finding> {
+    pub(super) fn look_for_cycle(&mut self, clock: &mut SharedClock) -> Result<CycleCheck> {
         let mut states = vec![self.state()];
         let length = loop {
             if let Some(stop) = self.step(clock)? {
-                return Ok(Finding::Stops(stop));
+                return Ok(CycleCheck::Stops(stop));
             }
             states.push(self.state());
 
@@ -49,7 +49,7 @@ impl Current<'_> {
                 break half;
             }
             if steps == 2 * CYCLE_MAX || (steps == CYCLE_MAX && !states[1..].contains(&states[0])) {
-                return Ok(Finding::Works);
+                return Ok(CycleCheck::Works);
             }
         };
 
@@ -58,10 +58,10 @@ impl Current<'_> {
         let drawn = self.kernel.random.index(length);
         for _ in 0..(least + drawn) % length {
             if let Some(stop) = self.step(clock)? {
-                return Ok(Finding::Stops(stop));
+                return Ok(CycleCheck::Stops(stop));
             }
         }
-        Ok(Finding::Spins)
+        Ok(CycleCheck::Spins)
     }
 
     fn state(&mut self) -> State {

@@ -9,7 +9,7 @@
 //! [survey](super::survey) that finds no progress in the same loop is enough. A long loop that ends by itself
 //! is a computation, unless it [ends in a crash](super::foresight).
 
-use super::cycles::Finding;
+use super::cycles::CycleCheck;
 use super::steps::is_single_step;
 use super::survey::{Activity, Loop};
 use super::waits::{Progress, SAMPLES};
@@ -159,9 +159,9 @@ impl Current<'_> {
         suspect: &mut Option<Loop>,
     ) -> Result<Option<End>> {
         match self.look_for_cycle(clock)? {
-            Finding::Spins => return Ok(Some(End::Cycle)),
-            Finding::Stops(stop) => return Ok(Some(End::Stop(stop))),
-            Finding::Works => {}
+            CycleCheck::Spins => return Ok(Some(End::Cycle)),
+            CycleCheck::Stops(stop) => return Ok(Some(End::Stop(stop))),
+            CycleCheck::Works => {}
         }
 
         let is_too_long = self.is_too_long(ticks);

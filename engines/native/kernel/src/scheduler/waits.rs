@@ -13,6 +13,9 @@
 //! For example, `while !flag.load() { attempts += 1 }` ends after the same number of attempts in every run of
 //! a seed. If a thread later stays in that loop, a [survey](super::survey) tells whether it waits again or
 //! computes.
+//!
+//! Any code that starts a native machine must be able to repeat its run without an observer. Otherwise these
+//! loops leave the run without a verdict.
 
 use super::survey::{Activity, Loop};
 use crate::busy_waits::{BusyWaits, CodePosition, Handover, Plan, Stretch};

@@ -2,8 +2,8 @@
 //!
 //! A signal is pending until its thread computes again. The handler of a signal for a whole process runs in
 //! the oldest thread that does not block it: Linux also prefers the first thread, and programs such as Python
-//! rely on that. No process can be stopped: a call that sends SIGSTOP is refused, and any other signal that
-//! would stop a process is discarded and reported as refused. The fault `pause` stops a whole machine.
+//! rely on that. No process can be stopped: a call that sends SIGSTOP fails, and any other signal that would
+//! stop a process is discarded. Both are reported as unsupported. The fault `pause` stops a whole machine.
 
 mod calls;
 mod frames;

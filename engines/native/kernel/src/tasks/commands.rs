@@ -2,6 +2,9 @@
 //!
 //! A command is a process without a parent, and all its descendants. They end together. What they print is
 //! kept apart from the log of the machine, and they never stall.
+//!
+//! A command is not part of the server, so its exit and its unsupported system calls are also reported
+//! separately.
 
 use crate::call::{Incomplete, Result};
 use crate::signals::{End, Signal};
@@ -158,7 +161,7 @@ impl Current<'_> {
 
         match self.enter_first_directory().and_then(|()| self.prepare_words(words)) {
             Ok(start) => self.replace_program(start),
-            // A fault of the disk may be the cause, so the machine goes on.
+            // A disk fault may be the cause, so the machine keeps running.
             Err(error) => {
                 if let Some(command) = self.command() {
                     command.print(Stream::Error, error.to_string().as_bytes());

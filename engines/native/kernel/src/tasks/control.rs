@@ -1,5 +1,5 @@
 //! `prctl`. An option that only asks gets the answer for a user without privileges, and one that Linux 6.1
-//! lacks on x86-64 fails as it does there. Only the remaining ones count as refused.
+//! lacks on x86-64 fails as it does there. Only the remaining options count as unsupported.
 
 use crate::Current;
 use crate::call::{Result, TRANSFER_MAX, fail_if, int, size};
@@ -14,8 +14,8 @@ pub(crate) const NAME_SIZE: usize = 16;
 /// The default slack of timers, in nanoseconds.
 const TIMER_SLACK: u64 = 50_000;
 
-/// The options that Linux has and we refuse, with their names and errors.
-const REFUSED: [(i32, &str, Errno); 12] = [
+/// The Linux options that we do not support, with their names and errors.
+const UNSUPPORTED: [(i32, &str, Errno); 12] = [
     (14, "PR_SET_TIMING", Errno::EINVAL),
     (22, "PR_SET_SECCOMP", Errno::EINVAL),
     (24, "PR_CAPBSET_DROP", Errno::EPERM),
@@ -129,7 +129,7 @@ impl Current<'_> {
                 }
             }
             _ => {
-                let (_, name, error) = REFUSED.iter().find(|row| row.0 == option).ok_or(Errno::EINVAL)?;
+                let (_, name, error) = UNSUPPORTED.iter().find(|row| row.0 == option).ok_or(Errno::EINVAL)?;
                 return Err(self.refuse(&format!("prctl({name})"), *error));
             }
         }

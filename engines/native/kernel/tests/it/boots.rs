@@ -1,4 +1,4 @@
-//! Process ids, the boot id and the monotonic clock outlast a kill, but no loss of power.
+//! Process ids, the boot id and the monotonic clock survive a kill, but not a power loss.
 
 use crate::machine::Machine;
 use crate::programs::{FIRST, command, start};
@@ -66,7 +66,7 @@ fn after_a_kill_the_ids_and_the_clock_go_on() {
 }
 
 #[test]
-fn a_loss_of_power_begins_a_new_boot_which_is_the_same_in_a_copy() {
+fn a_power_loss_begins_a_new_boot_which_is_the_same_in_a_copy() {
     needs!(native_engine);
     for faults in [&[CRASH][..], &[KILL, CRASH]] {
         let mut sim = two_machines();

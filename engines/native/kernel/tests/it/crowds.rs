@@ -30,7 +30,7 @@ fn a_file_in_memory_is_freed_with_its_last_name_and_descriptor_or_by_a_kill() {
 
 #[test]
 #[ignore = "slow"]
-fn removed_files_do_not_count_towards_the_limit_of_the_disk() {
+fn removed_files_do_not_count_towards_the_disk_limit() {
     needs!(native_engine);
     let log = run(Program::compile("crowds", &[]).setup(&["disk"]), 1);
     assert_eq!(log.output(), ["pread(kept, buffer, 9, 0) = 4"]);

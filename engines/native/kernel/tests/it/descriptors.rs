@@ -127,15 +127,15 @@ fn a_machine_has_two_interfaces_and_reaches_no_address_outside_the_simulation() 
         "bind: Cannot assign requested address",
     ];
     assert_eq!(log.output(), expected);
-    assert!(log.refused.is_empty(), "{:?}", log.refused);
+    assert!(log.unsupported.is_empty(), "{:?}", log.unsupported);
 }
 
 #[test]
-fn a_multicast_is_refused() {
+fn a_multicast_is_unsupported() {
     needs!(native_engine);
     let log = run(PROGRAM.setup(&["multicast"]), 1);
     assert_eq!(log.output(), ["write: Network is unreachable"]);
-    assert_eq!(Vec::from_iter(log.refused), ["sending a broadcast or a multicast"]);
+    assert_eq!(Vec::from_iter(log.unsupported), ["sending a broadcast or a multicast"]);
 }
 
 #[test]

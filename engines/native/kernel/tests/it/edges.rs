@@ -11,7 +11,7 @@ fn large_reads_fast_timers_change_times_and_invalid_flags_act_as_on_linux() {
 }
 
 #[test]
-fn an_unknown_option_is_refused_by_name_and_the_program_goes_on() {
+fn an_unknown_option_is_reported_by_name_and_the_program_goes_on() {
     needs!(native_engine);
     const INVALID: &str = "Invalid argument";
     const NO_TERMINAL: &str = "Inappropriate ioctl for device";
@@ -32,5 +32,5 @@ fn an_unknown_option_is_refused_by_name_and_the_program_goes_on() {
         "ioctl(0x7777)",
         "ioctl(FS_IOC_GETFLAGS)",
     ];
-    assert_eq!(Vec::from_iter(log.refused), expected);
+    assert_eq!(Vec::from_iter(log.unsupported), expected);
 }

@@ -31,7 +31,7 @@ fn a_machine_has_and_reaches_only_its_loopback_address() {
         "stand-in: Connection refused",
     ];
     assert_eq!(log.output(), expected);
-    assert!(log.refused.is_empty(), "{:?}", log.refused);
+    assert!(log.unsupported.is_empty(), "{:?}", log.unsupported);
 }
 
 #[test]

@@ -62,7 +62,7 @@ pub(crate) enum Message {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
     pub(crate) lines: Vec<String>,
-    pub(crate) refused: BTreeSet<String>,
+    pub(crate) unsupported: BTreeSet<String>,
     pub(crate) stalled: Vec<Stall>,
     /// The instant of each of those.
     pub(crate) stalled_at: Vec<VirtualTime>,
@@ -157,7 +157,7 @@ impl World for TestWorld<'_, '_> {
                 log.lines.push(String::from_utf8_lossy(line).into_owned());
             }
             Report::Asserted { bytes, .. } => log.digest.bytes(bytes),
-            Report::Refused(what) => drop(log.refused.insert(what.into())),
+            Report::Refused(what) => drop(log.unsupported.insert(what.into())),
             Report::Stalled(stall) => {
                 log.stalled.push(stall);
                 log.stalled_at.push(self.fx.now());

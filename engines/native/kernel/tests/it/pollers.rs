@@ -11,8 +11,9 @@ fn only_the_short_waits_of_a_thread_that_does_nothing_else_grow_in_the_same_way_
     let usual = Program::compile("pollers", &[]);
     assert_eq!(run(usual.setup(&[]), 1).output(), ["2", "100", "100", "100", "2000"]);
 
-    let thrifty = Setup { poll_interval: Span::from_millis(10), has_one_core: true, ..usual.setup(&[]) };
-    let [first, second] = [(); 2].map(|()| run(thrifty.clone(), 1));
+    let with_idle_options =
+        Setup { poll_interval: Span::from_millis(10), has_one_core: true, ..usual.setup(&[]) };
+    let [first, second] = [(); 2].map(|()| run(with_idle_options.clone(), 1));
     // The first eight waits stay as they are.
     assert_eq!(first.output(), ["1", "920", "920", "100", "2000"]);
     assert_eq!(first.digest, second.digest);

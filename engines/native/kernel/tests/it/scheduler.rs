@@ -155,9 +155,9 @@ fn sigterm_ends_a_program_that_does_not_catch_it() {
 }
 
 #[test]
-fn a_refused_call_is_reported() {
+fn an_unsupported_call_is_reported() {
     needs!(native_engine);
     let log = run(PROGRAM.setup(&["refused"]), 1);
     assert!(log.output().is_empty());
-    assert_eq!(Vec::from_iter(log.refused), ["io_uring_setup"]);
+    assert_eq!(Vec::from_iter(log.unsupported), ["io_uring_setup"]);
 }

@@ -34,11 +34,11 @@ fn a_copy_of_a_machine_has_its_own_shared_memory() {
 }
 
 #[test]
-fn an_exchange_of_two_files_is_a_refused_call() {
+fn an_exchange_of_two_files_is_an_unsupported_call() {
     needs!(native_engine);
     let log = run(PROGRAM.setup(&["exchange"]), 1);
     assert_eq!(log.output(), ["exchange: Invalid argument"]);
-    assert!(log.refused.contains("renameat2(RENAME_EXCHANGE)"), "{:?}", log.refused);
+    assert!(log.unsupported.contains("renameat2(RENAME_EXCHANGE)"), "{:?}", log.unsupported);
 }
 
 #[test]

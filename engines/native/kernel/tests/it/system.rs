@@ -7,15 +7,15 @@ use test_host::needs;
 
 static PROGRAM: LazyLock<Program> = LazyLock::new(|| Program::compile("system", &[]));
 
-/// Returns the refusals of a script that must succeed without any output.
-fn refusals(script: &str) -> Vec<String> {
+/// Returns the unsupported system calls of a script that must succeed without any output.
+fn unsupported_calls(script: &str) -> Vec<String> {
     let log = run(command(&["/bin/sh", "-c", script]), 1);
     assert!(log.output().is_empty(), "{:?}", log.lines);
-    Vec::from_iter(log.refused)
+    Vec::from_iter(log.unsupported)
 }
 
 fn misses(paths: &str) -> Vec<String> {
-    refusals(&format!("for path in {paths}; do test ! -e $path || echo $path; done"))
+    unsupported_calls(&format!("for path in {paths}; do test ! -e $path || echo $path; done"))
 }
 
 #[test]
@@ -25,9 +25,9 @@ fn system_files_and_controls_work_as_on_linux() {
 }
 
 #[test]
-fn refused_options_have_names_and_probes_are_silent() {
+fn unsupported_options_have_names_and_probes_are_silent() {
     needs!(native_engine);
-    assert_eq!(Vec::from_iter(run(PROGRAM.setup(&[]), 1).refused), [""; 0]);
+    assert_eq!(Vec::from_iter(run(PROGRAM.setup(&[]), 1).unsupported), [""; 0]);
 
     let log = run(PROGRAM.setup(&["refused"]), 1);
     assert!(log.output().is_empty());
@@ -39,17 +39,20 @@ fn refused_options_have_names_and_probes_are_silent() {
         "prctl(PR_SET_SECCOMP)",
         "syscall_9999",
     ];
-    assert_eq!(Vec::from_iter(log.refused), expected);
+    assert_eq!(Vec::from_iter(log.unsupported), expected);
 }
 
 #[test]
-fn the_miss_of_a_path_that_linux_has_is_a_refused_call() {
+fn a_missing_path_that_exists_on_linux_counts_as_an_unsupported_call() {
     needs!(native_engine);
     let paths = "/dev/ptmx /proc/locks /proc/net/arp /proc/sys/vm/page-cluster /sys/bus";
     assert_eq!(misses(paths).join(" "), paths);
     assert_eq!(misses("/proc/self/ns/pid /proc/thread-self/ns/net"), ["/proc/PID/ns"]);
-    assert_eq!(refusals("! echo 1 2> /dev/null > /proc/self/oom_adj"), ["/proc/PID/oom_adj for writing"]);
-    assert_eq!(refusals("(test ! -e /proc/$$/fd/1); true"), ["/proc/PID/fd of another process"]);
+    assert_eq!(
+        unsupported_calls("! echo 1 2> /dev/null > /proc/self/oom_adj"),
+        ["/proc/PID/oom_adj for writing"]
+    );
+    assert_eq!(unsupported_calls("(test ! -e /proc/$$/fd/1); true"), ["/proc/PID/fd of another process"]);
 }
 
 #[test]
@@ -60,7 +63,7 @@ fn the_miss_of_a_path_that_linux_may_lack_is_silent() {
         /sys/fs/cgroup/cpu.max /sys/kernel/mm/transparent_hugepage/hpage_pmd_size /proc/sys/crypto \
         /dev/shm/pts /proc/booted /proc/1/task/1/task /sys/devices/system/cpu/cpu0/topology/book_id";
     assert_eq!(misses(paths), [""; 0]);
-    assert_eq!(refusals("! echo 1 2> /dev/null > /proc/self/coredump_filter"), [""; 0]);
+    assert_eq!(unsupported_calls("! echo 1 2> /dev/null > /proc/self/coredump_filter"), [""; 0]);
 }
 
 #[test]
@@ -81,7 +84,7 @@ fn the_mark_of_a_boot_adds_no_entry_to_the_root() {
 fn every_system_file_can_be_read() {
     needs!(native_engine);
     assert_eq!(
-        refusals("find /sys /proc/1 /proc/[a-z]* -maxdepth 6 -type f -exec cat {} + > /dev/null"),
+        unsupported_calls("find /sys /proc/1 /proc/[a-z]* -maxdepth 6 -type f -exec cat {} + > /dev/null"),
         [""; 0]
     );
 }

@@ -4,8 +4,8 @@
 //! `reader.rs` finds the assertions in its bytes. The checker decides from their records whether the run
 //! fails.
 //!
-//! A broken assertion has the excuses of a panic: a fault of the node's disk makes it a caveat, and a refused
-//! call that the node still misses leaves the run without a verdict.
+//! A failed assertion is treated like a panic. After a disk fault on the node, it causes only a warning.
+//! After an unsupported system call that the node did not work around, the run has no verdict.
 
 mod reader;
 #[cfg(test)]
@@ -24,7 +24,7 @@ use std::collections::BTreeSet;
 /// The most results that are recorded for one start of a node, apart from violations.
 const EVENTS_MAX: usize = 20_000;
 
-/// Sends the assertions of a server to the device, unless its table names another file.
+/// Sends a server's assertions to the device, unless the server configuration names another file.
 pub(crate) fn set_output(server: &mut Setup, fx: Fx<'_, '_>) {
     let [(variable, device), _] = ASSERTION_VARIABLES;
     let named = server.environment.iter().find(|(name, _)| name == variable);
@@ -43,7 +43,8 @@ pub(crate) struct Assertions {
     reader: Reader,
     /// The hashes of the results that have a record.
     recorded: BTreeSet<u64>,
-    /// The number of further records that repeat one of those. The search aims faults at them too.
+    /// The number of further records that repeat one of those. The targeted search uses them as injection
+    /// points too.
     repeats: usize,
     /// The message of the first violation in this step.
     violation: Option<Box<str>>,
@@ -96,7 +97,7 @@ impl Assertions {
         self.record(ProgramNote::Assertion(Assertion { is_excused, ..assertion }), fx);
     }
 
-    /// Reports the violation of this step, now that the calls are known which the step was refused.
+    /// Reports the violation of this step, now that the step's unsupported system calls are known.
     pub(crate) fn end_step(&mut self, fx: Fx<'_, '_>) {
         if let Some(message) = self.violation.take() {
             ServerNode::on_failed_assertion(&message, fx);

@@ -1,5 +1,5 @@
 //! The client protocol: the JSON lines that a client reads on its standard input, and those that it prints.
-//! `docs/client-protocol.md` describes them for users. This module does no I/O.
+//! `docs/clients.md` describes them for users. This module does no I/O.
 //!
 //! # The model
 //!
@@ -111,12 +111,12 @@ impl Conversation {
     /// Greets a client, and tells it the nodes with which the cluster begins, its users and its settings.
     pub(crate) fn begin(
         layout: Layout,
-        founders: &[ProcessId],
+        initial_members: &[ProcessId],
         users: &[&str],
         settings: &NamedTexts,
     ) -> Self {
         let mut input = Vec::new();
-        requests::write_greeting(&layout, founders, users, settings, &mut input);
+        requests::write_greeting(&layout, initial_members, users, settings, &mut input);
         Self {
             layout,
             input,

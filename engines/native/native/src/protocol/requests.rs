@@ -101,12 +101,12 @@ impl Serialize for TaskLine<'_> {
 
 pub(super) fn write_greeting(
     layout: &Layout,
-    founders: &[ProcessId],
+    initial_members: &[ProcessId],
     users: &[&str],
     settings: &NamedTexts,
     out: &mut Vec<u8>,
 ) {
-    let founders = Node::all(founders, layout);
+    let founders = Node::all(initial_members, layout);
     write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users, settings }, out);
 }
 

@@ -1,4 +1,4 @@
-//! Says why a client in Python may lack a package, although the table has a `client_venv`.
+//! Explains why a Python client may lack a package, although `client_venv` is set.
 
 use crate::installation::Installation;
 use seaworthy_text::escaped;

@@ -13,7 +13,7 @@ use std::path::Path;
 ///
 /// # Errors
 ///
-/// If the table is wrong, a file is missing, or the program cannot start.
+/// If the server configuration is invalid, a file is missing, or the program cannot start.
 pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<PreparedCommand, ServerError> {
     let bare = bare_installation(traps_cpuid)?;
     let mut conditions = Conditions { seed: command.seed, time_max: command.time_max, disk: None };

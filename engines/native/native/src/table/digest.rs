@@ -1,4 +1,5 @@
-//! Hashes what a table runs, so that saved results notice another build. No real path enters the hash.
+//! Hashes what a server configuration runs, so that a different build cannot match saved results. No real
+//! path enters the hash.
 
 use super::mounts::{Located, shown};
 use crate::installation::Installation;
@@ -18,7 +19,7 @@ const ENTRIES_MAX: usize = 10_000;
 /// The most bytes that are read of a mounted folder. Of its further files, only the size counts.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// Hashes the table of one role, its programs, and the files and folders of its machines.
+/// Hashes one role's server configuration, its programs, and the files and folders of its machines.
 pub(super) fn add(
     digest: &mut Digest,
     table: &ServerTable,
@@ -37,7 +38,7 @@ pub(super) fn add(
         }
     }
 
-    // Only the keys that a table has enter its hash, which stored results contain.
+    // Only keys that are set enter the hash, because stored results contain it.
     let NodeRole { name, counts, votes, serves_clients, suffers_faults, may_exit, .. } = &table.role;
     if !name.is_empty() {
         digest.text(&format!(

@@ -1,4 +1,5 @@
-//! Makes a node of a table with a `program`. This is the only part of the engine that knows real paths.
+//! Creates a node from a server configuration with a `program`. This is the only part of the engine that
+//! knows real paths.
 
 mod command;
 mod coverage;
@@ -32,11 +33,11 @@ use std::sync::Arc;
 const FOLDERS: &str = "folders";
 const CLIENT_FOLDERS: &str = "client_folders";
 
-/// What a table does not say.
+/// The inputs that do not come from the server configuration.
 pub struct Surroundings<'a> {
     /// The directory of the project file.
     pub directory: &'a Path,
-    /// Returns the client of a table that has no `client`.
+    /// Returns the client to use if `client` is not set.
     pub build_client: &'a mut dyn FnMut() -> Result<BuiltClient, String>,
     /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched.
     pub traps_cpuid: bool,
@@ -44,8 +45,9 @@ pub struct Surroundings<'a> {
     pub counts_functions: bool,
 }
 
-/// Finds and checks the programs of a table, and asks its client what it offers. `native` belongs to `table`.
-/// Returns its node, a hash of the table and its programs, and its functions if they are counted.
+/// Finds and checks the configured programs, and asks the client what it offers. `native` belongs to `table`.
+/// Returns the node, a hash of the server configuration and its programs, and the server's functions if they
+/// are counted.
 ///
 /// # Errors
 ///
@@ -118,7 +120,7 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
     })
 }
 
-/// Returns the server, and then the programs of `before` and of the `operator`.
+/// Returns the server, followed by the programs of `before` and of the hooks.
 fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
     let commands = native.before.iter().chain(native.operator.iter().map(|command| &command.run));
     [&native.program].into_iter().chain(commands.map(|command| &command.program))
@@ -179,11 +181,11 @@ fn server(
             .map_err(|why| written.error(why.to_string()))?;
     }
 
-    let (before, operator) = programs[1..].split_at(native.before.len());
+    let (before, hooks) = programs[1..].split_at(native.before.len());
     let server = NativeServer {
         installation,
         program: programs[0].path.clone(),
-        operator: operator.iter().map(|program| program.path.clone()).collect(),
+        hooks: hooks.iter().map(|program| program.path.clone()).collect(),
         before: before.iter().map(|program| program.path.clone()).collect(),
         fails_on_panic: native.fails_on_panic,
         coverage: None,

@@ -1,9 +1,9 @@
 //! Decides which real files a machine sees, and at which paths.
 //!
-//! A machine sees the system's directories, and only those other files that the table names. Each of these
-//! is at `/opt/NAME`, unless the table chooses a path, or it lies in a folder that the machine sees. So no
-//! run depends on the path of the project, or on the files next to a client.
-//! With a root, the machine sees that image in place of the system's directories.
+//! A machine sees only the system's directories and the files named in the server configuration. A named file
+//! appears at `/opt/NAME`, unless it has a configured path or lies in a folder that the machine sees. So no
+//! run depends on the path of the project, or on the files next to a client. With a root, the machine sees
+//! that image in place of the system's directories.
 
 use crate::installation::{Installation, NAMED, SYSTEM_PATH, User};
 use core::fmt;
@@ -50,7 +50,7 @@ impl fmt::Display for Overlap {
 pub(super) struct Mounts<'a> {
     /// The directory of the project file.
     directory: &'a Path,
-    /// The key of the table that names its folders, or [`FOLDER_OPTION`].
+    /// The configuration key that names its folders, or [`FOLDER_OPTION`].
     pub(super) key: &'static str,
     /// The absolute paths of the files that are made from templates.
     generated: Vec<String>,
@@ -60,12 +60,13 @@ pub(super) struct Mounts<'a> {
     pub(super) libraries: Vec<Mount>,
     root: Option<Arc<Root>>,
     pub(super) user: Option<User>,
-    /// The `PATH` of the table's `environment`, or nothing.
+    /// The `PATH` in the configured `environment`, or nothing.
     pub(super) search_path: String,
 }
 
 impl<'a> Mounts<'a> {
-    /// Returns a machine that has only the files of templates, with these paths as the table writes them.
+    /// Returns a machine that contains only the templated files, at these paths from the server
+    /// configuration.
     pub(super) fn new(directory: &'a Path, key: &'static str, generated: &[(String, Template)]) -> Self {
         let absolute = |path: &str| format!("/{}", path.trim_start_matches("./").trim_start_matches('/'));
         let generated = generated.iter().map(|(path, _)| absolute(path)).collect();
@@ -86,7 +87,7 @@ impl<'a> Mounts<'a> {
         Self { directory: Path::new("."), key: FOLDER_OPTION, ..self }
     }
 
-    fn is_for_table(&self) -> bool {
+    fn is_for_server_config(&self) -> bool {
         self.key != FOLDER_OPTION
     }
 
@@ -121,7 +122,7 @@ impl<'a> Mounts<'a> {
         let real = self.real_path(written)?;
         let real =
             real.canonicalize().map_err(|error| missing(written, &real, &error, "correct the path"))?;
-        if self.is_for_table() && self.project().starts_with(&real) {
+        if self.is_for_server_config() && self.project().starts_with(&real) {
             let message = "this folder contains the project file, and so each new capsule would change the \
                  runs\nname the files and folders in it that the machine needs";
             return Err(written.error(message.into()));
@@ -257,7 +258,7 @@ impl<'a> Mounts<'a> {
         }
 
         let name = escaped(name);
-        let (near, advice) = if self.is_for_table() {
+        let (near, advice) = if self.is_for_server_config() {
             ("next to the project file", "install it, or write its path from the project file")
         } else {
             ("in this directory", "install it, or write its path")
@@ -281,7 +282,7 @@ impl<'a> Mounts<'a> {
         self.add(path, resolved).map_err(|why| written.error(why.to_string()))
     }
 
-    /// Returns `/opt/NAME`. The name is that in the table, which is the same for every user.
+    /// Returns `/opt/NAME`. The name comes from the server configuration, so it is the same for every user.
     fn usual_path(&self, written: &Template) -> Result<String, ServerError> {
         let name = Path::new(&written.text).file_name().and_then(|name| name.to_str());
         let Some(name) = name.filter(|name| !name.starts_with('$')) else {
@@ -292,7 +293,7 @@ impl<'a> Mounts<'a> {
     }
 
     fn how_to_choose_a_path(&self) -> String {
-        if !self.is_for_table() {
+        if !self.is_for_server_config() {
             return format!("choose its path on the machine: {FOLDER_OPTION} {NAMED}/other=…");
         }
         format!("choose its path on the machine: {} = {{ \"{NAMED}/other\" = \"…\" }}", self.key)

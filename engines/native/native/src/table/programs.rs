@@ -1,4 +1,4 @@
-//! Checks that a program of a table can start, so that an error can name its line.
+//! Checks that a configured program can start, so that an error can name its line.
 
 use super::mounts::{Located, Mounts, shown};
 use crate::installation::{Installation, NAMED, Position};

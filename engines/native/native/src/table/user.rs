@@ -1,4 +1,6 @@
-//! Finds the table's `user` among those of an image, as Docker does for `USER`.
+//! Looks up the configured `user` in an image, as Docker does for `USER`.
+//!
+//! Regardless of this user, `/proc/net` and the sender of a signal show user id 1000.
 
 use super::mounts::Mounts;
 use crate::installation::User;

@@ -1,7 +1,7 @@
-//! Waits for the table's `after_start`. A cluster may serve before those commands have succeeded.
+//! Waits for the `after_start` hooks. A cluster may serve before those commands have succeeded.
 
 use super::{PAUSE_MAX, Service, longer};
-use crate::cluster::operator::{
+use crate::cluster::admin_client::{
     layout, needs_supervision, state, state_in, supervise_with_new_members, with_obstacle,
 };
 use crate::cluster::outage::Reason;
@@ -34,7 +34,7 @@ impl Service<'_, '_> {
         let mut awaited = self.nodes_with_after_start(nodes);
         awaited.retain(|node| !self.overdue.contains(node));
         let driver = &mut *self.driver;
-        let deadline = driver.sim.now().after(self.patience);
+        let deadline = driver.sim.now().after(self.wait_limit);
         let mut pause = self.server.election_timeout_min().min(PAUSE_MAX);
 
         loop {
@@ -82,8 +82,8 @@ impl Service<'_, '_> {
         nodes
     }
 
-    /// Gives a caveat for each overdue node, unless it has been ready throughout the last reads. The run
-    /// passes, because a command may fail when its work is already done.
+    /// Warns about each overdue node, unless it was ready throughout the last reads. The run passes, because
+    /// a command may fail when its work is already done.
     pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
         for node in self.overdue.iter().copied() {
             let obstacle = match ready_since(&self.driver.sim, node) {
@@ -92,8 +92,8 @@ impl Service<'_, '_> {
                 None => why_not_ready(self.driver, node),
             };
 
-            // A doubtful obstacle has its caveat in each run, also without a liveness check.
-            if !obstacle.is_doubtful {
+            // An inconclusive obstacle causes a warning in every run, even without a liveness check.
+            if !obstacle.is_inconclusive {
                 self.driver.warn(obstacle.caveat(node));
             }
         }

@@ -3,7 +3,7 @@
 use crate::task::{Reply, Served};
 use core::ops::ControlFlow;
 
-/// How one attempt has ended. Unlike an outage, a failed attempt lets the operator go on.
+/// How one attempt has ended. Unlike an outage, a failed attempt lets the admin client continue.
 #[must_use]
 pub(super) enum Attempt<T> {
     Served(T),

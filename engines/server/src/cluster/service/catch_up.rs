@@ -9,7 +9,7 @@ use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use sim_core::ProcessId;
 
-/// The attempts that wait for one probe, before the operator writes another.
+/// The attempts that wait for one probe, before the admin client writes another.
 const ATTEMPTS_PER_PROBE: u32 = 8;
 
 impl Service<'_, '_> {

@@ -6,7 +6,7 @@
 
 use super::operations::{Demand, Key};
 use super::{Attempt, Outage, PROBE_KEY, PROBE_KEY_NAME, Service};
-use crate::cluster::operator::knowledge;
+use crate::cluster::admin_client::knowledge;
 use crate::served::CallKind;
 use crate::task::Job;
 use seaworthy_checker::record::Bytes;
@@ -78,7 +78,7 @@ impl Service<'_, '_> {
         }
 
         self.keep_active_nodes(&before)?;
-        self.patience = within;
+        self.wait_limit = within;
         if self.replicas.len() < 2 || self.await_agreement()? {
             return Ok(());
         }
@@ -112,7 +112,7 @@ impl Service<'_, '_> {
     }
 }
 
-/// Returns the key that the operator writes through a node.
+/// Returns the key that the admin client writes through a node.
 fn key_of(node: ProcessId) -> Key {
     (PROBE_KEY + 1 + u64::from(node.0), Some(format!("{PROBE_KEY_NAME}{node}").into()))
 }

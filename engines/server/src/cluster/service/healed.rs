@@ -5,7 +5,7 @@
 //! So only the reads of the settled cluster, on new connections, say which writes are lost.
 
 use super::{Breach, Outage, PAUSE_MIN, Probe, Service, longer};
-use crate::cluster::operator::{layout, poll, reconnect, state, supervise_with_new_members};
+use crate::cluster::admin_client::{layout, poll, reconnect, state, supervise_with_new_members};
 use crate::state::Past;
 use crate::task::Reply;
 use seaworthy_checker::record::Directive;
@@ -56,7 +56,7 @@ impl Service<'_, '_> {
         Ok(None)
     }
 
-    /// Waits until the cluster has one leader, and gives the operator new connections.
+    /// Waits until the cluster has one leader, and gives the admin client new connections.
     fn settle(&mut self) -> Result<(), Halt> {
         let may_fail_over = state(self.driver).past == Past::Faulty && self.driver.scenario.nodes > 1;
         let usual = self.server.election_timeout_max().times(SETTLING_TIMEOUTS);
@@ -78,7 +78,7 @@ impl Service<'_, '_> {
     }
 
     /// Waits until all voters answer and one of them leads, for at most `wait`. While several claim to lead,
-    /// it waits for the whole patience. Returns those that claim to lead in the end.
+    /// it waits for the full time limit. Returns those that claim to lead in the end.
     fn await_one_leader(&mut self, wait: Span) -> Result<Vec<ProcessId>, Halt> {
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
         let voters = if can_poll { layout(self.driver).voters(&self.required_nodes()) } else { Vec::new() };
@@ -96,7 +96,7 @@ impl Service<'_, '_> {
             let limit = match claimants.len() {
                 1 if voters.iter().all(has_answered) => Span::ZERO,
                 0 | 1 => wait,
-                _ => self.patience,
+                _ => self.wait_limit,
             };
             if waited >= limit {
                 return Ok(claimants);

@@ -6,7 +6,7 @@
 //! |---|---|
 //! | `setup.rs` | for the setup of a new cluster |
 //! | `healed.rs` | for all that a healed cluster must do, in order, and whether it has settled |
-//! | `after_start.rs` | for the table's `after_start` |
+//! | `after_start.rs` | for the `after_start` hooks |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `catch_up.rs` | until reads that may lag show the latest writes |
@@ -29,7 +29,7 @@ mod setup;
 
 pub(super) use promises::Breach;
 
-use super::operator::{
+use super::admin_client::{
     ask_last, knowledge, layout, operate, poll, reachable, state, supervise_with_new_members,
 };
 use crate::client::append;
@@ -47,7 +47,7 @@ use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 
-/// The key that the operator writes, and its name. No scenario can name it.
+/// The key that the admin client writes, and its name. No scenario can name it.
 const PROBE_KEY: u64 = Call::PROBE_KEY;
 const PROBE_KEY_NAME: &str = "Probe";
 
@@ -61,12 +61,12 @@ const FIRST_LIMIT_MIN: Span = Span::from_millis(500);
 /// A task in a [hurry](Service::hurry) gets one of this many parts of the shortest election timeout.
 const HURRIED_PARTS: u64 = 4;
 
-/// The time limit of a task grows only while the patience lasts for more than this many tasks.
+/// The time limit of a task grows only while more than this many tasks fit into the whole wait.
 const TASKS_MIN: u64 = 8;
 
-/// Healthy servers get this many election timeouts to serve, and at least `PATIENCE_MIN`.
-const PATIENCE_TIMEOUTS: u64 = 30;
-const PATIENCE_MIN: Span = Span::from_secs(60);
+/// Healthy servers get this many election timeouts to serve, and at least `WAIT_LIMIT_MIN`.
+const WAIT_LIMIT_TIMEOUTS: u64 = 30;
+const WAIT_LIMIT_MIN: Span = Span::from_secs(60);
 
 /// How long a node that serves no clients must run after a restart and its `after_start`. No call shows that
 /// it has recovered.
@@ -78,12 +78,12 @@ const BACK_OFF_MAX: Span = Span::from_secs(150);
 /// The most positions without a known entry that a read of the whole log includes.
 const UNKNOWN_MAX: u64 = 1_000;
 
-/// The highest position that the operator reads if appends name none.
+/// The highest position that the admin client reads if appends name none.
 const PUBLISHED_MAX: u64 = 1_000_000;
 
 const BEHIND: &str = "its reads do not show the last write";
 
-/// Why the operator cannot go on.
+/// Why the admin client cannot continue.
 pub(super) enum Outage {
     Halted(Halt),
     /// The node, or the whole cluster, has not served in time. The client last got `error`.
@@ -102,7 +102,7 @@ impl From<Halt> for Outage {
 /// One round of [`Service::repeat`]. It is a trait object, so that the loop is not compiled for each caller.
 type Round<'a, S, T> = dyn FnMut(&mut S) -> Result<ControlFlow<T, String>, Outage> + 'a;
 
-/// A write of the operator that was acknowledged, or else its ping.
+/// An acknowledged write by the admin client, or else its ping.
 pub(super) struct Probe {
     value: Bytes,
     /// A read that finds the value, once a node has it. A dequeue may find any other message.
@@ -121,8 +121,8 @@ pub(super) struct Service<'r, 's> {
     replicas: Vec<ProcessId>,
     /// The nodes to ask for a write. The one that has served last comes first.
     candidates: Vec<ProcessId>,
-    /// How long each single thing may take.
-    patience: Span,
+    /// The time limit of each wait, which may span many tasks.
+    wait_limit: Span,
     /// The time limit of the next task.
     limit: Span,
     /// Until when tasks get a shorter limit.
@@ -144,7 +144,7 @@ impl<'r, 's> Service<'r, 's> {
         driver: &'r mut Driver<'s>,
         server: &'r ConnectedServer,
         nodes: Vec<ProcessId>,
-        patience: Span,
+        wait_limit: Span,
     ) -> Self {
         // A node that need not serve may still be the leader, and the only one that takes writes.
         let others = reachable(driver).into_iter().filter(|node| !nodes.contains(node));
@@ -161,7 +161,7 @@ impl<'r, 's> Service<'r, 's> {
             inner_nodes,
             replicas,
             candidates,
-            patience,
+            wait_limit,
             limit,
             hurries_until: VirtualTime::ZERO,
             last_operation: None,
@@ -176,9 +176,9 @@ impl<'r, 's> Service<'r, 's> {
     /// any error.
     ///
     /// A server without a leader may drop a request in silence, and have a leader a moment later. No verdict
-    /// rests on such a task, because most of the patience remains for usual ones.
+    /// depends on a hurried task, because most of the time limit remains for normal tasks.
     pub(super) fn hurry<T>(&mut self, wait: impl FnOnce(&mut Self) -> T) -> T {
-        if self.limit.times(TASKS_MIN) < self.patience {
+        if self.limit.times(TASKS_MIN) < self.wait_limit {
             self.hurries_until = self.driver.sim.now().after(self.limit);
         }
         let result = wait(self);
@@ -225,7 +225,7 @@ impl<'r, 's> Service<'r, 's> {
 
     /// Does the same, but each round says whether to stop with a result or to continue after an error.
     fn repeat<T>(&mut self, node: Option<ProcessId>, round: &mut Round<'_, Self, T>) -> Result<T, Outage> {
-        let deadline = self.driver.sim.now().after(self.patience);
+        let deadline = self.driver.sim.now().after(self.wait_limit);
         let mut pause = PAUSE_MIN;
         loop {
             // One attempt begins after the deadline, so that a long pause cannot cause an outage.
@@ -279,7 +279,7 @@ impl<'r, 's> Service<'r, 's> {
 
         // The operation may need more time than it got.
         let has_timed_out = reply.error().is_some() && self.driver.sim.now().since(began).times(2) > limit;
-        if has_timed_out && !is_hurried && self.limit.times(TASKS_MIN) < self.patience {
+        if has_timed_out && !is_hurried && self.limit.times(TASKS_MIN) < self.wait_limit {
             self.limit = half_as_long_again(self.limit);
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
@@ -421,10 +421,15 @@ impl<'r, 's> Service<'r, 's> {
 
 /// Returns how long healthy servers may take to serve. A back-off grows with the outage before it, which is
 /// no longer than the run.
-pub(super) fn patience(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
+pub(super) fn wait_limit(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
     let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
     let for_commands = server.server.time_for(&Occasion::AfterStart);
-    server.election_timeout_max().times(PATIENCE_TIMEOUTS).max(PATIENCE_MIN).plus(back_off).plus(for_commands)
+    server
+        .election_timeout_max()
+        .times(WAIT_LIMIT_TIMEOUTS)
+        .max(WAIT_LIMIT_MIN)
+        .plus(back_off)
+        .plus(for_commands)
 }
 
 const fn half_as_long_again(span: Span) -> Span {

@@ -9,7 +9,7 @@
 
 use super::{Attempt, Breach, Outage, PROBE_KEY, PROBE_KEY_NAME, Service, on_key};
 use crate::client::append;
-use crate::cluster::operator::knowledge;
+use crate::cluster::admin_client::knowledge;
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
@@ -22,13 +22,14 @@ use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span};
 
-/// The errors after which a node gets its caveat. The pauses between them add up to about three seconds.
+/// The number of errors after which a node gets a warning. The pauses between them add up to about three
+/// seconds.
 const ERRORS_MAX: u32 = 12;
 
 /// The number of a key, and its name if a scenario has given it one.
 pub(super) type Key = (u64, Option<Box<str>>);
 
-/// A kind of call that the operator asks for until it is served.
+/// A kind of call that the admin client asks for until it is served.
 pub(super) struct Demand {
     kind: CallKind,
     key: Key,
@@ -124,7 +125,7 @@ impl Service<'_, '_> {
     }
 
     /// Returns the keys of the workload, and the others that have taken a put: a server may reject a name
-    /// that a scenario has chosen. A run without any gets the key of the operator.
+    /// that a scenario has chosen. A run without any uses the admin client's key.
     fn used_keys(&mut self) -> Vec<Key> {
         let known = knowledge(self.driver);
         let mut keys = Vec::from_iter(known.keys.clone());
@@ -177,7 +178,7 @@ impl Service<'_, '_> {
     fn hang(&self, outage: Outage) -> Result<Breach, Outage> {
         let Outage::Unserved { node: node @ Some(_), error } = outage else { return Err(outage) };
         let operation = self.last_operation.clone().unwrap_or_default();
-        Ok(Breach { node, facts: Facts::OperationHangs { operation, within: self.patience }, error })
+        Ok(Breach { node, facts: Facts::OperationHangs { operation, within: self.wait_limit }, error })
     }
 
     fn await_any_node(&mut self, demand: &mut Demand) -> Result<Option<Breach>, Outage> {
@@ -187,7 +188,7 @@ impl Service<'_, '_> {
         let facts = Facts::OperationFails {
             operation: self.last_operation.clone().unwrap_or_default(),
             key: demand.key_name(self.server.offer.offers(ClientOperation::Put)),
-            within: self.patience,
+            within: self.wait_limit,
             error: error.clone(),
         };
         Ok(Some(Breach { node: None, facts, error }))

@@ -1,7 +1,7 @@
 //! Waits for what a healed cluster must do after a while: its watches report, and its leases expire.
 
 use super::{Outage, PAUSE_MAX, PAUSE_MIN, Service, longer};
-use crate::cluster::operator::knowledge;
+use crate::cluster::admin_client::knowledge;
 use crate::knowledge::Watcher;
 use crate::task::Job;
 use seaworthy_checker::record::{Bytes, LeaseAction};
@@ -9,7 +9,8 @@ use seaworthy_checker::violation::{Facts, Property};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallSet;
 
-/// The most leases, the newest ones, that the operator reads back, and for whose end it waits.
+/// The maximum number of leases that the admin client reads back and waits to see expire. It takes the newest
+/// ones.
 const LEASES_MAX: usize = 64;
 
 /// What a cluster has not done in time.
@@ -41,7 +42,7 @@ impl Service<'_, '_> {
         let mut probes = SmallSet::new();
         let mut pause = PAUSE_MIN;
         // The time of the writes does not count, and a client may have to end its back-off first.
-        let mut left = self.patience.plus(PAUSE_MAX).nanos();
+        let mut left = self.wait_limit.plus(PAUSE_MAX).nanos();
 
         // A watch may begin after any of the writes. Only the entries before them must all have come.
         let due = knowledge(self.driver).positions.clone();
@@ -64,7 +65,7 @@ impl Service<'_, '_> {
         }
 
         let Some(client) = waiting.first() else { return Ok(None) };
-        let within = self.patience;
+        let within = self.wait_limit;
         let watcher = &knowledge(self.driver).watchers[client];
         let facts = match missing(watcher) {
             Some(position) if watcher.has_seen_any(&probes) => Facts::NeverDelivered { position, within },
@@ -75,7 +76,7 @@ impl Service<'_, '_> {
 
     /// Reads the keys with leases until they are gone. A new leader may renew each lease.
     fn await_expiry(&mut self) -> Result<Option<Breach>, Outage> {
-        let within = self.patience.plus(self.server.lease_lifetime());
+        let within = self.wait_limit.plus(self.server.lease_lifetime());
         let deadline = self.driver.sim.now().after(within);
         for key in self.checked_leases() {
             let mut pause = PAUSE_MIN;

@@ -1,11 +1,11 @@
 //! Drains a queue, and decides when a message that has not come is lost.
 //!
 //! An empty queue proves nothing, because a consumer may hold a message until its connection ends or a
-//! timeout passes. So the operator resets the connections of all clients, and keeps asking all nodes. Only a
-//! whole wait without progress, in which no call can have taken a message unseen, shows a loss.
+//! timeout passes. So the admin client resets the connections of all clients, and keeps asking all nodes.
+//! Only a whole wait without progress, in which no call can have taken a message unseen, shows a loss.
 
-use super::{Attempt, Outage, PATIENCE_MIN, PAUSE_MIN, Probe, Service, longer};
-use crate::cluster::operator::{knowledge, state};
+use super::{Attempt, Outage, PAUSE_MIN, Probe, Service, WAIT_LIMIT_MIN, longer};
+use crate::cluster::admin_client::{knowledge, state};
 use crate::task::{Job, Served};
 use seaworthy_checker::record::Directive;
 use seaworthy_node::ClientOperation;
@@ -15,7 +15,7 @@ use sim_core::{Fault, ProcessId};
 
 const DEQUEUE: Job = Job::Dequeue { is_final: true };
 
-/// How often the operator begins to wait for the missing messages.
+/// How often the admin client begins to wait for the missing messages.
 const WAITS_MAX: u32 = 5;
 
 /// The most rounds of dequeues in a row that bring messages, but no missing one.
@@ -28,7 +28,8 @@ fn not_lost(why: &str) -> Caveat {
 }
 
 impl Service<'_, '_> {
-    /// Tries to take the operator's first messages out again, so that the steps begin with an empty queue.
+    /// Tries to take the admin client's first messages out again, so that the steps begin with an empty
+    /// queue.
     pub(super) fn remove_probes(&mut self) -> Result<(), Outage> {
         for node in self.candidates.clone() {
             for _ in 0..knowledge(self.driver).probes {
@@ -45,8 +46,8 @@ impl Service<'_, '_> {
     /// Takes all messages, and lets the oracle report those that are lost.
     pub(super) fn drain(&mut self, probe: &Probe) -> Result<(), Outage> {
         self.driver.annotate(MarkKind::Check, "end: drain the queue");
-        if let Some(doubt) = self.await_messages(probe)? {
-            self.driver.warn(not_lost(doubt));
+        if let Some(reason) = self.await_messages(probe)? {
+            self.driver.warn(not_lost(reason));
             return Ok(());
         }
 
@@ -85,18 +86,18 @@ impl Service<'_, '_> {
                 .any(|(client, node)| self.driver.sim.has_half_open_connection_to(node, client));
 
             if self.wait_for_progress()? {
-                let doubt = "a node had not noticed that a client connection had ended";
-                return Ok((is_half_open && self.lacks_messages()).then_some(doubt));
+                let reason = "a node had not noticed that a client connection had ended";
+                return Ok((is_half_open && self.lacks_messages()).then_some(reason));
             }
         }
         Ok(self.lacks_messages().then_some("calls kept failing, or the queue never became empty"))
     }
 
-    /// Takes messages until none is missing, or none of those has come for the whole patience.
-    /// Returns false as soon as the wait can prove nothing.
+    /// Takes messages until none is missing, or no missing message arrives within the time limit. Returns
+    /// false as soon as the wait can prove nothing.
     fn wait_for_progress(&mut self) -> Result<bool, Outage> {
-        let patience = self.patience.max(PATIENCE_MIN);
-        let mut deadline = self.driver.sim.now().after(patience);
+        let wait_limit = self.wait_limit.max(WAIT_LIMIT_MIN);
+        let mut deadline = self.driver.sim.now().after(wait_limit);
         let mut pause = PAUSE_MIN;
         while self.lacks_messages() {
             self.driver.advance(pause)?;
@@ -108,7 +109,7 @@ impl Service<'_, '_> {
                 return Ok(false);
             }
             if self.missing() < before {
-                deadline = self.driver.sim.now().after(patience);
+                deadline = self.driver.sim.now().after(wait_limit);
             } else if is_last {
                 break;
             }
@@ -116,8 +117,8 @@ impl Service<'_, '_> {
         Ok(true)
     }
 
-    /// Returns each pair of a client and a node. The operator is a client too, and so is a node that does not
-    /// vote, because a proxy holds messages for its own clients.
+    /// Returns each pair of a client and a node. The admin client counts as a client. So does a node that
+    /// does not vote, because a proxy holds messages for its own clients.
     fn client_links(&mut self) -> Vec<(ProcessId, ProcessId)> {
         let nodes = self.driver.scenario.nodes;
         let proxies = state(self.driver).layout.nodes(|node| !node.role.votes);

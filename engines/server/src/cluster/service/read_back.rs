@@ -1,14 +1,14 @@
 //! Reads back all that clients have written, and collects the states of the replicas.
 
 use super::{Attempt, Outage, Probe, Service, on_key};
-use crate::cluster::operator::{knowledge, state};
+use crate::cluster::admin_client::{knowledge, state};
 use crate::task::{Job, USERS};
 use seaworthy_checker::record::{Action, Directive, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
-/// The most different queries that the operator asks again at the end.
+/// The maximum number of distinct queries that the admin client repeats at the end.
 const QUERIES_MAX: usize = 32;
 
 const LAGGING_PROXY: &str = "stale queries through a node that does not vote cannot show a lost write";

@@ -1,7 +1,10 @@
 //! Finds the healed nodes that refuse calls, although their roles serve clients.
+//!
+//! Followers may refuse an operation, unless two voters served it before the first fault or at the end. A
+//! node that once served the operation still gets the warning, unless it may be a former leader.
 
 use super::Service;
-use crate::cluster::operator::{layout, state};
+use crate::cluster::admin_client::{layout, state};
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::Reply;
@@ -12,7 +15,7 @@ use sim_core::ProcessId;
 
 const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";
 
-/// How a node has answered the reads and pings of the operator.
+/// How a node answered the admin client's reads and pings.
 #[derive(Default)]
 pub(super) struct Reads {
     has_served: bool,
@@ -66,8 +69,8 @@ impl Service<'_, '_> {
         rule(Incident::Refusal, cluster.phase, &status) != Ruling::Expected
     }
 
-    /// Gives a caveat for each node that has refused the last reads. A replica may leave reads to its leader,
-    /// so it gets one only if that has left its data unchecked.
+    /// Warns about each node that refused the last reads. A replica may leave reads to its leader, so it gets
+    /// a warning only if its refusal left its data unchecked.
     pub(super) fn warn_of_refused_reads(&mut self) {
         let layout = layout(self.driver);
         for node in self.nodes.iter().copied() {

@@ -1,7 +1,7 @@
-//! Sets a new cluster up: waits for the commands of the table's `setup`, and then runs the client's.
+//! Sets up a new cluster: waits for the `setup` hooks, and then runs the client's `Setup`.
 
 use super::{Attempt, Outage, Service};
-use crate::cluster::operator::{operate, state};
+use crate::cluster::admin_client::{operate, state};
 use crate::commands::{Occasion, first_and_last};
 use crate::task::{Job, Reply, Task};
 use seaworthy_node::ClientOperation;
@@ -10,7 +10,7 @@ use sim_core::Span;
 impl Service<'_, '_> {
     pub(super) fn set_up(&mut self) -> Result<(), Outage> {
         let for_commands = self.server.server.time_for(&Occasion::Setup);
-        self.with_more_patience(for_commands, Self::await_commands)?;
+        self.with_more_time(for_commands, Self::await_commands)?;
         if !self.server.offer.offers(ClientOperation::Setup) {
             return Ok(());
         }
@@ -21,14 +21,14 @@ impl Service<'_, '_> {
         // Each node may drop a request in silence before the cluster has a leader.
         let limit = limit.max(self.limit);
         let for_round = limit.times(self.candidates.len() as u64);
-        self.with_more_patience(for_round, |service| service.set_up_through_client(limit))
+        self.with_more_time(for_round, |service| service.set_up_through_client(limit))
     }
 
-    fn with_more_patience<T>(&mut self, more: Span, wait: impl FnOnce(&mut Self) -> T) -> T {
-        let usual = self.patience;
-        self.patience = usual.plus(more);
+    fn with_more_time<T>(&mut self, more: Span, wait: impl FnOnce(&mut Self) -> T) -> T {
+        let usual = self.wait_limit;
+        self.wait_limit = usual.plus(more);
         let result = wait(self);
-        self.patience = usual;
+        self.wait_limit = usual;
         result
     }
 

@@ -1,6 +1,6 @@
 //! Reads the keys that only a server with a `program` has. It looks at no other file.
 
-mod operator;
+mod hooks;
 
 use super::{Keys, entries, limit, list, template};
 use crate::values::{SpannedError, Text, Value, expected, string};
@@ -28,7 +28,7 @@ const KEYS: [&str; 14] = [
 /// The most commands of `before`, and the most folders in a list.
 const ITEMS_MAX: usize = 256;
 
-/// Returns `None` for a table without a `program`.
+/// Returns `None` if `program` is not set.
 pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> {
     let Some(program) = keys.get("program") else {
         return match KEYS.into_iter().find_map(|key| Some((key, keys.get(key)?))) {
@@ -42,7 +42,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
     Ok(Some(NativeTable {
         program: path(program)?,
         before: keys.get("before").map(commands).transpose()?.unwrap_or_default(),
-        operator: keys.get("operator").map(operator::read).transpose()?.unwrap_or_default(),
+        operator: keys.get("operator").map(hooks::read).transpose()?.unwrap_or_default(),
         folders: keys.get("folders").map(folders).transpose()?.unwrap_or_default(),
         client: keys.get("client").map(client).transpose()?,
         client_folders: keys.get("client_folders").map(folders).transpose()?.unwrap_or_default(),

@@ -195,7 +195,7 @@ pub(super) struct Method {
     pub(super) kind: MethodKind,
     pub(super) envelope: Option<Envelope>,
     /// Why a method that is named like a request for a vote does not count as one.
-    pub(super) doubt: Option<String>,
+    pub(super) ambiguity: Option<String>,
     /// Whether its name or its fields are those of a request for a vote.
     may_be_vote: bool,
     may_have_entries: bool,
@@ -220,10 +220,10 @@ impl Method {
     pub(super) fn all(descriptions: &[MethodDescription<'_>]) -> Vec<Self> {
         let mut all: Vec<Self> = descriptions.iter().map(Self::new).collect();
         if let [first, second, ..] = all.iter().filter(|method| method.may_be_vote).collect::<Vec<_>>()[..] {
-            let doubt = format!("{} or {} may be a pre-vote", first.name, second.name);
+            let ambiguity = format!("{} or {} may be a pre-vote", first.name, second.name);
             for method in all.iter_mut().filter(|method| method.kind == MethodKind::Vote) {
                 method.kind = MethodKind::Other;
-                method.doubt = Some(doubt.clone());
+                method.ambiguity = Some(ambiguity.clone());
             }
         }
         all
@@ -245,7 +245,7 @@ impl Method {
             if word.contains("vote") && booleans != 1 { None } else { reply.path(BOOLEAN, SUCCESS) };
         let is_granted = reply.path(BOOLEAN, GRANTED).or(success);
         let odd_answer = reply.0.iter().find(|field| !field.is(BOOLEAN) && is_answer_field(&field.name));
-        let doubt = match asked.unknown_in_vote() {
+        let ambiguity = match asked.unknown_in_vote() {
             _ if !is_named_vote => None,
             _ if !has(TERM) => Some(format!("{name} has no field `Term`")),
             _ if is_granted.is_none() => Some(match odd_answer {
@@ -260,7 +260,7 @@ impl Method {
         let kind = match word {
             _ if envelope.is_some() => MethodKind::Any,
             word if word.contains("timeoutnow") => MethodKind::TimeoutNow,
-            _ if !has(TERM) || doubt.is_some() => MethodKind::Other,
+            _ if !has(TERM) || ambiguity.is_some() => MethodKind::Other,
             word if word.contains("prevote") => MethodKind::PreVote,
             _ if is_named_vote => MethodKind::Vote,
             word if word.contains("append") && (is_from_leader || has(COMMIT)) => MethodKind::Append,
@@ -286,7 +286,7 @@ impl Method {
         Self {
             kind,
             envelope,
-            doubt,
+            ambiguity,
             may_be_vote,
             may_have_entries: asked.may_have_entries() || reply.may_have_entries(),
             term: asked.path(NUMBER, TERM),
@@ -373,7 +373,7 @@ impl Method {
     }
 
     /// Returns what the reply to a call says. A reply that agrees is in the term of the call, whatever its
-    /// own field says.
+    /// own field says. The caller counts it for that term.
     pub(super) fn reply(&self, call: MessageFacts, reply: &Value<'_>, shift: i64) -> MessageFacts {
         let get = |path: &Option<Path>| field(reply, path);
         let own = get(&self.reply_term).number();

@@ -1,8 +1,12 @@
-//! Lets time pass while a goroutine runs a loop. `docs/contributing/design.md` has the rules.
+//! Lets time pass while a goroutine runs a loop.
 //!
 //! Each request for a portion of the [budget](super::budget) is a checkpoint. The engine charges the portion
 //! to the goroutine that asks, [watches](watch) one that has done much, and interrupts it at the start of a
 //! round. The goroutine then pauses in `overlay/clock.go`, for the time that its [pace] demands.
+//!
+//! [`watch`] distinguishes polling from computing, and [`pace`] decides when to stop a loop. A stopped loop
+//! counts as endless, and fails `no_panic`, in two cases: it polls, so its state repeats, or it only counts
+//! down far below zero. Any other stopped loop might still have ended, so its run has no verdict.
 
 mod pace;
 pub(super) mod shared;

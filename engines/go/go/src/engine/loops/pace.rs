@@ -5,6 +5,10 @@
 //! A goroutine that computes pauses for 2 ms after each 2 million units. One that polls pauses for longer the
 //! longer it has waited: after 32 ms, for 1 to 2 ms. A loop has lasted too long after 30 s without news, or
 //! after 5 s without contact if it holds a lock or has passed the limit for computations.
+//!
+//! A loop makes *contact* when it uses a clock, a mutex, `Gosched` or a system call, tries a channel
+//! operation, or loads or swaps an atomic. No time passes in a computation that holds a mutex without
+//! contact, so it ends at the work limit. So does code that cannot be interrupted, such as a recursion.
 
 use super::watch::Purpose;
 

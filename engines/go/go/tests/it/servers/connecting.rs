@@ -1,4 +1,4 @@
-//! `check-node` and `--previous`, with right and wrong tables.
+//! `check-node` and `--previous`, with valid and invalid server configurations.
 
 use super::{HTTPSTORE, httpstore};
 use crate::support::{Package, go, root};
@@ -23,7 +23,7 @@ fn the_example_passes_all_steps() {
 }
 
 #[test]
-fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
+fn a_wrong_server_configuration_fails_its_step_with_the_log_of_the_server() {
     // An exit before the first write has no verdict.
     for (arguments, code, texts) in [
         ("'-prot=1'", 3, ["FAIL start", "server_ends", "| flag provided but not defined: -prot"]),
@@ -38,7 +38,7 @@ fn a_wrong_table_fails_its_step_with_the_log_of_the_server() {
 }
 
 #[test]
-fn the_previous_version_starts_with_its_own_table() {
+fn the_previous_version_starts_with_its_own_server_configuration() {
     let project = project("", "[node.old]\nlike = 'store'\narguments = ['-only-in-old']");
     let step = r#"{ "restart_with": { "nodes": 0, "version": "previous" } }"#;
     project.write("back.json", &format!(r#"{{ "name": "back", "nodes": 1, "steps": [{step}] }}"#));
@@ -49,7 +49,7 @@ fn the_previous_version_starts_with_its_own_table() {
 }
 
 #[test]
-fn the_table_sets_the_limit_of_the_disk() {
+fn the_server_configuration_sets_the_disk_limit() {
     let large = r#"{ "name": "large", "nodes": 1, "steps": [{ "await_clients": { "within": "1min" } }],
         "workload": { "clients": 1, "operations": 100, "mix": { "put": 1 }, "server": { "value_size": 100000 } } }"#;
     for (limit, code, text) in [("1MiB", 3, "than its limit (`disk`"), ("1GiB", 0, "PASS")] {

@@ -1,4 +1,4 @@
-//! Whole servers. Only `examples/httpstore` runs in the gate.
+//! Tests of servers. Only `examples/httpstore` runs in the gate.
 
 mod clients;
 mod connecting;

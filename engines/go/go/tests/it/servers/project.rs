@@ -1,12 +1,12 @@
-//! The table of a server in the project file, and the choice among several. No test here builds a server.
+//! Server configurations in the project file, and the choice among several. No test here builds a server.
 
 use crate::support::{Package, go, root};
 
-/// The error for a client that does not exist. It comes after all errors in the table.
+/// The error for a client that does not exist. Any error in the server configuration is reported first.
 const VALID: &str = "there is no such directory";
 
 #[test]
-fn an_error_in_a_table_has_its_position_and_comes_before_the_build() {
+fn an_error_in_a_server_configuration_has_its_position_and_comes_before_the_build() {
     let errors = [
         ("argument = []", "4:1", "did you mean `arguments`?"),
         ("command = 'x'", "3:10", "not both"),
@@ -52,7 +52,7 @@ fn an_error_in_a_table_has_its_position_and_comes_before_the_build() {
 }
 
 #[test]
-fn the_tables_of_the_reference_and_of_the_examples_are_valid() {
+fn the_server_configurations_in_the_reference_and_the_examples_are_valid() {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the file exists");
     let page = read("docs/server-reference.md");
     let blocks: Vec<&str> = page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();

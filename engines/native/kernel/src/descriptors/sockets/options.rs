@@ -1,7 +1,7 @@
 //! The options of sockets.
 //!
-//! An option has an effect, or is only remembered because it tunes what the world does not model, or can
-//! only keep its default. Any other option or value is refused, as by a Linux that lacks the option.
+//! An option has an effect, or is only remembered because it tunes what the world does not model, or can only
+//! keep its default. Any other option or value is unsupported, and fails as on a Linux that lacks the option.
 
 use super::inbox::Inbox;
 use super::{Phase, Protocol, Socket, ints};
@@ -200,16 +200,16 @@ impl Options {
         })
     }
 
-    pub(super) fn patience(&self) -> Option<Span> {
+    pub(super) fn time_limit(&self) -> Option<Span> {
         self.is_on(USER_TIMEOUT).then(|| Span::from_millis(self.unsigned(USER_TIMEOUT).into()))
     }
 
     /// Returns how long `connect` waits, if an option sets that. Each SYN waits twice as long as the last.
-    pub(super) fn patience_to_connect(&self) -> Option<Span> {
-        let Some(retries) = self.values.get(&SYN_RETRIES) else { return self.patience() };
+    pub(super) fn connect_time_limit(&self) -> Option<Span> {
+        let Some(retries) = self.values.get(&SYN_RETRIES) else { return self.time_limit() };
         let waits = (0..=retries.cast_unsigned()).map(|retry| 2_u64.saturating_pow(retry).min(SYN_WAIT_MAX));
         let total = Span::from_secs(waits.sum());
-        Some(self.patience().map_or(total, |patience| patience.min(total)))
+        Some(self.time_limit().map_or(total, |time_limit| time_limit.min(total)))
     }
 
     pub(super) fn set_value(&mut self, name: Name, value: i32) -> Result<()> {

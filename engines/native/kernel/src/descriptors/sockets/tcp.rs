@@ -49,9 +49,9 @@ impl Kernel {
             SocketEvent::Connected => {
                 socket.phase = Phase::Connected;
                 socket.send_window = WINDOW;
-                let patience = socket.options.patience();
-                if patience != socket.options.patience_to_connect() {
-                    sockets.deferred.push((number, SocketCall::Patience(patience)));
+                let time_limit = socket.options.time_limit();
+                if time_limit != socket.options.connect_time_limit() {
+                    sockets.deferred.push((number, SocketCall::Patience(time_limit)));
                 }
                 WRITABLE
             }
@@ -137,9 +137,9 @@ impl Current<'_> {
     /// Passes on the options that the world must know.
     pub(super) fn tell_options(&mut self, id: DescriptionId) {
         let Socket { options, phase, .. } = self.socket(id);
-        let patience =
-            if *phase == Phase::Connecting { options.patience_to_connect() } else { options.patience() };
-        for call in [SocketCall::KeepAlive(options.keep_alive()), SocketCall::Patience(patience)] {
+        let time_limit =
+            if *phase == Phase::Connecting { options.connect_time_limit() } else { options.time_limit() };
+        for call in [SocketCall::KeepAlive(options.keep_alive()), SocketCall::Patience(time_limit)] {
             self.tell_connection(id, call);
         }
     }

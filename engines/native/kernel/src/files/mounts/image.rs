@@ -6,6 +6,10 @@
 //!
 //! A directory of the image is copied to the disk, without its entries, when a lookup first finds it. So it
 //! has one inode number, on which `rm -r` relies. `writable.rs` copies a file when a program changes it.
+//!
+//! A run must not depend on where or when the image was unpacked, so `files/status.rs` normalizes the modes
+//! and times of its files. The real system must never follow a symbolic link in an image, because the link
+//! could lead out of it. Paths are therefore resolved one name at a time.
 
 use crate::Current;
 use crate::call::Result;

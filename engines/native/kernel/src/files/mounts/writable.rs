@@ -3,14 +3,16 @@
 //!
 //! A copy is durable at once and takes no storage operation, as if the disk had always had it. Its path is
 //! then *covered*: it shows only what the disk has there. So the change itself is an ordinary one, which a
-//! crash can undo.
+//! crash can undo. Copying makes no other change durable.
 //!
 //! The copy of a real file is *hollow* until a program opens it for writing: its bytes stay in the image. So
-//! `chmod -R` or `rm -r` takes no room on the disk, and a program that was renamed keeps its symbols. A
-//! start can give a hollow copy another original, so its size on the disk does not count either.
+//! `chmod -R` or `rm -r` takes no room on the disk, and a program that was renamed keeps its symbols. A start
+//! can give a hollow copy another original, so its size on the disk does not count either. The debugger saves
+//! a hollow copy as a hole.
 //!
-//! Entry scripts do not sync the settings that they edit. So until the server has started, a file at
-//! the path of such a copy is durable when a program closes it after writing, or renames it to that path.
+//! Entry scripts do not sync the settings that they edit. So until the server has started, a file at the path
+//! of such a copy is durable when a program closes it after writing, or renames it to that path. A crash
+//! between a truncation and the next write can still leave the file empty.
 
 use super::image::REPLACED;
 use crate::Current;

@@ -260,8 +260,9 @@ fn the_rust_library_has_every_operation() {
 #[test]
 fn the_client_in_the_manual_needs_no_library() {
     let Some(mut python) = python() else { return };
-    let page = std::fs::read_to_string(path("../../../docs/client-protocol.md")).unwrap();
-    let (_, code) = page.split_once("```python\n").unwrap();
+    let page = std::fs::read_to_string(path("../../../docs/clients.md")).unwrap();
+    let (_, section) = page.split_once("\n## The client protocol\n").unwrap();
+    let (_, code) = section.split_once("```python\n").unwrap();
     let (code, _) = code.split_once("```").unwrap();
     assert!(code.lines().count() <= 30);
 

@@ -55,7 +55,7 @@ fn answer(job: Job, fields: &str) -> Result<Vec<Line>, Mistake> {
 }
 
 #[test]
-fn the_greeting_has_the_version_and_the_founders() {
+fn the_greeting_contains_the_version_and_the_initial_members() {
     let expected = r#"{"operation":"hello","protocol":1,"founders":[{"index":0,"id":1,"host":"node0","ip":"10.0.0.1"}]}"#;
     assert_eq!(
         Conversation::begin(Layout::plain(8), &[ProcessId(0)], &[], &NamedTexts::new()).take_input(),

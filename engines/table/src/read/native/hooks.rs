@@ -1,4 +1,4 @@
-//! Reads the `operator` of a table: the commands that run next to its server.
+//! Reads the key `operator`: the hooks that run next to a server.
 
 use super::{command, items};
 use crate::read::check_name;

@@ -1,14 +1,15 @@
-//! Follows the system calls that the kernel has refused, until the program has worked around them.
+//! Tracks each unsupported system call until the program works around it.
 //!
-//! A refusal that is still open may be the reason for a later death or outage, so such a run has no verdict.
-//! But most refusals are harmless. For example, Go asks for a socket with multipath TCP whenever it listens,
-//! and then takes a plain one. So a refusal is closed as soon as its usual replacement succeeds, or the
-//! program gets far enough to listen for connections. The exception is a refusal that loses messages.
+//! A call that is still open may cause a later death or outage, which then leaves the run without a verdict.
+//! But most unsupported calls are harmless. For example, Go asks for a socket with multipath TCP whenever it
+//! listens, and then takes a plain one. So a call is closed as soon as its usual replacement succeeds, or the
+//! program gets far enough to listen for connections. A call stays open if the program loses messages without
+//! it.
 
 use seaworthy_kernel::CallRecord;
 use sim_core::small_map::SmallSet;
 
-/// The most refusals that are followed. A name may have a number that the program has chosen.
+/// The maximum number of open calls. A name may have a number that the program has chosen.
 const OPEN_MAX: usize = 64;
 
 /// What `connect` returns if it does not wait: `-EINPROGRESS`.
@@ -18,9 +19,9 @@ const WRITES: &[&str] = &["write", "writev", "pwrite64", "pwritev", "sendto", "s
 const OPENS: &[&str] = &["open", "openat"];
 const WAITS: &[&str] = &["epoll_wait", "epoll_pwait", "poll", "ppoll"];
 
-/// Returns the calls with which programs replace a refused one.
-fn replacements(refused: &str) -> &'static [&'static str] {
-    match refused {
+/// Returns the calls that programs use instead of an unsupported one.
+fn replacements(unsupported: &str) -> &'static [&'static str] {
+    match unsupported {
         "socket(IPPROTO_MPTCP)" => &["socket"],
         "MSG_FASTOPEN" => &["connect"],
         "open(O_TMPFILE)" | "openat2" => OPENS,
@@ -29,15 +30,15 @@ fn replacements(refused: &str) -> &'static [&'static str] {
         "fchmodat2" => &["fchmodat", "chmod"],
         "io_uring_setup" => WAITS,
         "splice" | "tee" => WRITES,
-        _ if refused.starts_with("futex") => &["futex"],
-        _ if refused.starts_with("fallocate") => &["fallocate", "ftruncate", "pwrite64", "pwritev"],
+        _ if unsupported.starts_with("futex") => &["futex"],
+        _ if unsupported.starts_with("fallocate") => &["fallocate", "ftruncate", "pwrite64", "pwritev"],
         _ => &[],
     }
 }
 
 /// Returns whether a call only tunes or inspects something. A program has done without it once it talks to
 /// its peers or clients again.
-fn is_optional(refused: &str) -> bool {
+fn is_optional(unsupported: &str) -> bool {
     const STARTS: [&str; 12] = [
         "setsockopt",
         "getsockopt",
@@ -52,48 +53,49 @@ fn is_optional(refused: &str) -> bool {
         "perf_event",
         "RWF_NOWAIT",
     ];
-    is_path(refused) || STARTS.iter().any(|start| refused.starts_with(start))
+    is_path(unsupported) || STARTS.iter().any(|start| unsupported.starts_with(start))
 }
 
-/// Returns whether a refusal is about a file in `/proc`, `/sys` or `/dev`.
-fn is_path(refused: &str) -> bool {
-    refused.starts_with('/')
+/// Returns whether an unsupported call is an access to a file in `/proc`, `/sys` or `/dev`.
+fn is_path(unsupported: &str) -> bool {
+    unsupported.starts_with('/')
 }
 
 /// Returns whether a program misses messages, or the signals that announce them, without a call. Listening
 /// and sending then prove nothing: a server that finds its peers by multicast does both, and stays alone.
-fn loses_messages(refused: &str) -> bool {
+fn loses_messages(unsupported: &str) -> bool {
     const PARTS: [&str; 7] =
         ["a multicast", "(IP_ADD_", "_JOIN_", "MSG_OOB", "MSG_MORE", "SO_PASSCRED", "O_ASYNC"];
-    PARTS.iter().any(|part| refused.contains(part))
+    PARTS.iter().any(|part| unsupported.contains(part))
 }
 
-/// Returns whether a refusal may keep a client from reaching a correct server. Its other refusals do not
-/// count: a client never listens, so the probes at its start would stay open.
-pub(crate) fn hinders_client(refused: &str) -> bool {
+/// Returns whether an unsupported call may keep a client from reaching a correct server. Other calls do not
+/// count: a client never listens, so its startup probes would stay open.
+pub(crate) fn hinders_client(unsupported: &str) -> bool {
     const STARTS: [&str; 4] = ["setsockopt", "getsockopt", "sendmsg", "netlink"];
-    STARTS.iter().any(|start| refused.starts_with(start)) || loses_messages(refused)
+    STARTS.iter().any(|start| unsupported.starts_with(start)) || loses_messages(unsupported)
 }
 
-/// A change of the refusals that are open.
+/// A change to the set of open calls.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    Refused(String),
+    Unsupported(String),
     WorkedAround(String),
 }
 
-/// The open refusals of one command.
+/// The unsupported system calls of one command that are still open.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Refusals {
+pub(crate) struct UnsupportedCalls {
     open: Vec<String>,
-    /// The paths that it has missed. Each counts only once, because libraries for metrics keep asking.
+    /// The paths that the command did not find. Each counts only once, because libraries for metrics keep
+    /// asking.
     paths: SmallSet<String>,
     /// The changes during this step, the oldest first.
     pub(crate) changes: Vec<Change>,
 }
 
-impl Refusals {
-    pub(crate) fn on_refusal(&mut self, call: &str) {
+impl UnsupportedCalls {
+    pub(crate) fn on_unsupported(&mut self, call: &str) {
         let call = call.to_string();
         if self.open.len() >= OPEN_MAX || self.open.contains(&call) || self.paths.contains(&call) {
             return;
@@ -103,7 +105,7 @@ impl Refusals {
             self.paths.insert(call.clone());
         }
         self.open.push(call.clone());
-        self.changes.push(Change::Refused(call));
+        self.changes.push(Change::Unsupported(call));
     }
 
     pub(crate) const fn is_any_open(&self) -> bool {
@@ -114,7 +116,7 @@ impl Refusals {
         let has_succeeded = call.result >= 0 || call.result == IN_PROGRESS;
         if has_succeeded && !self.open.is_empty() {
             let name = call.name();
-            self.close(|refused| name == "listen" || replacements(refused).contains(&name));
+            self.close(|unsupported| name == "listen" || replacements(unsupported).contains(&name));
         }
     }
 
@@ -124,8 +126,9 @@ impl Refusals {
     }
 
     fn close(&mut self, is_worked_around: impl Fn(&str) -> bool) {
-        let closed =
-            self.open.extract_if(.., |refused| is_worked_around(refused) && !loses_messages(refused));
+        let closed = self
+            .open
+            .extract_if(.., |unsupported| is_worked_around(unsupported) && !loses_messages(unsupported));
         self.changes.extend(closed.map(Change::WorkedAround));
     }
 }
@@ -134,7 +137,7 @@ impl Refusals {
 mod tests {
     use super::*;
 
-    /// Each refusal with all calls that replace it.
+    /// Each unsupported call, with all its replacements.
     const ROWS: [(&str, &str); 12] = [
         ("socket(IPPROTO_MPTCP)", "socket"),
         ("renameat2(RENAME_EXCHANGE)", "rename renameat renameat2"),
@@ -155,22 +158,27 @@ mod tests {
         calls.find(|call| call.name() == name).expect("Linux has a call with this name")
     }
 
-    fn is_closed_by(refused: &str, event: impl FnOnce(&mut Refusals)) -> bool {
-        let mut refusals = Refusals::default();
-        refusals.on_refusal(refused);
-        event(&mut refusals);
-        refusals.changes == [Change::Refused(refused.into()), Change::WorkedAround(refused.into())]
+    fn is_closed_by(unsupported: &str, event: impl FnOnce(&mut UnsupportedCalls)) -> bool {
+        let mut unsupported_calls = UnsupportedCalls::default();
+        unsupported_calls.on_unsupported(unsupported);
+        event(&mut unsupported_calls);
+        unsupported_calls.changes
+            == [Change::Unsupported(unsupported.into()), Change::WorkedAround(unsupported.into())]
     }
 
     #[test]
-    fn a_refusal_is_closed_only_by_the_success_of_its_own_replacements() {
+    fn an_unsupported_call_is_closed_only_by_the_success_of_its_own_replacements() {
         for name in ROWS.iter().flat_map(|(_, names)| names.split(' ')) {
             let success = call(name, 0);
             let failure = call(name, -1);
-            for (refused, names) in ROWS {
+            for (unsupported, names) in ROWS {
                 let replaces = names.split(' ').any(|own| own == name);
-                assert_eq!(is_closed_by(refused, |it| it.on_call(&success)), replaces, "{refused}, {name}");
-                assert!(!is_closed_by(refused, |it| it.on_call(&failure)), "{refused}, {name}");
+                assert_eq!(
+                    is_closed_by(unsupported, |it| it.on_call(&success)),
+                    replaces,
+                    "{unsupported}, {name}"
+                );
+                assert!(!is_closed_by(unsupported, |it| it.on_call(&failure)), "{unsupported}, {name}");
             }
         }
     }
@@ -181,14 +189,14 @@ mod tests {
     }
 
     #[test]
-    fn listening_closes_a_refusal_that_has_no_replacement() {
+    fn listening_closes_an_unsupported_call_that_has_no_replacement() {
         assert!(!is_closed_by("ptrace", |it| it.on_call(&call("bind", 0))));
         assert!(is_closed_by("ptrace", |it| it.on_call(&call("listen", 0))));
     }
 
     #[test]
-    fn neither_listening_nor_sending_closes_a_refusal_that_loses_messages() {
-        for refused in [
+    fn neither_listening_nor_sending_closes_an_unsupported_call_that_loses_messages() {
+        for unsupported in [
             "sending a broadcast or a multicast",
             "setsockopt(IP_ADD_MEMBERSHIP)",
             "setsockopt(IPV6_JOIN_GROUP)",
@@ -198,13 +206,13 @@ mod tests {
             "MSG_MORE for UDP",
             "O_ASYNC or O_DIRECT for a pipe or a socket",
         ] {
-            assert!(!is_closed_by(refused, |it| it.on_call(&call("listen", 0))), "{refused}");
-            assert!(!is_closed_by(refused, Refusals::on_send), "{refused}");
+            assert!(!is_closed_by(unsupported, |it| it.on_call(&call("listen", 0))), "{unsupported}");
+            assert!(!is_closed_by(unsupported, UnsupportedCalls::on_send), "{unsupported}");
         }
     }
 
     #[test]
-    fn sending_closes_only_the_refusals_of_optional_calls() {
+    fn sending_closes_only_optional_calls() {
         let optional = [
             "/proc/PID/sched",
             "/sys/bus",
@@ -222,33 +230,33 @@ mod tests {
             "perf_event_open",
             "RWF_NOWAIT",
         ];
-        for refused in optional {
-            assert!(is_closed_by(refused, Refusals::on_send), "{refused}");
+        for unsupported in optional {
+            assert!(is_closed_by(unsupported, UnsupportedCalls::on_send), "{unsupported}");
         }
-        for (refused, _) in ROWS {
-            assert!(!is_closed_by(refused, Refusals::on_send), "{refused}");
+        for (unsupported, _) in ROWS {
+            assert!(!is_closed_by(unsupported, UnsupportedCalls::on_send), "{unsupported}");
         }
     }
 
     #[test]
     fn only_the_miss_of_a_path_stays_closed_when_it_is_repeated() {
-        for (refused, stays_closed) in [("/proc/net/sockstat", true), ("mbind", false)] {
-            let repeat = |refusals: &mut Refusals| {
-                refusals.on_send();
-                refusals.on_refusal(refused);
+        for (unsupported, stays_closed) in [("/proc/net/sockstat", true), ("mbind", false)] {
+            let repeat = |unsupported_calls: &mut UnsupportedCalls| {
+                unsupported_calls.on_send();
+                unsupported_calls.on_unsupported(unsupported);
             };
-            assert_eq!(is_closed_by(refused, repeat), stays_closed, "{refused}");
+            assert_eq!(is_closed_by(unsupported, repeat), stays_closed, "{unsupported}");
         }
     }
 
     #[test]
-    fn open_refusals_are_reported_once_and_up_to_a_limit() {
-        let mut refusals = Refusals::default();
+    fn open_calls_are_reported_once_and_up_to_a_limit() {
+        let mut unsupported_calls = UnsupportedCalls::default();
         for number in 0..=OPEN_MAX {
-            refusals.on_refusal(&number.to_string());
-            refusals.on_refusal("0");
+            unsupported_calls.on_unsupported(&number.to_string());
+            unsupported_calls.on_unsupported("0");
         }
-        let expected = Vec::from_iter((0..OPEN_MAX).map(|number| Change::Refused(number.to_string())));
-        assert_eq!(refusals.changes, expected);
+        let expected = Vec::from_iter((0..OPEN_MAX).map(|number| Change::Unsupported(number.to_string())));
+        assert_eq!(unsupported_calls.changes, expected);
     }
 }

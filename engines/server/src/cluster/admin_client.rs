@@ -1,4 +1,4 @@
-//! Gives tasks to the operator, which is the last process, and reads what the clients have learnt.
+//! Gives tasks to the admin client, which is the last process, and reads what the clients learned.
 
 use crate::client::Reconnect;
 use crate::commands::{Obstacle, Occasion, Order};
@@ -80,10 +80,10 @@ pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
     nodes
 }
 
-/// Gives the operator a task. If the table has a command for it, the task's node runs that.
+/// Gives the admin client a task. If a hook is configured for the task, the task's node runs that hook.
 pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
     let Some(occasion) = state(driver).commands.occasion_of(&task.job) else {
-        driver.request(operator(driver), Request::Operate(Arc::new(task)));
+        driver.request(admin_client(driver), Request::Operate(Arc::new(task)));
         return;
     };
 
@@ -92,8 +92,8 @@ pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
     let deadline = driver.sim.now().after(task.client_limit());
     let is_poll = occasion == Occasion::Leader;
     if !is_poll {
-        // The operator still records the task, and keeps its time limit.
-        driver.request(operator(driver), Request::Operate(Arc::new(task)));
+        // The admin client still records the task, and enforces its time limit.
+        driver.request(admin_client(driver), Request::Operate(Arc::new(task)));
         state(driver).commands.orders += 1;
     }
 
@@ -124,22 +124,22 @@ pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> Strin
     }
 }
 
-/// Lets the operator check these invariants from now on.
+/// Lets the admin client check these invariants from now on.
 pub(super) fn start_invariants(driver: &mut Driver<'_>, names: &[String]) {
     knowledge(driver).unchecked_invariants = names.iter().map(|name| (name.clone(), String::new())).collect();
-    driver.request(operator(driver), Request::Start);
+    driver.request(admin_client(driver), Request::Start);
 }
 
-/// Starts the operator's program again. It then has no connection, and remembers no leader.
+/// Restarts the admin client's program. It then has no connection, and remembers no leader.
 pub(super) fn reconnect(driver: &mut Driver<'_>) {
-    driver.request(operator(driver), Request::Operate(Arc::new(Reconnect)));
+    driver.request(admin_client(driver), Request::Operate(Arc::new(Reconnect)));
 }
 
-fn operator(driver: &Driver<'_>) -> ProcessId {
+fn admin_client(driver: &Driver<'_>) -> ProcessId {
     ProcessId(driver.sim.count() - 1)
 }
 
-/// Gives the operator a task, and waits for its result.
+/// Gives the admin client a task, and waits for its result.
 pub(super) fn operate(driver: &mut Driver<'_>, task: Task) -> Result<Reply, Halt> {
     let within = task.duration_max();
     assign(driver, task);

@@ -1,19 +1,19 @@
-//! What only the operator's client does: it takes its tasks from the cluster, and can start again.
+//! The admin client, which takes its tasks from the cluster and can restart.
 
 use super::{Caller, Source};
 use crate::state::knowledge;
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 
-/// Tells the operator that its program starts again.
+/// Tells the admin client that its program restarts.
 pub(crate) struct Reconnect;
 
 impl Caller {
-    pub(crate) const fn is_operator(&self) -> bool {
-        matches!(self.source, Source::Operator)
+    pub(crate) const fn is_admin_client(&self) -> bool {
+        matches!(self.source, Source::AdminClient)
     }
 
-    /// Begins a task of the operator. A poll runs next to the open task, and any other replaces it.
+    /// Begins an admin client task. A poll runs next to the open task, and any other replaces it.
     pub(super) fn operate(&mut self, task: Task, now: u64, fx: Fx<'_, '_>) {
         if let Job::Leader = task.job {
             let number = self.send(&task);
@@ -23,7 +23,7 @@ impl Caller {
 
         self.end_operation(now, fx);
         match task.job {
-            Job::WatchFrom { position, .. } => self.begin_watch_of_operator(task, position, now, fx),
+            Job::WatchFrom { position, .. } => self.begin_admin_watch(task, position, now, fx),
             _ => self.begin(task, now, fx),
         }
     }
@@ -39,7 +39,7 @@ impl Caller {
         self.look_for_reply(now, fx);
         // An operation that no step waits for goes on, but nothing needs its result.
         self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
-        self.end_watch_of_operator(None, fx);
+        self.end_admin_watch(None, fx);
         knowledge(fx).reply = None;
     }
 }

@@ -1,4 +1,4 @@
-//! Builds a whole server from its unchanged main package, and its client as a second program.
+//! Builds a server from its unchanged main package, and its client as a second program.
 //!
 //! Stacks and stalls show the user's modules, the server's repository, and its libraries for consensus and
 //! storage. For etcd, that is `go.etcd.io/etcd`, `go.etcd.io/raft` and Bolt, but not its logger.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use test_host::needs;
 
 #[test]
-fn each_refusal_has_the_error_of_linux_and_is_reported_by_its_name() {
+fn each_unsupported_call_returns_the_linux_error_and_is_reported_by_its_name() {
     needs!(native_engine);
     let log = run(Program::compile("refusals", &[]).setup(&[]), 1);
     let expected = [
@@ -27,5 +27,5 @@ fn each_refusal_has_the_error_of_linux_and_is_reported_by_its_name() {
         ("futex(FUTEX_LOCK_PI)", ": Function not implemented"),
     ];
     assert_eq!(log.output(), expected.map(|(name, result)| format!("{name}{result}")));
-    assert_eq!(log.refused, BTreeSet::from(expected.map(|(name, _)| name.to_string())));
+    assert_eq!(log.unsupported, BTreeSet::from(expected.map(|(name, _)| name.to_string())));
 }
