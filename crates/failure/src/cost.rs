@@ -15,10 +15,11 @@ pub(crate) const SET_UP: u64 = 300;
 /// The cost of an event of a costly node. With these weights, the budget of a shrink lasts about a minute.
 const COSTLY_EVENT: u64 = 4;
 
-/// The cost of starting one costly node.
+/// The cost of starting one costly node. Without it, short runs of large clusters would look almost free.
 const COSTLY_START: u64 = 100;
 
-/// The cost of a costly node that loops or allocates without end.
+/// The cost of a costly node that loops or allocates without end. Detecting that takes long, but produces few
+/// events.
 const COSTLY_HANG: u64 = 150_000;
 
 /// The least cost of a run of an opaque node, which takes about a second.
@@ -94,16 +95,17 @@ mod child {
     use seaworthy_runner::Outcome;
     use std::time::{Duration, Instant};
 
-    /// The cost of an event.
+    /// The cost of an event, which includes a round trip to the child process.
     const EVENT: u64 = 12;
 
-    /// The cost of replacing a process.
+    /// The cost of replacing a process. A node that exits in every run must use up the budget, although its
+    /// runs contain few events.
     const RESTART: u64 = 20_000;
 
     /// The cost of a hang: the budget of a shrink pays for 20.
     const HANG: u64 = 400_000;
 
-    /// The time that costs nothing.
+    /// The time that costs nothing. A search that ends within it gives the same result on every machine.
     const FREE: Duration = Duration::from_secs(30);
 
     /// The least cost of each later millisecond: the budget of a shrink lasts 80 seconds.

@@ -18,7 +18,8 @@ use seaworthy_scenario::{Scenario, Seed};
 use seaworthy_text::escaped;
 use sim_core::{RandomStream, Stamp};
 
-/// One in this many runs is replayed although no report needs that.
+/// One in this many runs is replayed although no report needs that. The sample adds about 5% to the runs. A
+/// larger one would notice rare nondeterminism sooner.
 const RUNS_PER_REPLAY: u64 = 20;
 
 /// Advice for a node that gives different runs for one seed.

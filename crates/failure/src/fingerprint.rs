@@ -16,7 +16,8 @@ use seaworthy_runner::Outcome;
 use seaworthy_text::time;
 use sim_core::{Checkpoints, Digest, VirtualTime};
 
-/// The number of seeds that are tried in place of that of a replay line, if its digest has changed.
+/// The number of seeds that are tried in place of that of a replay line, if its digest has changed. More
+/// seeds would find a rarer failure again, but slow down the check of a fix.
 #[doc(hidden)]
 pub const FURTHER_SEEDS: u64 = 20;
 

@@ -3,7 +3,8 @@
 
 use crate::words::counted;
 
-/// A search passes only if a check has given up in at most one of this many runs.
+/// A search passes only if a check has given up in at most one of this many runs. An occasional hard history
+/// should not fail a search, but a pass must mean that most runs were checked.
 const RUNS_PER_UNDECIDED: u64 = 10;
 
 /// Says why a search is undecided, if a check has given up in too many of its runs.

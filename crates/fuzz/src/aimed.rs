@@ -50,7 +50,8 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>) -> Scenario {
     scenario
 }
 
-/// The kinds of messages that decide elections and commits.
+/// The kinds of messages that decide elections and commits. AppendEntries and its response appear twice, so
+/// that replication gets as many faults as votes and pre-votes together.
 const DECISIVE: [u8; 8] = [0, 1, 2, 3, 2, 3, 4, 5];
 
 /// Loses messages of one kind in one of the first terms, or delays them by about an election timeout.

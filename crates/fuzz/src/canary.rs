@@ -6,7 +6,8 @@ use seaworthy_runner::Run;
 /// The injected bug: a node does not persist its vote, a common mistake in Raft implementations.
 pub const CANARY: &str = "vote_not_persisted";
 
-/// The most runs in which the bug must be found. Every strategy needs at most 30.
+/// The most runs in which the bug must be found. Every strategy needs at most 30. The wide margin prevents
+/// false alarms, and costs time only if the search is broken.
 pub const CANARY_RUNS: u64 = 500;
 
 /// A seed that campaigns are unlikely to use.

@@ -11,7 +11,8 @@ use seaworthy_checker::record::{MessageFacts, Note, Record};
 use sim_core::{Digest, Interest, MessageId, Observer, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Larger values count as this one.
+/// Larger values count as this one. A higher cap would distinguish more states, most of which mean the same
+/// to Raft.
 const MOST: u64 = 3;
 
 /// The number of message kinds that carry a term; they come first. Messages of clients do not count.

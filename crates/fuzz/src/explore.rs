@@ -7,13 +7,16 @@ use crate::{LIMITS, Strategy, crashes, reactive, stream_for};
 use seaworthy_operate::explore::probe;
 use seaworthy_scenario::Scenario;
 
-/// The states of a search in the portfolio. Seven cost about as much as a run.
+/// The states of a search in the portfolio. Seven cost about as much as a run. More would take time from
+/// strategies that find more for their cost.
 const STATES_IN_PORTFOLIO: u32 = 25;
 
-/// The states of a search with `--strategy explore`.
+/// The states of a search with `--strategy explore`. No other strategy competes for the time, so the value
+/// only trades depth against the number of start states.
 const STATES_IF_ASKED: u32 = 400;
 
-/// In the portfolio, one in this many runs of `crashes` tries every crash point, at the cost of 30 runs.
+/// In the portfolio, one in this many runs of `crashes` tries every crash point, at the cost of 30 runs. More
+/// sweeps would cover each scenario better, but leave time for fewer scenarios.
 const SWEEP_ONE_IN: u64 = 20;
 
 /// Draws a short run with few messages in flight, so that a small budget covers several events.

@@ -33,6 +33,9 @@
 // | `scope/`, `fault_kinds/`, `timing.rs`, `duration.rs` | narrow a drawn scenario to what a test allows |
 // | `tally/`, `coverage.rs` | what the runs have reached |
 //
+// The weights, odds and budgets are judgements, unless a comment derives them. Their comments say what they
+// trade off. `docs/contributing/design.md` explains how to measure a change.
+//
 // To add a strategy, write its module. Add its row and its shares in `strategy.rs`, and its arm in
 // `portfolio.rs` and in `fault_kinds/mod.rs`. Describe it in `docs/contributing/design.md`.
 
@@ -88,7 +91,8 @@ use seaworthy_node::Declaration;
 use seaworthy_runner::Limits;
 use sim_core::{Digest, RandomStream};
 
-/// The limits of a drawn run, which is meant to be short.
+/// The limits of a drawn run. Drawn runs are short, so a low limit ends a livelock cheaply. Too low a limit
+/// would mistake a busy run for a livelock.
 pub const LIMITS: Limits = Limits { events_max: 200_000 };
 
 /// Returns the limits of a run that was drawn for a node. A server has an event for each segment and drag.

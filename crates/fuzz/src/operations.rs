@@ -36,6 +36,8 @@ enum Procedure {
 }
 
 impl Procedure {
+    /// `Drill` gets the largest weight because many drills share it. The other weights are close, so that no
+    /// procedure is rare.
     const WEIGHTS: [(Self, u32); 10] = [
         (Self::Drill, 12),
         (Self::OtherOptions, 4),

@@ -17,13 +17,16 @@ use seaworthy_scenario::{
 };
 use sim_core::{Latency, RandomStream, Ratio, Span};
 
-/// The numbers of triggers in a chain, each with its weight.
+/// The numbers of triggers in a chain, each with its weight. Long chains cost more, but reach the bugs that
+/// need several faults in order. Shorter chains find bugs no sooner.
 const CHAIN_LENGTHS: [(u32, u32); 5] = [(1, 3), (2, 3), (3, 2), (4, 1), (5, 1)];
 
-/// The share of the runs that have a revealing choice, in eighths.
+/// The share of the runs that include each revealing choice, in eighths. It exceeds the share of every other
+/// choice, because these choices expose the damage that the others cause.
 const REVEALING_EIGHTHS: u64 = 6;
 
-/// One of this many runs has a fault from its start to its liveness check.
+/// One of this many runs has a fault from its start to its liveness check. This fault was designed for a
+/// known bug. It is rare because the chains work best in an otherwise healthy cluster.
 const LASTING_FAULT_ONE_IN: u64 = 12;
 
 /// A fault of one node that no chain repairs.

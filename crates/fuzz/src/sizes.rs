@@ -18,10 +18,12 @@ use seaworthy_scenario::{
 };
 use sim_core::{Bandwidth, RandomStream};
 
-/// The bits of the usual integer types, signed or not, and of variable-length integers.
+/// The bits of the usual integer types, signed or not, and of variable-length integers. The widths 8, 16 and
+/// 32 appear twice, because terms and indexes are usually unsigned.
 const BITS: [u32; 12] = [7, 8, 8, 14, 15, 16, 16, 24, 31, 32, 32, 48];
 
-/// The most messages that a log or a snapshot should need, and the most snapshots of one node.
+/// The most messages that a log or a snapshot should need, and the most snapshots of one node. More would
+/// spend the events of a run on repeating the same transfer step.
 const PARTS_MAX: u64 = 24;
 
 /// Draws the scenario of a seed.
@@ -142,6 +144,7 @@ enum Commands {
 }
 
 impl Commands {
+    /// Large commands get most of the weight, because they have the most size boundaries to cross.
     const WEIGHTS: [(Self, u32); 3] = [(Self::Empty, 2), (Self::Large, 8), (Self::Many, 2)];
 }
 

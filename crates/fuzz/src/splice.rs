@@ -13,7 +13,8 @@ use sim_core::{Latency, RandomStream, Ratio, Span};
 /// The strategies that draw the scenarios to combine.
 const PARENTS: [fn(u64, Option<u16>) -> Scenario; 4] = [swarm::draw, priority::draw, race::draw, aimed::draw];
 
-/// A scenario with this many pins gets no more.
+/// A scenario with this many pins gets no more. Repeated splicing would otherwise accumulate them without
+/// bound.
 const PINS_MAX: usize = 100;
 
 /// Draws the scenario of a seed.

@@ -60,7 +60,7 @@ impl Strategy {
 
     /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several
     /// steps in order. Only `swarm` draws all disk faults, and each of the others is the fastest for some
-    /// bugs.
+    /// bugs. `explore` gets a small share because it finds little for its cost.
     pub const SHARES: [(Self, u32); 11] = [
         (Self::Swarm, 20),
         (Self::Priority, 3),

@@ -34,7 +34,7 @@ use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeMap;
 
 /// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
-/// that were waiting to be written in order.
+/// that were waiting to be written in order. Smaller chunks would lose less, but enlarge the results file.
 pub const CHUNK: u64 = 256;
 
 /// The most chunks in a campaign.

@@ -11,7 +11,8 @@ const DEVIATIONS: u128 = 4;
 /// The fewest changed runs that can make a trend.
 pub(super) const RUNS_MIN: u128 = DEVIATIONS * DEVIATIONS;
 
-/// Chance gives a kind of failure too many new seeds in at most one of this many comparisons.
+/// Chance gives a kind of failure too many new seeds in at most one of this many comparisons. A stricter
+/// limit would miss more real regressions: this one already needs nine new seeds.
 const FAILURES_ONE_IN: u128 = 500;
 
 /// The most tosses whose outcomes can be counted exactly in 128 bits.

@@ -19,6 +19,7 @@ use seaworthy_checker::violation::{Property, RuleId, Violation};
 use seaworthy_runner::{Outcome, Unavailable};
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
+/// A larger budget would miss fewer impacts, but the user waits for all of it whenever there is none.
 pub const EVENTS_MAX: u64 = 1_500_000;
 
 /// Costly nodes and nodes in a child process get this part of the budget: all of it would last many seconds.

@@ -11,7 +11,8 @@ use seaworthy_scenario::{
 };
 use sim_core::{InFlight, ProcessId, RandomStream, Span};
 
-/// The number of clients that take turns. Each makes one call at a time.
+/// The number of clients that take turns. Each makes one call at a time. Several are needed, so that writes
+/// continue while one client waits for an old leader.
 const CLIENTS: usize = 3;
 
 /// The key of all calls. It is the first key of a workload, so a read also shows the lost writes of that.

@@ -19,16 +19,19 @@ use seaworthy_scenario::Scenario;
 /// The limits of each run. A longer one would take too much of the budget.
 const LIMITS: Limits = Limits { events_max: 50_000 };
 
-/// How often the run of the capsule, and its minimal reproduction, are continued.
+/// How often the run of the capsule, and its minimal reproduction, are continued. They get the most tries,
+/// because they are known to break the rule.
 const TRIES_OF_CAPSULE: u32 = 24;
 
 /// How often a drawn run is continued. Most breaches have no impact, so each gets only a few tries.
 const TRIES_OF_DRAWN: u32 = 3;
 
-/// How often a continuation that has broken more properties is continued.
+/// How often a continuation that has broken more properties is continued. It is more promising than a drawn
+/// run, so it gets more tries.
 const TRIES_OF_NEARER: u32 = 10;
 
-/// After impact was found, this part of the budget may still go to a run with a better [`Rank`].
+/// Once an impact is found, this part of the budget may still go to a run with a better [`Rank`]. That trades
+/// a more convincing report against a longer wait.
 const IMPROVING_DIVISOR: u64 = 2;
 
 /// A run with more records before its impact is too long to be shrunk within the budget.

@@ -12,17 +12,18 @@ use sim_core::{Observer, RandomStream, Span, Stamp};
 /// Releases all messages and timers, and heals the network.
 const RELEASE_ALL: &str = r#"[{ "release": "all" }, { "release_timers": "all" }, "heal"]"#;
 
-/// The length of a branch, in longest election timeouts.
+/// The length of a branch, in longest election timeouts. That allows several elections, in which the failure
+/// can appear. Every passing branch pays for the whole length.
 const TIMEOUTS: u64 = 10;
 
-/// The events of a branch beyond those of the scenario.
+/// The events of a branch beyond those of the scenario. The limit keeps a livelocked branch cheap.
 const EVENTS_MAX: u64 = 5_000;
 
 /// What the branches of a costly node or a child process may cost beyond their events. Every HTML report
 /// waits for them.
 const EXTRA_MAX: u64 = 2_000_000;
 
-/// Longer scenarios are skipped.
+/// Longer scenarios are skipped, because the cost grows with the square of the number of steps.
 const STEPS_MAX: usize = 100;
 
 /// Finds the first event after a number of records, or else the first record.

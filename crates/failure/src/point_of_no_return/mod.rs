@@ -24,25 +24,30 @@ use seaworthy_runner::{Limits, Outcome, Reseed, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::{Interest, Observer, RandomStream, Stamp, VirtualTime};
 
-/// The number of moments at which the likelihood is measured.
+/// The number of moments at which the likelihood is measured. A coarse curve is enough, because bisection
+/// then finds the exact point.
 pub const MOMENTS: u32 = 12;
 
-/// The number of branches for each moment.
+/// The number of branches for each moment. Halving the sampling error would take four times as many.
 pub const BRANCHES: u32 = 24;
 
-/// How many branches must all fail after the point of no return.
+/// How many branches must all fail after the point of no return. If 3% of all branches pass, this many
+/// include one of them with a probability of 95%.
 pub const BRANCHES_PROOF: u32 = 100;
 
-/// The most events of all branches together. Longer runs are skipped.
+/// The most events of all branches together. Longer runs are skipped. A higher limit would explain more runs,
+/// but keep the user waiting longer.
 const EVENTS_MAX: u64 = 16_000_000;
 
 /// The same for a costly node, as its runs are weighed: about a minute.
 const COSTLY_EVENTS_MAX: u64 = 8_000_000;
 
-/// The same for a search that a report waits for.
+/// The same for a search that a report waits for. It is the lowest, because the user did not ask for this
+/// search.
 const QUICK_EVENTS_MAX: u64 = 2_000_000;
 
-/// The approximate total number of branches, in multiples of [`BRANCHES`].
+/// The approximate total number of branches, in multiples of [`BRANCHES`]. It includes the bisection, and
+/// predicts whether a search fits its budget.
 const MOMENTS_IN_ALL: u64 = 42;
 
 /// Collects the beginnings of events.

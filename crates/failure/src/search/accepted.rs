@@ -18,7 +18,8 @@ use std::sync::Arc;
 
 pub use seaworthy_text::toml_string;
 
-/// The fewest failures from which a rate is proposed.
+/// The fewest failures from which a rate is proposed. An estimate from fewer could be so low that later
+/// searches fail by chance.
 const RATE_FAILURES_MIN: u64 = 10;
 
 /// What [`Accepted::review`] has done with a minimal reproduction.

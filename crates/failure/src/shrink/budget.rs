@@ -5,13 +5,16 @@ use seaworthy_runner::{Outcome, Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 
-/// The most runs of a shrink, besides a few that verify the results. A livelock may take twice as many.
+/// The most runs of a shrink, besides a few that verify the results. A livelock may take twice as many. The
+/// limit trades a shorter result against the wait for it.
 pub const REPLAYS_MAX: u32 = 7_000;
 
 /// The most events of all candidates after the first: some seconds. Setting up a run counts as 300 events.
+/// Unlike a time limit, this gives the same result on every machine.
 pub const EVENTS_MAX: u64 = 8_000_000;
 
-/// The events for work that may bring no result: a random search, or shrinking one more run.
+/// The events for work that may bring no result: a random search, or shrinking one more run. The share is
+/// small, so that most of the budget remains for removing events.
 pub(super) const SHARE: u64 = EVENTS_MAX / 20;
 
 /// Returns whether the user wants the best result so far.

@@ -54,10 +54,12 @@ use serde::{Deserialize, Serialize};
 use sim_core::{Span, VirtualTime};
 use std::sync::Arc;
 
-/// The lowest number of events after which a candidate first counts as a livelock.
+/// The lowest number of events after which a candidate first counts as a livelock. With fewer, an ordinary
+/// run could be mistaken for one.
 const LIVELOCK_EVENTS_MIN: u64 = 20_000;
 
-/// The highest such number.
+/// The highest such number. A livelock ends only at the event limit, so a lower limit makes each candidate
+/// cheaper.
 const LIVELOCK_EVENTS_MAX: u64 = 200_000;
 
 /// The longest `shows` text, in characters.

@@ -18,7 +18,8 @@ use sim_core::order::sort_by_key;
 
 type Pass = fn(&mut Search<'_>);
 
-/// The passes, each with the most events that it may take from the budget.
+/// The passes, each with the most events that it may take from the budget. The passes that only look for a
+/// better starting point get a fraction, because they may find nothing.
 const PASSES: [(Pass, u64); 7] = [
     (check_liveness_earlier, EVENTS_MAX / 4),
     (start_from_final_disks, EVENTS_MAX / 4),
@@ -30,6 +31,7 @@ const PASSES: [(Pass, u64); 7] = [
 ];
 
 /// The passes for a costly node. Its failures are too rare, for the cost of its runs, to look for others.
+/// Removing steps gets most of the budget, because deliveries can be written out only once the run is short.
 const FRUGAL_PASSES: [(Pass, u64); 3] = [
     (check_liveness_earlier, EVENTS_MAX / 16),
     (shrink_steps, EVENTS_MAX / 8 * 7),
@@ -79,14 +81,15 @@ fn simplify_events(search: &mut Search<'_>, plan: &mut Plan) {
     search.reducer.shrink(plan);
 }
 
-/// The most deliveries that [`shrink_messages`] writes out.
+/// The most deliveries that [`shrink_messages`] writes out. With more, the remaining budget is unlikely to
+/// give a result that is short enough to keep.
 const DELIVERIES_MAX: u64 = 100;
 
 /// The result depends on what is removed first, so several orders may be tried.
 const ORDERS: [(Nearest, End); 3] =
     [(Nearest::Oldest, End::Last), (Nearest::Newest, End::Last), (Nearest::Oldest, End::First)];
 
-/// A result with this many events is not improved further.
+/// A result with this many events is not improved further. A shorter one would hardly be easier to read.
 const GOOD_ENOUGH: u64 = 2;
 
 /// Returns reproductions of a scenario's run or of similar ones, the shortest first, and minimal ones first

@@ -16,9 +16,11 @@ use seaworthy_scenario::{End, Scenario};
 pub(super) const BY_HAND_MAX: u64 = 30;
 
 /// The most steps of a reproduction that names a bad network's messages, unless it had as many without them.
+/// A longer list of pins is harder to read than the network's settings.
 const PINNED_MAX: usize = 20;
 
-/// The number of candidates with other seeds after which the search gives up, if none of them fails.
+/// The number of candidates with other seeds after which the search gives up, if none of them fails. More
+/// would shrink rarer failures, but all of them are wasted on a minimal plan.
 const IDLE_MAX: u32 = 100;
 
 /// What removes events, nodes and settings.
@@ -50,7 +52,8 @@ const POLISH: &[Simplify] = &[
 pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, stalls: &[RecordedStall]) {
     let began = reducer.budget.events;
     let all = reducer.budget.left();
-    // What a phase leaves goes to the next one.
+    // The two removal phases get most of the budget, because they also make later candidates cheaper. What a
+    // phase leaves goes to the next one.
     let allow_until = |reducer: &mut Reducer, percent: u64| {
         reducer.budget.allow((began + all / 100 * percent).saturating_sub(reducer.budget.events));
     };

@@ -31,7 +31,8 @@ fn keep(shortest: &mut Vec<FailingVariant>, reducer: &Reducer, scenario: Scenari
     true
 }
 
-/// The number of runs to shrink: which of them gives the shortest result is random.
+/// The number of runs to shrink: which of them gives the shortest result is random. Each further run improves
+/// the odds, but costs another shrink.
 const KEPT: usize = 5;
 
 /// Returns the shortest other runs that fail in the same way, the shortest first. They must have less than

@@ -9,7 +9,8 @@ use seaworthy_runner::Limits;
 use seaworthy_scenario::{Core, End, InitialEntry, InitialSnapshot, InitialState, NodeKey, Quorum, Seed};
 use sim_core::RandomStream;
 
-/// The most clusters. Those that are not shorter are not run.
+/// The most clusters. Those that are not shorter are not run. They cost no budget, so the loop needs its own
+/// bound.
 const TRIES: u64 = 5_000;
 
 /// Smaller reproductions are also tried with this many nodes, so that one can lag while another is down.

@@ -21,10 +21,12 @@ use sim_core::{InFlight, Latency, RandomStream};
 /// The number of nodes that the steps name, and the usual size of the cluster.
 pub(crate) const NODES_MIN: u16 = 3;
 
-/// The most storage operations of one sweep.
+/// The most storage operations of one sweep. Each one costs several runs, so the limit gives up the later
+/// crash points to bound that cost.
 const OPERATIONS_MAX: u64 = 64;
 
-/// Up to this many operations that are not durable, a sweep tries every subset.
+/// Up to this many operations that are not durable, a sweep tries every subset. Each further operation would
+/// double the number of runs.
 const SUBSETS_UP_TO: u32 = 5;
 
 /// The size of a command of which three exceed the usual buffer of 64 KiB.
@@ -48,6 +50,8 @@ enum Operation {
 }
 
 impl Operation {
+    /// The weights lean towards replacement and compaction, which remove stored entries while they write new
+    /// ones. They are otherwise close, so that a short campaign interrupts each kind.
     const WEIGHTS: [(Self, u32); 6] = [
         (Self::Install, 2),
         (Self::Replace, 3),

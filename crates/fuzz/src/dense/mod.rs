@@ -37,6 +37,8 @@ enum Happening {
     Shutdown,
 }
 
+/// Each run draws its own weights for these and leaves some out, so that the rest coincide more often. `Heal`
+/// is never left out, because the cluster must make progress between faults.
 const HAPPENINGS: [Happening; 14] = [
     Happening::Partition,
     Happening::Isolate,

@@ -6,10 +6,11 @@ use seaworthy_scenario::{Core, End, NetworkOptions, Reaction, Scenario, Step, Tr
 use sim_core::{Bandwidth, Latency, Span};
 
 /// A healthy link carries this many messages in a row within the shortest election timeout: 10ms each at the
-/// default.
+/// default. Much slower links would cause timeouts, and so act as faults.
 const MESSAGES_PER_TIMEOUT: u64 = 15;
 
-/// A healthy disk completes this many writes in a row within the shortest election timeout.
+/// A healthy disk completes this many writes in a row within the shortest election timeout. An answer can
+/// wait for several writes, so a disk must be faster than a link.
 const WRITES_PER_TIMEOUT: u64 = 100;
 
 /// Removes the faults beyond Raft's model from a drawn scenario: all that lose or corrupt durable data.

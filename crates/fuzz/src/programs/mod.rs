@@ -22,10 +22,11 @@ use sim_core::order::map_of;
 use sim_core::{Latency, RandomStream, Ratio, Span};
 use std::collections::BTreeMap;
 
-/// The entries that stay in the log after a snapshot, in a run with a drill.
+/// The entries that stay in the log after a snapshot, in a run with a drill. With few of them, each lagging
+/// follower would need a snapshot, and a correct node could fail the drill.
 const DRILL_SNAPSHOT_KEEP: u64 = 1_000;
 
-/// The longest timeout of a call.
+/// The longest timeout of a call. Some bugs need a call that outlasts an election.
 const LONG_CALL: Percent = Percent(800);
 
 /// Draws the setting that chooses between real parts and stand-ins, if the node has both.

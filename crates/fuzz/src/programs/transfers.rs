@@ -11,7 +11,8 @@ use crate::{Strategy, random_node};
 use seaworthy_scenario::{Answer, Isolate, Propose, Scenario, Sleep, Step, Target, Transfer};
 use sim_core::{InFlight, RandomStream};
 
-/// One in this many runs of `crashes` gets the transfers. That strategy has the calmest clusters.
+/// One in this many runs of `crashes` gets the transfers. That strategy has the calmest clusters. The share
+/// is small because these runs lose their random stalls.
 const TRANSFERS_ONE_IN: u64 = 6;
 
 /// Ends some runs with transfers to a follower that is unreachable and lags. The leader is cut off during the

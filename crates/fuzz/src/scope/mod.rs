@@ -26,7 +26,7 @@ use std::sync::Arc;
 const DRAWS_MAX: usize = 256;
 
 /// The number of draws that keep the strategy of the seed, so that conflicts do not change the shares of the
-/// portfolio.
+/// portfolio. The remaining draws may use any strategy, in case this one never fits.
 const DRAWS_OF_OWN_STRATEGY: usize = 32;
 
 /// A function that changes drawn options. It is called several times for a scenario, and must depend only on

@@ -10,12 +10,14 @@ use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{ClientSet, Nodes, Step, Target};
 use sim_core::Span;
 
-/// One of this many starts has such faults.
+/// One in this many start seeds gets faults during bootstrap. A larger share would test bootstrap better, but
+/// delay the workload in more runs.
 const BOOTSTRAP_ONE_IN: u64 = 10;
 
-/// The time in which they begin.
+/// The period in which these faults begin. It is about as long as a first election takes.
 const BOOTSTRAP: Percent = Percent(200);
 
+/// Crashes and partitions weigh most, because they interrupt the first writes and the first election.
 const WEIGHTS: [(Fault, u32); 9] = [
     (Fault::Kill, 4),
     (Fault::PowerLoss, 5),

@@ -10,15 +10,17 @@ use seaworthy_node::Abilities;
 use seaworthy_scenario::Step;
 use sim_core::Span;
 
-/// The least timeout of a thread that only polls, as a share of the election timeout and at most.
+/// The least timeout of a thread that only polls, as a share of the election timeout and at most. A longer
+/// interval would save more system calls, but distort the server's timing.
 const POLL_INTERVAL: Percent = Percent(1);
 const POLL_INTERVAL_MAX: Span = Span::from_millis(10);
 
-/// The clients work for this long after the end of a fault, and before the next step.
+/// The clients work for this long after the end of a fault, and before the next step. Recoveries and new
+/// faults then still happen under load. Longer periods would leave little to save.
 const AFTER_REPAIR: Percent = Percent(125);
 const BEFORE_STEP: Percent = Percent(40);
 
-/// The shortest rest.
+/// The shortest rest. A shorter one would add two steps and save few calls.
 const REST_MIN: Percent = Percent(30);
 
 /// What the runs from one cluster checkpoint save.

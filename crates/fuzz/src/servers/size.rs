@@ -7,7 +7,8 @@ use super::Drawing;
 use crate::shares::{Percent, weighted};
 use sim_core::{RandomStream, Span};
 
-/// The weights of the first cluster size that a server lists, of each smaller one and of each larger one.
+/// The weights of the first cluster size that a server lists, of each smaller one and of each larger one. The
+/// first size is the server's usual one, and larger clusters cost the most.
 const FIRST_WEIGHT: u32 = 6;
 const SMALLER_WEIGHT: u32 = 3;
 const LARGER_WEIGHT: u32 = 2;
@@ -15,15 +16,21 @@ const LARGER_WEIGHT: u32 = 2;
 /// The mean length of a usual run, in election timeouts.
 const USUAL_TIMEOUTS: u64 = 9;
 
-/// The seconds of a long run: each passes timers of one, two or five minutes.
+/// The seconds of a long run: each passes timers of one, two or five minutes. The longest is the rarest,
+/// because it costs the most.
 const LONG_SECONDS: [u64; 5] = [70, 70, 130, 130, 310];
 
-/// The limits of that in election timeouts, because heartbeats cost time.
+/// The shortest long run, in election timeouts. It must outlast a usual run even if timeouts are long.
 const LONG_TIMEOUTS_MIN: u64 = 30;
+
+/// The longest long run, in election timeouts, because heartbeats cost time.
 const LONG_TIMEOUTS_MAX: u64 = 400;
 
-/// The calls of all clients in a long run, and the range of those in a busy one on up to three nodes.
+/// The calls of all clients in a long run. That run tests timers, so more calls would mostly add cost.
 const LONG_CALLS: u64 = 200;
+
+/// The range of calls in a busy run on up to three nodes. More calls would reach higher snapshot and segment
+/// thresholds, but leave time for fewer runs.
 const BUSY_CALLS_MIN: u64 = 1_000;
 const BUSY_CALLS_MAX: u64 = 3_000;
 
@@ -39,6 +46,8 @@ enum Length {
 }
 
 impl Length {
+    /// The shares in percent. Busy and long runs are rare because of their cost, which short runs partly
+    /// offset.
     const WEIGHTS: [(Self, u32); 4] =
         [(Self::Short, 26), (Self::Usual, 65), (Self::Busy, 4), (Self::Long, 5)];
 }

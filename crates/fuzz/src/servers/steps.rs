@@ -5,7 +5,8 @@ use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{Administer, Ends, Partition, Scenario, Step, Target};
 use sim_core::InFlight;
 
-/// How long an administrative operation may take.
+/// How long an administrative operation may take. That leaves time for an election. A longer wait for a stuck
+/// membership change would delay all later steps.
 const OPERATION_MAX: Percent = Percent(300);
 
 /// Returns the administrative operations that leave the members as they are.

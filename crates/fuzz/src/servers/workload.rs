@@ -7,7 +7,8 @@ use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{ClientSet, Step};
 use sim_core::Span;
 
-/// In one of this many usual runs, the clients work in bursts.
+/// In one of this many usual runs, the clients work in bursts. Pauses expose the bugs that a next write would
+/// hide, but leave fewer calls to check.
 const BURSTS_ONE_IN: u64 = 6;
 
 impl Drawing<'_> {

@@ -82,6 +82,8 @@ enum Links {
 }
 
 impl Links {
+    /// Fast links are the most frequent, because the cluster then gets the most work done between faults. The
+    /// slower kinds trade that work for late messages and timeouts.
     const WEIGHTS: [(Self, u32); 5] =
         [(Self::Fast, 4), (Self::Slow, 2), (Self::HeavyTail, 2), (Self::Bimodal, 1), (Self::Constant, 1)];
 }

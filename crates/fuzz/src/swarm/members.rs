@@ -14,7 +14,8 @@ use sim_core::{RandomStream, Span};
 /// Makes the change of one node.
 type ChangeOf = fn(Target) -> MemberChange;
 
-/// The changes of one node, each with its weight.
+/// The changes of one node, each with its weight. Additions of voters and removals weigh the same, so that
+/// clusters both grow and shrink. A new learner changes no quorum, and weighs less.
 const CHANGES: [(ChangeOf, u32); 3] =
     [(MemberChange::AddVoter, 3), (MemberChange::AddLearner, 2), (MemberChange::Remove, 3)];
 

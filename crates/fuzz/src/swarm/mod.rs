@@ -28,7 +28,8 @@ use sim_core::{RandomStream, Span};
 
 pub(crate) const MS: fn(u64) -> Span = Span::from_millis;
 
-/// The numbers of nodes, each with its share of the runs in percent.
+/// The numbers of nodes, each with its share of the runs in percent. Three nodes are the cheapest cluster
+/// that survives a crash, and some bugs need five. The other sizes cover the edge cases of quorums.
 const SIZES: [(u16, u32); 6] = [(1, 1), (2, 3), (3, 54), (4, 6), (5, 33), (7, 3)];
 
 /// The features of a run.

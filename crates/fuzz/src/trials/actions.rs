@@ -18,7 +18,8 @@ use seaworthy_scenario::{
 };
 use sim_core::Span;
 
-/// One of this many trials ends with a power loss, which shows what the recovery has left unsynced.
+/// One in this many trials ends with a power loss, which shows what the recovery left unsynced. The others
+/// skip it, because a restart costs time and can hide a stuck node.
 const LAST_CRASH_ONE_IN: u64 = 4;
 
 /// What a trial does at its injection point.

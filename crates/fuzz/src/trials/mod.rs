@@ -48,11 +48,13 @@ use seaworthy_scenario::{FileSite, Scenario};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// The random runs of a server before each series of trials. In a campaign they have the same start, and
-/// threads, shards and results go by such chunks.
+/// The number of random runs before each series of trials. In a campaign they share a cluster checkpoint, and
+/// their chunk is the unit of work for threads, shards and results. Server runs are slow, so a larger chunk
+/// would delay the first trials. A smaller one would leave too little budget for a group of trials.
 pub const RUNS_PER_CHUNK: u8 = 4;
 
-/// The most faults that one trial aims.
+/// The most faults that one trial injects. Later faults hit the recovery from earlier ones, but each makes
+/// the trial longer.
 const INJECTIONS_MAX: usize = 3;
 
 /// All that turns the scenario of a seed into that of a trial. The default changes nothing.

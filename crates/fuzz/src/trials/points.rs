@@ -9,10 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The most injection points of each kind. A log with random words would otherwise fill the memory.
 pub(super) const POINTS_MAX: usize = 2_000;
 
-/// The most runs that are kept for an injection point.
+/// The most runs that are kept for an injection point. More would vary the parents of its trials, but enlarge
+/// the results.
 const SIGHTINGS_MAX: usize = 4;
 
-/// Visits are counted until an injection point has this many. It is not rare then.
+/// Visits are counted until an injection point has this many. It is not rare then. Further counts would only
+/// enlarge the results.
 pub(super) const VISITS_MAX: u64 = 1_000;
 
 /// The injection points of some runs. The results of several runs or chunks can be merged.

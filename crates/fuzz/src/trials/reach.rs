@@ -4,7 +4,8 @@ use super::points::{InjectionPoint, Kind, Moments, POINTS_MAX};
 use seaworthy_text::escaped;
 use serde::Serialize;
 
-/// The last one of this many parts of a search shows whether it still finds new injection points.
+/// The last one of this many parts of a search shows whether it still finds new injection points. A shorter
+/// part would often find none by chance, and a longer one would include early discoveries.
 const PARTS: usize = 4;
 
 /// What a search has reached.

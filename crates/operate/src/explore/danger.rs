@@ -3,7 +3,8 @@
 use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 
-/// The most records of one kind that are remembered.
+/// The most records of one kind that are remembered. The limit bounds memory, and gives up the later moments
+/// of a very long run.
 const SIGHTINGS_MAX: usize = 4_096;
 
 /// Why a moment is dangerous.

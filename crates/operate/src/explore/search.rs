@@ -17,7 +17,8 @@ use seaworthy_runner::Unavailable;
 use seaworthy_runner::internals::{Executor, pair_hash};
 use std::collections::BTreeMap;
 
-/// The most states that one piece of work expands. Neighbours share most of their paths.
+/// The most states that one piece of work expands. Neighbours share most of their paths. Larger batches would
+/// rebuild fewer states, but divide less evenly among threads.
 const BATCH_MAX: usize = 64;
 
 /// Calls the first function for each index below a count, on any threads. Passes the results to the second in

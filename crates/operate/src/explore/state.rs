@@ -7,7 +7,8 @@ use seaworthy_runner::internals::{BranchState, Executor, Halt, all_nodes, pair_h
 use seaworthy_scenario::{Nodes, Sleep, Step, Target};
 use sim_core::{ProcessId, Span};
 
-/// The most writes that complete with one event. Further ones are events of their own.
+/// The most writes that complete with one event. Further ones are events of their own. The limit keeps a node
+/// that writes endlessly from hanging the search.
 const WRITES_MAX: usize = 64;
 
 /// A state of a search.

@@ -41,7 +41,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use waves::Waves;
 
-/// The number of runs that are made twice, to see that another node is deterministic.
+/// The number of runs that are made twice, to see that another node is deterministic. More would catch rarer
+/// nondeterminism, but delay the start of every campaign.
 const RUNS_TWICE: u64 = 4;
 
 /// Where the seeds of the runs come from.

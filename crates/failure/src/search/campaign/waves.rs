@@ -15,8 +15,11 @@ use seaworthy_fuzz::trials::{Moments, Share};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-/// A wave is one chunk wider for each of this many chunks before it, up to a limit.
+/// A wave is one chunk wider for each of this many chunks before it. Faster growth would use more threads
+/// sooner, but more chunks would choose their trials without each other's results.
 const CHUNKS_PER_LANE: u64 = 4;
+
+/// The widest wave. The limit keeps a long campaign learning, but also caps the threads that make trials.
 const LANES_MAX: u64 = 64;
 
 /// Returns the wave of a chunk. Both count only the chunks of one shard.

@@ -9,7 +9,7 @@ use seaworthy_checker::record::{MessageFacts, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
-/// The most terms for which the leader's log is kept.
+/// The most terms for which the leader's log is kept, to bound memory in a run with endless elections.
 const TERMS_MAX: usize = 64;
 
 /// What the leader of one term has sent to a node.

@@ -15,7 +15,8 @@ use seaworthy_checker::record::Frame;
 use sim_core::Span;
 use sim_core::order::sort_by_key;
 
-/// The most names of one kind in a proposed entry.
+/// The most names of one kind in a proposed entry. More would hide fewer other bugs, but also match fewer
+/// runs of the same bug.
 const PROPOSED_MAX: usize = 2;
 
 /// What a run must show, besides its signature.

@@ -10,7 +10,8 @@ use crate::shrink::reducer::Reducer;
 use seaworthy_runner::{Outcome, PowerLosses};
 use seaworthy_scenario::{Crash, CrashAt, CrashPoint, End, Journal, Seed, SetCrashMode, Step};
 
-/// The number of seeds of a trial.
+/// The number of seeds that are tried on the milder disk. More would make their passes more convincing, but
+/// each costs up to two server runs beyond the budget.
 pub(super) const SEEDS: u32 = 6;
 
 /// Returns how the disks of a run have lost power.

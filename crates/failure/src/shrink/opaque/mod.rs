@@ -26,16 +26,20 @@ use sim_core::order::sort_by_key;
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 
-/// The number of rounds in a row that remove nothing, after which the search ends.
+/// The number of rounds in a row that remove nothing, after which the search ends. One round is not enough,
+/// because a candidate can pass by luck.
 const IDLE_ROUNDS: u32 = 3;
 
-/// The most parts into which a round divides the steps.
+/// The most parts into which a round divides the steps. Each part costs a run, so a finer division would
+/// spend the budget on small gains.
 const PARTS_MAX: usize = 8;
 
-/// The number of runs in a row without progress, after which removing or polishing ends.
+/// The number of runs in a row without progress, after which removing or polishing ends. That gives up a late
+/// improvement to spare the user a long wait.
 const IDLE_RUNS: u32 = 24;
 
-/// The most candidates. Long runs count as several.
+/// The most candidates. Long runs count as several. At about a second for each run, a shrink then takes about
+/// two minutes.
 const CANDIDATES_MAX: u64 = 120;
 
 /// The budget for them.

@@ -11,7 +11,8 @@ use sim_core::order::sort_by_key;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp};
 use std::collections::BTreeMap;
 
-/// The most sites that are tried for one crash, and for all.
+/// The most sites that are tried for one crash, and for all. Each site costs at least one run, so the limits
+/// keep the drags nearest to a crash, and leave budget for removing steps.
 const SITES_OF_CRASH_MAX: usize = 16;
 const SITES_MAX: usize = 48;
 
@@ -19,7 +20,7 @@ const SITES_MAX: usize = 48;
 /// depends on what the clients do next.
 const VARIANTS: u16 = 12;
 
-/// The operations of each client.
+/// The operations of each client. More would keep writes buffered for longer, but make each candidate slower.
 const BURST: u32 = 30;
 
 /// The drags before each crash.

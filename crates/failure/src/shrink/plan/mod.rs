@@ -166,7 +166,7 @@ pub(super) struct Counts {
     pub(super) timers: u64,
 }
 
-/// The most events that are kept. Longer runs are never written out.
+/// The most events that are kept, to bound memory. Longer runs are never written out.
 const SEEN_MAX: usize = 400_000;
 
 #[derive(Clone, Debug)]

@@ -13,10 +13,12 @@ use seaworthy_scenario::{Family, Scenario, Sleep, Step, document, index_of_step}
 const HEAL_ALL: &str = r#"["heal", { "release": "all" }, { "release_timers": "all" }, { "resume": "all" },
     { "release_writes": "all" }, { "restart": "crashed" }]"#;
 
-/// How long a repair waits, in longest election timeouts.
+/// How long a repair waits, in longest election timeouts. That lets a healthy cluster recover even after a
+/// few split votes.
 const TIMEOUTS: u64 = 10;
 
-/// The most earlier steps that are dropped because they fail in a repaired scenario.
+/// The most earlier steps that are dropped because they fail in a repaired scenario. Each one costs another
+/// run.
 const DROPPED_MAX: usize = 8;
 
 /// Why a step of the scenario fails.

@@ -30,7 +30,8 @@ pub(super) enum End {
     Last,
 }
 
-/// The number of other seeds for a candidate whose failure is random.
+/// The number of other seeds for a candidate whose failure is random. More would keep rarer failures, but a
+/// candidate that cannot fail pays for all of them.
 pub(super) const SEEDS: u64 = 12;
 
 /// The nodes, the first configuration and the options of a cluster.

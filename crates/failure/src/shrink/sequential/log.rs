@@ -7,7 +7,8 @@ use sim_core::order::sort_by_key;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
-/// How many pending commands, and how many retries of the last ones, are tried as the entry that fails.
+/// How many pending commands, and how many retries of the last ones, are tried as the entry that fails. Each
+/// one adds a candidate that replays the whole log.
 const SUSPECTS_MAX: usize = 8;
 
 /// What has happened to the replica of one node.

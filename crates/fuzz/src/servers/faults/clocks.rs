@@ -8,7 +8,7 @@ use crate::shares::Percent;
 use seaworthy_scenario::{Drift, Jump, SetClock, Step};
 use sim_core::Span;
 
-/// The rates of drift, in millionths.
+/// The rates of drift, in millionths. A larger drift could break the lease of a correct server.
 const DRIFTS: [i32; 4] = [-10_000, -500, 500, 10_000];
 
 /// The longest jumps. A server that waits for its clock to catch up must still pass the liveness check.

@@ -21,6 +21,8 @@ enum Damage {
 }
 
 impl Damage {
+    /// Flipped bits and lost files weigh most. Their effect depends on the place that they hit, so they need
+    /// more tries than a wipe does.
     const WEIGHTS: [(Self, u32); 5] = [
         (Self::FlippedBits, 3),
         (Self::LostFile, 4),

@@ -27,14 +27,20 @@ use seaworthy_scenario::{If, Predicate, SingleLeader, Step, Target};
 use sim_core::Span;
 use sim_core::order::sort;
 
-/// One of this many runs with three or more voters has only [`Fault::Damage`].
+/// One of this many runs with three or more voters has only [`Fault::Damage`]. The share is small because
+/// these runs test no other fault, and damage files only with `--beyond-model`.
 const DAMAGE_ONE_IN: u64 = 8;
 
-/// One of this many faults lasts `LONG_FACTOR` times longer, while others come and go.
+/// One in this many faults lasts longer, so that other faults overlap it. More long faults would leave the
+/// cluster less time to take writes.
 const LONG_ONE_IN: u64 = 8;
+
+/// How many times longer a long fault lasts. A higher factor would give more overlap, but fill most of a
+/// usual run.
 const LONG_FACTOR: u64 = 3;
 
-/// A fault ends at most this long after the horizon.
+/// A fault ends at most this long after the horizon. That leaves a late fault time to cause an election, and
+/// bounds the cost of the run.
 const OVERTIME: Percent = Percent(300);
 
 /// A kind of fault.
@@ -59,6 +65,8 @@ pub(super) enum Fault {
 }
 
 impl Fault {
+    /// Crashes and partitions weigh most, because their effect depends on timing and shape, so they need many
+    /// tries. Every other kind keeps enough weight to occur in a campaign of a few hundred runs.
     const WEIGHTS: [(Self, u32); 15] = [
         (Self::Kill, 13),
         (Self::PowerLoss, 11),

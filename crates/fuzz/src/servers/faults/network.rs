@@ -8,7 +8,8 @@ use crate::shares::{Percent, weighted};
 use seaworthy_scenario::{Cut, Ends, Held, HeldLinks, Hold, Isolate, LinkRule, Links, Nodes, Step, Target};
 use sim_core::{Bandwidth, InFlight, Latency, RandomStream, Ratio, Span};
 
-/// The most times that a link goes down in one fault.
+/// The most times that a link goes down in one fault. More flaps would hit more stages of a reconnection, but
+/// each adds two steps to shrink.
 const FLAPS_MAX: u64 = 6;
 
 /// The links that a partition breaks. Clients reach all nodes, except in `Isolated`.
@@ -37,7 +38,9 @@ enum Shape {
 }
 
 impl Shape {
-    /// Each shape with its weight, and the fewest nodes with which it differs from the others.
+    /// Each shape with its weight, and the fewest nodes with which it differs from the others. The clean
+    /// splits weigh most, because a majority keeps writing while clients still reach the stale side. One
+    /// broken link changes little, and with all links broken nothing commits.
     const WEIGHTS: [(Self, u32, usize); 10] = [
         (Self::OneNode, 8, 2),
         (Self::Isolated, 2, 2),

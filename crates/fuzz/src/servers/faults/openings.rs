@@ -8,16 +8,24 @@ use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{Client, Nodes, Step, Target};
 use sim_core::Span;
 
-/// One of this many runs with fitting work has each opening. A slow watch costs as much as a busy run.
+/// One in this many runs with leases begins with a stalled leader. The stall uses up time in which the other
+/// faults would meet those leases.
 const STALL_ONE_IN: u64 = 3;
+
+/// One in this many runs with large values begins with a slow watch, which costs as much as a busy run.
 const SLOW_WATCH_ONE_IN: u64 = 4;
 
-/// A lease lasts two of the longest election timeouts, rounded up to seconds, and at least 3 s.
+/// The length of the stall, in longest election timeouts. It must outlast a lease, which lasts two of them,
+/// rounded up to seconds.
 const STALL_TIMEOUTS: u64 = 3;
+
+/// The shortest stall. A lease lasts at least 3 s.
 const STALL_MIN: Span = Span::from_secs(5);
 
-/// A few values of this size fill a connection, and the other calls then fill the server's own queue.
+/// A few values of this size fill a connection.
 const LARGE_VALUE: u32 = 64 << 10;
+
+/// The calls that then fill the server's own queue. More would fill a larger queue, but cost more.
 const SLOW_WATCH_CALLS: u64 = 1_200;
 
 impl Drawing<'_> {

@@ -13,7 +13,8 @@ use seaworthy_scenario::{
 };
 use sim_core::{Ratio, Span};
 
-/// One of this many restarts has a slow disk.
+/// One of this many restarts has a slow disk. That exposes a half-started node to requests, but delays its
+/// recovery.
 const SLOW_START_ONE_IN: u64 = 4;
 
 impl Fault {
@@ -33,6 +34,8 @@ enum Stalls {
 }
 
 impl Stalls {
+    /// Almost half of the weight goes to no stalls, because stalls hide the bugs that need many writes. Drags
+    /// come next, because they widen many windows in one run.
     const WEIGHTS: [(Self, u32); 4] =
         [(Self::None, 9), (Self::Drags, 6), (Self::Long, 2), (Self::LongWithKills, 3)];
 }
@@ -46,6 +49,7 @@ enum CrashSite {
 }
 
 impl CrashSite {
+    /// The weights are nearly even. A crash of all nodes is a little rarer, because it stops all writes.
     const WEIGHTS: [(Self, u32); 3] = [(Self::InWrite, 3), (Self::OneNode, 3), (Self::AllNodes, 2)];
 }
 

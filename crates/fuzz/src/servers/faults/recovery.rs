@@ -11,11 +11,13 @@ use crate::shares::Percent;
 use seaworthy_scenario::{Isolate, Nodes, Step, Target};
 use sim_core::{InFlight, Span};
 
-/// The most crashes in one recovery.
+/// The most crashes in one recovery. Each one is another chance to hit a narrow window, but costs a restart.
 const CRASHES_MAX: u64 = 4;
 
 /// Bounds for the file operations before a crash. A log needs three for a commit, and a B-tree a dozen.
 const OF_RECOVERY: [u64; 3] = [8, 24, 64];
+
+/// The same for an election, which writes less. With higher bounds, the crash would often come too late.
 const OF_ELECTION: [u64; 2] = [6, 18];
 
 impl Drawing<'_> {

@@ -22,10 +22,12 @@ use seaworthy_scenario::{Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use sim_core::RandomStream;
 
-/// Tours cost one part, and the other trials this many.
+/// Discovery runs get one part of the budget, and trials with a fault get this many. The ratio trades finding
+/// new injection points against trying the known ones.
 const TARGETED_PARTS: u64 = 4;
 
-/// A trial without a verdict counts as one of this many parts of the budget. Its real cost is not stable.
+/// A trial without a verdict counts as one of this many parts of the budget. Its real cost is not stable. The
+/// charge is high, so that a chunk makes only a few of these trials.
 const NO_VERDICT_PARTS: u64 = 4;
 
 /// The same for a trial outside the scope, so that a narrow scope soon leads back to random runs.

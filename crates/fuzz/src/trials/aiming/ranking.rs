@@ -15,29 +15,54 @@ use crate::trials::points::{InjectionPoint, Kind, Moments, Sighting, VISITS_MAX}
 use sim_core::order::sort_by_key;
 use sim_core::{Digest, RandomStream};
 
-/// The most trials of a group, and the most of those at one injection point.
+/// The most trials of a group. A larger group shares more steps, but reacts later to what its trials reveal.
 const GROUP_MAX: usize = 12;
+
+/// The most trials of a group at one injection point: enough for a site's crash and its error.
 const AT_ONE_POINT_MAX: usize = 2;
 
-/// A group takes the pairs of its parent up to this much above the lowest rank.
+/// A group takes the pairs of its parent up to this much above the lowest rank. The margin spans the small
+/// weights, so that groups fill up, but stays below the weights that set priorities.
 const GROUP_MARGIN: u64 = 30;
 
-/// One of this many groups leaves the basic pairs for later, and has at most this many trials.
+/// One in this many groups leaves the basic pairs for later. A larger share would try more kinds of fault,
+/// but take longer to cover every site.
 const OTHERS_ONE_IN: u64 = 6;
+
+/// The most trials of one of those groups. It is low, so that basic pairs keep most of the budget.
 const OTHERS_MAX: usize = 4;
 
-/// What raises the rank of a pair. Each doubling of the visits of its injection point adds 1.
+/// The largest weight, so that untried pairs come before repeated ones.
 const FOR_EACH_TRY: u64 = 1_000;
+
+/// Another fault at the same point would probably repeat the known failure. One failure therefore outweighs
+/// `GROUP_MARGIN`.
 const FOR_EACH_FAILURE_AT_POINT: u64 = 50;
+
+/// The chunks of a wave know the same injection points, and would otherwise choose the same trials.
 const FOR_OTHER_LANE: u64 = 500;
+
+/// Shards divide the injection points too. The weight is lower, so the division into lanes takes precedence.
 const FOR_OTHER_SHARD: u64 = 200;
+
+/// Keeps basic pairs and other pairs in separate groups, so it exceeds `FOR_BASIC_SITE` plus `GROUP_MARGIN`.
 const FOR_LATER: u64 = 100;
+
+/// Gives the crashes at promises their own groups, ahead of even rare sites. In a mixed group, the budget of
+/// the chunk could end before their turn.
 const FOR_BASIC_SITE: u64 = 45;
+
+/// Slightly prefers a discovery run as the parent, because it is cheaper to repeat.
 const FOR_RANDOM_PARENT: u64 = 5;
+
+/// Spreads the trials over the injection points.
 const FOR_EACH_TRY_AT_POINT: u64 = 3;
+
+/// The largest random addition. It breaks ties, so that the names of the injection points do not decide the
+/// order.
 const BY_CHANCE_MAX: u64 = 4;
 
-// The priorities hold only if each of these weights exceeds the sum of the smaller ones.
+// Each priority must outweigh the lower ones together.
 const _: () = {
     assert!(FOR_EACH_TRY > FOR_OTHER_LANE + FOR_OTHER_SHARD + FOR_LATER + FOR_BASIC_SITE);
     assert!(FOR_OTHER_LANE > FOR_OTHER_SHARD + FOR_LATER + FOR_BASIC_SITE);
@@ -47,6 +72,7 @@ const _: () = {
 };
 
 /// An action rests while its known failures have taken more than one of this many parts of all trials' cost.
+/// A known bug then cannot use up the budget, and the action still returns later to find other bugs.
 const WASTE_PARTS: u64 = 16;
 
 struct Pair<'a> {

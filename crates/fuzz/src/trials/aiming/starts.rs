@@ -6,8 +6,12 @@ use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_scenario::{Scenario, Seed};
 
-/// The number of seeds to choose from, and how many of those with the best settings get their scenario drawn.
+/// The number of seeds to choose from. With four settings, a few hundred seeds contain few that combine all
+/// wanted values with a cheap workload.
 const SEEDS: usize = 4_096;
+
+/// How many of the seeds with the best settings get their scenario drawn. That costs far more than drawing
+/// only the settings.
 const CANDIDATES: usize = 200;
 
 /// With fewer keys, later writes hide a lost one. More keys take long to read back.

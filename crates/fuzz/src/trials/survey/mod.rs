@@ -18,7 +18,8 @@ use seaworthy_scenario::{FileSite, Scenario, Seed, SiteAction, Sleep, Step};
 use sim_core::{ProcessId, Span, Stamp};
 use std::collections::BTreeMap;
 
-/// The cost of starting or copying a process.
+/// The cost of starting or copying a process. It is a rough equivalent in system calls, without which
+/// restarts and short trials would look almost free.
 pub(super) const PROCESS_COST: u64 = 500;
 
 /// The text before the path in the name of a stage that is a sync.

@@ -2,10 +2,11 @@
 //!
 //! These are guesses. A wrong one splits an injection point or joins two, and decides no verdict.
 
-/// The most characters of a template.
+/// The most characters of a template. A longer one would distinguish more messages, but also keep more of
+/// their varying values.
 const TEMPLATE_MAX: usize = 80;
 
-/// The fewest characters of a random name.
+/// The fewest characters of a random name. `mkstemp` generates six.
 const RANDOM_MIN: usize = 6;
 
 /// What stands between the numbers of a list.

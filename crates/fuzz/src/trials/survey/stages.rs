@@ -13,7 +13,9 @@ use seaworthy_checker::record::{ClientNote, FileAction, ProgramNote, Record, Req
 use sim_core::Fault;
 use sim_core::order::sort_by_key;
 
-/// How many syncs are stages if one node does the work, and how many of each node if several do.
+/// How many syncs are stages if one node does the work, and how many of each node if several do. Higher
+/// limits would reach deeper into the work, but each stage needs its own trials. An election involves several
+/// nodes and few writes, so its limit is lower.
 const SYNCS_OF_ONE: usize = 6;
 const SYNCS_OF_EACH: usize = 3;
 
