@@ -173,9 +173,9 @@ impl Progress {
         }
     }
 
-    /// Returns whether the member has answered within `patience_ns`, and did not say that it is stuck.
-    pub(crate) fn can_serve(&self, now: LocalTime, patience_ns: u64) -> bool {
-        now.since(self.heard_at) <= patience_ns && !self.is_stuck
+    /// Returns whether the member has answered within `silence_max_ns`, and did not say that it is stuck.
+    pub(crate) fn can_serve(&self, now: LocalTime, silence_max_ns: u64) -> bool {
+        now.since(self.heard_at) <= silence_max_ns && !self.is_stuck
     }
 
     /// Goes back to probing, at `hint` if possible. The rejection at `prev` was expected.

@@ -59,7 +59,7 @@ pub(crate) struct Leader {
     pub(crate) successor_needs: LogIndex,
     pub(crate) search: Option<Box<SuccessorSearch>>,
     /// At most one for each member.
-    pub(crate) doubts: Vec<SuspectedLoss>,
+    pub(crate) suspected_losses: Vec<SuspectedLoss>,
     pub(crate) lease_use: LeaseUse,
     /// Whether no quorum had answered for an election timeout at the last heartbeat.
     pub(crate) lacks_quorum: bool,
@@ -182,7 +182,7 @@ impl Leader {
             transfer: None,
             successor_needs: LogIndex::ZERO,
             search: None,
-            doubts: Vec::new(),
+            suspected_losses: Vec::new(),
             lease_use: LeaseUse::Allowed,
             lacks_quorum: false,
             defers_compaction: false,

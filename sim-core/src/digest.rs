@@ -2,6 +2,9 @@
 //!
 //! The hash function is fixed and the same on every platform: two lanes of multiply-and-rotate over 64-bit
 //! words, and an avalanche step at the end. It is fast enough to be always on. It is not cryptographic.
+//!
+//! Every record enters the digest, whether or not an observer wants it. The text and the kind of a caption do
+//! not, so rewording a caption changes no digest.
 
 use crate::VirtualTime;
 

@@ -41,7 +41,6 @@ mod fault;
 mod id;
 mod latency;
 pub mod network;
-mod notebook;
 #[doc(hidden)]
 pub mod order;
 mod ordinals;
@@ -50,6 +49,7 @@ mod plan;
 mod queue;
 mod ratio;
 pub mod record;
+mod run_state;
 mod simulation;
 #[doc(hidden)]
 pub mod small_map;

@@ -1,7 +1,7 @@
 //! Gives the cases of a search consecutive seeds, so that they share the starts of their clusters.
 //!
 //! A regression file of proptest repeats a case from its random numbers alone. So the cases of a test with
-//! such a file must not depend on each other, and each forms its own cluster.
+//! such a file must not depend on each other, and each bootstraps its own cluster.
 
 use crate::node::Declaration;
 use proptest::test_runner::{Config, TestRunner};

@@ -15,11 +15,11 @@ const CALLS_MAX: u64 = 10_000;
 
 const CLIENTS_MAX: u64 = 4;
 
-/// The default numbers of calls to a state machine, and to a whole server.
+/// The default numbers of calls to a state machine, and to a server.
 const CALLS: RangeInclusive<u64> = 10..=300;
 const SERVER_CALLS: RangeInclusive<u64> = 30..=100;
 
-/// The clients of a whole server.
+/// The clients of a server.
 const SERVER_CLIENTS: u64 = 3;
 
 /// The events that each call adds to the limit of a run, for each node.
@@ -101,7 +101,7 @@ impl Calls {
             return Err("`queries` needs a client with `query`".into());
         }
 
-        // The run of a server has a caveat for this.
+        // A server run reports this as a warning.
         if self.queries.is_none() && server.is_none() && !HAS_WARNED.replace(true) {
             environment::warn(
                 "the search makes no query, so `Machine::query` is not tested: add `.queries(STRATEGY)`",

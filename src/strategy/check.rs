@@ -100,7 +100,7 @@ pub(super) fn conclude(
         failure.check_determinism(&outcome).map_err(failed)?;
         let expected = failure.number.expected().or_else(|| scenario.attachments.get().copied());
         failure.check_nearby(&outcome, expected).map_err(failed)?;
-        print_caveats(scenario, source, scope, &outcome);
+        print_warnings(scenario, source, scope, &outcome);
         return Ok(());
     }
 
@@ -108,15 +108,15 @@ pub(super) fn conclude(
         && let Some(summary) = Summary::of(scenario)
     {
         summary.note_undecided(&outcome, || failure.of_outcome(&outcome));
-        print_caveats(scenario, source, scope, &outcome);
+        print_warnings(scenario, source, scope, &outcome);
         return Ok(());
     }
 
     Err(failed(failure.of_outcome(&outcome)))
 }
 
-/// Prints the caveats of a case that has passed, and adds it to the summary of its search.
-pub(super) fn print_caveats(scenario: &Scenario, source: Source, scope: Option<&Scope>, outcome: &Outcome) {
+/// Prints the warnings of a case that passed, and adds the case to the summary of its search.
+pub(super) fn print_warnings(scenario: &Scenario, source: Source, scope: Option<&Scope>, outcome: &Outcome) {
     // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
     let faults = scope.and_then(|scope| scope.faults.as_ref());
     let has_asked = source == Source::File || faults.is_some_and(|it| it.contains(&FaultKind::DataLoss));

@@ -9,7 +9,7 @@ use std::sync::Once;
 /// The cases after which a search is long. The template's 256 cases take only seconds.
 const CASES_OF_LONG_SEARCH: u32 = 1_000;
 
-/// A run of a whole server takes about as long as this number of other cases.
+/// The approximate cost of a server run, as a multiple of any other case.
 const CASES_PER_SERVER_RUN: u32 = 20;
 
 const ADVICE: &str = "this is a debug build of the simulator; `cargo test --release` is many times faster";

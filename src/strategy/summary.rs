@@ -1,8 +1,8 @@
-//! The summary of a search on a whole server: how many runs have passed, and what they have done.
+//! The summary of a search on a server: how many runs passed, and what they did.
 //!
 //! proptest has no hook for the end of a test, but it drops the strategy then. So the strategy owns the
 //! summary and prints it when it is dropped. Its scenarios hold a weak link, through which `check` adds their
-//! runs. Without that link, each run prints its own caveats.
+//! runs. Without that link, each run prints its own warnings.
 //!
 //! The summary of any search also counts the runs in which a check gave up, and fails the test if they are
 //! too many.
@@ -37,11 +37,11 @@ struct Runs {
     activity: Activity,
     /// How many of the counted runs are trials.
     trials: u64,
-    /// The moments that an aimed search has reached.
+    /// The injection points that a targeted search reached.
     reach: Option<Reach>,
     /// The number of runs that served no call.
     unserved: u64,
-    /// The seed and the first caveat of one of those, which has the client's last error.
+    /// The seed and the first warning of one of those runs. The warning contains the client's last error.
     example: Option<String>,
     /// Those of the counted runs in which a check gave up.
     undecided: BTreeSet<(u64, u64)>,
@@ -64,7 +64,7 @@ impl Summary {
         scenario.attachments.get::<Weak<Self>>()?.upgrade()
     }
 
-    /// Counts a run that has not failed. If its nodes are whole servers, adds what it has done.
+    /// Counts a run that did not fail. If its nodes are servers, adds its activity.
     pub(super) fn add(&self, scenario: &Scenario, outcome: &Outcome) {
         let mut runs = self.runs();
         if !runs.counted.insert((outcome.seed, outcome.digest)) {
@@ -101,7 +101,7 @@ impl Summary {
         self.runs().has_failed = true;
     }
 
-    /// Returns whether a summary stands for this caveat of a run: it holds for every run, or only repeats
+    /// Returns whether a summary stands for this warning of a run: it holds for every run, or only repeats
     /// that no call was served.
     pub(super) fn covers(outcome: &Outcome, caveat: &Caveat) -> bool {
         let is_repeated =

@@ -70,7 +70,7 @@ impl Settings {
         self.attach(scenario);
     }
 
-    /// Returns what the client offers, if the nodes are whole servers.
+    /// Returns what the client offers, if the nodes are servers.
     pub(crate) fn server(&self) -> Option<&ServerOffer> {
         self.code.node.as_ref()?.declaration().server()
     }
@@ -149,8 +149,8 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Sets whether a failure is shrunk before it is reported, as it is by default. For a whole server that
-    /// can take minutes. `SEAWORTHY_SHRINK` replaces the choice.
+    /// Sets whether a failure is shrunk before it is reported, as it is by default. For a server that can
+    /// take minutes. `SEAWORTHY_SHRINK` replaces the choice.
     pub const fn shrink(mut self, shrinks: bool) -> Self {
         self.settings.skips_shrinking = !shrinks;
         self
@@ -187,8 +187,8 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Injects a bug from the list of `seaworthy mutations`. That needs the feature `mutations`.
-    /// A server has the bugs of its table instead.
+    /// Injects a bug from the list of `seaworthy mutations`. That needs the feature `mutations`. A server's
+    /// bugs come from its configuration instead.
     pub fn bug(mut self, name: &str) -> Self {
         self.settings.bug = Some(name.to_string());
         self
@@ -205,8 +205,8 @@ impl<M> Builder<M> {
     /// It may return false or panic.
     ///
     /// Shrinking calls it for other runs too, so it must depend only on its argument. For a condition that
-    /// holds only for a while, use [`Cluster::assert_during`]. A whole server shows its state only to its
-    /// client, so give such an invariant to that.
+    /// holds only for a while, use [`Cluster::assert_during`]. A server shows its state only to its client,
+    /// so check its invariants in the client.
     pub fn invariant(
         mut self,
         name: &str,

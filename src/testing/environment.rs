@@ -1,7 +1,7 @@
 //! All that a test takes from its environment: the variables that replay a failure, and its name.
 //!
-//! They choose a seed or a file, name the run that failed, open it in a tool, or bound a search. No run reads
-//! them.
+//! They choose a seed or a file, name the run that failed, open it in a tool, or bound a search. No other
+//! module reads them, and neither does a run.
 
 use crate::fingerprint::Fingerprint;
 use crate::report::Tool;

@@ -140,7 +140,7 @@ pub(super) fn is_between_replicas(violation: &Violation) -> bool {
     matches!(violation.rule_id(), Some(RuleId::ReplicasDiffer | RuleId::AnswersDiffer))
 }
 
-/// Returns the decisive events of a run, under a heading. What a whole server shows follows them.
+/// Returns the decisive events of a run, under a heading. What a server shows follows them.
 fn events(run: &str, violation: &Violation, kept: &Kept, max: usize) -> Vec<String> {
     let events = kept.records().decisive_events(violation, max);
     let heading = (!events.is_empty()).then(|| format!("the decisive events of {run}:"));
@@ -148,8 +148,7 @@ fn events(run: &str, violation: &Violation, kept: &Kept, max: usize) -> Vec<Stri
     heading.into_iter().chain(events.iter().chain(&evidence).map(|line| clipped(line))).collect()
 }
 
-/// Returns the version, the settings, the steps and the disk of a whole server, and the `trial` of a milder
-/// disk.
+/// Returns the version, the settings, the steps and the disk of a server, and the `trial` of a milder disk.
 pub(super) fn conditions(scenario: &Scenario, outcome: &Outcome, trial: Option<DiskTrial>) -> Vec<String> {
     let lines = Conditions::of(scenario, outcome).into_iter().flat_map(|conditions| conditions.lines());
     lines.chain(trial.map(milder_disk)).map(|line| clipped(&line)).collect()

@@ -20,7 +20,7 @@ use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::counted;
 use std::path::Path;
 
-/// The runs near the capsule of a whole server. Each takes about a second, in every `cargo test`.
+/// The runs near the capsule of a server. Each takes about a second, in every `cargo test`.
 const SERVER_NEARBY_RUNS: u64 = 8;
 
 /// The same for other nodes, whose runs take milliseconds.
@@ -56,7 +56,7 @@ pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
     let mut passed = 0;
     let mut failed = Vec::new();
     for (index, file) in files.iter().enumerate() {
-        // A file takes seconds or minutes on a whole server.
+        // A file takes seconds or minutes on a server.
         if build::abilities(test).is_opaque {
             environment::warn(&format!("checking file {} of {}: {}", index + 1, files.len(), shown(file)));
         }
@@ -159,6 +159,8 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     Ok(FileResult::Passed)
 }
 
+/// Replays a capsule. Nearby runs follow if a server's run changed, if the capsule's events became
+/// impossible, or if a single-run capsule from another version passes.
 fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
     attach(&mut capsule, test);
     let recordings = &Recordings::default();
@@ -238,7 +240,10 @@ fn is_impossible(capsule: &Capsule) -> Result<bool, Unavailable> {
         && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. }))
 }
 
-/// Looks for the failure of a capsule in similar runs. Shows the progress for a whole server.
+/// Looks for the failure of a capsule in similar runs. Shows the progress for a server.
+///
+/// The search is short by default. If it misses an injected bug, or too many runs are undecided, it is
+/// repeated with as many runs as `regress` makes. `SEAWORTHY_NEARBY` sets a fixed number instead.
 fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
     let is_slow = build::abilities(&capsule.scenario).is_opaque;
     let search = |runs| {

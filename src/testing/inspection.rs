@@ -3,6 +3,9 @@
 //! A variable names a file, which the test opens in place of its first run, or asks for its first failure.
 //! The tool prints past the harness and then ends the program: the test cannot go on without its run, and
 //! proptest would open the tool again for each further case.
+//!
+//! The file runs with the code of the test's first run, unless the printed command names a later run. After a
+//! failed `assert!`, the run ends at the assertion.
 
 use super::command::{TestCommand, command_of, is_only_test};
 use super::explanation::ExplainedRun;
@@ -205,8 +208,8 @@ impl<'a> InspectedRun<'a> {
 
         let debugger = Debugger::new(self.scenario.clone(), self.scenario.seed.0, self.limits, renderer)?;
         let (recording, _) = debugger.place();
-        if let Err(doubt) = self.check_failure(&recording.outcome) {
-            print(&format!("warning: {doubt}\n"))?;
+        if let Err(warning) = self.check_failure(&recording.outcome) {
+            print(&format!("warning: {warning}\n"))?;
         }
         print(&self.heading())?;
 

@@ -1,6 +1,7 @@
-//! Describes a whole server for a test: how its nodes start, and which client uses them.
+//! Describes a server for a test: how its nodes start, and which client uses them.
 //!
-//! Each method sets the key of a table in the project file, so both have one reader and the same errors.
+//! Each method sets one key of a server configuration, so tests and project files share the same parser and
+//! the same errors.
 
 use super::builder::Builder;
 use super::environment;
@@ -53,7 +54,7 @@ const KEYWORDS: &str = "abstract as async await become box break const continue 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[must_use = "pass it to `Builder::server`"]
 pub struct Server {
-    /// The name of its table.
+    /// The name of its server configuration.
     name: String,
     project: Option<PathBuf>,
     /// The keys that the test has set, each with its value in TOML.
@@ -183,7 +184,7 @@ impl Server {
         Self { files, ..self }.with_files()
     }
 
-    /// Adds a file to those that this test has set. Together they replace the `files` of a project's table.
+    /// Adds a file to those that this test has set. Together they replace the `files` of the project file.
     pub fn file(mut self, file: ServerFile) -> Self {
         self.files.push(file);
         self.with_files()
@@ -199,7 +200,7 @@ impl Server {
         self.with("client_root", path_value(path))
     }
 
-    /// Sets the virtual environment of the Python client that the project's table names.
+    /// Sets the virtual environment of the Python client that the project file names.
     pub fn client_venv(self, path: impl AsRef<Path>) -> Self {
         self.with("client_venv", path_value(path))
     }
@@ -334,7 +335,7 @@ impl Server {
         let parent = self.project.as_deref().and_then(Path::parent).filter(|it| !it.as_os_str().is_empty());
 
         let text: String = self.keys.iter().map(|(key, value)| format!("{key} = {value}\n")).collect();
-        // An error appends a line and a column in the table.
+        // An error appends a line and a column in the server configuration.
         let name = format!("the server of {}:{}, as TOML", caller.file(), caller.line());
         let keys = Source { name: &name, text: &text };
         let loaded = load_named(&self.name, file, parent.unwrap_or_else(|| Path::new(".")), keys, client);
@@ -356,11 +357,12 @@ impl Server {
 }
 
 impl Builder {
-    /// Runs a whole server on every node, in place of the built-in one. Needs the feature `servers`.
+    /// Runs a server on every node, instead of the built-in Raft. Needs the feature `servers`.
     ///
     /// # Panics
     ///
-    /// If its table is invalid, a program cannot start, or its client does not serve or lacks an operation.
+    /// If the server configuration is invalid, a program cannot start, or its client does not serve or lacks
+    /// an operation.
     #[track_caller]
     pub fn server(self, server: Server) -> Self {
         match server.node(Location::caller()) {

@@ -1,4 +1,4 @@
-//! Describes the `operator` of a server's table for a test.
+//! Describes a server's hooks for a test: the key `operator` of its configuration.
 
 use super::server::{Server, list, strings, table};
 use crate::text::toml_string;
@@ -6,7 +6,7 @@ use core::convert::identity;
 use sim_core::Span;
 use std::collections::BTreeMap;
 
-/// A command of a [`ServerOperator`]. An array of words is one without further keys.
+/// One hook of a [`ServerOperator`]. An array of words converts to a hook with default options.
 ///
 /// ```
 /// # use seaworthy::prelude::*;
@@ -57,7 +57,7 @@ impl<const N: usize> From<[&str; N]> for ServerCommand {
     }
 }
 
-/// The commands that run on the nodes of a [`Server`]. `seaworthy manual operator` explains them.
+/// The hooks of a [`Server`]: commands that run on its nodes. `seaworthy manual server-setup` explains them.
 ///
 /// ```
 /// # use seaworthy::prelude::*;
@@ -76,12 +76,12 @@ pub struct ServerOperator {
 }
 
 impl ServerOperator {
-    /// Describes an operator without commands.
+    /// Creates an empty set of hooks.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Adds a command that runs once for a new cluster, on its first founder, until it succeeds.
+    /// Adds a command that runs once for a new cluster, on its first initial member, until it succeeds.
     pub fn setup(mut self, command: impl Into<ServerCommand>) -> Self {
         self.setup.push(command.into().value());
         self
@@ -119,7 +119,7 @@ impl ServerOperator {
 }
 
 impl Server {
-    /// Sets the commands that run on the nodes. They replace the whole `operator` of a project's table.
+    /// Sets the hooks. They replace the whole key `operator` of the project file.
     pub fn operator(self, operator: ServerOperator) -> Self {
         let named = operator.administer.iter().map(|(name, command)| (name.as_str(), command));
         let mut keys = operator.others;

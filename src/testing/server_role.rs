@@ -5,7 +5,7 @@ use super::server_operator::ServerOperator;
 use std::path::Path;
 
 /// The nodes of a [`Server`] that have one role. They take each key that the role does not set from that
-/// server. `seaworthy manual roles` explains the keys.
+/// server. `seaworthy manual server-setup` explains the keys.
 ///
 /// ```
 /// # use seaworthy::prelude::*;
@@ -45,7 +45,7 @@ impl ServerRole {
         self.flag("serves_clients", serves)
     }
 
-    /// Says whether a search aims faults at them. By default it does.
+    /// Says whether a search targets them with faults. By default it does.
     pub fn suffers_faults(self, suffers: bool) -> Self {
         self.flag("suffers_faults", suffers)
     }
@@ -80,7 +80,7 @@ impl ServerRole {
         Self(self.0.before(commands))
     }
 
-    /// Sets the [commands that run on them](Server::operator).
+    /// Sets their [hooks](Server::operator).
     pub fn operator(self, operator: ServerOperator) -> Self {
         Self(self.0.operator(operator))
     }
@@ -131,7 +131,7 @@ impl ServerRole {
 }
 
 impl Server {
-    /// Adds a role. If the server or its project's table has that role already, this replaces only the keys
+    /// Adds a role. If the server or the project file already defines that role, this replaces only the keys
     /// that `role` sets.
     pub fn role(mut self, name: &str, ServerRole(role): ServerRole) -> Self {
         match self.roles.iter_mut().find(|(known, _)| known == name) {

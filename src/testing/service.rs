@@ -1,4 +1,4 @@
-//! The model of a whole server with commands of its own, and the check of a run against it.
+//! The model of a server with commands of its own, and the check of a run against it.
 
 use crate::linear::{ServiceCall, ServiceVerdict, Specification, check_service};
 use crate::text::{escaped, short};
@@ -17,7 +17,7 @@ const BUDGET_PER_CALL: usize = 200;
 /// The most calls of the longest order that a failure lists.
 const LISTED_MAX: usize = 6;
 
-/// The simplest program that gives the right answers for a whole server, one call at a time. It starts as its
+/// The simplest program that gives the right answers for a server, one call at a time. It starts as its
 /// `Default`.
 ///
 /// ```

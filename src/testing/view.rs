@@ -36,8 +36,8 @@ impl<'a, M> View<'a, M> {
         Span::from_nanos(self.cluster.sim.now().nanos())
     }
 
-    /// Returns the leader of the highest term, even if it is cut off. Whole servers are asked only while the
-    /// test waits, and this is the last one that has begun to say that it leads.
+    /// Returns the leader of the highest term, even if it is cut off. Servers are asked only while the test
+    /// waits, and this is the last server that began to claim leadership.
     #[must_use]
     pub fn leader(&self) -> Option<u16> {
         self.cluster.leader().map(|node| node.0)
@@ -57,7 +57,7 @@ impl<'a, M> View<'a, M> {
                     && carries(leader.id, node)
                     && carries(node, leader.id)
             };
-            // No record shows the terms or the configuration of whole servers.
+            // No record shows the terms or the configuration of servers.
             if self.cluster.server().is_some() {
                 let members = self.cluster.resolve(&Target::Voters, None).unwrap_or_default();
                 let reached = members.iter().filter(|node| reaches(**node)).count();
@@ -118,7 +118,7 @@ impl<M> fmt::Debug for View<'_, M> {
 /// What a node has in its memory.
 /// A node that is down has nothing there: it is a follower of term 0 with an empty log.
 ///
-/// A whole server shows only whether it is up and its role. The other methods then panic.
+/// A server shows only whether it is up and its role. The other methods then panic.
 pub struct NodeView<'a, M = Store> {
     id: ProcessId,
     state: &'a NodeState,

@@ -1,8 +1,8 @@
 //! Says what a passing run has not shown.
 //!
-//! A test prints each kind of caveat once, and without a stack. One that is no news goes to the output that
-//! the test harness captures, where `--nocapture` shows it. A test of many seeds holds its lines back
-//! until it has passed, so that a failure stands alone.
+//! A test prints each kind of warning once, and without a stack. An expected warning goes to the output that
+//! the test harness captures, where `--nocapture` shows it. A test of many seeds holds its lines back until
+//! it has passed, so that a failure stands alone.
 
 use super::environment;
 use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
@@ -16,7 +16,7 @@ use core::fmt::Display;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-/// What tells the caveats of two runs apart, without their nodes and times.
+/// What tells the warnings of two runs apart, without their nodes and times.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Kind(CaveatKind),
@@ -64,7 +64,7 @@ fn without_callers(sentence: &str) -> &str {
     sentence.split_once(Caveat::CALLER).map_or(sentence, |(start, _)| start)
 }
 
-/// Returns whether a caveat comes from the node or its client, so that all tests on it have the same.
+/// Returns whether a warning comes from the node or its client, so that every test on that node gets it.
 fn is_of_node(caveat: &Caveat) -> bool {
     let kind = caveat.kind();
     kind.is_about_node()
@@ -119,8 +119,8 @@ impl Drop for HeldLines {
     }
 }
 
-/// Prints the caveats of a run, except those that an earlier run of the test had. `is_known` says which ones
-/// the author of the test expects.
+/// Prints the warnings of a run, except those that an earlier run of the test reported. `is_known` says which
+/// ones the author of the test expects.
 pub(crate) fn print(
     run: impl Display,
     scenario: &Scenario,
@@ -138,7 +138,7 @@ pub(crate) fn print(
         return;
     }
 
-    // The warning of a whole server may be a finding of its own, such as a panic that it has survived.
+    // A server warning may reveal a bug by itself, such as a panic that the server survived.
     match holder() {
         Some(held) if outcome.happened.server.is_none() => {
             held.0.lock().unwrap_or_else(PoisonError::into_inner).push((run.to_string(), lines));
@@ -185,7 +185,7 @@ pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&C
     }
 }
 
-/// Returns the lines of the caveats that the test has not printed yet.
+/// Returns the lines of the warnings that the test has not printed yet.
 fn new_lines<'a>(
     caveats: impl Iterator<Item = &'a Caveat>,
     as_news: bool,
@@ -201,11 +201,11 @@ fn new_lines<'a>(
     }
     PRINTED.set(printed);
 
-    // The harm after a waiver is printed with that waiver.
+    // The impact after a waiver is printed with that waiver.
     let is_about_waiver =
         |caveat: &Caveat| caveat.kind().is_warning() && caveat.kind() != CaveatKind::IdleStep;
-    let has_new_harm = all.iter().any(|(caveat, is_new)| *is_new && is_about_waiver(caveat));
-    all.retain(|(caveat, is_new)| *is_new || (has_new_harm && is_about_waiver(caveat)));
+    let has_new_impact = all.iter().any(|(caveat, is_new)| *is_new && is_about_waiver(caveat));
+    all.retain(|(caveat, is_new)| *is_new || (has_new_impact && is_about_waiver(caveat)));
 
     let caveats: Vec<Caveat> = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
     if caveats.is_empty() {
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn the_caveats_of_other_nodes_are_in_rust_tests() {
+    fn the_warnings_of_other_nodes_are_in_rust_tests() {
         let scenario = Scenario::new("story", 3);
         let passed = Run::new(&scenario).run().unwrap();
 

@@ -77,7 +77,7 @@ impl Inspector<'_> {
         }
     }
 
-    /// Shows the last `count` entries of a node's log, or the last lines that a whole server has printed.
+    /// Shows the last `count` entries of a node's log, or the last lines that a server has printed.
     pub(super) fn log(self, node: ProcessId, count: u64) -> String {
         let picture = self.recording.picture(self.event);
         let Listing { rows, remark } = perspective::of(&picture).log(self.recording, self.event, node, count);

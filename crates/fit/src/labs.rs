@@ -7,7 +7,7 @@ use seaworthy_scenario::{Answer, Assert, Predicate, Scenario, Step, Until, Which
 use sim_core::Span;
 
 /// How long the course's tester waits for an agreement.
-const PATIENCE: Span = Span::from_secs(10);
+const AGREEMENT_TIME_LIMIT: Span = Span::from_secs(10);
 
 /// Makes each expectation wait as the course's tester does, and leaves out those about the size of a log.
 pub(crate) fn relax(scenario: &mut Scenario, node: &Declaration) {
@@ -26,10 +26,11 @@ fn relax_steps(steps: &mut Vec<Step>, node: &Declaration) {
             propose.expect = Answer::Any;
         }
         if let Step::Assert(Assert { that, bind }) = step {
-            *step = Step::Until(Until { that: that.clone(), within: PATIENCE, bind: bind.clone() });
+            *step =
+                Step::Until(Until { that: that.clone(), within: AGREEMENT_TIME_LIMIT, bind: bind.clone() });
         }
         if let Step::Until(Until { that, within, .. }) = step {
-            *within = PATIENCE.max(*within);
+            *within = AGREEMENT_TIME_LIMIT.max(*within);
             leave_out_sizes(that);
         }
         for_each_block(step, |steps| relax_steps(steps, node));

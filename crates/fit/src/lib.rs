@@ -12,9 +12,9 @@
 //! the runner passes in a [`Runner`], and offers these functions to users.
 
 // To add a step that some nodes cannot do, give it an arm in `steps.rs` (a feature), `abilities.rs` (an
-// ability) or `servers.rs` (a whole server). To add a feature, list its options in `options.rs`. A difference
-// that the built-in node can imitate has a row in `IMITATIONS` there. A key that some nodes ignore needs a
-// rule in `unused.rs`.
+// ability) or `servers.rs` (a server). To add a feature, list its options in `options.rs`. A difference that
+// the built-in node can imitate has a row in `IMITATIONS` there. A key that some nodes ignore needs a rule in
+// `unused.rs`.
 
 mod abilities;
 mod blocks;

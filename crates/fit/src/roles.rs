@@ -39,11 +39,11 @@ pub fn wrong_roles(scenario: &Scenario, node: &Declaration) -> Option<String> {
     }
 
     let is_listed = |number| scenario.members.as_ref().is_none_or(|it| it.voters.contains(&number));
-    let has_founder = |role: &NodeRole| {
+    let has_initial_member = |role: &NodeRole| {
         let mut own = (0..).zip(&scenario.roles).filter(|(_, name)| name.as_str() == role.name);
         own.any(|(number, _)| !role.votes || is_listed(number))
     };
-    if let Some(missing) = roles.iter().find(|role| !has_founder(role)) {
+    if let Some(missing) = roles.iter().find(|role| !has_initial_member(role)) {
         return Some(format!("needs an initial member with the role `{}`: {REMEDY}", missing.name));
     }
 

@@ -1,4 +1,4 @@
-//! The steps that a whole server cannot do: those that need its Raft, or more than its client offers.
+//! The steps that a server cannot do: those that need its Raft, or more than its client offers.
 
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Operation, Pin, Predicate, Step, Target};

@@ -100,7 +100,7 @@ fn of_abilities(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys
 
 fn of_servers(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys) {
     for key in scenario.raft_keys() {
-        // Fitting has put the intervals of the table there.
+        // Fitting copied these intervals from the server configuration.
         if !matches!(key.path().as_str(), "raft.heartbeat" | "raft.election_timeout") {
             unused.add(key.path(), &ignores_raft_option(node));
         }

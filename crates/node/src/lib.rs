@@ -64,7 +64,7 @@
 //! |---|---|
 //! | `node.rs`, `event.rs`, `host/` | the trait, what goes into a node, and what it can do |
 //! | `declaration/`, `abilities.rs` | what a node offers, and how it is run |
-//! | `server.rs`, `operations/` | what a whole server offers; the table of its client's operations |
+//! | `server.rs`, `operations/` | what a server offers; the table of its client's operations |
 //! | `builtin/` | our own node behind the trait |
 //! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
 //! | `tampering.rs`, `transcript.rs` | bugs around any node; what a node got and answered |

@@ -11,7 +11,7 @@ pub struct NodeRole {
     pub votes: bool,
     /// Whether they take the calls of clients.
     pub serves_clients: bool,
-    /// Whether the search aims faults at them.
+    /// Whether the search targets them with faults.
     pub suffers_faults: bool,
     /// Whether they may exit at any time, because a supervisor starts them again.
     pub may_exit: bool,

@@ -1,4 +1,4 @@
-//! What a whole server declares, which only its clients see.
+//! The declaration of a server, a node that is observed only through its clients.
 
 use crate::operations::{ClientOperation, Group};
 use crate::roles::NodeRole;
@@ -9,7 +9,7 @@ use core::fmt;
 pub struct ServerOffer {
     /// The numbers of voters that the search uses. The first is the default.
     pub sizes: Vec<u16>,
-    /// The roles of its nodes, in the order of its table. Without any, all nodes are equal.
+    /// The roles of its nodes, in the order of the server configuration. Without any, all nodes are equal.
     pub roles: Vec<NodeRole>,
     /// The operations of its client.
     pub operations: Vec<ClientOperation>,

@@ -85,7 +85,7 @@ catalogue! {
 pub(crate) struct Tamperer {
     bug: Tampering,
     implementation: Implementation,
-    founders: Arc<Configuration>,
+    initial_members: Arc<Configuration>,
     /// Whether the next entry to apply is the first of a log from the disk.
     replays: bool,
     /// The last write that the node began.
@@ -101,7 +101,7 @@ impl Tamperer {
         Self {
             bug,
             implementation: implementation.clone(),
-            founders: Arc::new(start.configuration.clone()),
+            initial_members: Arc::new(start.configuration.clone()),
             replays: !start.durable.log.is_empty(),
             written: PersistId(0),
             reported: PersistId(0),
@@ -186,7 +186,7 @@ impl Tamperer {
             (Tampering::VoteBeforeWrite, Some(HardState { vote: Some(_), .. })) => self.early = self.written,
             (Tampering::AckBeforeWrite, _) if write.log.is_some() => self.early = self.written,
             (Tampering::OldConfigurationInSnapshot, _) => {
-                Arc::make_mut(write.snapshot.as_mut()?).membership = Arc::clone(&self.founders);
+                Arc::make_mut(write.snapshot.as_mut()?).membership = Arc::clone(&self.initial_members);
             }
             _ => {}
         }

@@ -7,13 +7,13 @@
 //! |---|---|
 //! | `outcome/` | [`Outcome`] and its [`Verdict`] |
 //! | `caveat/` | what a pass does not show, and its sentences |
-//! | `sum/` | the caveats of many runs |
+//! | `sum/` | the warnings of many runs |
 //! | `idle/` | steps that did not do what they say, and those that the file alone shows |
 //! | `stats/` | what happened in a run; the runner's `observers/stats/` counts it |
-//! | `stats/server/` | the faults, calls and steps of a whole server's runs |
+//! | `stats/server/` | the faults, calls and steps of server runs |
 //! | `audit/` | the system calls and the binaries of native programs |
 //!
-//! To add a kind of caveat, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
+//! To add a kind of warning, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
 //! `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`, and its row in `docs/checks.md`.
 
 mod audit;

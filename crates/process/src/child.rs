@@ -21,7 +21,7 @@ const ERRORS_MAX: usize = 64 << 10;
 const SLICE: Duration = Duration::from_millis(50);
 
 /// How long an answer may still take once the user has asked to stop.
-const PATIENCE: Duration = Duration::from_secs(2);
+const STOP_TIME_LIMIT: Duration = Duration::from_secs(2);
 
 static STOP: OnceLock<Arc<AtomicBool>> = OnceLock::new();
 
@@ -110,7 +110,7 @@ impl Child {
                 return Err(exit.map_or(Fault::Hang, Fault::Exit));
             }
             let is_stopping = STOP.get().is_some_and(|flag| flag.load(Ordering::Relaxed));
-            if is_stopping && *left_at_stop.get_or_insert(left) - left >= PATIENCE {
+            if is_stopping && *left_at_stop.get_or_insert(left) - left >= STOP_TIME_LIMIT {
                 return Err(Fault::Abandoned);
             }
 

@@ -2,6 +2,9 @@
 //!
 //! All threads of a command share this, so the real machine decides what it holds during a run. Only a report
 //! may depend on it.
+//!
+//! Each function carries breakpoints until it first runs. They take no virtual time, but their pages count
+//! towards `memory`. Abandoned runs count as coverage, and the runs that shrink a failure do not.
 
 use core::ops::Range;
 use core::sync::atomic::{AtomicBool, Ordering};

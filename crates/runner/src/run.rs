@@ -50,7 +50,7 @@ pub struct Run<'a> {
     reseed: Option<Reseed>,
     inspector: Option<Inspector<'a>>,
     bookmark: Option<&'a mut Bookmark>,
-    /// Whether it must not begin with a copy, because it repeats another run with a prepared notebook.
+    /// Whether it must not begin with a copy, because it repeats another run with a prepared run state.
     is_repetition: bool,
     failure: Option<Facts>,
     invalid: Option<InvalidScenario>,

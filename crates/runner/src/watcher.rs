@@ -1,7 +1,7 @@
 //! Lets a caller see how far the slow runs of its thread have come, and abandon them.
 //!
-//! A run of a whole server can take minutes. Its watcher is called after each event, and may read the wall
-//! clock, because it decides nothing within the run: an abandoned run has no outcome, only an error.
+//! A server run can take minutes. Its watcher is called after each event, and may read the wall clock,
+//! because it decides nothing within the run: an abandoned run has no outcome, only an error.
 
 use core::cell::Cell;
 use sim_core::VirtualTime;

@@ -119,11 +119,11 @@ struct Node {
 /// Counts the voters of opaque servers. Records do not say which node a `join` or a `remove` is about.
 #[derive(Clone, Debug, Default)]
 struct Voters {
-    /// The founders that have started, and the joins that have succeeded.
+    /// The initial members that have started, and the joins that have succeeded.
     added: usize,
     /// The removals that were not refused.
     removed: usize,
-    /// Whether a node that starts for the first time may be no founder.
+    /// Whether a node that starts for the first time may have joined later.
     has_seen_join: bool,
     /// The clients that wait for the answer to such a request.
     joining: Option<ProcessId>,
@@ -221,7 +221,7 @@ impl Cluster {
         let lacks_majority = if self.roles.all().is_empty() {
             2 * rest.len() <= self.voters.at_least()
         } else {
-            // Any of the roles may vote, and a change of the members may be about any of them.
+            // Any of the roles may vote, and a membership change may concern any of them.
             let has_changed = self.voters.has_seen_join || self.voters.removed > 0;
             !has_changed && self.roles.groups().iter().all(|(role, _)| self.misses_half(process, role))
         };

@@ -2,7 +2,8 @@
 //! client calls, comparisons of two runs, and formats of other tools.
 //!
 //! Every view is a pure function of the records of a run. It gives the same result for a run that just ended
-//! and for a trace from a file, of any Raft implementation.
+//! and for a trace from a file, of any Raft implementation. Views select records by `MarkKind`, `StepResult`
+//! and `DeathKind`, never by their captions.
 //!
 //! ```
 //! use seaworthy_runner::Run;

@@ -165,19 +165,22 @@ impl RaftNode {
         let Role::Leader(leader) = &mut self.role else { return false };
         let id = self.members.ids()[position];
         let progress = &leader.progress[position];
-        let doubt =
-            leader.doubts.iter().position(|doubt| doubt.member == id).map(|at| leader.doubts.swap_remove(at));
-        // A doubt from before the member was added or refilled no longer counts.
-        let doubt = match doubt.filter(|doubt| doubt.since > progress.first_round) {
-            Some(doubt) if round < doubt.since => Some(doubt),
-            Some(doubt) if missing <= doubt.acknowledged => return true,
+        let loss = leader
+            .suspected_losses
+            .iter()
+            .position(|loss| loss.member == id)
+            .map(|at| leader.suspected_losses.swap_remove(at));
+        // A suspicion from before the member was added or refilled no longer counts.
+        let loss = match loss.filter(|loss| loss.since > progress.first_round) {
+            Some(loss) if round < loss.since => Some(loss),
+            Some(loss) if missing <= loss.acknowledged => return true,
             _ => (missing <= progress.matched).then(|| SuspectedLoss {
                 member: id,
                 since: leader.round + 1,
                 acknowledged: progress.matched,
             }),
         };
-        leader.doubts.extend(doubt);
+        leader.suspected_losses.extend(loss);
         false
     }
 

@@ -25,7 +25,7 @@ struct ModelWrite {
 
 /// Damage to a file.
 #[derive(Clone, Debug)]
-struct Harm {
+struct FileDamage {
     when: u64,
     number: u64,
     file: usize,
@@ -37,7 +37,7 @@ struct Harm {
     turns: bool,
 }
 
-impl Harm {
+impl FileDamage {
     fn show(&self, file: &mut [u8]) {
         for (old, byte) in file.iter_mut().skip(self.offset).zip(&self.bytes) {
             *old = if self.turns { *old ^ *byte } else { *byte };
@@ -58,7 +58,7 @@ struct Model {
     time: u64,
     begin: Vec<Vec<u8>>,
     done: Vec<ModelWrite>,
-    flips: Vec<Harm>,
+    flips: Vec<FileDamage>,
     syncs: Vec<ModelSync>,
 }
 
@@ -71,7 +71,7 @@ impl Model {
         let mut counts = vec![false; self.done.len()];
         let mut content = [0; FILES];
         let mut lost = [false; FILES];
-        let mut harms = self.flips.clone();
+        let mut damages = self.flips.clone();
 
         for (k, done) in self.done.iter().enumerate() {
             let offset = seen[done.file].len();
@@ -97,9 +97,10 @@ impl Model {
                     let number = done.number;
                     let file = done.file;
                     let of = content[file];
-                    let harm = |offset, bytes| Harm { when, number, file, of, offset, bytes, turns: false };
-                    harms.push(harm(offset, vec![0; length]));
-                    harms.push(harm(landed, done.bytes[..length].to_vec()));
+                    let damage =
+                        |offset, bytes| FileDamage { when, number, file, of, offset, bytes, turns: false };
+                    damages.push(damage(offset, vec![0; length]));
+                    damages.push(damage(landed, done.bytes[..length].to_vec()));
                 }
             } else {
                 files[done.file] = done.bytes.clone();
@@ -108,9 +109,9 @@ impl Model {
         }
 
         // The sort is stable: the zeros at the original place come before the bytes that land elsewhere.
-        harms.sort_by_key(|harm| (harm.when, harm.number));
-        for harm in harms.iter().filter(|harm| harm.of == content[harm.file]) {
-            harm.show(&mut files[harm.file]);
+        damages.sort_by_key(|damage| (damage.when, damage.number));
+        for damage in damages.iter().filter(|damage| damage.of == content[damage.file]) {
+            damage.show(&mut files[damage.file]);
         }
         (files, counts)
     }
@@ -303,7 +304,15 @@ fn the_disk_agrees_with_a_simple_model() {
                         let of = model.last_durable_replacement(file);
                         let when = model.time;
                         let bytes = vec![5];
-                        model.flips.push(Harm { when, number: 0, file, of, offset, bytes, turns: true });
+                        model.flips.push(FileDamage {
+                            when,
+                            number: 0,
+                            file,
+                            of,
+                            offset,
+                            bytes,
+                            turns: true,
+                        });
                     }
                 }
                 _ => {}

@@ -401,7 +401,8 @@ pub enum Fault {
     /// [tree](crate::disk::tree) stay pending, so that a later [`Fault::Crash`] can lose them, also while the
     /// process is down. Its appends and replacements become durable.
     ///
-    /// The records of every kill are this fault and then a [`Record::Crashed`](crate::Record::Crashed).
+    /// The records of every kill are this fault and then a [`Record::Crashed`](crate::Record::Crashed). A
+    /// later crash of the killed process adds a second `Crashed` record.
     Kill {
         /// The process.
         process: ProcessId,

@@ -83,7 +83,7 @@ impl FaultMix {
         }
     }
 
-    /// Adds the faults of disks and clocks with a weight of 1 each.
+    /// Adds disk and clock faults with a weight of 1 each.
     #[must_use]
     pub fn with_disks_and_clocks(self) -> Self {
         Self { slow_disk: 1, stall_disk: 1, crash_in_write: 1, crash_mode: 1, clock: 1, ..self }
@@ -167,7 +167,7 @@ impl PlannedKind {
 /// A drawn fault, from its beginning to its end.
 struct DrawnFault {
     kind: PlannedKind,
-    /// For a fault of one process, that process. For a fault of the network, all processes in random order.
+    /// For a fault of one process, that process. For a network fault, all processes in random order.
     processes: Vec<ProcessId>,
     at: VirtualTime,
     until: VirtualTime,

@@ -10,7 +10,7 @@ fn plans() -> impl Iterator<Item = FaultPlan> {
     (0..500).map(|seed| FaultPlan::draw(&mix(), 5, &Settings::default(), seed, 0))
 }
 
-/// Returns plans that include faults of disks and clocks.
+/// Returns plans that include disk and clock faults.
 fn wide_plans() -> impl Iterator<Item = FaultPlan> {
     (0..500).map(|seed| FaultPlan::draw(&mix().with_disks_and_clocks(), 5, &Settings::default(), seed, 0))
 }
@@ -92,7 +92,7 @@ fn every_fault_lasts_its_minimum_duration_and_is_undone() {
 }
 
 #[test]
-fn plans_include_faults_of_disks_and_clocks_within_their_limits() {
+fn plans_include_disk_and_clock_faults_within_their_limits() {
     let faults: Vec<Fault> = wide_plans().flat_map(|plan| plan.faults).map(|p| p.fault).collect();
     let count = |is_wanted: &dyn Fn(&Fault) -> bool| faults.iter().filter(|f| is_wanted(f)).count();
     for count in [

@@ -226,21 +226,21 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.queue.push(Key::new(at, tie, SLAB | slot));
     }
 
-    /// Returns the notebook of the run, if it has one: a value that all processes share, and that outlasts
-    /// their crashes. It is for code that watches or disturbs a protocol from inside its processes. A
-    /// protocol itself must not use it. Returns `None` if the run has none of this type.
+    /// Returns the run state, if there is one: a value that all processes share, and that outlasts their
+    /// crashes. It is for code that watches or disturbs a protocol from inside its processes. A protocol
+    /// itself must not use it. Returns `None` if the run has none of this type.
     #[must_use]
     pub fn notebook<T: 'static>(&self) -> Option<&T> {
-        self.world.notebook.get()
+        self.world.run_state.get()
     }
 
-    /// Returns the [notebook](Self::notebook) to change it. The first call creates it.
+    /// Returns the [run state](Self::notebook) to change it. The first call creates it.
     ///
     /// # Panics
     ///
-    /// If the notebook has another type.
+    /// If the run state has another type.
     pub fn notebook_mut<T: Clone + Default + Send + Sync + 'static>(&mut self) -> &mut T {
-        self.world.notebook.get_mut()
+        self.world.run_state.get_mut()
     }
 
     /// Adds a [`Record::Marked`] to the run, for example to name the current phase of a test.

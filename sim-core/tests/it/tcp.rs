@@ -30,7 +30,7 @@ enum Call {
     Abort,
     Undelivered,
     KeepAlive,
-    Patience(Span),
+    UserTimeout(Span),
 }
 
 impl Process for Puppet {
@@ -92,7 +92,7 @@ impl Process for Puppet {
             Call::Abort => fx.abort(socket()),
             Call::Undelivered => self.events.push(format!("{:?}", fx.undelivered(socket()))),
             Call::KeepAlive => fx.set_keep_alive(socket(), Some(KEEP_ALIVE)),
-            Call::Patience(span) => fx.set_patience(socket(), Some(span)),
+            Call::UserTimeout(span) => fx.set_patience(socket(), Some(span)),
         }
     }
 }
@@ -346,9 +346,9 @@ fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
         (&[Call::Write(1)], true, Some("Failed(Reset) at 1503")),
         (&[Call::KeepAlive], true, Some("Failed(Reset) at 5003")),
         (&[Call::KeepAlive], false, Some("Failed(TimedOut) at 8002")),
-        (&[Call::Patience(ms(6_000)), Call::KeepAlive], false, Some("Failed(TimedOut) at 6002")),
+        (&[Call::UserTimeout(ms(6_000)), Call::KeepAlive], false, Some("Failed(TimedOut) at 6002")),
         (&[Call::Write(1)], false, Some("Failed(TimedOut) at 925101")),
-        (&[Call::Patience(ms(2_000)), Call::Write(1)], false, Some("Failed(TimedOut) at 2101")),
+        (&[Call::UserTimeout(ms(2_000)), Call::Write(1)], false, Some("Failed(TimedOut) at 2101")),
     ] {
         let mut sim = connected();
         inject(&mut sim, Fault::Crash { process: SERVER });
@@ -365,16 +365,16 @@ fn a_half_open_connection_is_found_only_by_a_write_or_a_probe() {
 }
 
 #[test]
-fn a_full_window_ends_a_connection_only_with_a_patience() {
-    let patience = Call::Patience(ms(2_000));
+fn a_full_window_ends_a_connection_only_with_a_user_timeout() {
+    let user_timeout = Call::UserTimeout(ms(2_000));
     let fill = Call::Write(WINDOW);
     for (calls, is_paused, expected) in [
         (&[fill][..], false, None),
-        (&[patience, Call::Write(1)], true, None),
-        (&[patience, fill], false, Some("Failed(TimedOut) at 2101")),
-        (&[patience, fill], true, Some("Failed(TimedOut) at 2100")),
-        (&[fill, patience], true, Some("Failed(TimedOut) at 2100")),
-        (&[patience, fill, Call::ShutDown], false, Some("Failed(TimedOut) at 2101")),
+        (&[user_timeout, Call::Write(1)], true, None),
+        (&[user_timeout, fill], false, Some("Failed(TimedOut) at 2101")),
+        (&[user_timeout, fill], true, Some("Failed(TimedOut) at 2100")),
+        (&[fill, user_timeout], true, Some("Failed(TimedOut) at 2100")),
+        (&[user_timeout, fill, Call::ShutDown], false, Some("Failed(TimedOut) at 2101")),
     ] {
         let mut sim = connected();
         if is_paused {
@@ -391,7 +391,7 @@ fn a_full_window_ends_a_connection_only_with_a_patience() {
 fn a_reader_that_makes_room_in_time_keeps_its_connection() {
     for (has_ended, is_paused) in [(false, false), (true, false), (false, true)] {
         let mut sim = connected();
-        sim.request(CLIENT, Call::Patience(ms(2_000)));
+        sim.request(CLIENT, Call::UserTimeout(ms(2_000)));
         sim.request(CLIENT, Call::Write(WINDOW));
         if has_ended {
             sim.request(CLIENT, Call::ShutDown);

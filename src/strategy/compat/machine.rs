@@ -6,7 +6,7 @@ use crate::fuzz::Scope;
 use crate::record::{Hash64, MessageFacts, Note, Record};
 use crate::report::page;
 use crate::scenario::{Scenario, Step};
-use crate::strategy::check::{check, failed, print_caveats, to_run};
+use crate::strategy::check::{check, failed, print_warnings, to_run};
 use crate::testing::explanation::ExplainedRun;
 use crate::testing::failure::Failure;
 use crate::testing::{FOLDER, used_seeds};
@@ -71,7 +71,7 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     let wrong = if is_excused { None } else { replicas.wrong };
     let Some(wrong) = wrong else {
         failure.check_nearby(&outcome, failure.number.expected()).map_err(failed)?;
-        print_caveats(scenario, source, scenario.attachments.get::<Scope>(), &outcome);
+        print_warnings(scenario, source, scenario.attachments.get::<Scope>(), &outcome);
         return Ok(());
     };
 

@@ -57,7 +57,7 @@ pub fn workload() -> impl Strategy<Value = Workload> {
     let reads = (1u32..4, 0u32..3, 0u32..2, 0u32..2);
     let think = (0u64..40, 0u64..160);
     (1u16..=4, 1u32..=12, 1u32..=3, mix, reads, think, 40u64..300, 0u64..2_000).prop_map(
-        |(clients, operations, keys, mix, reads, (least, more), timeout, patience)| Workload {
+        |(clients, operations, keys, mix, reads, (least, more), timeout, retry_time)| Workload {
             clients,
             operations,
             keys,
@@ -65,7 +65,7 @@ pub fn workload() -> impl Strategy<Value = Workload> {
             reads: ReadMix { log: reads.0, read_index: reads.1, lease: reads.2, follower: reads.3, local: 0 },
             think: (Span::from_millis(least), Span::from_millis(least + more)),
             timeout: Span::from_millis(timeout),
-            give_up: Span::from_millis(timeout + patience),
+            give_up: Span::from_millis(timeout + retry_time),
             ..Workload::default()
         },
     )

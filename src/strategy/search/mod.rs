@@ -43,8 +43,8 @@ pub fn search() -> Search {
 /// Make it the first argument of a test: the printed seed then replays your other arguments too. proptest
 /// does not shrink the scenario, because `check` does.
 ///
-/// A search on a whole server prints a summary of its runs when it is dropped, unless one has failed.
-/// Any search panics then if a check has given up in more than a tenth of its runs.
+/// A search on a server prints a summary of its runs when it is dropped, unless one has failed. Any search
+/// panics then if a check has given up in more than a tenth of its runs.
 #[derive(Clone)]
 #[must_use = "strategies do nothing unless used"]
 pub struct Search<M = Store> {

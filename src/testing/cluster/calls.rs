@@ -67,8 +67,8 @@ impl<M> Cluster<M> {
         });
     }
 
-    /// Adds a client, so that a fault can name it as `"client NAME"` before its first call.
-    /// The default client is `caller`. With whole servers, add the others before all else.
+    /// Adds a client, so that a fault can name it as `"client NAME"` before its first call. The default
+    /// client is `caller`. With servers, add the other clients first.
     #[track_caller]
     pub fn add_client(&mut self, name: &str) {
         let name = self.accept(name.parse());

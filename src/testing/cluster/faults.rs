@@ -55,7 +55,7 @@ impl<M> Cluster<M> {
         self.step(Step::Restart(Nodes { nodes }));
     }
 
-    /// Stops nodes without a loss of memory, as a long garbage collection does.
+    /// Pauses nodes, as a long garbage collection does. They keep their memory.
     #[track_caller]
     pub fn pause(&mut self, nodes: impl IntoNodes) {
         let nodes = self.target(nodes);

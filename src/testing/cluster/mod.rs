@@ -76,7 +76,7 @@ pub struct Finished {
 /// The client of the calls that name none.
 pub(super) const CALLER: &str = "caller";
 
-/// Whole servers get this many of their longest election timeouts for a wait or a call.
+/// A server's time limit for a wait or a call, as a multiple of its longest election timeout.
 const SERVER_TIMEOUTS: u64 = 15;
 
 const IS_OVER: &str = "the run of this cluster is over: it has failed, or a step has ended it";
@@ -161,8 +161,8 @@ impl<M> Cluster<M> {
         self.view().node(id)
     }
 
-    /// Returns the leader of the highest term, even if it is cut off. For whole servers, that is the
-    /// leader at the end of the last wait, if any: see [`View::leader`].
+    /// Returns the leader of the highest term, even if it is cut off. For servers, that is the leader at the
+    /// end of the last wait, if any: see [`View::leader`].
     #[must_use]
     #[track_caller]
     pub fn leader(&self) -> Option<u16> {

@@ -1,4 +1,4 @@
-//! Sends the commands and queries of a whole server through its client.
+//! Sends the commands and queries of a server through its client.
 
 use super::{CallError, Cluster};
 use crate::record::Outcome;

@@ -7,12 +7,12 @@ use crate::scenario::{Sleep, Step};
 use crate::testing::View;
 use sim_core::Span;
 
-/// How often a wait asks whole servers whether they lead, in their shortest election timeout.
+/// How often a wait asks servers whether they lead, in their shortest election timeout.
 const POLLS_PER_TIMEOUT: u64 = 4;
 
 impl<M> Cluster<M> {
-    /// Sets how long waits and calls may take from now on, in virtual time. The default is 5 s. For whole
-    /// servers, it is 15 of their longest election timeouts if that is more.
+    /// Sets how long waits and calls may take from now on, in virtual time. The default is 5 s. For servers,
+    /// it is 15 of their longest election timeouts if that is more.
     pub fn set_timeout(&mut self, timeout: impl Into<Span>) {
         self.timeout = timeout.into();
     }
@@ -29,8 +29,8 @@ impl<M> Cluster<M> {
     /// Waits until a leader can reach a quorum, and all voters that it can reach are in its term.
     /// Returns that leader.
     ///
-    /// So a leader that is paused, isolated or in a minority does not count. Whole servers show no terms, so
-    /// their client must have `leader`, and their leader is one that says so and can reach a majority.
+    /// So a leader that is paused, isolated or in a minority does not count. Servers show no terms, so their
+    /// client must have `leader`, and their leader is one that says so and can reach a majority.
     #[track_caller]
     pub fn wait_for_leader(&mut self) -> u16 {
         if self.recorder().evaluator().server().is_some() && !self.can_ask_who_leads() {
@@ -45,8 +45,8 @@ impl<M> Cluster<M> {
     /// Waits until a condition holds.
     /// It is evaluated now, and then whenever all events of an instant have run.
     ///
-    /// Whole servers are asked again and again whether they lead, if their client has `leader`. The condition
-    /// is not evaluated during such a question, which can last an election timeout.
+    /// Servers are asked repeatedly whether they lead, if their client has `leader`. The condition is not
+    /// evaluated during such a question, which can last an election timeout.
     #[track_caller]
     pub fn wait_until(&mut self, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if !self.advance_until(self.timeout, &mut holds) {
@@ -67,7 +67,7 @@ impl<M> Cluster<M> {
     }
 
     /// Advances virtual time, and checks that a condition holds now and after the last event of each instant.
-    /// For whole servers it has the gaps of [`wait_until`](Self::wait_until).
+    /// For servers it has the gaps of [`wait_until`](Self::wait_until).
     #[track_caller]
     pub fn assert_during(&mut self, span: impl Into<Span>, mut holds: impl FnMut(&View<'_, M>) -> bool) {
         if self.advance_until(span.into(), &mut |view| !holds(view)) {
@@ -80,7 +80,7 @@ impl<M> Cluster<M> {
         self.recorder().evaluator().server().is_some_and(|offer| offer.offers(ClientOperation::Leader))
     }
 
-    /// Asks whole servers whether they lead, which takes virtual time. Does nothing for other nodes.
+    /// Asks servers whether they lead, which takes virtual time. Does nothing for other nodes.
     #[track_caller]
     pub(super) fn ask_who_leads(&mut self) {
         if self.can_ask_who_leads() {

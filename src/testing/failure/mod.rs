@@ -31,7 +31,7 @@ use std::path::{Path, PathBuf};
 #[doc(inline)]
 pub use crate::stored::FOLDER;
 
-/// The number of a whole server's runs between two lines of progress.
+/// The number of server runs between two lines of progress.
 pub(super) const PROGRESS_EVERY: u32 = 10;
 
 /// Says that the failure of a scenario is reported without shrinking.

@@ -2,6 +2,9 @@
 //!
 //! A later `SIM_VERSION` may give each seed another run. If the minimal reproduction fails whatever its seed,
 //! its scenario is enough. Any other becomes a capsule, which can be replayed by nearest match.
+//!
+//! No file is written if the failure was not shrunk, if two runs of its seed differ, or if the nodes are
+//! whole programs.
 
 use super::Failure;
 use crate::capsule::{self, Capsule, KeepError};

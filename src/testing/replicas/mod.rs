@@ -239,7 +239,7 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
         }
 
         let before = Arc::clone(&self.replica(at.node).reference);
-        // After a loss of data, the machine may never have seen the command.
+        // After data loss, the machine may never have seen the command.
         let Some(original) = self.log.original_of(before.history, sent) else { return };
         let command = from_json(sent.json);
         let (history, entry) = self.append(at, sent, true);

@@ -3,7 +3,7 @@
 //!
 //! Owns the conclusions that events allow, and the verdict. Properties that a file has too few events for are
 //! reported as not checked. Must not depend on the simulation: no node runs here. The file format is in
-//! docs/check-events.md, and [`import`] converts logs into it.
+//! docs/formats.md, and [`import`] converts logs into it.
 
 mod ahead;
 mod converter;

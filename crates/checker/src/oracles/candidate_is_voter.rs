@@ -9,7 +9,7 @@
 //! Not asserted: that a candidate is a voter in its latest configuration. While the entry that removed its
 //! vote is not committed, the others may need the node: its log may be the only one that can win.
 //!
-//! Cost: one comparison per change of role, and a search in the configuration per election.
+//! Cost: one comparison per role change, and a search in the configuration per election.
 
 use super::{Moment, Oracle, Seen, Violations};
 use crate::record::{Note, Record, Role};

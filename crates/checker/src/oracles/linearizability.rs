@@ -7,7 +7,7 @@
 //! not, the history is checked by its calls and returns alone, and the report also says how the order of
 //! application differs from what clients saw.
 //!
-//! The keys of a whole server are checked by the model in `outside/store/`, and here only after a recovery.
+//! The keys of a server are checked by the model in `outside/store/`, and here only after a recovery.
 //!
 //! A recovery that loses data ends the history, and the next one begins with the recovered state.
 //!
@@ -47,7 +47,7 @@ pub struct Linearizability {
     invalid_history: Option<String>,
     /// The calls to the state machine of a Rust test, which are not in `history`.
     order: CallOrder,
-    /// The commands and queries to a whole server, which are not in it either.
+    /// The commands and queries to a server, which are not in it either.
     service: ServiceCalls,
     /// The state at the last [`Directive::Backup`].
     backup: Option<Arc<Self>>,
@@ -146,7 +146,7 @@ impl Linearizability {
         (self.history.operations().len() + of_service) as u64 + self.order.answers() + self.earlier_calls
     }
 
-    /// Returns the commands and queries to a whole server, unless a recovery has undone some.
+    /// Returns the commands and queries to a server, unless a recovery has undone some.
     #[doc(hidden)]
     #[must_use]
     pub fn service_calls(&self) -> Option<Vec<ServiceCall>> {

@@ -12,6 +12,8 @@
 //! **Bounded memory.** Oracles remember log entries above the *floor*: the lowest base of any log, in memory
 //! or on disk, that has entries. They remember the last few hundred or thousand terms. So a cluster that
 //! compacts its logs can be checked for as long as it runs. Oracles ignore what lies below these limits.
+//! Three things still grow with a run: the client history; the commands, snapshots and answers of a test's
+//! state machine; and the events that rebuild a node that cannot be cloned.
 //!
 //! **Notes.** A correct Raft may break some rules, always or in one case
 //! ([`Necessity`](crate::violation::Necessity)). For a lenient node that is a note. An oracle reports it like
@@ -41,9 +43,9 @@
 //!    `mod.rs`. If no [`Moment`] covers its record, add one, and its `show!` in `judge/`.
 //! 3. Add its slow version to `reference/` of `seaworthy-record`, and moves that break it to
 //!    `random_history/illegal_moves.rs`.
-//! 4. If a loss of data can break it, list it in the runner's `NEEDS_DISKS`. If the late records of a Go
-//!    program can, list it in `connect.rs` of `seaworthy-go-host`.
-//! 5. Add its rows to `docs/check-events.md` and `docs/go-reference.md`.
+//! 4. If data loss can break it, list it in the runner's `NEEDS_DISKS`. If the late records of a Go program
+//!    can, list it in `connect.rs` of `seaworthy-go-host`.
+//! 5. Add its rows to `docs/formats.md` and `docs/library-reference.md`.
 
 #[cfg(test)]
 mod agreement;

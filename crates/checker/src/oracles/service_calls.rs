@@ -1,4 +1,4 @@
-//! Collects the commands and queries that clients send to a whole server.
+//! Collects the commands and queries that clients send to a server.
 //!
 //! Only the model of a Rust test can check them. The runner does that with [`check_service`], and records
 //! what it finds.

@@ -3,7 +3,7 @@
 //! A report about a property goes to one of four places:
 //!
 //! - Nowhere, if the property is disabled or has a violation already. Later ones are usually consequences.
-//!   The exception is the history of a whole server, which gets a violation for each of its anomalies.
+//!   The exception is the history of a server, which gets a violation for each of its anomalies.
 //! - To the notes, if the breach is harmless and its node is lenient. The property stays open. While it is
 //!   waived, notes are dropped.
 //! - To the tolerated violations, if the property is waived. These fail no run.

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::input::files::{self, is_reproduced};
 use crate::input::subject::{no_violation, seed_in};
 use crate::reports::capsules::shrink_with_spinner;
-use crate::reports::harm;
+use crate::reports::impact;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_checker::violation::Violation;
@@ -94,8 +94,8 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
 
     let conditions = Conditions::of(&scenario, &outcome);
     let remarks = report::remarks(&scenario, &outcome, violation).into_iter();
-    let remarks = remarks.chain(harm::broken_rule(&scenario, &outcome));
-    let remarks = remarks.chain(subject.capsule.as_ref().and_then(|capsule| harm::saved(path, capsule)));
+    let remarks = remarks.chain(impact::broken_rule(&scenario, &outcome));
+    let remarks = remarks.chain(subject.capsule.as_ref().and_then(|capsule| impact::saved(path, capsule)));
 
     let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;
     let command = |verb| subject.replay.command(verb, (!is_own_seed).then_some(subject.seed));
@@ -142,7 +142,7 @@ struct Explained<'a> {
     capsule: Option<&'a Path>,
     scenario: &'a Scenario,
     is_minimal: bool,
-    /// For a whole server: its version, settings and disk.
+    /// For a server: its version, settings and disk.
     conditions: Option<Conditions<'a>>,
     milder_disk: Option<DiskTrial>,
     violation: &'a Violation,

@@ -30,7 +30,7 @@ use std::path::Path;
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
 const TIME_DEFAULT: Span = Span::from_secs(30);
 
-/// The same for a whole server, whose runs take about a second.
+/// The same for a server, whose runs take about a second.
 const SERVER_TIME_DEFAULT: Span = Span::from_secs(120);
 
 /// The kinds of failure after which a search for any bug of such a node ends, unless it has `--time`.

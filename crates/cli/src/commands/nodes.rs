@@ -103,7 +103,7 @@ pub(crate) fn nodes(args: &NodeArgs, context: &Context, output: &mut Output) -> 
         let node = node.declaration();
         output.line(&format!("{}{}", node.label(), if is_default { "  (default)" } else { "" }))?;
 
-        // The Raft of a whole server may have any feature.
+        // The Raft of a server may have any feature.
         let mut rows = if node.server().is_some() { Vec::new() } else { feature_rows(node) };
         rows.extend(declared_rows(node));
         rows.retain(|(_, text)| !text.is_empty());

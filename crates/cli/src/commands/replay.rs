@@ -211,7 +211,7 @@ fn unfired_faults(subject: &Subject, outcome: &Outcome) -> Result<Vec<IdleStep>,
 }
 
 /// What has become of the failure in a capsule.
-struct Finding {
+struct FailureStatus {
     replayed: Replayed,
     /// The result in words.
     what: String,
@@ -224,20 +224,20 @@ fn look_for_failure(
     recordings: &Recordings,
     args: &Args,
     output: &mut Output,
-) -> Result<Finding, RegressError> {
+) -> Result<FailureStatus, RegressError> {
     if capsule.files.is_empty() {
         let replayed = if args.approximate {
             capsule.replay_approximately()
         } else {
             capsule.replay_recorded(recordings)
         }?;
-        return Ok(Finding { what: replayed.answer.describe(capsule), replayed, search: None });
+        return Ok(FailureStatus { what: replayed.answer.describe(capsule), replayed, search: None });
     }
 
     let search = || nearby::search_in_parallel(capsule, &NearbyOptions::default(), output);
     let Regression { reason, replayed, search, .. } = capsule.regress_with(recordings, search)?;
     let what = if replayed.answer == Answer::Reproduced { replayed.answer.describe(capsule) } else { reason };
-    Ok(Finding { replayed, what, search })
+    Ok(FailureStatus { replayed, what, search })
 }
 
 /// Replays a capsule. If it is reproduced, the drawing and the verdict are those of its minimal reproduction.
@@ -245,9 +245,9 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let nodes = Nodes::new(&args.node, context, output)?;
     let capsule = files::read_capsule(path, &nodes)?;
     let recordings = &Recordings::default();
-    let finding =
+    let status =
         look_for_failure(&capsule, recordings, args, output).map_err(|error| Failure::file(path, error))?;
-    let Finding { replayed, what, search } = finding;
+    let FailureStatus { replayed, what, search } = status;
     let standing = Standing::of(&replayed, search.as_ref(), false);
     let exit = capsules::exit_of(standing);
 

@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::edition::program;
 use crate::input::subject::no_violation;
 use crate::reports::capsules::{self, length, shrink_until};
-use crate::reports::{harm, pages, provisional};
+use crate::reports::{impact, pages, provisional};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -66,9 +66,9 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
 
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;
         if path.is_file() && written.is_ok() && !args.no_harm && exit == Exit::Clean {
-            let found =
-                harm::search(path, &capsule, context, output).map_err(|error| Failure::file(path, error))?;
-            for line in found.iter().flat_map(harm::Report::lines) {
+            let found = impact::search(path, &capsule, context, output)
+                .map_err(|error| Failure::file(path, error))?;
+            for line in found.iter().flat_map(impact::Report::lines) {
                 output.info(&line);
             }
         }

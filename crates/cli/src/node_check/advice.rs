@@ -235,7 +235,7 @@ mistakes! {
         "Compare the run with what your Raft did: the adapter may report something else. If it does not, you \
          have found a bug in your Raft, and --skip goes on with the other steps.";
 
-    // Of whole servers.
+    // For servers.
     ServerEnds "server_ends"
         "Compare `arguments`, `environment` and `files` in the project file with the log. If a node exits \
          because it cannot join yet, set `start_interval`. On localhost, its peers cannot reach it. A \

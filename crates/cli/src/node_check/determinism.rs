@@ -1,7 +1,7 @@
 //! Gives each node's events to a new node that runs alone, and compares the answers.
 
 use super::advice::Mistake;
-use super::evidence::{Evidence, Finding, event_name};
+use super::evidence::{Evidence, ObservedMistake, event_name};
 use seaworthy_node::Implementation;
 use seaworthy_node::transcript::{Exchange, Life, Transcript};
 
@@ -28,7 +28,7 @@ fn first_difference(one: &[Exchange], other: &[Exchange]) -> Option<usize> {
 }
 
 /// Checks that every answer follows from the events of its node.
-pub(super) fn check(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn check(evidence: &Evidence) -> Option<ObservedMistake> {
     let replay = |life: &Life| replayed(life, &evidence.implementation);
     let (life, at, alone) = evidence.lives.iter().find_map(|life| {
         // One replay of each life finds all but a rare order.

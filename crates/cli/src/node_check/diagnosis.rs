@@ -1,7 +1,7 @@
 //! Finds the mistake behind a violation, from its facts and from what the node got and answered.
 
 use super::advice::Mistake;
-use super::evidence::{Evidence, Finding};
+use super::evidence::{Evidence, ObservedMistake};
 use super::inspections::{self, has_reported};
 use super::steps::Step;
 use seaworthy_checker::violation::{Facts, Property, Violation};
@@ -9,7 +9,7 @@ use seaworthy_node::transcript::{Exchange, Life};
 use seaworthy_node::{Action, Convention, EntryKind, Envelope, Event, MessageFacts, NodeId, Role, Write};
 
 /// Returns the first mistake that the run of a step shows.
-pub(super) fn diagnose(step: &Step, evidence: &Evidence) -> Option<Finding> {
+pub(super) fn diagnose(step: &Step, evidence: &Evidence) -> Option<ObservedMistake> {
     if let Some(finding) = inspections::always(evidence) {
         return Some(finding);
     }
@@ -29,7 +29,7 @@ pub(super) fn diagnose(step: &Step, evidence: &Evidence) -> Option<Finding> {
 }
 
 /// Looks for the reason why a cluster does not do what a step waits for.
-fn stall(step: &Step, evidence: &Evidence) -> Option<Finding> {
+fn stall(step: &Step, evidence: &Evidence) -> Option<ObservedMistake> {
     let first = evidence.lives.first()?;
     let does = |wanted: fn(&Action<Envelope>) -> bool| first.actions().any(wanted);
     if step.suspect == Mistake::NoElection {

@@ -11,14 +11,14 @@ use sim_core::{ProcessId, Stamp};
 
 /// A mistake, with the observation that shows it.
 #[derive(Clone, Debug)]
-pub(super) struct Finding {
+pub(super) struct ObservedMistake {
     pub(super) mistake: Mistake,
     pub(super) what: String,
 }
 
 impl Mistake {
-    pub(super) fn because(self, what: impl Into<String>) -> Finding {
-        Finding { mistake: self, what: what.into() }
+    pub(super) fn because(self, what: impl Into<String>) -> ObservedMistake {
+        ObservedMistake { mistake: self, what: what.into() }
     }
 }
 

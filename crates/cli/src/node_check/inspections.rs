@@ -2,7 +2,7 @@
 
 use super::advice::Mistake;
 use super::determinism::replayed;
-use super::evidence::{Evidence, Finding, event_name};
+use super::evidence::{Evidence, ObservedMistake, event_name};
 use seaworthy_checker::record::{self, Note, Record};
 use seaworthy_checker::violation::duration;
 use seaworthy_node::transcript::{Exchange, Life};
@@ -10,14 +10,14 @@ use seaworthy_node::{Action, Convention, Envelope, Event, MessageFacts, Report, 
 use sim_core::{ProcessId, Span};
 
 /// Makes the checks that hold in every run, even in one that ended early.
-pub(super) fn always(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn always(evidence: &Evidence) -> Option<ObservedMistake> {
     timers_have_the_unit(evidence)
         .or_else(|| requests_are_answered(evidence))
         .or_else(|| elections_are_reported(evidence))
 }
 
 /// Checks that the delays of a timer are not all off by a factor of 100.
-fn timers_have_the_unit(evidence: &Evidence) -> Option<Finding> {
+fn timers_have_the_unit(evidence: &Evidence) -> Option<ObservedMistake> {
     let life = evidence.lives.first()?;
     let usual =
         [(Timer::Election, life.start.election_timeout()), (Timer::Heartbeat, life.start.heartbeat())];
@@ -43,7 +43,7 @@ fn is_answer(action: &Action<Envelope>) -> bool {
     matches!(action, Action::Accept(..) | Action::Refuse(_) | Action::Forward(_))
 }
 
-fn requests_are_answered(evidence: &Evidence) -> Option<Finding> {
+fn requests_are_answered(evidence: &Evidence) -> Option<ObservedMistake> {
     let is_unanswered = |exchange: &Exchange| {
         matches!(exchange.event, Some(Event::Propose(_) | Event::Change(_)))
             && exchange.answer.as_ref().is_some_and(|answer| !answer.actions.iter().any(is_answer))
@@ -62,7 +62,7 @@ pub(super) fn has_reported(life: &Life, wanted: Role, in_term: Option<u64>) -> b
     })
 }
 
-fn elections_are_reported(evidence: &Evidence) -> Option<Finding> {
+fn elections_are_reported(evidence: &Evidence) -> Option<ObservedMistake> {
     evidence.lives.iter().find_map(|life| {
         let term = life.actions().find_map(|action| match action {
             Action::Send(_, Envelope { facts: MessageFacts::RequestVote { term, .. }, .. }) => {
@@ -84,7 +84,7 @@ fn last_leader(evidence: &Evidence) -> Option<&Life> {
     evidence.life_of(evidence.notes().rfind(elected)?.0)
 }
 
-pub(super) fn leader_is_named(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn leader_is_named(evidence: &Evidence) -> Option<ObservedMistake> {
     let leader = last_leader(evidence)?;
     evidence.lives.iter().find_map(|life| {
         let named = life.exchanges.last()?.answer.as_ref()?.leader;
@@ -96,7 +96,7 @@ pub(super) fn leader_is_named(evidence: &Evidence) -> Option<Finding> {
     })
 }
 
-pub(super) fn leader_is_forgotten(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn leader_is_forgotten(evidence: &Evidence) -> Option<ObservedMistake> {
     let was_asked = |life: &&Life| {
         life.exchanges.iter().any(|exchange| matches!(exchange.event, Some(Event::ForgetLeader)))
     };
@@ -106,7 +106,7 @@ pub(super) fn leader_is_forgotten(evidence: &Evidence) -> Option<Finding> {
 }
 
 /// Checks the answer to the first proposal, which a follower got.
-pub(super) fn follower_refuses(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn follower_refuses(evidence: &Evidence) -> Option<ObservedMistake> {
     let (follower, proposed) = evidence.notes().find_map(|(node, note)| match note {
         Note::Proposed { command, .. } => Some((node, *command)),
         _ => None,
@@ -122,7 +122,7 @@ pub(super) fn follower_refuses(evidence: &Evidence) -> Option<Finding> {
 }
 
 /// Checks the descriptions of messages against the logs, in a run without faults that ends with equal logs.
-pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<ObservedMistake> {
     let leader = ProcessId(last_leader(evidence)?.node);
     let follower = ProcessId((leader.0 + 1) % evidence.nodes);
     let mut terms = vec![0];
@@ -178,7 +178,7 @@ pub(super) fn messages_match_logs(evidence: &Evidence) -> Option<Finding> {
 
 /// Replays a follower with a higher term in its last AppendEntries, and checks that it persists or reports
 /// that term.
-pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<ObservedMistake> {
     let heartbeat = |exchange: &Exchange| match &exchange.event {
         Some(Event::Message {
             message: Envelope { facts: MessageFacts::AppendEntries { term, .. }, .. },
@@ -211,7 +211,7 @@ pub(super) fn term_can_be_set(evidence: &Evidence) -> Option<Finding> {
 }
 
 /// Returns the sender of the first message for which `excess` has a text, with that text.
-fn oversized(evidence: &Evidence, excess: fn(&MessageFacts) -> Option<String>) -> Option<Finding> {
+fn oversized(evidence: &Evidence, excess: fn(&MessageFacts) -> Option<String>) -> Option<ObservedMistake> {
     evidence.records().find_map(|record| match record {
         Record::Sent { id, facts, .. } => {
             Some(Mistake::FeatureIgnored.because(format!("node {} sent {}", id.from, excess(facts)?)))
@@ -222,7 +222,7 @@ fn oversized(evidence: &Evidence, excess: fn(&MessageFacts) -> Option<String>) -
 
 /// The limits are two entries, or two and a half; the entry that crosses a limit, and an empty one, may still
 /// count.
-pub(super) fn appends_are_small(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn appends_are_small(evidence: &Evidence) -> Option<ObservedMistake> {
     oversized(evidence, |facts| match facts {
         MessageFacts::AppendEntries { entries: entries @ 5.., .. } => {
             Some(format!("{entries} entries in one AppendEntries"))
@@ -231,7 +231,7 @@ pub(super) fn appends_are_small(evidence: &Evidence) -> Option<Finding> {
     })
 }
 
-pub(super) fn chunks_are_small(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn chunks_are_small(evidence: &Evidence) -> Option<ObservedMistake> {
     oversized(evidence, |facts| match facts {
         MessageFacts::InstallSnapshot { offset: 0, done: true, .. } => {
             Some("a whole snapshot in one InstallSnapshot".into())
@@ -240,7 +240,7 @@ pub(super) fn chunks_are_small(evidence: &Evidence) -> Option<Finding> {
     })
 }
 
-pub(super) fn applies_keep_window(evidence: &Evidence) -> Option<Finding> {
+pub(super) fn applies_keep_window(evidence: &Evidence) -> Option<ObservedMistake> {
     evidence.lives.iter().find_map(|life| {
         let window = u64::from(life.start.options.apply_window);
         let mut applied = None;

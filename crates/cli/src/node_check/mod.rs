@@ -3,7 +3,7 @@
 //! Each step is a scenario that every correct Raft passes, and needs little more than the steps before it. So
 //! the first step that fails points to one mistake: a node that passes `start` and fails `timer` does not ask
 //! for votes. `diagnosis` names the mistake, `remedy` looks for a declaration with which the step passes, and
-//! `advice` has the words. A whole server has no adapter, and takes the steps in `server`.
+//! `advice` has the words. A server has no adapter, and takes the steps in `server`.
 //!
 //! Must not know the command line.
 
@@ -21,7 +21,7 @@ mod tests;
 pub(crate) use steps::Step;
 
 use advice::{Interface, Mistake};
-use evidence::{Evidence, Finding};
+use evidence::{Evidence, ObservedMistake};
 use remedy::Remedy;
 use seaworthy_checker::violation::{RuleId, Violation};
 use seaworthy_failure::report::Replay;
@@ -41,7 +41,7 @@ const RECORDS_IN_FULL: u64 = 300;
 pub(crate) enum Check<'a> {
     /// Checks what its adapter reports.
     Adapter(&'a Implementation),
-    /// Checks the table and the client of a whole server.
+    /// Checks a server's configuration and its client.
     Server(&'a Declaration, &'a ServerOffer),
 }
 
@@ -113,7 +113,7 @@ impl Verdict {
 pub(crate) struct Report {
     pub(crate) mistake: Mistake,
     pub(crate) what: String,
-    /// What the nodes of a whole server have printed.
+    /// The output of a server's nodes.
     pub(crate) log: Vec<String>,
     pub(crate) advice: Vec<String>,
     /// The command that shows the run, if it took one to find the mistake.
@@ -148,7 +148,7 @@ fn take(
     // A node that is not deterministic can fail any step in any way, so that mistake comes first.
     let unsteady = muted(programs, || if is_slow { None } else { determinism::check(&evidence) });
     let may_have_remedy = unsteady.is_none() && !is_slow;
-    let Some(Finding { mistake, what }) = unsteady.or(finding) else {
+    let Some(ObservedMistake { mistake, what }) = unsteady.or(finding) else {
         return Ok(Verdict::without_mistake(evidence.outcome));
     };
 

@@ -23,7 +23,7 @@ impl Nodes<'_> {
         }
 
         started?;
-        self.check_table(path, label)
+        self.check_variant(path, label)
     }
 }
 

@@ -1,4 +1,5 @@
-//! Finds the node that a command line without one means. It starts and builds nothing.
+//! Finds the default node for a command line that names none. It starts and builds nothing. The node's
+//! program starts only when a run needs it.
 //!
 //! A program that has registered its own Raft means that one. Otherwise the candidates are, in this order: a
 //! server of the project file for this directory, a Go Raft in this directory, the only node of the project

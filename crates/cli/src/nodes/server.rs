@@ -48,7 +48,7 @@ pub(crate) fn failure(what: &str, project: &Project, error: ServerError, output:
     }
 }
 
-/// Returns the table that `--node` names, which must be that of a Linux program.
+/// Returns the server configuration that `--node` names. It must describe a Linux program.
 pub(crate) fn native_table<'a>(
     project: &'a Project,
     label: &str,

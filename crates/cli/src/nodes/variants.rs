@@ -1,6 +1,6 @@
-//! Keeps the capsule of a table that is `like` another one from running on that other table.
+//! Keeps a variant's capsule from running on the main server configuration. A variant is `like` the main one.
 //!
-//! Both tables declare one name, so only the version in the capsule tells them apart.
+//! Both configurations declare the same name, so only the version in the capsule tells them apart.
 
 use super::{Nodes, name, version};
 use crate::Failure;
@@ -9,16 +9,18 @@ use seaworthy_text::escaped;
 use std::path::Path;
 
 impl Nodes<'_> {
-    /// Fails if a capsule is from another table than the running one, and the command line has chosen none.
-    pub(crate) fn check_table(&self, path: &Path, recorded: Option<&str>) -> Result<(), Failure> {
+    /// Fails if a capsule comes from a different server configuration, unless the command line chose the
+    /// running one.
+    pub(crate) fn check_variant(&self, path: &Path, recorded: Option<&str>) -> Result<(), Failure> {
         let Some(label) = recorded else { return Ok(()) };
         let Some(running) = self.default.get() else { return Ok(()) };
         if self.chosen.is_some() || running.declaration().label() == label {
             return Ok(());
         }
 
-        let is_its_table = |table: &ServerTable| self.is_variant_of(table, label);
-        let Some(own) = self.project.nodes.iter().find(|node| node.server().is_some_and(is_its_table)) else {
+        let is_its_variant = |table: &ServerTable| self.is_variant_of(table, label);
+        let Some(own) = self.project.nodes.iter().find(|node| node.server().is_some_and(is_its_variant))
+        else {
             return Ok(());
         };
         let message = format!(
@@ -31,16 +33,18 @@ impl Nodes<'_> {
         Err(Failure::file(path, message))
     }
 
-    /// Returns whether a table is `like` another one, and has this label.
+    /// Returns whether a server configuration is `like` another one, and has this label.
     fn is_variant_of(&self, table: &ServerTable, label: &str) -> bool {
         let Some((variant, recorded)) = table.variant.as_deref().zip(version(label)) else { return false };
-        // Only a build shows the version of a Go module, but its table is usually named after it.
+        // Only a build shows the version of a Go module, but its server configuration is usually named after
+        // it.
         let has_version = match &table.version {
             Some(own) => own == recorded,
             None => variant.rsplit('-').next() == Some(recorded),
         };
 
-        // The main table may have had that version, and a suite is there to try old capsules on a new one.
+        // The main configuration may have had that version, and a suite is there to try old capsules on a new
+        // one.
         table.name == name(label) && (variant == recorded || has_version && !self.is_for_suite)
     }
 }

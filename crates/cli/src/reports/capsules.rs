@@ -63,10 +63,13 @@ pub(crate) fn print_entry(
 /// Returns the size of a minimal reproduction as its scenario file has it, and that of the original run.
 pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> String {
     let Scenario { nodes, steps, .. } = &reproduction.scenario;
-    let doubt = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
+    let qualifier = if reproduction.one_minimal { "" } else { "; a shorter one may exist" };
     let nodes = counted(*nodes, "node");
     let steps = counted(steps.len(), "step");
-    format!("{steps} on {nodes}, shrunk from a run of {}{doubt}", counted(capsule.violation.record, "record"))
+    format!(
+        "{steps} on {nodes}, shrunk from a run of {}{qualifier}",
+        counted(capsule.violation.record, "record")
+    )
 }
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.

@@ -2,7 +2,7 @@
 
 pub(crate) mod campaign;
 pub(crate) mod capsules;
-pub(crate) mod harm;
+pub(crate) mod impact;
 pub(crate) mod junit;
 pub(crate) mod nearby;
 pub(crate) mod output_paths;

@@ -1,4 +1,4 @@
-//! The caveats of a list of scenarios or capsules, each of which has only a row.
+//! The warnings of a list of scenarios or capsules, each of which has only a row.
 
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::counted;
@@ -6,9 +6,9 @@ use seaworthy_runner::{CaveatKind, Caveats, ServerWarning, WarningKind};
 use seaworthy_text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The files with each kind of caveat, and with each suspicious warning about a server.
+/// The affected files, for each kind of warning and for each suspicious server warning.
 #[derive(Default)]
-pub(crate) struct CaveatOverview {
+pub(crate) struct WarningOverview {
     suspicions: BTreeMap<Option<ServerWarning>, Files>,
     kinds: BTreeMap<(CaveatKind, Option<WarningKind>), Files>,
 }
@@ -20,7 +20,7 @@ struct Files {
     first: String,
 }
 
-impl CaveatOverview {
+impl WarningOverview {
     pub(crate) fn add(&mut self, name: &str, caveats: &Caveats) {
         for (caveat, run) in caveats.suspicions() {
             let first = format!("{} with {run}", escaped(name));
@@ -28,7 +28,7 @@ impl CaveatOverview {
             self.suspicions.entry(caveat.warning.clone()).or_insert(files).count += 1;
         }
 
-        // A warning about a server says more than the kind of its caveat.
+        // A server's `WarningKind` is more specific than the `CaveatKind`.
         let lines = caveats.lines(None, 1);
         let warnings = BTreeSet::from_iter(lines.iter().filter_map(|line| line.warning));
         let is_covered = |kind| lines.iter().any(|line| line.kind == kind && line.warning.is_some());

@@ -5,9 +5,9 @@ use crate::context::Context;
 use crate::input::files;
 use crate::nodes::Nodes;
 use crate::reports::capsules::{about, exit_of, word};
-use crate::reports::junit::{self, Finding, Package};
+use crate::reports::junit::{self, FailureText, Package};
 use crate::reports::nearby;
-use crate::reports::overview::{self, CaveatOverview};
+use crate::reports::overview::{self, WarningOverview};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use quick_junit::TestCase;
@@ -51,7 +51,7 @@ fn check_all(
     let mut verdicts = Vec::new();
     let mut rows = Vec::new();
     let mut written = BTreeSet::new();
-    let mut overview = CaveatOverview::default();
+    let mut overview = WarningOverview::default();
 
     for path in &paths {
         let watch = Watch::start();
@@ -183,8 +183,8 @@ fn check(
     } else if !verdict.is_failure() {
         junit::error(name, &format!("{result}\nreplay: {}", replay.command("replay", None)))
     } else {
-        let finding = finding(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
-        junit::failed(name, &[finding.with("capsule", shown(path))])
+        let text = failure_text(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
+        junit::failed(name, &[text.with("capsule", shown(path))])
     };
 
     let offers = if exit != Exit::Clean && args.format == Format::Text {
@@ -198,20 +198,22 @@ fn check(
 }
 
 /// Describes an unexpected result for the JUnit report.
-fn finding(capsule: &Capsule, replayed: &Replayed, result: &str) -> Finding {
+fn failure_text(capsule: &Capsule, replayed: &Replayed, result: &str) -> FailureText {
     let recorded = &capsule.violation;
     match &replayed.answer {
         Answer::Reproduced | Answer::StillFails => {
             let found = replayed.outcome.violations.iter().find(|found| found.property == recorded.property);
-            Finding::of(found.unwrap_or(recorded)).with("result", result)
+            FailureText::of(found.unwrap_or(recorded)).with("result", result)
         }
-        Answer::FailsOtherwise { violation } => Finding::of(violation).with("result", result),
-        Answer::Fixed => Finding::new("The injected bug is no longer found".to_string())
+        Answer::FailsOtherwise { violation } => FailureText::of(violation).with("result", result),
+        Answer::Fixed => FailureText::new("The injected bug is no longer found".to_string())
             .with("recorded", recorded.details()),
         Answer::Differs { .. }
         | Answer::StoryDiffers { .. }
         | Answer::OtherViolation
         | Answer::Edited { .. }
-        | Answer::NotPossible { .. } => Finding::new(result.to_string()).with("recorded", recorded.details()),
+        | Answer::NotPossible { .. } => {
+            FailureText::new(result.to_string()).with("recorded", recorded.details())
+        }
     }
 }

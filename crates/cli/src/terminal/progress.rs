@@ -1,6 +1,6 @@
 //! The progress of long work: one line that changes on a terminal, elsewhere a new line every 20 seconds.
 //!
-//! A run of a whole server can take minutes, so the line also says how far the current run has come.
+//! A server run can take minutes, so the line also says how far the current run has come.
 
 use crate::terminal::output::Output;
 use core::time::Duration;
@@ -17,12 +17,12 @@ const PRINT_EVERY: Duration = Duration::from_secs(20);
 const DRAW_EVERY: Duration = Duration::from_millis(100);
 
 /// How long a single run takes before a terminal shows its progress.
-const PATIENCE: Duration = Duration::from_secs(1);
+const SINGLE_RUN_DELAY: Duration = Duration::from_secs(1);
 
-/// The runs of a whole server that have ended, with replays and abandoned runs.
+/// The finished server runs, including replays and abandoned runs.
 static SERVER_RUNS: AtomicU64 = AtomicU64::new(0);
 
-/// Prints how many runs of a whole server the command has made, if `--verbose` is set.
+/// Prints how many server runs the command made, if `--verbose` is set.
 pub(crate) fn print_server_runs(output: &mut Output) {
     let runs = SERVER_RUNS.load(Ordering::Relaxed);
     if runs > 0 {
@@ -72,7 +72,7 @@ struct Display {
 }
 
 impl Progress {
-    /// Shows each run of a whole server that takes long.
+    /// Shows each server run that takes long.
     pub(crate) fn of_single_runs(output: &Output) -> Self {
         Self::new(Work::SingleRun(Duration::ZERO), None, output)
     }
@@ -190,7 +190,7 @@ impl Display {
             return;
         }
 
-        if matches!(self.work, Work::SingleRun(began) if now >= began + PATIENCE) {
+        if matches!(self.work, Work::SingleRun(began) if now >= began + SINGLE_RUN_DELAY) {
             self.bar.get_or_insert_with(spinner);
         }
         let Some(bar) = &self.bar else { return };

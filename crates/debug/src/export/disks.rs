@@ -1,11 +1,14 @@
-//! Copies the files of a node to the real disk.
+//! Copies a node's files to the real disk.
+//!
+//! A server chooses its own file names, so this module takes safe names from `files.rs` and never creates a
+//! link.
 
 use crate::files::{self, Item, Kind};
 use seaworthy_text::short;
 use sim_core::disk::tree::Tree;
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
-use std::path::Path;
+use std::path::{Component, Path};
 
 /// Writes a tree to the directory `name` in a folder. Goes on after an error, and returns the first.
 pub(super) fn write(tree: &Tree, folder: &Path, name: &str) -> io::Result<()> {
@@ -22,6 +25,9 @@ pub(super) fn write(tree: &Tree, folder: &Path, name: &str) -> io::Result<()> {
 }
 
 fn write_item(Item { path, kind }: &Item<'_>, root: &Path) -> io::Result<()> {
+    let is_inside = Path::new(path).components().all(|part| matches!(part, Component::Normal(_)));
+    assert!(is_inside, "a safe path stays within its folder");
+
     match kind {
         Kind::Directory { .. } => fs::create_dir(root.join(path)),
         // A real link could lead the user's tools out of the folder. No safe name has this suffix.

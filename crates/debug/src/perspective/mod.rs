@@ -1,8 +1,8 @@
 //! What the debugger can show of a node.
 //!
 //! A cluster is seen from inside, or only through its clients. The first kind has roles, terms, votes and
-//! logs. Of a whole server, only its state, its links and its output are known: `log 0` prints the lines that
-//! node 0 has printed. [`of`] chooses the kind, and the screens ask the [`Perspective`] that it returns.
+//! logs. For a server, only its state, its links and its output are known: `log 0` prints the lines that node
+//! 0 has printed. [`of`] chooses the kind, and the screens ask the [`Perspective`] that it returns.
 
 mod inside;
 mod outside;

@@ -1,4 +1,4 @@
-//! A cluster of whole servers, which only their clients see.
+//! A cluster of servers, which only their clients see.
 
 use super::{Fact, Listing, Perspective};
 use crate::cell::{Cell, DIM, PLAIN};

@@ -1,7 +1,7 @@
 //! Event files: what the nodes of any Raft implementation did, one JSON object a line.
 //!
-//! Owns the file format (docs/check-events.md), and the decision which properties a file has enough events
-//! for. Must not check an event against a property.
+//! Owns the file format (docs/formats.md), and decides which properties the events of a file can check. Must
+//! not check an event against a property.
 
 #[doc(hidden)]
 pub mod coverage;

@@ -21,7 +21,7 @@ pub struct Builtin {
 pub struct BuiltinSettings {
     /// Whether the state on the disk is durable only with write 0; see [`RaftNode::start_repairing`].
     pub is_repairing: bool,
-    /// Whether a node that is not in the founding configuration knows it all the same.
+    /// Whether a node that is not in the initial configuration knows it anyway.
     pub knows_founders: bool,
 }
 

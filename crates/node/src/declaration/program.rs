@@ -50,7 +50,7 @@ pub struct Program {
     pub may_diverge: bool,
     /// Whether its runs [share starts](Abilities::shares_starts).
     pub shares_starts: bool,
-    /// What its client offers, if it is a whole server.
+    /// What its client offers, if it is a server.
     pub server: Option<ServerOffer>,
 }
 

@@ -26,7 +26,7 @@ pub(super) struct Inference {
     role: (Role, Term),
     configuration: Option<(LogIndex, Arc<Configuration>)>,
     /// The configuration before the first entry, as far as this node is concerned.
-    founders: Arc<Configuration>,
+    initial_members: Arc<Configuration>,
     metadata: Metadata,
     configuration_on_apply: bool,
     /// Whether the configuration follows from the log: until the node reports one.
@@ -40,7 +40,7 @@ pub(super) struct Inference {
 impl Inference {
     pub(super) fn new(start: &Start, metadata: Metadata, nodes: u16, configuration_on_apply: bool) -> Self {
         let writes = Writes::new(start.durable.clone());
-        let is_founder = start.configuration.contains(start.id);
+        let is_initial_member = start.configuration.contains(start.id);
         Self {
             hard: start.durable.hard,
             commit: writes.snapshot_index(),
@@ -49,7 +49,11 @@ impl Inference {
             unwritten: BTreeMap::new(),
             role: (Role::Follower, start.durable.hard.term),
             configuration: None,
-            founders: if is_founder { Arc::new(start.configuration.clone()) } else { Arc::default() },
+            initial_members: if is_initial_member {
+                Arc::new(start.configuration.clone())
+            } else {
+                Arc::default()
+            },
             metadata,
             configuration_on_apply,
             infers_configuration: !configuration_on_apply,
@@ -167,7 +171,7 @@ impl Inference {
         }
     }
 
-    /// Reports the configuration that a change of the log implies.
+    /// Reports the configuration that a log change implies.
     fn follow_log(&mut self, change: &Report, host: &mut impl Host<Envelope>) {
         let implied = match change {
             _ if !self.infers_configuration => None,
@@ -193,7 +197,7 @@ impl Inference {
         let index = self.writes.snapshot_index();
         let mut later = (index.next().0..end.0).rev().map(LogIndex);
         later.find_map(|index| membership(index, self.entry(index)?)).unwrap_or_else(|| {
-            let membership = snapshot.map_or(&self.founders, |snapshot| &snapshot.membership);
+            let membership = snapshot.map_or(&self.initial_members, |snapshot| &snapshot.membership);
             Report::Membership { index, membership: Arc::clone(membership) }
         })
     }

@@ -1,4 +1,4 @@
-//! Finds the caveats of a run that has ended.
+//! Finds the warnings of a run that has ended.
 
 use super::{Caveat, CaveatFacts};
 use crate::idle::{IdleReason, IdleStep};
@@ -57,7 +57,7 @@ pub fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator<Item =
 
 /// Returns the idle steps, and the `stop` that has ended the run.
 ///
-/// If a step follows that `stop`, the caveat of this step stands for both.
+/// If a step follows that `stop`, the warning of this step stands for both.
 pub fn of_steps(idle_steps: Vec<IdleStep>, mut stopped_at: Option<&str>) -> Vec<Caveat> {
     let mut caveats = Vec::new();
     for idle in idle_steps {

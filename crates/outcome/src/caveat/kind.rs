@@ -1,4 +1,4 @@
-//! A caveat, and the table of its kinds.
+//! A warning, and the table of its kinds.
 #![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
 use super::warning::{ServerWarning, WarningKind};
@@ -21,13 +21,13 @@ pub struct Caveat {
     /// The path of its step in the scenario: `steps[3].then[0]`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
-    /// Its type and node, if it is about a whole server. Older results lack that.
+    /// Its type and node, if it is about a server. Older results lack that.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub warning: Option<ServerWarning>,
 }
 
 impl Caveat {
-    /// Creates a caveat without a step.
+    /// Creates a warning without a step.
     #[must_use]
     pub fn new(facts: CaveatFacts, properties: &[Property]) -> Self {
         Self { facts, properties: properties.to_vec(), step: None, warning: None }
@@ -39,14 +39,14 @@ impl Caveat {
         self.facts.kind()
     }
 
-    /// Returns the step that did nothing, if the caveat is about one.
+    /// Returns the step that did nothing, if the warning is about one.
     #[must_use]
     pub fn idle_step(&self) -> Option<IdleStep> {
         let CaveatFacts::IdleStep { verb, reason } = &self.facts else { return None };
         Some(IdleStep { step: self.step.clone()?, verb: verb.clone(), reason: reason.clone() })
     }
 
-    /// Creates a warning about a whole server. `what` is its sentence and its subject.
+    /// Creates a warning about a server. `what` is its sentence and its subject.
     #[must_use]
     pub fn of_server(kind: WarningKind, node: impl Into<Option<ProcessId>>, what: impl Into<String>) -> Self {
         let what = what.into();
@@ -72,7 +72,7 @@ impl Caveat {
         self
     }
 
-    /// Returns the kind of its warning, if it is about a whole server.
+    /// Returns its [`WarningKind`], if it is about a server.
     #[must_use]
     pub fn warning_kind(&self) -> Option<WarningKind> {
         self.warning.as_ref().map(|warning| warning.kind)
@@ -108,7 +108,7 @@ macro_rules! kinds {
             /// All kinds.
             pub const ALL: &[Self] = &[$(Self::$kind,)+];
 
-            /// Returns a short sentence that fits every caveat of the kind.
+            /// Returns a short sentence that fits every warning of the kind.
             #[must_use]
             pub const fn summary(self) -> &'static str {
                 match self {
@@ -251,7 +251,8 @@ impl CaveatKind {
         )
     }
 
-    /// Returns whether it is a warning. The other kinds only say what was not checked, or what is harmless.
+    /// Returns whether it is a serious warning. The other kinds only say what was not checked, or what is
+    /// harmless.
     #[must_use]
     pub const fn is_warning(self) -> bool {
         self.is_urgent() || matches!(self, Self::Waiver | Self::ChecksRestarted)

@@ -3,8 +3,8 @@
 //! Everything that qualifies a pass is a [`Caveat`] of its [`Outcome`](crate::Outcome). A report takes all of
 //! them, or their sum over runs, and gets its sentences here. It may shorten a kind, but not leave it out.
 //!
-//! `kind` lists the kinds, `gather` finds the caveats of a run, and `print` has the sentences. `warning`
-//! has the types of those about a whole server.
+//! `kind` lists the kinds, `gather` finds the warnings of a run, and `print` has the sentences. `warning`
+//! defines the types of server warnings.
 
 pub mod gather;
 mod kind;

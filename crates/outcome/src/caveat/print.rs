@@ -1,4 +1,4 @@
-//! The sentence about each caveat. It may contain text of a user or a node, so a report must escape it.
+//! The sentence about each warning. It may contain text of a user or a node, so a report must escape it.
 
 use super::WarningKind;
 use super::kind::{Caveat, CaveatFacts, CaveatKind};
@@ -15,15 +15,15 @@ pub(crate) const NAMED_MAX: usize = 3;
 /// The most idle steps that get a line each.
 const IDLE_LINES_MAX: usize = 20;
 
-/// What the names of refused calls follow.
+/// The text before the names of unsupported system calls.
 const REFUSED: &str = "unsupported system calls";
 
-/// A line of a report about caveats of one kind.
+/// A line of a report about warnings of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CaveatLine {
     /// The kind.
     pub kind: CaveatKind,
-    /// The kind of its warning, if it is about a whole server.
+    /// The more specific kind, if the warning is about a server.
     pub warning: Option<WarningKind>,
     /// The properties that the line concerns.
     pub properties: Vec<Property>,
@@ -41,7 +41,7 @@ impl CaveatLine {
         Self { kind, warning: None, properties: properties.to_vec(), sentence, runs: 1, share: String::new() }
     }
 
-    /// Returns the line of a caveat, which begins with the file and the line of an idle step.
+    /// Returns the line of a warning, which begins with the file and the line of an idle step.
     pub(crate) fn of(caveat: &Caveat, scenario: Option<&Scenario>) -> Self {
         let sentence = match caveat.idle_step().and_then(|idle| scenario?.location_of(&idle.step)) {
             Some(location) => format!("{location}: {caveat}"),
@@ -50,7 +50,7 @@ impl CaveatLine {
         Self { warning: caveat.warning_kind(), ..Self::new(caveat.kind(), &caveat.properties, sentence) }
     }
 
-    /// Returns the one line about all refused calls among these caveats, unless there is none.
+    /// Returns one line about all unsupported system calls among these warnings, if there are any.
     pub(crate) fn of_refusals<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
         let calls = caveats.filter_map(|caveat| match &caveat.facts {
             CaveatFacts::RefusedCall { call } => Some(call.as_str()),
@@ -73,7 +73,7 @@ impl fmt::Display for CaveatLine {
 }
 
 impl fmt::Display for Caveat {
-    /// Writes the caveat as a sentence.
+    /// Writes the warning as a sentence.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let summary = self.kind().summary();
         let step = self.step.as_deref().unwrap_or("a step");

@@ -1,11 +1,12 @@
-//! The types of the warnings about a whole server.
+//! The types of server warnings.
 
 use seaworthy_checker::named_enum;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sim_core::ProcessId;
 
 named_enum! {
-    /// A kind of [`ServerWarning`]. Reports list them in this order, and a table names them in `fail_on`.
+    /// A kind of [`ServerWarning`]. Reports list them in this order, and a server configuration names them in
+    /// `fail_on`.
     WarningKind "kind of warning" {
         /// A thread has panicked, and its process has gone on.
         SurvivedPanic "survived_panic" "a node has survived a panic";
@@ -23,11 +24,11 @@ named_enum! {
         EarlyExit "early_exit" "a node ended during bootstrap";
         /// A node has not exited at its first SIGTERM, during a fault or after a disk error.
         SlowShutdown "slow_shutdown" "a node has not exited at its first SIGTERM";
-        /// A node has exited, crashed or failed an assertion after a fault of its disk.
+        /// A node exited, crashed or failed an assertion after a disk fault.
         AfterDiskFault "after_disk_fault" "a node failed after a disk fault";
         /// The server's own assertions may not have arrived.
         UncheckedAssertions "unchecked_assertions" "assertions were not checked";
-        /// A command of the table has not succeeded, or waits for an output.
+        /// A hook did not succeed, or is waiting for an output.
         UnfinishedCommand "unfinished_command" "a hook did not succeed";
         /// No call of an operation has succeeded, so the run has not tested it.
         UnservedOperation "unserved_operation" "an operation has never succeeded";
@@ -73,7 +74,7 @@ impl<'de> Deserialize<'de> for WarningKind {
     }
 }
 
-/// What identifies a warning about a whole server. A run or a campaign has one line for each.
+/// What identifies a warning about a server. A run or a campaign has one line for each.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ServerWarning {

@@ -1,4 +1,4 @@
-//! The lines of a report about the caveats of one run.
+//! The lines of a report about the warnings of one run.
 
 use super::Outcome;
 use crate::caveat::print::{excuse, first_idle_lines, gone_from};
@@ -8,11 +8,11 @@ use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
 
 impl Outcome {
-    /// Returns the lines about all caveats of the run, the worst first. With the scenario, those of steps
+    /// Returns the lines about all warnings of the run, the worst first. With the scenario, those of steps
     /// have their file and line.
     #[must_use]
     pub fn caveat_lines(&self, scenario: Option<&Scenario>) -> Vec<CaveatLine> {
-        let mut lines = self.harm_lines();
+        let mut lines = self.impact_lines();
         let of_kind = |kind| self.caveats.iter().filter(move |caveat| caveat.kind() == kind);
         let line = |caveat| CaveatLine::of(caveat, scenario);
 
@@ -49,7 +49,7 @@ impl Outcome {
     }
 
     /// Returns the warnings about a lost entry and about the first property that was broken after a waiver.
-    fn harm_lines(&self) -> Vec<CaveatLine> {
+    fn impact_lines(&self) -> Vec<CaveatLine> {
         let mut causes = Vec::new();
         for caveat in &self.caveats {
             if let CaveatFacts::Waiver { cause, .. } | CaveatFacts::ChecksRestarted { cause, .. } =

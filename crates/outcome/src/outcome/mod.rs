@@ -124,7 +124,7 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Sets the caveats, and fills the fields that repeat them.
+    /// Sets the warnings, and fills the fields that repeat them.
     #[doc(hidden)]
     #[must_use]
     pub fn with_caveats(mut self, caveats: Vec<Caveat>) -> Self {
@@ -157,7 +157,7 @@ impl Outcome {
         self
     }
 
-    /// Returns whether its verdict is [withheld](Verdict::Withheld).
+    /// Returns whether the run has [no verdict](Verdict::Withheld).
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {
         self.verdict == Verdict::Withheld
@@ -175,8 +175,8 @@ impl Outcome {
         self.voided.iter().any(|(waived, _)| *waived == property)
     }
 
-    /// Returns the sentences of the caveats that are no warnings, no notes, and not about the node.
-    /// [`Self::caveat_lines`] has all of them.
+    /// Returns the sentences of the minor warnings, except notes and warnings about the node. A warning is
+    /// minor unless [`CaveatKind::is_warning`] holds. [`Self::caveat_lines`] has all of them.
     #[must_use]
     pub fn caveats(&self, scenario: &Scenario) -> Vec<String> {
         let is_left_out = |kind: CaveatKind| {

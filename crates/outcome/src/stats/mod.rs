@@ -73,7 +73,7 @@ pub struct RunStats {
     pub stalls: u64,
     /// The last records of programs that a short report needs: stalls with their ends, stacks and goroutines.
     pub evidence: Vec<(Stamp, Record)>,
-    /// For whole servers: their faults, calls and steps.
+    /// For servers: their faults, calls and steps.
     pub server: Option<Box<ServerRun>>,
 }
 

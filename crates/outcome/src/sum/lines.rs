@@ -1,4 +1,4 @@
-//! The lines of a report about the caveats of many runs.
+//! The lines of a report about the warnings of many runs.
 
 use super::{Case, Caveats, ExampleRun, KindSum, Runs};
 use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
@@ -9,11 +9,11 @@ use seaworthy_scenario::Scenario;
 use sim_core::order::{set_of, sort_by_key};
 
 impl Caveats {
-    /// Returns the lines about all caveats of `total` runs, the worst first. With the scenario, those of
+    /// Returns the lines about all warnings of `total` runs, the worst first. With the scenario, those of
     /// steps have their file and line.
     #[must_use]
     pub fn lines(&self, scenario: Option<&Scenario>, total: u64) -> Vec<CaveatLine> {
-        let mut lines = Vec::from_iter(self.harm_line());
+        let mut lines = Vec::from_iter(self.impact_line());
 
         for (kind, sum) in &self.0 {
             let properties: Vec<Property> = sum.properties.keys().copied().collect();
@@ -51,8 +51,8 @@ impl Caveats {
         lines
     }
 
-    /// Returns the warning about the worst harm after a waiver.
-    fn harm_line(&self) -> Option<CaveatLine> {
+    /// Returns the warning about the worst impact after a waiver.
+    fn impact_line(&self) -> Option<CaveatLine> {
         let (kind, Runs { runs, .. }) = self.worst()?;
         let all = self.runs(CaveatKind::LostWrite).saturating_add(self.runs(CaveatKind::LostEntry));
         let rest = if all > runs { format!("; {all} lost a committed entry") } else { String::new() };

@@ -1,4 +1,4 @@
-//! The caveats of many runs.
+//! The warnings of many runs.
 //!
 //! A sum depends neither on the order of its runs nor on how they were grouped. Its size does not grow with
 //! their number.
@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 
-/// The most cases of one kind, or of one kind of warning. Those of steps are bounded by the scenario.
+/// The most cases of one kind, or of one kind of server warning. Those of steps are bounded by the scenario.
 const CASES_MAX: usize = 12;
 
 /// A number of runs, and an example.
@@ -35,12 +35,12 @@ pub struct Runs {
     pub seed: Seed,
 }
 
-/// The caveats of many runs: for each kind, the number of runs and an example.
+/// The warnings of many runs: for each kind, the number of runs and an example.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Caveats(BTreeMap<CaveatKind, KindSum>);
 
-/// The runs with a caveat of one kind.
+/// The runs with a warning of one kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 struct KindSum {
@@ -66,7 +66,7 @@ struct KindSum {
     has_more: bool,
 }
 
-/// The runs whose caveats have one key, with their best example and the caveat of that run.
+/// The runs whose warnings have one key, with their best example and the warning of that run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Case {
@@ -83,7 +83,7 @@ impl Case {
     }
 }
 
-/// What tells two caveats of one kind apart.
+/// What tells two warnings of one kind apart.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Key<'a> {
     warning: Option<&'a ServerWarning>,
@@ -96,7 +96,7 @@ struct Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    /// Returns the key of a caveat, or `None` if its kind is only counted: it differs in almost every run.
+    /// Returns the key of a warning, or `None` if its kind is only counted: it differs in almost every run.
     fn of(caveat: &'a Caveat) -> Option<Self> {
         if let Some(warning) = &caveat.warning {
             return Some(Self { warning: Some(warning), ..Self::default() });
@@ -147,7 +147,7 @@ impl KindSum {
         Some(ExampleRun { trial: self.trial.as_deref(), seed: self.seed? })
     }
 
-    /// Adds a caveat to the sum of the one run that has it.
+    /// Adds a warning to the sum of the one run that has it.
     fn include(&mut self, caveat: &Caveat, seed: Seed) {
         self.runs = 1;
         self.seed = Some(seed);
@@ -163,7 +163,7 @@ impl KindSum {
         }
     }
 
-    /// Returns the index of the case of a caveat, or where it belongs. `None` if its kind has no cases.
+    /// Returns the index of the case of a warning, or where it belongs. `None` if its kind has no cases.
     fn find(&self, caveat: &Caveat) -> Option<Result<usize, usize>> {
         let key = Some(Key::of(caveat)?);
         Some(self.cases.binary_search_by(|case| Key::of(&case.caveat).cmp(&key)))
@@ -257,7 +257,7 @@ impl Caveats {
         }
     }
 
-    /// Returns whether no run has a caveat.
+    /// Returns whether no run has a warning.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
@@ -268,26 +268,26 @@ impl Caveats {
         self.0.keys().copied()
     }
 
-    /// Returns the number of runs with a caveat of this kind.
+    /// Returns the number of runs with a warning of this kind.
     #[must_use]
     pub fn runs(&self, kind: CaveatKind) -> u64 {
         self.0.get(&kind).map_or(0, |sum| sum.runs)
     }
 
-    /// Returns the best example of the runs with a caveat of this kind.
+    /// Returns the best example of the runs with a warning of this kind.
     #[doc(hidden)]
     #[must_use]
     pub fn example(&self, kind: CaveatKind) -> Option<ExampleRun<'_>> {
         self.0.get(&kind)?.example()
     }
 
-    /// Returns the lowest seed of the runs with a caveat of this kind, except trials.
+    /// Returns the lowest seed of the runs with a warning of this kind, except trials.
     #[must_use]
     pub fn seed(&self, kind: CaveatKind) -> Option<Seed> {
         self.example(kind).filter(|run| run.trial.is_none()).map(|run| run.seed)
     }
 
-    /// Returns the properties that caveats of this kind concern, each with its number of runs.
+    /// Returns the properties that warnings of this kind concern, each with its number of runs.
     #[must_use]
     pub fn properties(&self, kind: CaveatKind) -> &BTreeMap<Property, u64> {
         static NONE: BTreeMap<Property, u64> = BTreeMap::new();
@@ -301,18 +301,18 @@ impl Caveats {
         self.0.get(&CaveatKind::Waiver).map_or(&NONE, |sum| &sum.causes)
     }
 
-    /// Returns the worst kind of harm after a waiver, with its runs.
+    /// Returns the worst kind of impact after a waiver, with its runs.
     #[must_use]
     pub fn worst(&self) -> Option<(CaveatKind, Runs)> {
-        let harms = [CaveatKind::LostWrite, CaveatKind::LostEntry, CaveatKind::Breach];
-        harms.into_iter().find_map(|kind| Some((kind, self.seeded_runs(kind)?)))
+        let impacts = [CaveatKind::LostWrite, CaveatKind::LostEntry, CaveatKind::Breach];
+        impacts.into_iter().find_map(|kind| Some((kind, self.seeded_runs(kind)?)))
     }
 
     fn seeded_runs(&self, kind: CaveatKind) -> Option<Runs> {
         Some(Runs { runs: self.runs(kind), seed: self.example(kind)?.seed })
     }
 
-    /// Returns whether even a quiet report has the caveats.
+    /// Returns whether even a quiet report shows the warnings.
     #[must_use]
     pub fn is_urgent(&self) -> bool {
         self.kinds().any(CaveatKind::is_urgent) || self.suspicions().next().is_some()

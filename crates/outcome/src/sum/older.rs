@@ -111,7 +111,7 @@ impl Warnings {
         lines.iter().map(ToString::to_string).collect()
     }
 
-    /// Returns whether there is no warning and no note.
+    /// Returns whether there is no serious warning and no note.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()

@@ -42,7 +42,7 @@ struct FailedAttempt {
     problem: Problem,
     kind: DeathKind,
     /// Whether something else than this node may be the cause.
-    is_doubtful: bool,
+    may_have_other_cause: bool,
 }
 
 impl ProcessNode {
@@ -80,7 +80,7 @@ impl ProcessNode {
     fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
-            && let Err(FailedAttempt { problem: (what, details), is_doubtful: true, .. }) = result
+            && let Err(FailedAttempt { problem: (what, details), may_have_other_cause: true, .. }) = result
         {
             result = self.attempt(event);
             if result.is_ok() {
@@ -130,7 +130,7 @@ impl ProcessNode {
             None => self.program.spawn().map_err(|problem| FailedAttempt {
                 problem,
                 kind: DeathKind::Disconnected,
-                is_doubtful: false,
+                may_have_other_cause: false,
             })?,
         };
 
@@ -148,7 +148,7 @@ impl ProcessNode {
             Err(fault) => {
                 worker.lose();
                 self.program.count_loss(&fault);
-                let (output, is_doubtful) = match &fault {
+                let (output, may_have_other_cause) = match &fault {
                     Fault::Hang | Fault::Exit(_) => (child.unread(), true),
                     Fault::Abandoned => (child.unread(), false),
                     // The first line of a run may be left over from the previous run.
@@ -158,7 +158,11 @@ impl ProcessNode {
                 };
                 let kind =
                     if matches!(fault, Fault::Hang) { DeathKind::NoAnswer } else { DeathKind::Disconnected };
-                Err(FailedAttempt { problem: (fault.message(), details(output, &errors)), kind, is_doubtful })
+                Err(FailedAttempt {
+                    problem: (fault.message(), details(output, &errors)),
+                    kind,
+                    may_have_other_cause,
+                })
             }
         }
     }

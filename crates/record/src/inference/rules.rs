@@ -9,7 +9,7 @@ pub struct Rules {
     pub terms: bool,
     /// Whether to infer a candidate's own vote. Set it only if all other votes are known: they are counted.
     pub own_votes: bool,
-    /// Where changes of the log come from.
+    /// Where log changes come from.
     pub log: LogSource,
     /// Whether to infer the commit index from applied entries.
     pub commits: bool,

@@ -26,7 +26,7 @@ pub enum Refusal {
     Transferring,
     /// Too much is waiting to be committed.
     TooMuchUncommitted,
-    /// A change of the configuration is under way.
+    /// A configuration change is in progress.
     ChangePending,
     /// The leader has not committed an entry in its term.
     NoCommitInTerm,

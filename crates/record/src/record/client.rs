@@ -119,7 +119,7 @@ pub struct Call {
 }
 
 impl Call {
-    /// The key that only the operator of a whole server uses. No scenario can name it.
+    /// The key that only a server's admin client uses. No scenario can name it.
     pub const PROBE_KEY: u64 = 1 << 32;
 
     /// The key that stands for the permission of a server's first user. Those of the others follow.

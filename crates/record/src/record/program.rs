@@ -37,7 +37,7 @@ pub enum ProgramNote {
     Threads(Vec<Thread>),
     /// The node begins to change or to sync a file.
     File(FileOperation),
-    /// Such an operation returns an error of the disk.
+    /// Such an operation returns a disk error.
     FileFailed(FileOperation),
     /// The node starts, and its crash has lost or torn some of these operations.
     Unsynced(Vec<UnsyncedOperation>),

@@ -31,8 +31,8 @@ pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16)
     for (stamp, record) in history {
         let after = world.after(record);
         past.keep_disk(&after, record);
-        let moment = Moment { before: &world, after: &after, past: &past, record };
-        if moment.breaks(property) {
+        let transition = Transition { before: &world, after: &after, past: &past, record };
+        if transition.breaks(property) {
             return Some(stamp.number);
         }
 
@@ -48,14 +48,14 @@ pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16)
 }
 
 /// One record, with the cluster before and after it, and the past.
-struct Moment<'a> {
+struct Transition<'a> {
     before: &'a World,
     after: &'a World,
     past: &'a Past,
     record: &'a Record,
 }
 
-impl Moment<'_> {
+impl Transition<'_> {
     fn breaks(&self, property: Property) -> bool {
         if property == Property::NoPanic {
             return matches!(self.record, Record::Panicked { .. });

@@ -1,4 +1,4 @@
-//! What is wrong with the answers of a whole server. An accepted failure must not hide another anomaly.
+//! What is wrong with the answers of a server. An accepted failure must not hide another anomaly.
 
 use super::kind::word;
 use super::{Anomaly, Facts, RefusedWrite, RuleId};

@@ -267,7 +267,7 @@ rules! {
     }
     Linearizability {
         /// No order explains the `operations`, which begin at the records `calls`. `applied` explains why the
-        /// order of application does not. The history of a whole server has an `anomaly`.
+        /// order of application does not. The history of a server has an `anomaly`.
         NotLinearizable "not_linearizable" Safety {
             operations: String, calls: Vec<u64>, applied: Option<String>, anomaly: Option<Anomaly>
         }
@@ -338,7 +338,7 @@ rules! {
         TestFailed "test_failed" Requested { message: String }
         /// The assertion with this `name`, in the client of an opaque server, fails with `details`.
         ClientAssertion "client_assertion" Requested { name: String, details: String }
-        /// A server has got a `warning` that its table names in `fail_on`. `what` is its sentence.
+        /// A server caused a `warning` that its configuration lists in `fail_on`. `what` is its sentence.
         ServerWarning "server_warning" Requested { warning: String, what: String }
     }
     CandidateIsVoter {

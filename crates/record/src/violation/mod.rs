@@ -1,6 +1,8 @@
 //! The properties that are checked, and the violations that are reported.
 //!
-//! A [`Violation`] holds [`Facts`], and its sentence, headline and signature are made from them.
+//! A [`Violation`] holds [`Facts`], and its sentence, headline and signature are made from them. The
+//! exception is the message of a death, which is plain text. Signatures split it at the markers in
+//! `quotes.rs`.
 //!
 //! To add a rule, add its row to `facts.rs`; the compiler and the tests then ask for the rest:
 //!

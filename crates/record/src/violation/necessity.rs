@@ -4,6 +4,9 @@
 //! A rule is needed if a run that breaks it can go on, within the fault model, to lose a committed entry,
 //! give a client a wrong answer or stall. Reports that no node can have made truthfully, such as a log with a
 //! gap, count as that too.
+//!
+//! By default, a Raft other than the built-in node fails only if it breaks a needed rule. Any other breach is
+//! a note, and the run continues.
 
 /// What needs a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

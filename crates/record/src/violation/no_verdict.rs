@@ -12,7 +12,7 @@ const LAST_LINE: &str = "; its last line: ";
 /// What they put before the code at which it has stopped.
 const LOCATION: &str = " (at ";
 
-/// The second part of the signature of a mistake in a table.
+/// The second part of the signature of a mistake in a server configuration.
 const TABLE: &str = "table";
 
 impl Hindrance {
@@ -94,7 +94,7 @@ impl Signature {
         self.as_str().split_once(": ").is_some_and(|(first, _)| first == RuleId::NoVerdict.name())
     }
 
-    /// Returns whether it is that of a mistake in a server's table.
+    /// Returns whether it identifies a mistake in a server configuration.
     #[must_use]
     pub fn blames_table(&self) -> bool {
         self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(TABLE)

@@ -146,9 +146,9 @@ stored! {
         FollowerRead,
         /// A command for a follower is committed.
         Forward,
-        /// A change of the members is committed.
+        /// A membership change is committed.
         Change,
-        /// A transfer of the leadership starts an election.
+        /// A leadership transfer starts an election.
         Transfer,
     }
 
@@ -350,6 +350,6 @@ pub enum Hindrance {
     Client(ProcessId),
     /// A replay has given another run.
     Replay,
-    /// The server's table has a mistake.
+    /// The server configuration contains a mistake.
     Table,
 }

@@ -1,6 +1,7 @@
-//! Makes the errors and panics of programs readable in signatures.
+//! Makes the errors and panics of programs readable in signatures. Stored signatures come in two formats.
+//! Both are read, and the full format is written.
 //!
-//! | the program's text | in earlier signatures | now |
+//! | the program's text | short format | full format |
 //! |---|---|---|
 //! | `{"error":"no leader","code":14}` | `{"":"","":#}` | `{no leader}` |
 //! | lines that are joined by `; `, and indented as a stack is | all of it | its first line |

@@ -130,7 +130,7 @@ pub enum ProcessConfig {
     Client(Box<ClientConfig>),
     /// A node of another implementation.
     Guest(Box<(NodeConfig, GuestSettings)>),
-    /// A whole program: a node, or a client of a whole server.
+    /// A whole program: a node, or a client of a server.
     Program(Arc<dyn ForeignConfig>),
 }
 
@@ -149,7 +149,7 @@ pub enum AnyProcess {
     Client(Box<ClientProcess>),
     /// A node of another implementation.
     Guest(Box<NodeProcess<Guest>>),
-    /// A whole program: a node, or a client of a whole server.
+    /// A whole program: a node, or a client of a server.
     Program(Box<dyn ForeignProcess>),
 }
 

@@ -10,7 +10,7 @@ use seaworthy_checker::violation::BrokenRule;
 use seaworthy_kv::{Applied, Machine, Mismatch, Model};
 use sim_core::Effects;
 
-/// The notebook of a run whose nodes are state machines.
+/// The run state if the nodes are state machines.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SharedModel {
     /// `None` before the first command.

@@ -1,8 +1,7 @@
 //! Runs the state machine of a Rust test inside our server, beside the key-value store, which keeps the
 //! sessions of its clients.
 //!
-//! The replicas of all nodes are in the notebook of the run, so that they can be compared. Must not know
-//! their types.
+//! The replicas of all nodes are in the run state, so that they can be compared. Must not know their types.
 //!
 //! Their snapshots and answers stay there too, and files and messages hold only a [`Handle`]. The search
 //! draws chunks of a few bytes and slow links for our small store, and a large state would make a correct

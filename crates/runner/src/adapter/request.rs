@@ -68,11 +68,11 @@ pub enum Request {
     ShowThreads,
     /// Let a client give up its session, because a recovery may have lost it.
     ForgetSession,
-    /// Send SIGTERM to a whole server, or let a program stop.
+    /// Send SIGTERM to a server, or let a program stop.
     Terminate,
     /// Let a program run the operation with this name.
     Administer(Box<str>),
-    /// Let the operator of whole servers do this task, whose type only `seaworthy-server` knows.
+    /// Let the admin client do this task, whose type only `seaworthy-server` knows.
     #[doc(hidden)]
     Operate(Arc<dyn Any + Send + Sync>),
 }

@@ -29,7 +29,7 @@ pub trait RunningNode {
         false
     }
 
-    /// Returns whether it runs on after an error of its disk.
+    /// Returns whether it runs on after a disk error.
     fn has_disk_error(&self) -> bool {
         false
     }

@@ -6,6 +6,9 @@
 //! Syncs may finish in any order. The node learns of each at once, but the log only of the oldest: if sync 2
 //! finishes before sync 1, the log sees both when sync 1 does. After a failed operation nothing more is
 //! written or synced, and the node stops.
+//!
+//! If recovery repairs the log after a crash, the recovered state counts as durable only once the repair is
+//! durable.
 
 use super::AnyProcess;
 use super::hooks::{ChosenBug, bug_hook, recover_wal};

@@ -2,6 +2,9 @@
 //!
 //! A run has the same outcome with the copy as without it, but its observer gets only the later records.
 //! A sleep leaves no record. So a copy after a sleep also serves a run in which that sleep is longer.
+//!
+//! The copy must contain all the state that steps use. The replay of a trial never begins at a bookmark, so
+//! it also checks the copy.
 
 use super::BranchPoint;
 use super::point::footprint;

@@ -1,14 +1,15 @@
-//! Keeps clusters that have formed, so that other runs can begin with a copy.
+//! Keeps checkpoints of bootstrapped clusters, so that other runs can begin with a copy.
 //!
 //! A start depends only on its [`Conditions`]. A run has the same outcome and the same records with a copy as
-//! without one, so no caller needs to know.
+//! without one, so no caller needs to know. Bootstrap must therefore follow from the start seed, and not from
+//! the steps or the pace of the workload.
 //!
-//! A replay from the same copy as its run would hide a program that forms differently each time. So a start
-//! has two copies, which have formed apart, and the runs of one scenario and seed take them in turn. The
-//! second one forms at the first replay.
+//! A replay from the same copy as its run would hide a program that bootstraps differently each time. So a
+//! start has two copies, which bootstrap separately, and the runs of one scenario and seed take them in turn.
+//! The second copy is made at the first replay.
 //!
-//! Of all captures, a copy keeps only packets, and only if the run that formed it has wanted them. A run that
-//! wants them forms its own cluster if the copy has none.
+//! Of all captures, a copy keeps only packets, and only if the run that made it asked for them. A run that
+//! needs packets bootstraps its own cluster if the copy has none.
 
 use super::BranchPoint;
 use super::point::footprint;
@@ -41,14 +42,14 @@ struct Conditions {
 
 struct Start {
     conditions: Conditions,
-    /// Each is `None` if its programs cannot be copied. A run waits here while another one forms its copy.
-    copies: [OnceLock<Option<Formed>>; 2],
+    /// Each is `None` if its programs cannot be copied. A run waits here while another run makes its copy.
+    copies: [OnceLock<Option<Checkpoint>>; 2],
     /// The hashes of the runs that take the second copy next.
     made_once: Mutex<SmallSet<u64>>,
 }
 
-/// A cluster that has formed.
-struct Formed {
+/// A copy of a cluster after its bootstrap.
+struct Checkpoint {
     point: BranchPoint,
     /// The records of its start, for the observers of later runs.
     records: Records,
@@ -69,7 +70,7 @@ pub fn start_recording(executor: &mut Executor<'_>) -> Result<(), Halt> {
     executor.driver.leave_start()
 }
 
-/// Starts the cluster for these steps, or copies one that has formed in the same way.
+/// Starts the cluster for these steps, or copies a checkpoint with the same conditions.
 pub(crate) fn start_or_copy(
     executor: &mut Executor<'_>,
     steps: &[Step],
@@ -85,30 +86,31 @@ pub(crate) fn start_or_copy(
 
     let mut own = None;
     let copy = start.copy_for(run).get_or_init(|| {
-        let (started, records) = form(executor, steps);
+        let (started, records) = bootstrap(executor, steps);
         let driver = &mut executor.driver;
-        let has_verdict = driver.sim.notebook_mut::<Notebook>().withheld.is_none();
+        let has_verdict = driver.sim.notebook_mut::<Notebook>().no_verdict.is_none();
         let is_usable = started.is_ok() && has_verdict && can_skip(driver, progress(&driver.sim));
         own = Some(started);
 
         let may_copy = can_copy(&driver.sim);
-        let formed = if is_usable && may_copy { Formed::of(executor, records) } else { None };
+        let checkpoint = if is_usable && may_copy { Checkpoint::of(executor, records) } else { None };
         // The cause may lie in this run or in the real machine, so the next run tries again.
-        if formed.is_none() && may_copy {
+        if checkpoint.is_none() && may_copy {
             kept.remove(&*start);
         }
-        formed
+        checkpoint
     });
     if let Some(started) = own {
         kept.trim();
         return started;
     }
 
-    if let Some(formed) = copy.as_ref().filter(|formed| can_skip(&executor.driver, formed.progress))
-        && executor.driver.sim.observer().caller.can_use(&formed.records)
+    if let Some(checkpoint) =
+        copy.as_ref().filter(|checkpoint| can_skip(&executor.driver, checkpoint.progress))
+        && executor.driver.sim.observer().caller.can_use(&checkpoint.records)
     {
-        if formed.point.restore(executor) {
-            executor.driver.sim.observer_mut().caller.show(&formed.records);
+        if checkpoint.point.restore(executor) {
+            executor.driver.sim.observer_mut().caller.show(&checkpoint.records);
             executor.has_begun_with_step = !start.conditions.scenario.steps.is_empty();
             return Ok(());
         }
@@ -118,7 +120,7 @@ pub(crate) fn start_or_copy(
 }
 
 /// Starts the cluster, and also returns all records of that.
-fn form(executor: &mut Executor<'_>, steps: &[Step]) -> (Result<(), Halt>, Records) {
+fn bootstrap(executor: &mut Executor<'_>, steps: &[Step]) -> (Result<(), Halt>, Records) {
     let sim = &mut executor.driver.sim;
     let mut observers = sim.observer().clone();
     core::mem::swap(&mut observers.caller, &mut sim.observer_mut().caller);
@@ -149,7 +151,7 @@ pub(super) fn can_copy(sim: &Cluster<'_>) -> bool {
 
 impl Start {
     /// Returns the start of a run that has not begun, and the hash of that run. Returns `None` if the run
-    /// must see the cluster while it forms, or has different implementations.
+    /// must observe the bootstrap, or has different implementations.
     fn of(driver: &Driver<'_>, steps: &[Step], purpose: Purpose) -> Option<(Self, u64)> {
         let node = driver.kinds.implementation.clone()?;
         if driver.inspector.is_some() || !driver.scenario.test_code.invariants.is_empty() {
@@ -193,7 +195,7 @@ impl Start {
     }
 
     /// Returns the copy that the last run with this hash has not had.
-    fn copy_for(&self, run: u64) -> &OnceLock<Option<Formed>> {
+    fn copy_for(&self, run: u64) -> &OnceLock<Option<Checkpoint>> {
         let mut made_once = self.made_once.lock().unwrap_or_else(PoisonError::into_inner);
         let is_replay = made_once.remove(&run);
         if !is_replay {
@@ -206,14 +208,14 @@ impl Start {
 impl Kept for Start {
     fn footprint(&self) -> Footprint {
         let mut sum = Footprint::default();
-        for formed in self.copies.iter().filter_map(|copy| copy.get()?.as_ref()) {
-            sum += formed.footprint;
+        for checkpoint in self.copies.iter().filter_map(|copy| copy.get()?.as_ref()) {
+            sum += checkpoint.footprint;
         }
         sum
     }
 }
 
-impl Formed {
+impl Checkpoint {
     /// Copies the cluster of a run, unless the real machine refuses that.
     fn of(executor: &mut Executor<'_>, records: Records) -> Option<Self> {
         // The repeater has the scenario of this run, with its attachments.

@@ -56,12 +56,12 @@ pub fn cluster<'w>(
     purpose: Purpose,
 ) -> Result<Cluster<'w>, Unavailable> {
     let seed = kinds.start_seed(seed);
-    let founders = first_membership(scenario);
+    let initial_members = first_membership(scenario);
     let (nodes, node_rules): (Vec<_>, Vec<_>) = ProcessId::all(scenario.nodes)
         .map(|node| {
             let kind = &kinds[node];
             let options = scenario.options_of(node.0);
-            let config = node_config(node, &founders, &options, kinds.bug);
+            let config = node_config(node, &initial_members, &options, kinds.bug);
             (kind.process(config, purpose == Purpose::Inspection), rules(kind, &options, scenario.strict))
         })
         .unzip();
@@ -69,14 +69,15 @@ pub fn cluster<'w>(
     let clients = Clients::of(scenario);
     let mut configs = nodes;
     let own = Vec::from_iter(clients.configs(scenario));
-    configs.extend(kinds.cluster.clients(scenario.nodes, &members(&founders), own));
+    configs.extend(kinds.cluster.clients(scenario.nodes, &members(&initial_members), own));
     let bystanders = u16::try_from(configs.len()).unwrap_or(u16::MAX) - scenario.nodes;
     let settings = Settings { link: scenario.network.quality(), bystanders, ..Settings::default() };
 
     let tracks_servers = purpose == Purpose::Recording || clients::binds_an_answering_node(&scenario.steps);
     let mut requests = RequestTracker::new(scenario.nodes, tracks_servers);
-    // A process after the clients of the scenario is the operator.
-    requests.operator = (bystanders > clients.count()).then(|| ProcessId(scenario.nodes + clients.count()));
+    // A process after the clients of the scenario is the admin client.
+    requests.admin_client =
+        (bystanders > clients.count()).then(|| ProcessId(scenario.nodes + clients.count()));
     let disks = (0..scenario.nodes).map(|node| scenario.storage.of(node));
     let mut stats = StatsCollector::new(disks.map(|disk| (disks::quality(&disk), disks::crash_mode(&disk))));
     stats.links =
@@ -86,8 +87,8 @@ pub fn cluster<'w>(
     stats.lines = PrintedLines::new(scenario.nodes, keeps_lines);
     let makes_calls = kinds.declarations().any(|node| node.abilities().makes_calls);
     stats.disruptions = makes_calls.then(|| Disruptions::new(scenario.nodes));
-    stats.operator = requests.operator;
-    stats.server = requests.operator.map(|_| Box::new(seaworthy_outcome::ServerObserver::new(scenario)));
+    stats.admin_client = requests.admin_client;
+    stats.server = requests.admin_client.map(|_| Box::new(seaworthy_outcome::ServerObserver::new(scenario)));
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();

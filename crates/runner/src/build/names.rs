@@ -48,7 +48,7 @@ pub fn mutation(scenario: &Scenario) -> Result<Option<Bug>, Unavailable> {
     Ok(bug)
 }
 
-/// Fails if the bug of a whole server changes nothing, so that a pass would say nothing about it.
+/// Fails if a server's injected bug changes nothing, so that a pass would say nothing about it.
 fn check_effect(name: &str, node: &Implementation, scenario: &Scenario) -> Result<(), Unavailable> {
     let bug = IdleChoice::Bug { name: name.to_owned() };
     let is_idle = |version: &Implementation| {

@@ -2,11 +2,12 @@
 //!
 //! | | seen from inside | seen through its clients |
 //! |---|---|---|
-//! | nodes | a Raft whose terms, logs and roles are in the records | whole servers, of which no record shows these |
+//! | nodes | a Raft whose terms, logs and roles are in the records | servers, whose Raft state is not recorded |
 //! | the leader | the records name it at every event | a client polls the nodes, when a step needs it |
 //! | liveness | a core must elect, commit and become quiet | the cluster must serve, and return all that was written |
 //!
-//! A run chooses its kind once. No other code asks which one it has: a new difference is a new method here.
+//! A run chooses its kind once. Each difference in how a cluster is operated is a method here. A rule about a
+//! single node may check the ability `is_opaque` instead.
 
 use crate::adapter::program::KeptStarts;
 use crate::adapter::{ClientConfig, ProcessConfig};
@@ -25,8 +26,14 @@ use std::borrow::Cow;
 pub trait ClusterKind: Send + Sync {
     // Before the steps.
 
-    /// Returns the processes that follow the nodes: one for each client, then the operator if there is one.
-    fn clients(&self, nodes: u16, founders: &Members, clients: Vec<ClientConfig>) -> Vec<ProcessConfig>;
+    /// Returns the processes that follow the nodes: one for each client, then the admin client if there is
+    /// one.
+    fn clients(
+        &self,
+        nodes: u16,
+        initial_members: &Members,
+        clients: Vec<ClientConfig>,
+    ) -> Vec<ProcessConfig>;
 
     /// Returns the part of a first step that must take effect before the nodes first start.
     fn restart_before_start<'a>(&self, _first: &'a Step) -> Option<&'a RestartWith> {
@@ -150,7 +157,7 @@ pub trait ClusterKind: Send + Sync {
         false
     }
 
-    /// Counts the calls of whole servers' clients, by operation.
+    /// Counts the calls of servers' clients, by operation.
     fn calls(&self, _: &Cluster<'_>) -> Activity {
         Activity::default()
     }

@@ -6,7 +6,7 @@
 //! synced and, for lease reads, that clocks drift no more than `clock_drift_max`. For example, a node votes,
 //! its disk is wiped, and it votes again in the same term: two leaders are then no bug of the node. So its
 //! restart waives `election_safety` with the rest of `NEEDS_DISKS`. A waived property is still watched, and
-//! its breach is a caveat.
+//! its breach becomes a warning.
 
 use crate::driver::cluster_kind::Confinement;
 use crate::driver::{Driver, Halt};

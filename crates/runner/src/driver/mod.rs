@@ -14,7 +14,7 @@
 //! | `open_calls.rs`, `replies.rs` | compares late answers with what their steps expect |
 //! | `step_results.rs`, `idle/` | whether a step did anything |
 //! | `step_path.rs`, `log.rs` | the current step, and the executed ones |
-//! | `notebook.rs` | stalls and limits of whole programs |
+//! | `run_state.rs` | stalls and limits of whole programs |
 //! | `sites.rs` | faults that wait for a file site |
 //! | `user_code.rs`, `inspector.rs` | the invariants of a test, and the debugger's view |
 //! | `liveness/` | heals the cluster, and checks that it makes progress |
@@ -27,11 +27,11 @@ pub(crate) mod idle;
 pub(crate) mod inspector;
 pub(crate) mod liveness;
 pub(crate) mod log;
-pub(crate) mod notebook;
 pub(crate) mod open_calls;
 pub(crate) mod operated;
 pub(crate) mod predicates;
 mod replies;
+pub(crate) mod run_state;
 mod sites;
 pub(crate) mod step_path;
 pub(crate) mod step_results;
@@ -208,7 +208,7 @@ impl<'s> Driver<'s> {
         self.cluster_kind().start(self)
     }
 
-    /// Lets the run's own seed take over from that of a shared start, and starts the workload.
+    /// Lets the run's own seed take over from the seed of a cluster checkpoint, and starts the workload.
     pub(crate) fn leave_start(&mut self) -> Result<(), Halt> {
         if self.kinds.share_starts() {
             self.sim.reseed(self.seed);
@@ -287,7 +287,8 @@ impl<'s> Driver<'s> {
         self.sim.caption_as(kind, text);
     }
 
-    /// Injects a fault. A restart first waives the properties that depend on lost data.
+    /// Injects a fault. Every restart must go through this function, which first waives the properties that
+    /// depend on lost data.
     pub fn inject(&mut self, fault: &Fault) -> Result<(), Halt> {
         if let Fault::Restart { process } = *fault
             && process.0 < self.scenario.nodes

@@ -27,11 +27,11 @@ pub struct UserCode {
     pub has_model: bool,
     /// The invariants.
     pub invariants: Vec<Invariant>,
-    /// The model of a whole server.
+    /// The model of a server.
     pub service: Option<ServiceCheck>,
 }
 
-/// Checks the commands and queries to a whole server against a model. Returns what is wrong.
+/// Checks the commands and queries to a server against a model. Returns what is wrong.
 pub type ServiceCheck = fn(&[ServiceCall]) -> Option<Facts>;
 
 /// A condition that must hold after every event.
@@ -98,8 +98,8 @@ impl Driver<'_> {
         true
     }
 
-    /// Checks the commands and queries to a whole server at the end of a run, if its test has a model.
-    /// Returns whether the search for an order has given up.
+    /// Checks the commands and queries to a server at the end of a run, if its test has a model. Returns
+    /// whether the search for an order has given up.
     pub(crate) fn check_service_calls(&mut self) -> bool {
         let Some(check) = self.scenario.attachments.get::<UserCode>().and_then(|code| code.service) else {
             return false;
@@ -129,7 +129,7 @@ impl<'a> Evaluator<'a> {
         self.sim.notebook::<SharedModel>()?.replicas.as_deref()
     }
 
-    /// Returns what the client of a whole server offers, if the nodes are such servers.
+    /// Returns what the server's client offers, if the nodes are servers.
     #[must_use]
     pub fn server(&self) -> Option<&'a ServerOffer> {
         self.kinds[ProcessId(0)].declaration().server()

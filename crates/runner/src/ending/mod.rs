@@ -91,14 +91,14 @@ pub(crate) fn conclude(
     for what in driver.sim.observer().judge.suspicious_answers() {
         driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
     }
-    let hindrance = verdict::hindrance(driver);
-    if hindrance.is_none() {
+    let no_verdict = verdict::no_verdict(driver);
+    if no_verdict.is_none() {
         for violation in verdict::failing_warnings(driver, is_complete) {
             driver.direct(Directive::Found(violation));
         }
     }
 
-    driver.direct(Directive::End { failure: hindrance.or(failure) });
+    driver.direct(Directive::End { failure: no_verdict.or(failure) });
     if driver.sim.observer().judge.has_unchecked_transactions()
         && !driver.is_waived(Property::Linearizability)
     {
@@ -119,7 +119,7 @@ struct Ending {
     drills: Drills,
     idle_steps: Vec<IdleStep>,
     stopped_at: Option<String>,
-    /// A caveat for each node with a call that has neither returned nor reached its limit.
+    /// A warning for each node with a call that has neither returned nor reached its limit.
     open_calls: Vec<Caveat>,
     /// A sentence for each check that has given up.
     undecided: Vec<&'static str>,
@@ -199,8 +199,8 @@ impl Ending {
         self.drills.run(executor, &live.drills, &core)
     }
 
-    /// Takes the caveats of the steps and of what followed them.
-    fn take_caveats(&mut self) -> Vec<Caveat> {
+    /// Takes the warnings of the steps and of what followed them.
+    fn take_warnings(&mut self) -> Vec<Caveat> {
         let mut caveats = gather::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
         let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
         let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
@@ -224,7 +224,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::driver::notebook::caveats(&sim, &*kinds.cluster, whole);
+        let program_caveats = crate::driver::run_state::caveats(&sim, &*kinds.cluster, whole);
         let calls = kinds.cluster.calls(&sim);
         let untested = kinds.cluster.untested(&sim).iter().map(ToString::to_string).collect();
         let notebook = sim.notebook::<Notebook>();
@@ -251,7 +251,7 @@ impl Ending {
         happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
 
         let mut caveats = gather::of_checks(&judge, recognition);
-        caveats.extend(self.take_caveats());
+        caveats.extend(self.take_warnings());
         caveats.extend(program_caveats);
         caveats.append(&mut self.open_calls);
         caveats.extend(gather::of_recognition(recognition));

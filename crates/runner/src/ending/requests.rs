@@ -90,7 +90,7 @@ impl<'r, 's> Requests<'r, 's> {
         mut attempt: impl FnMut(&mut Self, ProcessId) -> Result<Unserved, Halt>,
     ) -> Result<(), Halt> {
         let began = self.sim().now();
-        let limit_in_term = self.patience().times(ATTEMPTS_MAX.into());
+        let limit_in_term = self.attempt_time_limit().times(ATTEMPTS_MAX.into());
         let limit = self.within.max(limit_in_term);
 
         let mut term = 0;
@@ -98,7 +98,7 @@ impl<'r, 's> Requests<'r, 's> {
         let mut obstacle = "no node leads".to_string();
 
         loop {
-            let next = self.sim().now().after(self.patience());
+            let next = self.sim().now().after(self.attempt_time_limit());
             if let Some(leader) = current_leader(self.sim(), self.core) {
                 let earlier = core::mem::replace(&mut term, state_of(self.sim(), leader).term);
                 attempts = if term == earlier { attempts + 1 } else { 1 };
@@ -132,7 +132,7 @@ impl<'r, 's> Requests<'r, 's> {
     }
 
     fn read(&mut self, node: ProcessId, kind: ReadKind) -> Result<Unserved, Halt> {
-        let within = self.patience();
+        let within = self.attempt_time_limit();
         let is_served = serves_read(self.executor, node, kind, within)?;
         Ok((!is_served).then_some(node))
     }
@@ -256,7 +256,7 @@ impl<'r, 's> Requests<'r, 's> {
     }
 
     /// Returns how long one attempt may take.
-    fn patience(&self) -> Span {
+    fn attempt_time_limit(&self) -> Span {
         let of_node = |raft: RaftOptions| {
             let applying = raft.apply_delay.map_or(Span::ZERO, |delay| delay.longest());
             raft.election_timeout.1.plus(raft.batch_delay).plus(applying)
@@ -266,7 +266,7 @@ impl<'r, 's> Requests<'r, 's> {
 
     /// Returns whether a condition holds within the time of one attempt.
     fn wait(&mut self, holds: impl Fn(&Cluster<'_>) -> bool) -> Result<bool, Halt> {
-        self.executor.driver.await_state(self.patience(), &holds)?;
+        self.executor.driver.await_state(self.attempt_time_limit(), &holds)?;
         Ok(holds(self.sim()))
     }
 }

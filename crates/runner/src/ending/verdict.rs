@@ -1,11 +1,14 @@
 //! Decides whether a run has a verdict, and which.
 //!
 //! A bug of ours comes first, and ends the program. Then comes a limit of the simulator, which no waiver
-//! hides and which may have caused any violation, except for the wrong answers of a whole server. A violation
+//! hides and which may have caused any violation, except for the wrong answers of a server. A violation
 //! counts even if another check has given up.
+//!
+//! A run without a verdict reports `Facts::NoVerdict` as its violation. It passes through the reports like a
+//! failure, but never counts as one. It need not replay exactly, so its seed and its signature identify it.
 
-use crate::adapter::program::{Notebook, Withheld};
-use crate::driver::{Driver, notebook};
+use crate::adapter::program::{NoVerdictReason, Notebook};
+use crate::driver::{Driver, run_state};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
@@ -14,7 +17,7 @@ use seaworthy_text::escaped;
 use sim_core::Stamp;
 use sim_core::small_map::SmallMap;
 
-/// The caveats about each search that can give up.
+/// The warnings about each search that can give up.
 pub(super) const UNDECIDED_KEYS: &str = "the search for an order of the calls gave up";
 pub(super) const UNDECIDED_COMMANDS: &str = "the commands and queries were not checked, because the search \
     for an order gave up; draw fewer calls, or fewer different commands";
@@ -37,10 +40,11 @@ pub(super) fn raise_own_panic(driver: &Driver<'_>) {
 }
 
 /// Returns the finding that the run has no verdict, if a node has met a limit or a client has ended.
-pub(super) fn hindrance(driver: &Driver<'_>) -> Option<Violation> {
-    let Withheld { process, what, is_of_table } = driver.sim.notebook::<Notebook>()?.withheld.clone()?;
+pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
+    let NoVerdictReason { process, what, is_misconfigured } =
+        driver.sim.notebook::<Notebook>()?.no_verdict.clone()?;
     let is_node = process.0 < driver.scenario.nodes;
-    let hindrance = match (is_of_table, is_node) {
+    let hindrance = match (is_misconfigured, is_node) {
         (true, _) => Hindrance::Table,
         (false, true) => Hindrance::Node,
         (false, false) => Hindrance::Client(process),
@@ -58,7 +62,7 @@ pub(super) fn hindrance(driver: &Driver<'_>) -> Option<Violation> {
 pub(super) fn failing_warnings(driver: &Driver<'_>, is_complete: bool) -> Vec<Violation> {
     let cluster = driver.cluster_kind();
     let mut violations = SmallMap::new();
-    for caveat in notebook::warnings(&driver.sim, &*cluster, &driver.scenario) {
+    for caveat in run_state::warnings(&driver.sim, &*cluster, &driver.scenario) {
         if let Some(ServerWarning { kind, node, .. }) = caveat.warning
             && cluster.fails_on(kind)
             && (is_complete || kind.is_suspicious())

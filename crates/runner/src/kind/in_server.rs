@@ -117,7 +117,7 @@ impl NodeKind for InServer {
         contents(&recover_log(files)?.durable)
     }
 
-    /// A guest may number its entries by the founders, or compute its configuration from them.
+    /// A guest may number its entries by the initial members, or compute its configuration from them.
     fn can_start_blank(&self) -> bool {
         matches!(self, Self::Builtin)
     }

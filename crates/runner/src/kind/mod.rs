@@ -75,13 +75,13 @@ pub trait NodeKind: Send + Sync {
     /// `initial` is its configuration if they hold none, and `known` what the records say about it.
     fn recover(&self, files: Files<'_>, initial: Members, known: &NodeState) -> Option<Recovered>;
 
-    /// Returns the log and the snapshot in these files, if they can be read. The checks need them after a
-    /// loss of data.
+    /// Returns the log and the snapshot in these files, if they can be read. The checks need them after data
+    /// loss.
     fn contents(&self, _: Files<'_>) -> Option<InitialDisk> {
         None
     }
 
-    /// Returns whether a node can start without knowing the founders of its cluster.
+    /// Returns whether a node can start without knowing the initial members of its cluster.
     fn can_start_blank(&self) -> bool {
         false
     }

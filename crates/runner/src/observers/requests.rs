@@ -128,8 +128,8 @@ pub struct RequestTracker {
     servers: SmallMap<ProcessId, ProcessId>,
     /// The number of requests that each client has made to the log of a server.
     log_calls: SmallMap<ProcessId, u64>,
-    /// The operator of opaque servers, whose calls are not those of the scenario.
-    pub(crate) operator: Option<ProcessId>,
+    /// The admin client of a server. Its calls are not part of the scenario.
+    pub(crate) admin_client: Option<ProcessId>,
     /// The nodes that lost data which their disk had reported as durable.
     pub(crate) lost: Vec<ProcessId>,
 }
@@ -158,7 +158,7 @@ impl RequestTracker {
             tracks_servers,
             servers: SmallMap::default(),
             log_calls: SmallMap::default(),
-            operator: None,
+            admin_client: None,
             lost: Vec::new(),
         }
     }
@@ -255,7 +255,7 @@ impl RequestTracker {
     fn note(&mut self, stamp: Stamp, process: ProcessId, note: &Note) {
         let node = process.index();
         match note {
-            _ if self.operator == Some(process) => {}
+            _ if self.admin_client == Some(process) => {}
             Note::StorageFailed { .. } | Note::StorageCorrupt { .. } | Note::InvalidSnapshot { .. } => {
                 self.halted[node] = true
             }

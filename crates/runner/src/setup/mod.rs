@@ -97,12 +97,15 @@ pub(crate) fn machine_options(raft: &RaftOptions) -> kv::Config {
 /// Returns what a node starts with, besides its disk.
 pub(crate) fn node_config(
     node: ProcessId,
-    founders: &Configuration,
+    initial_members: &Configuration,
     options: &RaftOptions,
     bug: OptionalBug,
 ) -> NodeConfig {
-    let raft =
-        Config { id: node_id(node), membership: founders.clone(), options: node_options(options, bug) };
+    let raft = Config {
+        id: node_id(node),
+        membership: initial_members.clone(),
+        options: node_options(options, bug),
+    };
     NodeConfig { raft, service: service_options(options, bug) }
 }
 

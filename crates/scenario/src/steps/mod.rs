@@ -2,6 +2,9 @@
 //!
 //! The schema and the reference follow from these. `executor/steps/mod.rs` of the runner says how to add a
 //! step.
+//!
+//! The JSON that `Serialize` writes for a step must never change, because draws and signatures are derived
+//! from it. A new syntax may be read, but not written.
 
 pub(crate) mod checker;
 mod clients;

@@ -3,8 +3,8 @@
 use crate::{Predicate, SingleLeader, Step, Target};
 
 impl Step {
-    /// Returns the targets that it names, with lists and complements taken apart. Of predicates, it covers
-    /// those that whole servers have.
+    /// Returns the targets that it names, with lists and complements taken apart. It covers only the
+    /// predicates that servers support.
     #[doc(hidden)]
     #[must_use]
     pub fn named_targets(&self) -> Vec<Target> {
@@ -27,7 +27,7 @@ impl Step {
 }
 
 impl Predicate {
-    /// Returns whether its result on whole servers depends on who leads.
+    /// Returns whether its result on servers depends on who leads.
     #[doc(hidden)]
     #[must_use]
     pub fn needs_leader(&self) -> bool {

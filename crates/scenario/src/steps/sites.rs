@@ -1,4 +1,4 @@
-//! File sites, which limit a crash or an error of the disk to certain file operations of a program.
+//! File sites, which limit a crash or a disk error to certain file operations of a program.
 
 use crate::steps::{Checker, Step};
 use crate::wildcard::matches_whole;

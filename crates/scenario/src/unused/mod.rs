@@ -119,7 +119,7 @@ fn of_checks(scenario: &Scenario, unused: &mut UnusedKeys) {
 }
 
 impl Administer {
-    /// Returns whether the operation adds or removes a whole server.
+    /// Returns whether the operation adds or removes a server.
     #[doc(hidden)]
     #[must_use]
     pub fn changes_members(&self) -> bool {

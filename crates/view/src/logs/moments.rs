@@ -7,7 +7,7 @@ use seaworthy_checker::violation::Violation;
 use sim_core::{ProcessId, Stamp};
 
 /// A moment between two records.
-pub(super) struct Moment<'a> {
+pub(super) struct PanelPosition<'a> {
     /// The number of kept records before it; at least 1.
     pub(super) end: usize,
     pub(super) caption: String,
@@ -15,7 +15,7 @@ pub(super) struct Moment<'a> {
     pub(super) violation: Option<&'a Violation>,
 }
 
-impl Moment<'_> {
+impl PanelPosition<'_> {
     const fn new(end: usize, caption: String) -> Self {
         Self { end, caption, violation: None }
     }
@@ -38,7 +38,7 @@ pub(super) const fn new_leader(record: &Record) -> Option<(ProcessId, u64)> {
 }
 
 /// Returns the moments within the window, up to the first violation, in order.
-pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About) -> Vec<Moment<'a>> {
+pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About) -> Vec<PanelPosition<'a>> {
     let window = about.window.clone().unwrap_or(0..=u64::MAX);
     let violation = about.violations.first().filter(|violation| window.contains(&violation.record));
     let last = violation.map_or_else(|| *window.end(), |violation| violation.record);
@@ -57,14 +57,14 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
         if moment.end > end && violation.is_none() {
             moment.caption.insert_str(0, "In progress: ");
         }
-        moments.push(Moment::new(moment.end.min(end), moment.caption));
+        moments.push(PanelPosition::new(moment.end.min(end), moment.caption));
     }
 
     let has_chapters = !moments.is_empty();
     if !has_chapters {
         moments.extend((start..end).filter_map(|index| {
             let (node, term) = new_leader(&lines[index].1).filter(|(node, _)| node.0 < nodes)?;
-            Some(Moment::new(index + 1, format!("Node {node} becomes leader of term {term}.")))
+            Some(PanelPosition::new(index + 1, format!("Node {node} becomes leader of term {term}.")))
         }));
     }
 
@@ -74,7 +74,7 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
             (None, Some(_)) => format!("After record {}.", lines[end - 1].0.number),
             (None, None) => "The trace ends.".to_string(),
         };
-        moments.push(Moment::new(end, caption));
+        moments.push(PanelPosition::new(end, caption));
     }
     if let Some(moment) = moments.last_mut() {
         moment.violation = violation;
@@ -83,8 +83,8 @@ pub(super) fn select<'a>(lines: &[(Stamp, Record)], nodes: u16, about: &'a About
 }
 
 /// Returns the index of each caption, and the end of its chapter.
-fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Moment<'static>)> {
-    let mut chapters: Vec<(usize, Moment<'_>)> = Vec::new();
+fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, PanelPosition<'static>)> {
+    let mut chapters: Vec<(usize, PanelPosition<'_>)> = Vec::new();
     for (index, (_, record)) in lines.iter().enumerate() {
         let note = scenario_note(record, captions);
         if (note.is_some() || begins_check(record))
@@ -93,7 +93,7 @@ fn chapters(lines: &[(Stamp, Record)], captions: &[String]) -> Vec<(usize, Momen
             last.end = last.end.min(index);
         }
         if let Some(text) = note {
-            chapters.push((index, Moment::new(lines.len(), text.to_string())));
+            chapters.push((index, PanelPosition::new(lines.len(), text.to_string())));
         }
     }
     chapters

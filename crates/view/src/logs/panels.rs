@@ -1,6 +1,6 @@
 //! Replays the records, and keeps the part of each log that a panel shows.
 
-use super::moments::{Moment, new_leader, window_start};
+use super::moments::{PanelPosition, new_leader, window_start};
 use crate::About;
 use crate::cluster::{Cluster, Mark};
 use crate::records::Records;
@@ -15,7 +15,7 @@ const COLUMNS_MAX: usize = 12;
 
 /// The logs at one moment.
 pub(super) struct Panel<'a> {
-    pub(super) moment: Moment<'a>,
+    pub(super) moment: PanelPosition<'a>,
     pub(super) stamp: Stamp,
     /// The log index of each column; `None` for indexes that are left out.
     pub(super) columns: Vec<Option<u64>>,
@@ -43,7 +43,7 @@ pub(super) enum Cell {
 }
 
 /// Returns the nodes that get a row. Of too many: the one with the violation and the latest leaders.
-pub(super) fn nodes_to_draw(run: Records<'_>, moments: &[Moment<'_>]) -> Vec<ProcessId> {
+pub(super) fn nodes_to_draw(run: Records<'_>, moments: &[PanelPosition<'_>]) -> Vec<ProcessId> {
     let end = moments.last().map_or(0, |moment| moment.end);
     let failing = moments.last().and_then(|moment| moment.violation?.node);
     let leaders = run.lines[..end].iter().rev().filter_map(|(_, record)| Some(new_leader(record)?.0));
@@ -63,7 +63,7 @@ pub(super) fn replay<'a>(
     about: &About,
     nodes: &[ProcessId],
     since: usize,
-    moments: Vec<Moment<'a>>,
+    moments: Vec<PanelPosition<'a>>,
 ) -> Vec<Panel<'a>> {
     let mut logs = Logs {
         state: run.state_before(&about.disks),

@@ -28,16 +28,16 @@ pub(crate) struct Account {
     pub(crate) likelihood: Vec<String>,
     /// What only a whole program shows.
     pub(crate) evidence: Vec<String>,
-    pub(crate) finding: Option<Finding>,
+    pub(crate) finding: Option<ViolationText>,
 }
 
 /// A violation in words.
-pub(crate) struct Finding {
+pub(crate) struct ViolationText {
     headline: String,
     details: Vec<String>,
     /// Its cause, and the messages that the node had to count or the calls that clients have completed.
     pub(crate) reasons: Vec<String>,
-    /// What most likely leads to the cause in a whole server.
+    /// What most likely leads to the cause in a server.
     pub(crate) clues: Vec<String>,
     /// The stack with which a program ended.
     pub(crate) stack: Vec<String>,
@@ -99,11 +99,11 @@ impl Account {
             (_, None) => Vec::new(),
         };
         let counted = counted.map(|it| it.describe(&words)).or_else(|| progress.describe());
-        let mut finding = violation.map(|violation| Finding::of(run, violation, counted));
+        let mut finding = violation.map(|violation| ViolationText::of(run, violation, counted));
         let others = [
             wait.lines(),
             likelihood.clone(),
-            finding.as_ref().map_or_else(|| vec![String::new()], Finding::lines),
+            finding.as_ref().map_or_else(|| vec![String::new()], ViolationText::lines),
         ];
         let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
@@ -153,7 +153,7 @@ fn last_record(run: Records<'_>, violation: &Violation) -> u64 {
     }
 }
 
-impl Finding {
+impl ViolationText {
     fn of(run: Records<'_>, violation: &Violation, counted: Option<String>) -> Self {
         let at = time(violation.at.nanos());
         let details = run.details(violation);

@@ -33,11 +33,11 @@ impl PointOfNoReturn {
     /// accident of the sample.
     pub(crate) fn clear_step(&self) -> Option<(Moment, Moment)> {
         let step = self.before.zip(self.since)?;
-        self.doubt().is_empty().then_some(step)
+        self.qualifier().is_empty().then_some(step)
     }
 
     /// Returns a warning if the point of no return may be an accident of the sample.
-    fn doubt(&self) -> &'static str {
+    fn qualifier(&self) -> &'static str {
         match self.before {
             Some(Moment { failed, of, .. }) if u64::from(failed) * 20 >= u64::from(of) * 19 => {
                 " Such a small difference may be sampling noise: look for the cause earlier."
@@ -82,7 +82,7 @@ pub fn course(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) ->
                 time(after.at.nanos()),
                 before.failed,
                 before.of,
-                point.doubt()
+                point.qualifier()
             )
         }
     });
@@ -110,7 +110,7 @@ pub fn since(nodes: u16, lines: &[(Stamp, Record)], point: &PointOfNoReturn) -> 
     let text = format!(
         "Point of no return (at {}{said}): from here on {failed} of {of} branches fail; {before}.{}",
         time(after.at.nanos()),
-        point.doubt()
+        point.qualifier()
     );
     Some((after.number, text))
 }

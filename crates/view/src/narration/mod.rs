@@ -188,7 +188,7 @@ impl Records<'_> {
             .collect()
     }
 
-    /// Returns the facts about whole servers that most likely lead to the cause of a violation.
+    /// Returns the facts about servers that most likely lead to the cause of a violation.
     #[must_use]
     pub fn clues(self, violation: &Violation) -> Vec<String> {
         let explainer = explainer(self);

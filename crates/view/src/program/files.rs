@@ -152,8 +152,8 @@ pub(crate) fn other_losses(crashes: &[LossyCrash<'_>]) -> Option<String> {
     if paths.len() > FILES_MAX {
         names.push(many((paths.len() - FILES_MAX) as u64, "more file"));
     }
-    let doubt = if crashes.iter().any(|it| it.wanted.is_some()) { "" } else { "that may be harmless: " };
-    (!names.is_empty()).then(|| format!("{doubt}changes to {} were lost too", joined(&names)))
+    let qualifier = if crashes.iter().any(|it| it.wanted.is_some()) { "" } else { "that may be harmless: " };
+    (!names.is_empty()).then(|| format!("{qualifier}changes to {} were lost too", joined(&names)))
 }
 
 /// What the records say about a crash that has lost or torn file operations.

@@ -102,7 +102,7 @@ pub(crate) enum Traffic {
     Payload,
     /// An answer to a request for votes, or a refusal of entries.
     Answer,
-    /// A request for votes, a snapshot, a transfer of leadership, or a message about a read index.
+    /// A request for votes, a snapshot, a leadership transfer, or a message about a read index.
     Control,
     /// An answer to a snapshot, or to a part of one.
     SnapshotAnswer,

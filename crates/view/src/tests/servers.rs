@@ -213,7 +213,7 @@ fn a_node_is_cut_off_only_if_it_certainly_reaches_no_majority_of_the_voters() {
     let remove = |answer| ("remove", answer);
     let join = |answer| ("join", answer);
 
-    for (founders, changes, is_cut_off) in [
+    for (initial_members, changes, is_cut_off) in [
         (3, vec![remove(Answer::Done)], true),
         (3, vec![remove(Answer::Done), remove(Answer::Done)], false),
         (3, vec![remove(Answer::Done), remove(Answer::Unknown)], false),
@@ -223,7 +223,7 @@ fn a_node_is_cut_off_only_if_it_certainly_reaches_no_majority_of_the_voters() {
         (1, vec![join(Answer::Unknown)], false),
     ] {
         let mut trace = Trace::new(3);
-        for node in 0..founders {
+        for node in 0..initial_members {
             trace.push(Record::Booted { process: p(node), life: 1 });
         }
         for (name, answer) in &changes {
@@ -238,7 +238,11 @@ fn a_node_is_cut_off_only_if_it_certainly_reaches_no_majority_of_the_voters() {
         for (_, record) in &trace.lines {
             cluster.apply(record);
         }
-        assert_eq!(cluster.cut_off_from(p(0)).is_some(), is_cut_off, "{founders} founders, {changes:?}");
+        assert_eq!(
+            cluster.cut_off_from(p(0)).is_some(),
+            is_cut_off,
+            "{initial_members} initial members, {changes:?}"
+        );
     }
 }
 

@@ -96,12 +96,12 @@ impl Chaos {
     pub(crate) fn mixed(seed: u64, faults: Faults, mut options: impl FnMut(&mut Rng) -> Options) -> Self {
         let mut rng = Rng::new(seed);
         let has_bytes = setup_rng(seed, 1).one_in(2);
-        let founders = crate::host::voters(&(0..faults.nodes).collect::<Vec<_>>());
+        let initial_members = crate::host::voters(&(0..faults.nodes).collect::<Vec<_>>());
         let count = faults.nodes + faults.joiners;
         let hosts: Vec<Host> = (0..count)
             .map(|id| {
                 let founds = id < faults.nodes;
-                let membership = if founds { founders.clone() } else { Configuration::default() };
+                let membership = if founds { initial_members.clone() } else { Configuration::default() };
                 Host::boot(id, membership, Durable::default(), options(&mut rng))
             })
             .collect();
@@ -125,7 +125,7 @@ impl Chaos {
             machine_after: Vec::new(),
             committed: 0,
             is_configuration_fixed: faults.requests == 0,
-            configuration: Arc::new(founders),
+            configuration: Arc::new(initial_members),
             reads: BTreeMap::new(),
             counts: Counts::default(),
             proposals: 0,

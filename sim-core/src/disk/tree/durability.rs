@@ -145,7 +145,7 @@ impl Tree {
         self.pending.iter().enumerate().map(end).collect()
     }
 
-    /// Adds to the `kept` changes the earlier changes of size that they, or the writes with `ends`, rest on.
+    /// Adds to the `kept` changes the earlier size changes that they, or the writes with `ends`, rest on.
     fn keep_sizes(&self, kept: &mut [bool], ends: &[Option<u64>]) {
         // For each file, how far its later survivors reach.
         let mut reach: BTreeMap<Inode, u64> = BTreeMap::new();

@@ -3,6 +3,9 @@
 //! A change that becomes durable without a sync can hide a bug. So each file has limits of its own, and so
 //! has each directory for its entries. A change beyond a limit makes only older changes of the same file or
 //! directory durable. For example, no number of lines in a log file stores an unsynced vote in another file.
+//!
+//! The exception is a disk that is full of removed files, which makes all renames and removals durable. The
+//! tree counts how often it reaches a limit, so that the run can get a warning.
 
 use super::journal::Commit;
 use super::{Change, Inode, PendingChange, Tree};

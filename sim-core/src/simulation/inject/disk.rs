@@ -1,4 +1,4 @@
-//! Faults of disks and clocks.
+//! Disk and clock faults.
 
 use crate::simulation::Simulation;
 use crate::simulation::world::storage::{FLIP, LOSS};

@@ -14,10 +14,10 @@ use crate::clock::Clocks;
 use crate::disk::Disk;
 use crate::disk::tree::Tree;
 use crate::network::Network;
-use crate::notebook::Notebook;
 use crate::queue::Queue;
 use crate::record::{Capture, MarkKind};
 use crate::record::{encode_message_record, encode_noted, encode_sent};
+use crate::run_state::RunState;
 use crate::simulation::Settings;
 use crate::simulation::world::timers::Timer;
 use crate::stats::Stats;
@@ -144,7 +144,7 @@ pub(crate) struct World<P: Process> {
     pub(crate) next_request: u64,
     /// The request that the acting process handles, until it takes the number.
     pub(crate) current_request: Option<u64>,
-    pub(crate) notebook: Notebook,
+    pub(crate) run_state: RunState,
 }
 
 impl<P: Process> World<P> {
@@ -176,7 +176,7 @@ impl<P: Process> World<P> {
             requests: 0,
             next_request: 0,
             current_request: None,
-            notebook: Notebook::default(),
+            run_state: RunState::default(),
         }
     }
 

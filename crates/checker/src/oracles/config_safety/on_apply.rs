@@ -69,11 +69,11 @@ pub(super) fn check_action(node: &NodeState, action: NodeAction, seen: Seen<'_>,
 
     let is_founding = |entry: &u64| seen.cluster().is_founding_entry(node, *entry, committed.term_at(*entry));
     let last_founding = (index.saturating_add(1)..u64::MAX).take_while(is_founding).last();
-    if let Some(founders) = last_founding.and_then(|last| committed.members_at(last))
-        && !overlap(&node.members, founders)
-        && !overlap_anyway(&node.members, founders)
+    if let Some(initial_members) = last_founding.and_then(|last| committed.members_at(last))
+        && !overlap(&node.members, initial_members)
+        && !overlap_anyway(&node.members, initial_members)
     {
-        let mismatch = Some(Mismatch::of_configurations(&node.members, founders));
+        let mismatch = Some(Mismatch::of_configurations(&node.members, initial_members));
         report(Facts::ActedWithOtherConfig { action, index, mismatch }, false);
         return;
     }

@@ -1,4 +1,4 @@
-//! Tests changes of the configuration, and the configurations that nodes report.
+//! Tests configuration changes, and the configurations that nodes report.
 
 use super::overlap;
 use crate::oracles::testing::{Run, joint, run, voters};

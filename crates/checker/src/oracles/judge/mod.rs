@@ -32,7 +32,7 @@ pub struct Judge {
     flow_control: FlowControl,
     oracles: Oracles,
     linearizability: Linearizability,
-    /// The checks of whole servers, if the nodes are opaque.
+    /// The server checks, if the nodes are opaque.
     outside: Option<Box<Outside>>,
     losses: Losses,
     recoveries: Recoveries,
@@ -247,8 +247,8 @@ impl Judge {
             }
 
             Note::Members { members, .. } => {
-                // A change of the voters needs a commit in the leader's term, and of the configuration before
-                // it.
+                // Before a voter change, the leader must commit an entry of its term and the previous
+                // configuration.
                 if let Some(node) = self.cluster.node(process)
                     && !node.differences.configuration_on_apply
                     && !keeps_quorums(&node.members, members)

@@ -128,8 +128,9 @@ fn the_committed_log_grows_with_the_first_commit() {
     assert_eq!(judge.committed_log().get(1).map(|entry| (entry.term, entry.committed_in)), Some((1, 1)));
 }
 
-/// Returns the judge of a run in which the disk of 0 is doubted from the beginning, or was.
-fn doubting(run: &Run, is_over: bool) -> Judge {
+/// Returns the judge of a run in which node 0's disk is distrusted from the beginning. With `is_over`, it is
+/// trusted again.
+fn distrusting(run: &Run, is_over: bool) -> Judge {
     let mut judge = Judge::new(run.nodes());
     judge.allow_data_loss(ProcessId(0), &[Property::Durability]);
     if is_over {
@@ -142,18 +143,18 @@ fn doubting(run: &Run, is_over: bool) -> Judge {
 }
 
 #[test]
-fn a_doubted_node_may_find_an_older_state_until_it_is_trusted_again() {
+fn a_distrusted_node_may_find_an_older_state_until_it_is_trusted_again() {
     let begun = run(3).boot_all().term(0, 2).vote(0, 2, 1).persist_hard(0).durable(0).crash(0);
     let older = begun.clone().boot_finding(0, 1, None, 0, Hash64(0), None);
     let broken = |judge: &Judge| judge.violations().iter().any(|it| it.property == Property::Durability);
-    let mut judge = doubting(&older, false);
+    let mut judge = distrusting(&older, false);
     assert!(!broken(&judge));
     assert_eq!(judge.take_data_losses(), [ProcessId(0)]);
     assert_eq!(judge.take_data_losses(), []);
     // A node cannot find what its disk never held.
     let other = begun.boot_finding(0, 2, Some(ProcessId(2)), 0, Hash64(0), None);
-    assert!(broken(&doubting(&other, false)));
-    assert!(broken(&doubting(&older, true)));
+    assert!(broken(&distrusting(&other, false)));
+    assert!(broken(&distrusting(&older, true)));
 }
 
 #[test]

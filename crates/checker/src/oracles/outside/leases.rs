@@ -7,8 +7,8 @@
 //! the end of the history, and is dropped if the run fails for a stale read.
 //!
 //! Not asserted: how soon a lease expires, because a new leader may renew it; that a renewal which fails is
-//! right, because any node may answer it. Both get a caveat. The runner checks at the end that leases expire,
-//! and the model of the store checks their keys, also after a grant with an unknown outcome.
+//! right, because any node may answer it. Both get a warning. The runner checks at the end that leases
+//! expire, and the model of the store checks their keys, also after a grant with an unknown outcome.
 //!
 //! Cost: a few sightings for each lease.
 
@@ -22,7 +22,7 @@ use sim_core::{Span, Stamp, VirtualTime};
 
 const ROUNDING: Span = Span::from_secs(1);
 
-/// A lease gets a caveat if it lasts this many lifetimes in a calm cluster.
+/// A lease gets a warning if it lasts this many lifetimes in a calm cluster.
 const LIFETIMES_MAX: u64 = 2;
 
 /// The name of a read in a violation.

@@ -146,7 +146,7 @@ pub(crate) fn command(edition: Edition) -> Command {
     program.help_template(template).after_help(short).after_long_help(long)
 }
 
-/// Returns the command line of a project with a server, whose table may have bugs of its own.
+/// Returns the command line of a project with a server, whose configuration may define its own bugs.
 pub(crate) fn command_with_any_bug(edition: Edition) -> Command {
     command(edition).mut_subcommands(|command| command.mut_args(options::with_any_bug))
 }

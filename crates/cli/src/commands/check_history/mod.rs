@@ -1,13 +1,13 @@
 //! `seaworthy check-history`: checks whether client histories are linearizable.
 
-mod doubts;
+mod assumptions;
 mod page;
 
 use crate::args::{CheckHistory, Format, ModelName};
 use crate::input::text_file::open_lines;
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
-use doubts::Doubts;
+use assumptions::Assumptions;
 use seaworthy_checker::linear::{
     Action, Checked, Explanation, History, Model, Moment, Operation, OperationId, Outcome, SIZE_MAX, Value,
     Verdict, budget, check,
@@ -62,7 +62,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         };
         let budget = args.budget.unwrap_or_else(|| budget(history));
         let checked = check(history, &model, budget);
-        let doubts = Doubts::of(history, &model, &checked, budget);
+        let assumptions = Assumptions::of(history, &model, &checked, budget);
         match &checked.verdict {
             Verdict::Linearizable => {}
             Verdict::Violation(_) => violated = true,
@@ -70,14 +70,15 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         }
 
         if let Some(path) = &args.html
-            && let Err(error) = std::fs::write(path, page::page(name, history, &model, &checked, &doubts))
+            && let Err(error) =
+                std::fs::write(path, page::page(name, history, &model, &checked, &assumptions))
         {
             output.not_written(Failure::file(path, error));
         }
         if args.format == Format::Json {
-            documents.push(document(name, history, &checked, &doubts));
-        } else if !output.quiet || !is_pass(history, &checked) || doubts.any() {
-            output.line(&text(name, history, &checked, &doubts))?;
+            documents.push(document(name, history, &checked, &assumptions));
+        } else if !output.quiet || !is_pass(history, &checked) || assumptions.any() {
+            output.line(&text(name, history, &checked, &assumptions))?;
         }
     }
 
@@ -119,7 +120,7 @@ fn read(path: &Path, model: &Model, output: &Output) -> Result<History, Failure>
     })
 }
 
-fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -> String {
+fn text(name: &str, history: &History, checked: &Checked, assumptions: &Assumptions<'_>) -> String {
     let size = counted(history.operations().len(), "operation");
     let verdict = match &checked.verdict {
         Verdict::Linearizable => match idle(history, checked) {
@@ -155,7 +156,7 @@ fn text(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -
         }
     };
 
-    [verdict].into_iter().chain(doubts.notes()).collect::<Vec<_>>().join("\n  ")
+    [verdict].into_iter().chain(assumptions.notes()).collect::<Vec<_>>().join("\n  ")
 }
 
 /// Lists at most eight keys.
@@ -167,7 +168,7 @@ fn list(keys: &[Value]) -> String {
     words.join(", ")
 }
 
-fn document(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_>) -> Json {
+fn document(name: &str, history: &History, checked: &Checked, assumptions: &Assumptions<'_>) -> Json {
     let mut document = json!({
         "file": name,
         "operations": history.operations().len(),
@@ -175,7 +176,7 @@ fn document(name: &str, history: &History, checked: &Checked, doubts: &Doubts<'_
         "searched": checked.searched,
         "steps": checked.steps,
     });
-    doubts.add_to(&mut document);
+    assumptions.add_to(&mut document);
 
     match &checked.verdict {
         Verdict::Linearizable => {

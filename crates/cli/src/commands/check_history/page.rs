@@ -1,6 +1,6 @@
 //! The page of `check-history --html`.
 
-use super::doubts::Doubts;
+use super::assumptions::Assumptions;
 use super::{idle, text};
 use seaworthy_checker::linear::{Checked, History, Model, Verdict};
 use seaworthy_view::{Content, Document};
@@ -10,7 +10,7 @@ pub(super) fn page(
     history: &History,
     model: &Model,
     checked: &Checked,
-    doubts: &Doubts<'_>,
+    assumptions: &Assumptions<'_>,
 ) -> String {
     let (verdict, headline) = match (&checked.verdict, idle(history, checked)) {
         (Verdict::Violation(_), _) => ("FAIL", "The history is not linearizable"),
@@ -20,9 +20,9 @@ pub(super) fn page(
     };
 
     let mut page = Document::new(verdict, verdict != "PASS", name, headline);
-    page.list(&doubts.notes());
+    page.list(&assumptions.notes());
     page.history(history, model, checked);
     page.heading("The verdict in words");
-    page.paragraph(&Content::Code(text(name, history, checked, doubts)));
+    page.paragraph(&Content::Code(text(name, history, checked, assumptions)));
     page.finish()
 }

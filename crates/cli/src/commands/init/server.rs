@@ -1,4 +1,5 @@
-//! `init --server`: writes the table and the client of a Linux program, or of a main package in Go.
+//! `init --server`: writes the server configuration and the client of a Linux program, or of a main package
+//! in Go.
 
 use super::{check_new, client_manifest, template, warn_without_sources, write_all};
 use crate::args::Language;
@@ -119,8 +120,8 @@ fn rust_package() -> Vec<File> {
     ]
 }
 
-/// Returns how the table in `folder` names a program. The argument is a name, or a path from that folder or
-/// else from the current directory.
+/// Returns how the server configuration in `folder` names a program. The argument is a name, or a path from
+/// that folder or else from the current directory.
 fn from_project(folder: &Path, server: &str) -> String {
     let path = Path::new(server);
     if path.is_absolute() {
@@ -142,8 +143,8 @@ fn from_project(folder: &Path, server: &str) -> String {
     }
 }
 
-/// Writes the files of the client, and a table that begins with `keys`. If there is a project file already,
-/// prints the table instead.
+/// Writes the files of the client, and a server configuration that begins with `keys`. If there is a project
+/// file already, prints the configuration instead.
 fn write_files(folder: &Path, keys: &str, client: Vec<File>, output: &mut Output) -> Result<(), Failure> {
     let table = format!("{keys}\n{}", template("server/start.toml"));
     let project = folder.join("seaworthy.toml");

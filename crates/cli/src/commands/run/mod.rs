@@ -9,7 +9,7 @@ use crate::input::files;
 use crate::input::subject::{self, seed_in};
 use crate::nodes::Nodes;
 use crate::reports::junit::{self, Package, Properties};
-use crate::reports::overview::CaveatOverview;
+use crate::reports::overview::WarningOverview;
 use crate::reports::play::{Play, announce, next_command, verdict_with_tools};
 use crate::reports::seeds;
 use crate::terminal::output::{Output, print_result};
@@ -44,7 +44,7 @@ struct Totals {
     demanding: usize,
     with_warning: usize,
     with_idle_step: usize,
-    caveats: CaveatOverview,
+    caveats: WarningOverview,
     /// The scenarios that have accepted failures, and no others.
     known: usize,
     /// What the project file accepts for the scenarios, as JSON.
@@ -62,12 +62,12 @@ struct Totals {
     /// The verdicts of the first failed runs. They come after the list of scenarios.
     verdicts: Vec<String>,
     /// The same for each kind of run without a verdict.
-    withheld: Vec<WithheldReport>,
+    no_verdict: Vec<NoVerdictReport>,
     next: Option<String>,
 }
 
 /// What is printed about the first run of a kind that has no verdict.
-struct WithheldReport {
+struct NoVerdictReport {
     text: String,
     finding: FailedRun,
     /// The entries for its scenario.
@@ -296,10 +296,10 @@ impl Totals {
         }
 
         for kind in &sweep.withheld {
-            if self.withheld.iter().all(|other| other.finding.signature != kind.finding.signature) {
+            if self.no_verdict.iter().all(|other| other.finding.signature != kind.finding.signature) {
                 let finding = kind.finding.clone();
                 let accepted = sweep.known.accepted.clone();
-                self.withheld.push(WithheldReport { text: text(&kind.first), finding, accepted });
+                self.no_verdict.push(NoVerdictReport { text: text(&kind.first), finding, accepted });
             }
         }
     }
@@ -310,7 +310,7 @@ impl Totals {
 
     /// Prints the first failures of a list of scenarios, and its summary.
     fn print(&self, context: &Context, output: &mut Output) -> std::io::Result<()> {
-        for WithheldReport { text, finding, accepted } in &self.withheld {
+        for NoVerdictReport { text, finding, accepted } in &self.no_verdict {
             output.line("")?;
             print_result(text, true, output)?;
             sweep::propose_entry(accepted, finding, output)?;

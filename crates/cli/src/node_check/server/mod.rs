@@ -1,4 +1,4 @@
-//! The steps for a whole server. They find mistakes in its table and its client, and have no fault.
+//! The steps for a server. They find mistakes in its configuration and its client, and inject no faults.
 
 mod transcript;
 
@@ -197,7 +197,7 @@ impl Attempt<'_> {
 
         let outcome = match (result, transcript.first_death()) {
             (Ok(outcome), _) => outcome,
-            // Such a death has no verdict in a search, because its cause may be in the table.
+            // This death has no verdict in a search, because the server configuration may be the cause.
             (Err(error), Some(FirstDeath { process, is_limit: false })) if process.0 < scenario.nodes => {
                 let what = error.message.lines().next().unwrap_or_default().to_string();
                 return Ok(self.failed(Mistake::ServerEnds, what, transcript.log(Some(process)), replay));
@@ -209,7 +209,7 @@ impl Attempt<'_> {
                     ..error
                 });
             }
-            // Nor has an outage after a refused call. The step after the start reports it.
+            // Neither does an outage after an unsupported system call. The step after the start reports it.
             (Err(error), None) if transcript.has_client_error() => {
                 if step.name == START {
                     return Ok(Verdict::Passed(Vec::new()));

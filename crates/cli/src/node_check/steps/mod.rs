@@ -7,7 +7,7 @@
 mod declared;
 
 use super::advice::Mistake;
-use super::evidence::{Evidence, Finding};
+use super::evidence::{Evidence, ObservedMistake};
 use super::inspections;
 use seaworthy_node::{Convention, Declaration, Feature};
 use seaworthy_runner::adapt_written;
@@ -31,7 +31,7 @@ pub(crate) struct Step {
     /// The mistake if an expectation fails and nothing points to another one.
     pub(super) suspect: Mistake,
     /// Checks what a scenario cannot express, after a run that passed.
-    pub(super) inspect: fn(&Evidence) -> Option<Finding>,
+    pub(super) inspect: fn(&Evidence) -> Option<ObservedMistake>,
     nodes: u16,
     /// Fields of the scenario, each followed by a comma.
     pub(super) fields: &'static str,
@@ -80,7 +80,7 @@ impl Step {
         Self { steps, ..self }
     }
 
-    pub(super) const fn inspect(self, inspect: fn(&Evidence) -> Option<Finding>) -> Self {
+    pub(super) const fn inspect(self, inspect: fn(&Evidence) -> Option<ObservedMistake>) -> Self {
         Self { inspect, ..self }
     }
 

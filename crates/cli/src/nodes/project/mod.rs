@@ -13,7 +13,7 @@ mod tests;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::ops::Range;
-use search::{Doubt, Nearest, Unread, is_strangers_below, name_in, nearest};
+use search::{Nearest, Unread, UnreadReason, is_strangers_below, name_in, nearest};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::search::accepted::{Accepted, Finding};
 use seaworthy_failure::words::shown;
@@ -57,7 +57,7 @@ pub(crate) enum Source {
     },
     /// The directory of a Go package, from that of the file.
     Go(String),
-    /// A whole server, with the directory of its client if that is in Go.
+    /// A server, with the directory of its client if that is in Go.
     Server {
         directory: Option<String>,
         table: Box<ServerTable>,
@@ -127,16 +127,18 @@ impl Unread {
     /// Says why the file is not read.
     pub(super) fn reason(&self) -> String {
         match self.why {
-            Doubt::NoRepository => {
+            UnreadReason::NoRepository => {
                 "outside a repository, a project file above this directory is not read".into()
             }
-            Doubt::Stranger => format!("{} belongs to another user, and is not read", shown(&self.path)),
+            UnreadReason::Stranger => {
+                format!("{} belongs to another user, and is not read", shown(&self.path))
+            }
         }
     }
 
     /// Warns of a stranger's file. A run without it may lack its nodes and its accepted failures.
     fn warn(&self, output: &Output) {
-        if self.why == Doubt::Stranger {
+        if self.why == UnreadReason::Stranger {
             let advice = format!("It can start commands: if you trust it, add `{}`", self.option());
             output.for_messages().warn(&format!("warning: {}. {advice}", self.reason()));
         }

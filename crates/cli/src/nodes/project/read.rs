@@ -42,7 +42,7 @@ pub(super) fn located(path: &Path, text: &str, span: Range<usize>, message: &str
     FileError::new(vec![Problem::new(message, "", excerpt)], 0)
 }
 
-/// Returns whether a file has the table of a server, even if it has errors.
+/// Returns whether a file contains a server configuration, even if it has errors.
 pub(super) fn has_server(text: &str) -> bool {
     let (root, _) = DeTable::parse_recoverable(text);
     let nodes = root.get_ref().get("node").and_then(|nodes| nodes.get_ref().as_table());

@@ -31,12 +31,12 @@ pub(super) enum Nearest {
 #[derive(Debug)]
 pub(in crate::nodes) struct Unread {
     pub(super) path: PathBuf,
-    pub(super) why: Doubt,
+    pub(super) why: UnreadReason,
 }
 
 /// Why a project file is not read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub(super) enum UnreadReason {
     /// It is above a directory that is in no repository.
     NoRepository,
     /// It belongs to another user.
@@ -57,9 +57,9 @@ pub(super) fn nearest(directory: &Path) -> Option<Nearest> {
     let upwards: PathBuf = core::iter::repeat_n("..", depth).collect();
     let path = directory.join(upwards).join(&name);
     let why = if is_strangers(&path, &start, depth) {
-        Doubt::Stranger
+        UnreadReason::Stranger
     } else if root.is_none() && depth > 0 {
-        Doubt::NoRepository
+        UnreadReason::NoRepository
     } else if name == NAME {
         return Some(Nearest::Trusted(path));
     } else {

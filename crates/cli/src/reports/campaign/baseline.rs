@@ -1,7 +1,7 @@
 //! The comparison with a baseline, in each report of a campaign.
 
 use crate::args::ReportOptions;
-use crate::reports::junit::{Finding, Report, error, failed, passed};
+use crate::reports::junit::{FailureText, Report, error, failed, passed};
 use crate::terminal::output::Output;
 use core::time::Duration;
 use seaworthy_failure::campaign_results::CampaignResults;
@@ -79,7 +79,7 @@ impl Compared {
         let name = "no_difference";
         let test = match self.why_undecided() {
             Some(why) => error(name, why),
-            None if self.fails() => failed(name, &[Finding::new(self.text())]),
+            None if self.fails() => failed(name, &[FailureText::new(self.text())]),
             None => passed(name, &self.text()),
         };
         report.add("baseline", None, vec![test], Duration::ZERO);

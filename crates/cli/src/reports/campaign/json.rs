@@ -34,7 +34,7 @@ pub(super) fn about(
             "seeds": reach::seeds(group).take(SEEDS_SHOWN).collect::<Vec<Seed>>(),
         })
     };
-    let (withheld, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
+    let (no_verdict, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
         failures.iter().partition(|kind| kind.lacks_verdict());
     let count = |kinds: &[&FailureKind<'_>]| kinds.iter().map(|kind| kind.group.all.len()).sum::<usize>();
 
@@ -53,13 +53,13 @@ pub(super) fn about(
         "trials_done": results.trials(),
         "moments": results.reach(),
         "failed": count(&failures),
-        "without_verdict": count(&withheld),
+        "without_verdict": count(&no_verdict),
         "undecided": tally.caveats.runs(CaveatKind::Undecided),
         "is_undecided": matches!(input.extent, Extent::Undecided(_)),
         "accepted_runs": known.runs,
         "accepted": known.json(),
         "failures": failures.iter().map(describe).collect::<Vec<_>>(),
-        "kinds_without_verdict": withheld.iter().map(describe).collect::<Vec<_>>(),
+        "kinds_without_verdict": no_verdict.iter().map(describe).collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "baseline": input.compared.map(Compared::json),

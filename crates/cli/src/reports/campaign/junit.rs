@@ -5,7 +5,7 @@
 use crate::reports::campaign::{
     Compared, FailureKind, ReportInput, ranges, weak_pass_warnings, why_undecided,
 };
-use crate::reports::junit::{Finding, Package, Properties, Report, plain};
+use crate::reports::junit::{FailureText, Package, Properties, Report, plain};
 use crate::terminal::output::Output;
 use core::time::Duration;
 use seaworthy_checker::violation::Property;
@@ -32,25 +32,25 @@ pub(crate) fn write_campaign<'a>(
     properties.add_known(known, results.runs());
     properties.notes.extend(weak_pass_warnings(results, known));
     if let Some(why) = why_undecided(results) {
-        properties.add_doubt(
+        properties.add_inconclusive(
             Property::Linearizability,
             why.clone(),
-            Finding::new(format!("Undecided: {why}")),
+            FailureText::new(format!("Undecided: {why}")),
         );
     }
     for kind in failures {
         if kind.lacks_verdict() {
-            let finding = Finding::new(kind.what()).with_lines(kind.logs_and_steps());
-            properties.add_doubt(Property::NoPanic, kind.what(), with_reproduction(finding, kind));
+            let failure = FailureText::new(kind.what()).with_lines(kind.logs_and_steps());
+            properties.add_inconclusive(Property::NoPanic, kind.what(), with_reproduction(failure, kind));
             continue;
         }
         if kind.violations().is_empty() {
             let property = kind.group.shortest.property.or_else(|| properties.expected());
-            let finding = with_reproduction(Finding::new(kind.what()), kind);
-            properties.add_failure(property.unwrap_or(Property::Expectation), finding);
+            let failure = with_reproduction(FailureText::new(kind.what()), kind);
+            properties.add_failure(property.unwrap_or(Property::Expectation), failure);
         }
         for violation in kind.violations() {
-            properties.add_failure(violation.property, with_reproduction(Finding::of(violation), kind));
+            properties.add_failure(violation.property, with_reproduction(FailureText::of(violation), kind));
         }
     }
 
@@ -83,14 +83,14 @@ pub(crate) fn write_campaign<'a>(
     report.write(Some(path), input.extent.reason(), input.nodes.context, output);
 }
 
-fn with_reproduction(finding: Finding, kind: &FailureKind<'_>) -> Finding {
+fn with_reproduction(failure: FailureText, kind: &FailureKind<'_>) -> FailureText {
     let runs = if kind.lacks_verdict() { "runs of this kind" } else { "failing runs of this kind" };
-    let finding = finding.with(runs, kind.group.all.len()).with("replay", &kind.line);
-    let finding = kind.objections().iter().fold(finding, |finding, why| finding.with("project file", why));
+    let failure = failure.with(runs, kind.group.all.len()).with("replay", &kind.line);
+    let failure = kind.objections().iter().fold(failure, |failure, why| failure.with("project file", why));
     match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
-        Some((Some(path), _)) => finding.with("capsule", shown(path)),
-        Some((None, Some(minimal))) => finding.with("minimal reproduction", minimal.scenario.to_text()),
-        Some((None, None)) | None => finding,
+        Some((Some(path), _)) => failure.with("capsule", shown(path)),
+        Some((None, Some(minimal))) => failure.with("minimal reproduction", minimal.scenario.to_text()),
+        Some((None, None)) | None => failure,
     }
 }
 

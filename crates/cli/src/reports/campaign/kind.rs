@@ -6,7 +6,7 @@ use crate::Failure;
 use crate::args::ReportOptions;
 use crate::context::Context;
 use crate::reports::capsules::{self, SavedCapsule};
-use crate::reports::harm;
+use crate::reports::impact;
 use crate::reports::play::verdict;
 use crate::terminal::output::Output;
 use seaworthy_checker::violation::{Signature, Violation};
@@ -40,8 +40,8 @@ pub(crate) struct FailureKind<'a> {
     minimal: Option<Box<FailedRun>>,
     /// Whether a signal or the deadline has left its capsule without a fully shrunk run.
     is_shrink_unfinished: bool,
-    /// The result of the search for its harm, if there was one.
-    pub(super) harm: Option<harm::Report>,
+    /// The result of the search for its client-visible impact, if there was one.
+    pub(super) impact: Option<impact::Report>,
 }
 
 impl<'a> FailureKind<'a> {
@@ -58,7 +58,7 @@ impl<'a> FailureKind<'a> {
             saved: None,
             minimal: None,
             is_shrink_unfinished: false,
-            harm: None,
+            impact: None,
         }
     }
 
@@ -192,7 +192,7 @@ impl<'a> FailureKind<'a> {
         replay.inspection_lines(Tool::all_for(&run.outcome), Some(run.outcome.seed))
     }
 
-    /// Runs the minimal reproduction of a whole server, and returns its conditions as JSON.
+    /// Runs the minimal reproduction of a server, and returns its conditions as JSON.
     fn minimal_conditions(&self) -> Option<Value> {
         let run = self.replayed.as_ref().filter(|run| run.outcome.happened.server.is_some())?;
         let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
@@ -257,7 +257,7 @@ impl<'a> FailureKind<'a> {
         if let Some(conditions) = self.minimal_conditions() {
             run["capsule"]["story"]["server"] = conditions;
         }
-        run["harm"] = self.harm.as_ref().map(harm::Report::json).unwrap_or_default();
+        run["harm"] = self.impact.as_ref().map(impact::Report::json).unwrap_or_default();
         run
     }
 }
@@ -396,20 +396,20 @@ fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failu
     Ok(output.line(&lines[1..].join("\n"))?)
 }
 
-/// Searches for the harm of a failure that was shrunk and saved, unless `--no-harm` is set.
-pub(super) fn find_harm(
+/// Searches for the client-visible impact of a failure that was shrunk and saved, unless `--no-harm` is set.
+pub(super) fn find_impact(
     args: &ReportOptions,
     input: &ReportInput<'_>,
     one: &FailureKind<'_>,
     output: &mut Output,
-) -> Result<Option<harm::Report>, Failure> {
+) -> Result<Option<impact::Report>, Failure> {
     match &one.saved {
         Some(SavedCapsule { capsule, path: Some(path), .. })
             if !args.no_harm && shrinks(args, input, one) =>
         {
             Ok(input
                 .stop
-                .unless_abandoned(harm::search(path, capsule, input.nodes.context, output))?
+                .unless_abandoned(impact::search(path, capsule, input.nodes.context, output))?
                 .flatten())
         }
         _ => Ok(None),
@@ -482,13 +482,13 @@ pub(super) fn print_saved(
     Ok(())
 }
 
-/// Prints the harm of a kind of failure, and the entry that would accept the failure.
-pub(super) fn print_harm_and_entry(
+/// Prints the impact of a kind of failure, and the entry that would accept the failure.
+pub(super) fn print_impact_and_entry(
     one: &FailureKind<'_>,
     results: &CampaignResults,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    for line in one.harm.iter().flat_map(harm::Report::lines).chain(one.objections()) {
+    for line in one.impact.iter().flat_map(impact::Report::lines).chain(one.objections()) {
         output.line(&line)?;
     }
     Ok(capsules::print_entry(one.entry(results), one.lacks_verdict(), one.accepted, output)?)

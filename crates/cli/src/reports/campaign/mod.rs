@@ -21,7 +21,7 @@ use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use core::time::Duration;
 use kind::{
-    FailureKind, defers_finding, find_harm, offer_shrink, print_harm_and_entry, print_saved, replay, save,
+    FailureKind, defers_finding, find_impact, offer_shrink, print_impact_and_entry, print_saved, replay, save,
 };
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
@@ -108,11 +108,11 @@ pub(crate) fn print_report(
     let has_failed = groups.iter().any(|group| !group.shortest.lacks_verdict());
 
     let vacuous = why_vacuous(results, input, &known).map(|why| Extent::Incomplete(why.to_string()));
-    let doubt = match input.extent {
+    let inconclusive = match input.extent {
         Extent::Complete | Extent::Nothing(_) => why_undecided(results).map(Extent::Undecided).or(vacuous),
         _ => None,
     };
-    let input = &ReportInput { extent: doubt.as_ref().unwrap_or(input.extent), ..*input };
+    let input = &ReportInput { extent: inconclusive.as_ref().unwrap_or(input.extent), ..*input };
 
     if args.format == Format::Text
         && let Some(compared) = input.compared
@@ -144,7 +144,7 @@ pub(crate) fn print_report(
             notes.extend(known.occurred().into_iter().map(|(_, line)| line));
             notes.extend(known.warnings());
         }
-        notes.extend(printed_caveats(&tally, &known, input, output));
+        notes.extend(printed_warnings(&tally, &known, input, output));
         notes.extend(input.nodes.context.loss_warning());
         for note in notes {
             output.line(&note)?;
@@ -175,9 +175,9 @@ pub(crate) fn print_report(
 
         offer_shrink(input, &one, output);
 
-        one.harm = find_harm(args, input, &one, output)?;
+        one.impact = find_impact(args, input, &one, output)?;
         if args.format == Format::Text {
-            print_harm_and_entry(&one, results, output)?;
+            print_impact_and_entry(&one, results, output)?;
             output.offer(&one.inspection_lines(input.nodes.context))?;
         }
         failures.push(one);
@@ -257,19 +257,19 @@ fn why_vacuous(
     input.compared?.why_undecided()
 }
 
-/// Returns the caveats of the runs that passed, and the idle steps of the accepted ones.
-fn all_caveats(tally: &Tally, known: &AcceptedRuns<'_>) -> Caveats {
+/// Returns the warnings of the runs that passed, and the idle steps of the accepted ones.
+fn all_warnings(tally: &Tally, known: &AcceptedRuns<'_>) -> Caveats {
     let mut caveats = tally.caveats.clone();
     caveats.merge(&known.idle_steps);
     caveats
 }
 
 fn caveat_lines(tally: &Tally, known: &AcceptedRuns<'_>, input: &ReportInput<'_>) -> Vec<CaveatLine> {
-    all_caveats(tally, known).lines(input.written, tally.runs + known.runs)
+    all_warnings(tally, known).lines(input.written, tally.runs + known.runs)
 }
 
-/// Returns the caveats for the terminal, except those that [`recognition`] has.
-fn printed_caveats(
+/// Returns the warnings for the terminal, except those that [`recognition`] reports.
+fn printed_warnings(
     tally: &Tally,
     known: &AcceptedRuns<'_>,
     input: &ReportInput<'_>,
@@ -285,7 +285,7 @@ fn printed_caveats(
     lines.iter().map(|line| report::clipped(&line.sentence) + &line.share).collect()
 }
 
-/// Returns whether the caveats that are usual for random scenarios get no lines of their own. A pass counts
+/// Returns whether the warnings that are usual for random scenarios get no lines of their own. A pass counts
 /// them in one line.
 const fn is_brief(input: &ReportInput<'_>, output: &Output) -> bool {
     input.written.is_none() && !output.verbose
@@ -362,7 +362,7 @@ fn print_pass(
     }
 
     // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
-    let caveats = all_caveats(&tally, known);
+    let caveats = all_warnings(&tally, known);
     let is_news = |kind| campaign.scenario.is_some() || kind != CaveatKind::NodeStayedDown;
     let is_urgent = caveats.kinds().any(|kind| kind.is_urgent() && is_news(kind))
         || caveats.suspicions().next().is_some();
@@ -397,7 +397,7 @@ fn print_pass(
     let reached = states.into_iter().chain(reach::lines(results, output));
     let usual = if is_brief(input, output) { caveats.usual_if_drawn() } else { None };
     let recognition = report::recognition(recognition(results).as_ref());
-    let warnings = printed_caveats(&tally, known, input, output).into_iter().chain(lost).chain(usual);
+    let warnings = printed_warnings(&tally, known, input, output).into_iter().chain(lost).chain(usual);
     for note in warnings.chain(recognition).chain(unchecked).chain(tally.activity_lines()).chain(reached) {
         output.line(&format!("  {note}"))?;
     }
@@ -417,11 +417,11 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
             .line(&format!("{} of failure not shown", counted(groups.len() - GROUPS_SHOWN, "more kind")))?;
     }
 
-    let (withheld, groups): (Vec<_>, Vec<_>) =
+    let (no_verdict, groups): (Vec<_>, Vec<_>) =
         groups.iter().partition(|group| group.shortest.lacks_verdict());
-    if !withheld.is_empty() {
-        let share = reach::share(&withheld, results);
-        output.line(&format!("no verdict in {share}, for {}", counted(withheld.len(), "reason")))?;
+    if !no_verdict.is_empty() {
+        let share = reach::share(&no_verdict, results);
+        output.line(&format!("no verdict in {share}, for {}", counted(no_verdict.len(), "reason")))?;
     }
 
     let failed: usize = groups.iter().map(|group| group.all.len()).sum();
@@ -430,7 +430,7 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
     } else {
         format!("with {} kinds of failure", groups.len())
     };
-    if failed > 1 || (failed == 1 && !withheld.is_empty()) {
+    if failed > 1 || (failed == 1 && !no_verdict.is_empty()) {
         output.line(&format!("{} failed, {kinds}", reach::share(&groups, results)))
     } else {
         Ok(())

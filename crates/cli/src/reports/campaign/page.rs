@@ -24,9 +24,9 @@ pub(super) fn write(
     let campaign = results.campaign();
     let tally = results.tally();
     let runs = reach::made(results);
-    let (withheld, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
+    let (no_verdict, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
         failures.iter().partition(|kind| kind.lacks_verdict());
-    let without_verdict = withheld.iter().map(|kind| kind.group.all.len()).sum::<usize>();
+    let without_verdict = no_verdict.iter().map(|kind| kind.group.all.len()).sum::<usize>();
     let failed = failures.iter().map(|kind| kind.group.all.len()).sum::<usize>();
     let (verdict, headline) = match (failed, input.extent) {
         (0, _) if input.fails_comparison() => ("DIFFERENT", "The runs differ from the baseline".to_string()),
@@ -68,7 +68,7 @@ pub(super) fn write(
         .chain(warnings);
     page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
 
-    for (heading, kinds) in [("Kinds of failure", failures), ("Runs without a verdict", withheld)] {
+    for (heading, kinds) in [("Kinds of failure", failures), ("Runs without a verdict", no_verdict)] {
         if !kinds.is_empty() {
             page.heading(heading);
         }
@@ -140,8 +140,13 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
         Some(Content::Text(format!("{}, first in {first}.", reach::size(kind.group)))),
         (!logs.is_empty()).then(|| Content::Code(logs.join("\n"))),
         report.map(|report| link("Open the report", report)),
-        kind.harm.as_ref().map(|harm| Content::Text(format!("Client-visible impact: {}.", harm.summary()))),
-        kind.harm.as_ref().and_then(|harm| harm.page()).map(|report| link("Open the impact report", report)),
+        kind.impact
+            .as_ref()
+            .map(|impact| Content::Text(format!("Client-visible impact: {}.", impact.summary()))),
+        kind.impact
+            .as_ref()
+            .and_then(|impact| impact.page())
+            .map(|report| link("Open the impact report", report)),
         Some(Content::Code(kind.line.clone())),
     ];
     parts.into_iter().flatten().chain(kind.objections().into_iter().map(Content::Text)).collect()

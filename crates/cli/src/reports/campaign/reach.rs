@@ -1,4 +1,4 @@
-//! What the reports of a campaign say about its trials, and about the moments that it has not tried.
+//! What the reports of a campaign say about its trials, and about the injection points that it did not try.
 
 use super::SEEDS_SHOWN;
 use crate::terminal::output::Output;

@@ -152,7 +152,7 @@ impl Report {
         self.suites.last_mut().expect("a suite was just added")
     }
 
-    /// Adds a test for each property of a scenario, and the caveats of its runs.
+    /// Adds a test for each property of a scenario, and the warnings of its runs.
     pub(crate) fn add_properties(
         &mut self,
         name: &str,
@@ -210,8 +210,7 @@ impl Report {
     }
 }
 
-/// Adds warnings and other caveats to a suite. Some build servers show only its properties, and others only
-/// its output.
+/// Adds warnings to a suite. Some build servers show only its properties, and others only its output.
 pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
     let mut output = Vec::new();
     for (name, lines) in [("warnings", &sentences.warnings), ("caveats", &sentences.caveats)] {
@@ -228,12 +227,12 @@ pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
 
 /// Why a test failed. Some build servers show only the message and others only the body, so the body repeats
 /// the message.
-pub(crate) struct Finding {
+pub(crate) struct FailureText {
     message: String,
     lines: Vec<String>,
 }
 
-impl Finding {
+impl FailureText {
     pub(crate) fn new(message: String) -> Self {
         Self { lines: vec![message.clone()], message }
     }
@@ -242,13 +241,13 @@ impl Finding {
         let headline = violation.headline();
         let details = violation.details();
         let first = details.lines().next().unwrap_or_default().trim_end_matches(':');
-        let finding = if headline.eq_ignore_ascii_case(first) {
+        let failure = if headline.eq_ignore_ascii_case(first) {
             Self { message: headline.clone(), lines: vec![details.replacen(first, &headline, 1)] }
         } else {
             Self { message: format!("{headline}: {first}"), lines: vec![format!("{headline}: {details}")] }
         };
-        let finding = violation.cause.iter().fold(finding, |finding, cause| finding.with("cause", cause));
-        finding
+        let failure = violation.cause.iter().fold(failure, |failure, cause| failure.with("cause", cause));
+        failure
             .with("rule", violation.rule())
             .with("at", format!("{}, record {}", time(violation.at.nanos()), violation.record))
     }
@@ -281,13 +280,13 @@ fn skipped(name: &str, why: &str) -> TestCase {
 }
 
 /// Returns a test with the message of the first finding and the bodies of all.
-pub(crate) fn failed(name: &str, findings: &[Finding]) -> TestCase {
-    with_findings(name, NonSuccessKind::Failure, findings)
+pub(crate) fn failed(name: &str, failures: &[FailureText]) -> TestCase {
+    with_failures(name, NonSuccessKind::Failure, failures)
 }
 
-fn with_findings(name: &str, kind: NonSuccessKind, findings: &[Finding]) -> TestCase {
-    let first = findings.first().expect("a failed test has a finding");
-    let bodies: Vec<String> = findings.iter().map(|finding| finding.lines.join("\n")).collect();
+fn with_failures(name: &str, kind: NonSuccessKind, failures: &[FailureText]) -> TestCase {
+    let first = failures.first().expect("a failed test has a failure text");
+    let bodies: Vec<String> = failures.iter().map(|failure| failure.lines.join("\n")).collect();
     let label = if kind == NonSuccessKind::Failure { name } else { "incomplete" };
     let mut status = TestCaseStatus::non_success(kind);
     status.set_type(label).set_message(one_line(&first.message)).set_description(plain(&bodies.join("\n\n")));

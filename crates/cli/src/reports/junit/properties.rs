@@ -2,7 +2,7 @@
 //! and not every such run waived it. An undecided run makes `linearizability` an error, and a run without a
 //! verdict does that to `no_panic`.
 
-use super::{Finding, failed, passed, skipped, with_findings};
+use super::{FailureText, failed, passed, skipped, with_failures};
 use quick_junit::{NonSuccessKind, TestCase};
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::fingerprint::Fingerprint;
@@ -15,7 +15,7 @@ use seaworthy_scenario::{End, Expect, Scenario, Step};
 use std::collections::BTreeMap;
 
 /// A test describes at most this many failures.
-const FINDINGS_MAX: usize = 20;
+const FAILURES_MAX: usize = 20;
 
 /// What the runs have shown about one property.
 #[derive(Default)]
@@ -25,12 +25,12 @@ struct Evidence {
     why_waived: Option<String>,
     /// Why it is not checked in a whole program.
     why_unchecked: Option<String>,
-    findings: Vec<Finding>,
+    failures: Vec<FailureText>,
     /// The runs that are undecided or have no verdict: the first of each kind.
-    doubts: BTreeMap<String, Finding>,
+    inconclusive: BTreeMap<String, FailureText>,
     /// A line for each accepted kind of failure.
     accepted: Vec<String>,
-    /// The number of failures beyond [`FINDINGS_MAX`].
+    /// The number of failures beyond [`FAILURES_MAX`].
     omitted: u64,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Properties<'a> {
     passes: u64,
     /// The runs that failed in an accepted way.
     accepted_runs: u64,
-    /// The caveats of the runs that passed, and the idle steps of the accepted ones.
+    /// The warnings of the runs that passed, and the idle steps of the accepted ones.
     caveats: Caveats,
     /// The warnings about accepted failures.
     pub(crate) notes: Vec<String>,
@@ -78,31 +78,31 @@ impl<'a> Properties<'a> {
                 self.add_passes(&tally);
                 self.keep_reasons_for_waivers(outcome);
                 for caveat in outcome.caveats.iter().filter(|it| it.kind() == CaveatKind::Undecided) {
-                    let finding = Finding::new(format!("Undecided: {caveat}")).with("replay", line());
-                    self.add_doubt(Property::Linearizability, caveat.to_string(), finding);
+                    let failure = FailureText::new(format!("Undecided: {caveat}")).with("replay", line());
+                    self.add_inconclusive(Property::Linearizability, caveat.to_string(), failure);
                 }
             }
             Verdict::Withheld => {
                 let nodes = self.scenario.map_or(0, |scenario| scenario.nodes);
                 for found in &outcome.violations {
-                    let finding = Finding::of(found).with_lines(log_lines(outcome, nodes));
-                    self.add_doubt(
+                    let failure = FailureText::of(found).with_lines(log_lines(outcome, nodes));
+                    self.add_inconclusive(
                         found.property,
                         found.signature().to_string(),
-                        finding.with("replay", line()),
+                        failure.with("replay", line()),
                     );
                 }
             }
             Verdict::FailedToFail(property) => {
-                let finding = Finding::new(format!("Expected a violation of {property}, but found none"));
-                self.add_failure(property, finding.with("replay", line()));
+                let failure = FailureText::new(format!("Expected a violation of {property}, but found none"));
+                self.add_failure(property, failure.with("replay", line()));
             }
             Verdict::Failed => {
                 let caveats = Caveats::of(outcome);
                 let warnings = Vec::from_iter(caveats.suspicions().map(|(it, _)| format!("warning: {it}")));
                 for violation in &outcome.violations {
-                    let finding = Finding::of(violation).with_lines(warnings.clone());
-                    self.add_failure(violation.property, finding.with("replay", line()));
+                    let failure = FailureText::of(violation).with_lines(warnings.clone());
+                    self.add_failure(violation.property, failure.with("replay", line()));
                 }
             }
         }
@@ -149,18 +149,18 @@ impl<'a> Properties<'a> {
         self.caveats.merge(&known.idle_steps);
     }
 
-    pub(crate) fn add_failure(&mut self, property: Property, finding: Finding) {
+    pub(crate) fn add_failure(&mut self, property: Property, failure: FailureText) {
         let evidence = self.evidence.entry(property).or_default();
-        if evidence.findings.len() < FINDINGS_MAX {
-            evidence.findings.push(finding);
+        if evidence.failures.len() < FAILURES_MAX {
+            evidence.failures.push(failure);
         } else {
             evidence.omitted += 1;
         }
     }
 
     /// Adds a run that has neither passed nor failed, unless there is one of its `kind` already.
-    pub(crate) fn add_doubt(&mut self, property: Property, kind: String, finding: Finding) {
-        self.evidence.entry(property).or_default().doubts.entry(kind).or_insert(finding);
+    pub(crate) fn add_inconclusive(&mut self, property: Property, kind: String, failure: FailureText) {
+        self.evidence.entry(property).or_default().inconclusive.entry(kind).or_insert(failure);
     }
 
     /// Returns the property that the scenario expects to be violated.
@@ -171,7 +171,7 @@ impl<'a> Properties<'a> {
         }
     }
 
-    /// Returns the lines about the caveats.
+    /// Returns the lines about the warnings.
     pub(super) fn caveat_lines(&self) -> Vec<CaveatLine> {
         self.caveats.lines(self.scenario, self.passes + self.accepted_runs)
     }
@@ -182,15 +182,15 @@ impl<'a> Properties<'a> {
     }
 
     fn test(&mut self, property: Property, caveats: &[CaveatLine]) -> TestCase {
-        let Evidence { checks, why_waived, why_unchecked, mut findings, doubts, accepted, omitted } =
+        let Evidence { checks, why_waived, why_unchecked, mut failures, inconclusive, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let name = property.name();
         let runs = counted(self.passes, "run");
         if omitted > 0 {
-            findings.push(Finding::new(format!("{} not shown", counted(omitted, "more failure"))));
+            failures.push(FailureText::new(format!("{} not shown", counted(omitted, "more failure"))));
         }
-        let has_failed = !findings.is_empty();
-        findings.extend(doubts.into_values());
+        let has_failed = !failures.is_empty();
+        failures.extend(inconclusive.into_values());
 
         let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
         let waived = count(self.caveats.properties(CaveatKind::Waiver));
@@ -216,8 +216,8 @@ impl<'a> Properties<'a> {
         let causes: Vec<&str> = self.caveats.causes().keys().map(|cause| cause.phrase()).collect();
         let why_waived = why_waived.unwrap_or_else(|| causes.join(", "));
         match self.expected() {
-            _ if has_failed => failed(name, &findings),
-            _ if !findings.is_empty() => with_findings(name, NonSuccessKind::Error, &findings),
+            _ if has_failed => failed(name, &failures),
+            _ if !failures.is_empty() => with_failures(name, NonSuccessKind::Error, &failures),
             // An expected failure is no pass.
             _ if !accepted.is_empty() => skipped(name, &accepted.join("\n")),
             _ if self.passes == 0 => skipped(name, "not checked to the end: no run passed"),

@@ -1,10 +1,10 @@
-//! The caveats that no run of the built-in node has. A test in `src/testing/warnings.rs` uses them too.
+//! The warnings that the built-in node never causes. A test in `src/testing/warnings.rs` uses them too.
 
 use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_runner::CaveatFacts;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
-/// Returns a caveat of each kind, and words that each of its sentences has.
+/// Returns a warning of each kind, and words that each of its sentences contains.
 pub(super) fn examples() -> [(CaveatFacts, &'static str); 8] {
     let node = ProcessId(1);
     let facts = Facts::StepImpossible { reason: "harmless".into() };

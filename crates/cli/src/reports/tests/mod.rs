@@ -1,10 +1,10 @@
-//! Checks the private reports with the caveats that no run of the built-in node has.
+//! Checks the private reports with the warnings that the built-in node never causes.
 //! `tests/it/caveats/forms.rs` checks the other reports and the other kinds.
 
 mod examples;
 
 use super::junit::{Package, Properties, Report};
-use super::overview::CaveatOverview;
+use super::overview::WarningOverview;
 use core::time::Duration;
 use examples::examples;
 use seaworthy_checker::violation::Property;
@@ -13,7 +13,7 @@ use seaworthy_runner::{Caveat, Caveats, Outcome, Run};
 use seaworthy_scenario::Scenario;
 
 #[test]
-fn the_caveats_of_other_nodes_are_in_junit_and_in_lists_of_files() {
+fn the_warnings_of_other_nodes_are_in_junit_and_in_file_lists() {
     let scenario = Scenario::new("story", 3);
     let passed = Run::new(&scenario).run().unwrap();
 
@@ -29,7 +29,7 @@ fn the_caveats_of_other_nodes_are_in_junit_and_in_lists_of_files() {
         let output = suite.system_out.as_ref().map_or("", |text| text.as_str());
         assert!(output.contains(words), "{kind:?} in JUnit: {output}");
 
-        let mut overview = CaveatOverview::default();
+        let mut overview = WarningOverview::default();
         overview.add("story", &Caveats::of(&outcome));
         assert_eq!(overview.lines("scenario", false), [format!("{} (1 scenario: story)", kind.summary())]);
     }

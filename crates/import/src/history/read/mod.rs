@@ -1,4 +1,4 @@
-//! Reads history files: our own format and those of Jepsen, as described in `docs/check-history.md`.
+//! Reads history files: our own format and those of Jepsen, as described in `docs/formats.md`.
 //!
 //! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`),
 //! `layout` finds the keys, `event` owns the meaning of the fields, and `values` that of keys and values.

@@ -52,9 +52,9 @@ impl Numbering {
 
         let shift = self.to_node;
         let mut own = start.clone();
-        let founders = shift.configuration(&Arc::new(own.configuration));
+        let initial_members = shift.configuration(&Arc::new(own.configuration));
         own.id = shift.id(own.id);
-        own.configuration = (*founders).clone();
+        own.configuration = (*initial_members).clone();
         own.entry_fields =
             own.entry_fields.into_iter().map(|(index, bytes)| (shift.index(index), bytes)).collect();
 
@@ -65,7 +65,7 @@ impl Numbering {
         if durable.base.0 > LogIndex::ZERO {
             durable.base.0 = shift.index(durable.base.0);
         } else if shift.indexes != 0 {
-            durable.log.insert(0, Entry { term: Term(0), kind: EntryKind::Change(founders) });
+            durable.log.insert(0, Entry { term: Term(0), kind: EntryKind::Change(initial_members) });
         }
         Cow::Owned(own)
     }

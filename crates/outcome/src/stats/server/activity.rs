@@ -14,7 +14,7 @@ const ANSWERED_PERCENT_MIN: u64 = 50;
 /// It also warns about an operation with this many calls and no answer.
 const UNANSWERED_MIN: u64 = 20;
 
-/// What runs of a whole server have done. A sum does not depend on the order of its runs.
+/// What server runs did. A sum does not depend on the order of its runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Activity {
@@ -80,7 +80,8 @@ fn role_line(role: &str, faults: &BTreeMap<String, u64>) -> String {
 }
 
 impl Activity {
-    /// Returns whether it has no run. That holds for all but whole servers, and for older results.
+    /// Returns whether it counts no runs. That is the case for nodes other than servers, and for older
+    /// results.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.runs == 0

@@ -1,4 +1,4 @@
-//! The kinds of fault that a whole server can meet, with their names in reports and results files.
+//! The kinds of fault that a server can meet, with their names in reports and results files.
 
 macro_rules! kinds {
     ($($kind:ident $name:literal)+) => {
@@ -90,7 +90,7 @@ impl Kind {
         }
     }
 
-    /// Returns whether it is a fault of a disk that has power.
+    /// Returns whether it is a disk fault other than a power loss.
     pub(super) fn is_of_disk(self) -> bool {
         (Self::SlowDisk..=Self::WipedDisk).contains(&self)
     }

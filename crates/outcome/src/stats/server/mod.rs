@@ -1,4 +1,4 @@
-//! What the runs of a whole server have done: their faults, calls and steps.
+//! What server runs did: their faults, calls and steps.
 //!
 //! A pass is worth as much as its [`Activity`], and the report of a failure needs its [`ServerRun`].
 //! `observer` finds both in the records.
@@ -21,7 +21,7 @@ use serde::Serialize;
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
 
-/// What one run of a whole server has done.
+/// What one server run did.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerRun {
     /// Its faults and calls.
@@ -38,9 +38,9 @@ pub struct ServerRun {
     pub roles: Vec<Name>,
     /// How its disks lost power.
     pub power_losses: PowerLosses,
-    /// The faults of its disks, other than a loss of power.
+    /// Its disk faults, except power losses.
     pub disk_faults: Vec<&'static str>,
-    /// The sentences of its caveats about what the clients have not tested.
+    /// The sentences of its warnings about what the clients have not tested.
     pub untested: Vec<String>,
 }
 

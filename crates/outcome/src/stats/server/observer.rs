@@ -365,7 +365,7 @@ impl ServerObserver {
         }
     }
 
-    /// Notes a change of a link. One that neither loses nor duplicates messages changes their delay.
+    /// Notes a link change. One that neither loses nor duplicates messages changes their delay.
     fn change_link(&mut self, quality: &LinkQuality) {
         if self.usual_link.as_ref() == Some(quality) {
             return;

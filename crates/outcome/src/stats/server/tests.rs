@@ -40,7 +40,7 @@ fn mark(kind: MarkKind) -> Record {
 }
 
 #[test]
-fn a_kill_a_loss_of_power_and_an_exit_are_told_apart() {
+fn a_kill_a_power_loss_and_an_exit_are_told_apart() {
     let kill = || injected(Fault::Kill { process: NODE });
     let crash = || injected(Fault::Crash { process: NODE });
 
@@ -56,7 +56,7 @@ fn a_kill_a_loss_of_power_and_an_exit_are_told_apart() {
 }
 
 #[test]
-fn a_loss_of_power_in_the_last_check_counts_only_after_a_disk_error() {
+fn a_power_loss_in_the_last_check_counts_only_after_a_disk_error() {
     let crash = || injected(Fault::Crash { process: NODE });
     let announcement = MarkKind::Fault(FaultKind::Crash);
     let one = PowerLosses { count: 1, without_journal: 1, in_last_check: true, ..PowerLosses::default() };

@@ -12,11 +12,11 @@ pub(crate) fn with_founding_bug(bug: Option<Mutation>, old: &InitialDisk, mut ne
         && let Some(before) = &old.snapshot
         && let Some(snapshot) = &mut new.snapshot
     {
-        let founder = snapshot.membership.voters();
+        let voters = snapshot.membership.voters();
         let learners = before.members.learners.iter().copied().map(node_id);
-        let learners: Vec<_> = learners.filter(|learner| !founder.contains(learner)).collect();
-        let members =
-            Configuration::new(founder, &[], &learners, &[], false).expect("the founder is no learner");
+        let learners: Vec<_> = learners.filter(|learner| !voters.contains(learner)).collect();
+        let members = Configuration::new(voters, &[], &learners, &[], false)
+            .expect("the initial member is not a learner");
         Arc::make_mut(snapshot).membership = Arc::new(members);
     }
     new

@@ -1,6 +1,9 @@
 //! Ends a program that has failed, and decides whether its run still has a verdict.
 //!
 //! A panic of a node is a violation. A limit of the simulator is not: the run then has no verdict.
+//!
+//! A program dies only through [`die`]. Any other panic in a server or client process is our bug, and
+//! `ending/verdict.rs` raises it again.
 
 use super::{Fx, Notebook};
 use seaworthy_checker::record::ProgramNote;

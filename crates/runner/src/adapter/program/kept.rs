@@ -44,7 +44,7 @@ impl Entry {
     }
 }
 
-/// The starts that an engine keeps for the runs of all threads. No cluster forms or ends under its lock.
+/// The starts that an engine keeps for the runs of all threads. No cluster bootstraps or ends under its lock.
 pub struct KeptStarts {
     limit: Footprint,
     /// The one that was used last comes last.

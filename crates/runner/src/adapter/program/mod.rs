@@ -16,7 +16,7 @@ pub use super::service::{Reader, answer_to};
 pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
 pub(crate) use kept::Kept;
 pub use kept::{Footprint, KeptStarts};
-pub(crate) use notebook::Withheld;
+pub(crate) use notebook::NoVerdictReason;
 pub use notebook::{Installs, Notebook, Repeater, note_cut_log, page};
 pub use sites::visit_site;
 pub(crate) use sites::{SiteFault, SiteFaultKind, SiteFaults};
@@ -40,7 +40,7 @@ pub trait ForeignConfig: Debug + Send + Sync {
     fn boot(self: Arc<Self>, life: u32, disk: &DiskView<'_>, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess>;
 }
 
-/// A running program: a node, or a client of a whole server.
+/// A running program: a node, or a client of a server.
 pub trait ForeignProcess: Debug + Send + Sync {
     /// Returns a process that continues exactly like this one.
     fn copy(&self) -> Box<dyn ForeignProcess>;

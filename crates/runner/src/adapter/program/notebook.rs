@@ -1,7 +1,7 @@
 //! What outlasts the crashes of the programs in a run, besides their disks.
 //!
-//! The fields are what the runner reads or sets. Other crates keep their own data in *pages*: one value of
-//! each type, created on first use and copied with the run.
+//! The fields are what the runner reads or sets. Other crates keep their own data in *extensions*: one value
+//! of each type, created on first use and copied with the run.
 
 use super::Fx;
 use core::any::Any;
@@ -12,23 +12,23 @@ use sim_core::small_map::{SmallMap, SmallSet};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-/// Makes a run a second time, and shows it to no observer. It first lets the caller prepare the notebook.
+/// Makes a run a second time, and shows it to no observer. It first lets the caller prepare the run state.
 ///
 /// An engine on the real processor cannot undo what a program has computed. With this, it can get an earlier
 /// state of that program in the middle of a run.
 pub type Repeater = Arc<dyn Fn(&dyn Fn(&mut Notebook)) + Send + Sync>;
 
-/// The most paths that get a caveat of their own because a limit has made their changes durable.
+/// The maximum number of paths that get their own warning because a limit made their changes durable.
 const WRITTEN_BACK_MAX: usize = 8;
 
 /// The most warnings of one kind in a run.
 const WARNINGS_MAX: usize = 32;
 
-/// The [notebook](sim_core::Simulation::notebook) of a run of programs.
+/// The [run state](sim_core::Simulation::notebook) if the nodes are programs.
 #[derive(Clone, Default)]
 pub struct Notebook {
     /// Why the run has no verdict.
-    pub(crate) withheld: Option<Withheld>,
+    pub(crate) no_verdict: Option<NoVerdictReason>,
     /// Whether the program may encode its commands, so that its calls say nothing about its logs.
     pub has_opaque_entries: bool,
     /// What was excused or left out. The first sentence about each warning stays.
@@ -51,16 +51,16 @@ pub struct Notebook {
     pub(crate) cut_logs: SmallSet<ProcessId>,
     stalls: Vec<Stalls>,
     installs: SmallMap<ProcessId, Installs>,
-    pages: Vec<Box<dyn Page>>,
+    extensions: Vec<Box<dyn Extension>>,
 }
 
 /// The first reason for which a run has no verdict.
 #[derive(Clone, Debug)]
-pub(crate) struct Withheld {
+pub(crate) struct NoVerdictReason {
     pub(crate) process: ProcessId,
     pub(crate) what: String,
-    /// Whether the server's table is the cause, and not the simulator or the client.
-    pub(crate) is_of_table: bool,
+    /// Whether the server configuration is the cause, and not the simulator or the client.
+    pub(crate) is_misconfigured: bool,
 }
 
 /// The snapshots that a node has restored since it last appended an entry.
@@ -74,24 +74,24 @@ pub struct Installs {
     pub(crate) had_conflict: bool,
 }
 
-trait Page: Any + Send + Sync {
-    fn copy(&self) -> Box<dyn Page>;
+trait Extension: Any + Send + Sync {
+    fn copy(&self) -> Box<dyn Extension>;
 }
 
-impl<T: Any + Clone + Send + Sync> Page for T {
-    fn copy(&self) -> Box<dyn Page> {
+impl<T: Any + Clone + Send + Sync> Extension for T {
+    fn copy(&self) -> Box<dyn Extension> {
         Box::new(self.clone())
     }
 }
 
-impl Clone for Box<dyn Page> {
+impl Clone for Box<dyn Extension> {
     fn clone(&self) -> Self {
-        // The box is a page too, whose copy would call this function again.
+        // The box is an extension too, whose copy would call this function again.
         (**self).copy()
     }
 }
 
-/// Returns the page of the type `T` in the notebook of the run.
+/// Returns the extension of type `T` in the run state.
 pub fn page<'a, T: Any + Clone + Default + Send + Sync>(fx: Fx<'a, '_>) -> &'a mut T {
     fx.notebook::<Notebook>().page_mut()
 }
@@ -103,23 +103,23 @@ pub fn note_cut_log(fx: Fx<'_, '_>) {
 }
 
 impl Notebook {
-    /// Returns the page of the type `T`, if it exists.
+    /// Returns the extension of type `T`, if it exists.
     #[must_use]
     pub fn page<T: Any>(&self) -> Option<&T> {
-        self.pages.iter().find_map(|page| (&**page as &dyn Any).downcast_ref())
+        self.extensions.iter().find_map(|it| (&**it as &dyn Any).downcast_ref())
     }
 
-    /// Returns the page of the type `T` to change it. The first call creates it.
+    /// Returns the extension of type `T` to change it. The first call creates it.
     pub fn page_mut<T: Any + Clone + Default + Send + Sync>(&mut self) -> &mut T {
-        let found = self.pages.iter().position(|page| (&**page as &dyn Any).is::<T>());
-        let index = found.unwrap_or(self.pages.len());
+        let found = self.extensions.iter().position(|it| (&**it as &dyn Any).is::<T>());
+        let index = found.unwrap_or(self.extensions.len());
         if found.is_none() {
-            self.pages.push(Box::new(T::default()));
+            self.extensions.push(Box::new(T::default()));
         }
-        (&mut *self.pages[index] as &mut dyn Any).downcast_mut().expect("the page has this type")
+        (&mut *self.extensions[index] as &mut dyn Any).downcast_mut().expect("the extension has this type")
     }
 
-    /// Adds a caveat from [`Caveat::of_server`].
+    /// Adds a warning from [`Caveat::of_server`].
     pub fn warn(&mut self, caveat: Caveat) {
         let warning = caveat.warning.clone().expect("each warning about a program has a type");
         if self.warnings.keys().filter(|other| other.kind == warning.kind).count() < WARNINGS_MAX {
@@ -129,12 +129,12 @@ impl Notebook {
 
     /// Leaves the run without a verdict, because the simulator or the client may be at fault.
     pub fn withhold_verdict(&mut self, process: ProcessId, what: String) {
-        self.withheld.get_or_insert(Withheld { process, what, is_of_table: false });
+        self.no_verdict.get_or_insert(NoVerdictReason { process, what, is_misconfigured: false });
     }
 
-    /// Leaves the run without a verdict, because of a mistake in the server's table.
+    /// Leaves the run without a verdict, because of a mistake in the server configuration.
     pub fn blame_table(&mut self, node: ProcessId, what: String) {
-        self.withheld.get_or_insert(Withheld { process: node, what, is_of_table: true });
+        self.no_verdict.get_or_insert(NoVerdictReason { process: node, what, is_misconfigured: true });
     }
 
     /// Notes that a limit has made unsynced changes of a file or directory durable.

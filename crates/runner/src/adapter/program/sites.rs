@@ -1,7 +1,9 @@
 //! Faults that wait for a file operation at a site.
 //!
-//! They wait in the notebook, which no crash or wipe changes. The disk learns of one only when its operation
+//! They wait in the run state, which no crash or wipe changes. The disk learns of one only when its operation
 //! begins, and from then on it is like a fault that has counted all operations.
+//!
+//! A fault at a site replaces the counted fault of the same kind, and the same faults disarm both.
 
 use super::{Fx, Notebook, page};
 use seaworthy_program::{FileAction, FileOperation};
@@ -26,7 +28,7 @@ pub(crate) struct SiteFault {
     pub(crate) fault: OperationFault,
 }
 
-/// The page of the notebook with the faults that have not fired.
+/// The extension of the run state that holds the faults that have not fired.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SiteFaults(pub(crate) SmallMap<(ProcessId, SiteFaultKind), SiteFault>);
 

@@ -1,12 +1,12 @@
 //! Finds the steps of a written scenario that did nothing, so that a pass says what it has not tested.
 //!
-//! The [`IdleTracker`] follows the records. This module tells it what the steps expect, and `doubts` finds
+//! The [`IdleTracker`] follows the records. This module tells it what the steps expect, and `accidents` finds
 //! the predicates that hold by accident. [`IdleStep::written`] adds what the file alone shows. Must not add a
 //! record or change the run.
 
-mod doubts;
+mod accidents;
 
-pub(crate) use doubts::Doubts;
+pub(crate) use accidents::Accidents;
 
 use crate::adapter::Request;
 use crate::driver::Driver;
@@ -54,16 +54,16 @@ impl Driver<'_> {
     /// Tracks a step whose predicate holds, perhaps only by accident.
     pub(crate) fn track_predicate(&mut self, verb: &'static str, predicate: &Predicate) {
         if self.idle().is_on() {
-            let mut doubts = Doubts::default();
-            doubts.observe(&self.evaluator(), predicate);
-            self.track_step(verb, doubts.reason());
+            let mut accidents = Accidents::default();
+            accidents.observe(&self.evaluator(), predicate);
+            self.track_step(verb, accidents.reason());
         }
     }
 
     /// Tracks an `if` whose condition has this result. A condition may well be about nodes that are missing.
     pub(crate) fn track_condition(&mut self, condition: &Predicate, holds: bool) {
         if self.idle().is_on() {
-            let reason = doubts::ambiguity(&self.evaluator(), condition, holds);
+            let reason = accidents::ambiguity(&self.evaluator(), condition, holds);
             self.track_step("if", reason);
         }
     }

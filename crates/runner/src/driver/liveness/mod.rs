@@ -191,7 +191,7 @@ impl<'r, 's> Liveness<'r, 's> {
         }
     }
 
-    /// Returns the running nodes whose next sync will fail, or that have had an error of their disk.
+    /// Returns the running nodes whose next sync will fail, or that had a disk error.
     #[must_use]
     pub fn nodes_with_failed_disks(&self) -> Vec<ProcessId> {
         let sim = &self.driver.sim;
@@ -268,8 +268,8 @@ impl<'r, 's> Liveness<'r, 's> {
     }
 
     fn first_members(&self, node: ProcessId) -> Members {
-        let founders = adapter::members(&self.driver.founders());
-        if founders.contains(node) { founders } else { Members::default() }
+        let initial_members = adapter::members(&self.driver.founders());
+        if initial_members.contains(node) { initial_members } else { Members::default() }
     }
 
     /// Returns whether a node may have received messages that it has not handled. One that answers late has

@@ -1,5 +1,5 @@
-//! What operators have changed about the nodes since the run began: options, versions and the founders of the
-//! cluster.
+//! What operators have changed about the nodes since the run began: options, versions and the initial
+//! members.
 
 mod recovery;
 
@@ -25,8 +25,8 @@ pub struct Operated {
     settings: SmallMap<ProcessId, BTreeMap<String, String>>,
     /// The current version of each node that runs the previous one.
     current: SmallMap<ProcessId, Arc<dyn NodeKind>>,
-    /// The only founder, after a new cluster was forced.
-    pub(crate) founder: Option<ProcessId>,
+    /// The only initial member, after a new cluster was forced.
+    pub(crate) sole_initial_member: Option<ProcessId>,
     /// The nodes whose requests were redirected. Records no longer show what they mean to send to each
     /// follower.
     pub(crate) redirected: SmallSet<ProcessId>,
@@ -53,7 +53,7 @@ impl Driver<'_> {
     /// Returns the configuration that a node with an empty disk starts in, if it is a member of it.
     pub fn founders(&self) -> Configuration {
         self.operated
-            .founder
+            .sole_initial_member
             .map_or_else(|| setup::first_membership(&self.scenario), |node| alone(node_id(node)))
     }
 
@@ -113,12 +113,12 @@ impl Driver<'_> {
         let mut rules = Vec::new();
         for node in all_nodes(&self.sim) {
             let kind = &self.kinds[node];
-            let founders =
+            let initial_members =
                 if self.operated.blank == Some(node) { Configuration::default() } else { self.founders() };
             let options = self.options_of(node.0);
             self.sim.set_config(
                 node,
-                kind.process(setup::node_config(node, &founders, &options, self.kinds.bug), true),
+                kind.process(setup::node_config(node, &initial_members, &options, self.kinds.bug), true),
             );
             let mut own = setup::rules(kind, &options, self.scenario.strict);
             if self.operated.redirected.contains(&node) {

@@ -1,4 +1,11 @@
 //! Makes and restores backups, and starts the checks again after a recovery of the whole cluster.
+//!
+//! Calls before a recovery are checked when it happens, and later calls are checked against the recovered
+//! state. A forced cluster that lost no data keeps its sessions, and linearizability is checked across the
+//! recovery.
+//!
+//! A restore and a forced cluster both end the waivers for lost data. Lease waivers stay, because a recovery
+//! repairs neither clocks nor options.
 
 use crate::adapter::{Durable, Request, SharedModel, contents, machine_in};
 use crate::driver::{Driver, Halt};
@@ -114,7 +121,7 @@ impl Driver<'_> {
     /// Puts the backup of a node that is down on its disk. Returns whether that has changed the disk.
     pub(crate) fn restore_disk(&mut self, node: ProcessId) -> Result<bool, Halt> {
         let Some(Backup { files, damaged, complete_at }) = self.operated.backups.get(&node).cloned() else {
-            let since = if self.operated.founder.is_some() { " of the new cluster" } else { "" };
+            let since = if self.operated.sole_initial_member.is_some() { " of the new cluster" } else { "" };
             return Err(
                 self.impossible(format!("node {node} has no backup{since}: make one with `backup` first"))
             );
@@ -190,7 +197,7 @@ impl Driver<'_> {
         // A backup of the old cluster would bring back its members.
         self.operated.backups.clear();
         self.operated.cluster_backup = None;
-        self.operated.founder = Some(node);
+        self.operated.sole_initial_member = Some(node);
 
         let found = contents(disk).expect("the snapshot was just written");
         self.direct(Directive::NewCluster { node, disk: found, lost });

@@ -9,8 +9,8 @@
 //! # To add a predicate
 //!
 //! 1. In `seaworthy-scenario`: `steps/predicate/`, with its `references.rs`, `check.rs` and `words.rs`.
-//! 2. Its evaluation here. If it can hold by accident, also `driver/idle/doubts.rs`, and `idle/constants.rs`
-//!    in `seaworthy-outcome`.
+//! 2. Its evaluation here. If it can hold by accident, also `driver/idle/accidents.rs`, and
+//!    `idle/constants.rs` in `seaworthy-outcome`.
 //! 3. Its rows in `truth_table.rs` and `predicate_laws.rs` of `tests/it/steps/`.
 
 mod counts;

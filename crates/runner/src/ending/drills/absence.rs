@@ -13,7 +13,7 @@ use sim_core::{Fault, ProcessId, Span};
 const SNAPSHOT_AFTER_MAX: u64 = 32;
 
 /// A node with its own timers may take a snapshot this many election timeouts after it is due.
-const SNAPSHOT_PATIENCE: u64 = 10;
+const SNAPSHOT_DELAY_MAX: u64 = 10;
 
 /// The link of a follower that returns loses one of this many snapshot chunks.
 const LOSES_ONE_IN: u64 = 4;
@@ -121,7 +121,7 @@ impl HealthyCluster<'_, '_> {
     /// Checks that the members take snapshots by themselves, and that those after the index `since` have
     /// shortened their logs.
     fn require_snapshots(&mut self, since: Option<u64>) -> Result<(), Abort> {
-        let deadline = self.sim().now().after(self.times.election_max.times(SNAPSHOT_PATIENCE));
+        let deadline = self.sim().now().after(self.times.election_max.times(SNAPSHOT_DELAY_MAX));
         for node in self.members.clone() {
             let Some(after) = self.snapshot_after(node) else { continue };
             let max = self.options(node).snapshot_keep;

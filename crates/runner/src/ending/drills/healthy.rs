@@ -1,4 +1,9 @@
 //! A cluster without faults, the time limits that follow from its options, and what all drills do with it.
+//!
+//! The limits follow from [`Times`]. A round trip R, including its writes, gets an eighth of the shortest
+//! election timeout. An entry may also wait for a time W, for its batch and for the state machine. A request
+//! gets 4 R + 3 W, and the load writes every P = 2 (R + W). A follower that lacks N entries and snapshot
+//! chunks gets (N + 4) P, four heartbeat intervals, and the time that its link needs to recover.
 
 use super::{Abort, require};
 use crate::driver::liveness::{fast_enough, healed_disk, healed_link, snapshot_parts};

@@ -1,4 +1,7 @@
 //! **Availability**: writes and reads of every kind are served in time.
+//!
+//! A lease read must be served at once if a lease outlasts a heartbeat interval plus a round trip. Once a
+//! leadership transfer may have begun, this applies only to nodes with the feature `drills`.
 
 use super::{Abort, HealthyCluster};
 use crate::adapter::{Reading, Request};

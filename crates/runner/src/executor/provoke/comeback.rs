@@ -3,6 +3,8 @@
 //! A node can mistake an old message only if it is in the same role again, and waits for one like it. So the
 //! leader begins the same operation in both terms. Each time it reaches only a minority: the first operation
 //! is then undone, and nothing but an old message could complete the second.
+//!
+//! This sequence was designed for the bug in `tests/library/stale_ack.rs`.
 
 use super::nodes::target;
 use super::triggers::Triggered;

@@ -1,4 +1,6 @@
 //! Finds and draws the nodes that a chain acts on.
+//!
+//! Draws prefer one node, the *focus*, because most bugs need several things to happen to the same node.
 
 use super::Chain;
 use crate::observers::{all_nodes, state_of};

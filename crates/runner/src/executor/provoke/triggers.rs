@@ -1,6 +1,7 @@
 //! Brings about the states that a chain reacts to: starts an operation, and waits for a random stage of it.
 //!
-//! To wait until such a state occurs by itself would spend most of a run on heartbeats.
+//! Waiting for the state to occur by itself would spend most of a run on heartbeats. Leases would also expire
+//! during the wait.
 
 use super::nodes::{target, these};
 use super::reactions::Direction;
@@ -33,7 +34,7 @@ const VOTED: Stage = Sent("RequestVoteResponse");
 const WRITE_SIZES: [u64; 3] = [1, 3, 8];
 const READ_SIZES: [u32; 4] = [1, 1, 2, 6];
 
-/// The number of nodes in one change of the configuration, with its weight.
+/// The number of nodes in one configuration change, with its weight.
 const CHANGE_SIZES: [(u32, u32); 3] = [(1, 3), (2, 2), (3, 1)];
 
 /// The weight of adding a voter. Adding a learner and removing a node have 1 each.

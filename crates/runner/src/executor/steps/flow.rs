@@ -1,6 +1,6 @@
 //! Steps that wait, check, remember or contain other steps.
 
-use crate::driver::idle::Doubts;
+use crate::driver::idle::Accidents;
 use crate::driver::predicates::{Reason, Unmet, index_of};
 use crate::driver::{Halt, MarkedState};
 use crate::executor::Executor;
@@ -114,18 +114,18 @@ impl Executor<'_> {
         self.annotate_predicate(format_args!("check for {} that", always.during), &always.that, None);
 
         let deadline = self.driver.sim.now().after(always.during);
-        let mut doubts = Doubts::default();
+        let mut accidents = Accidents::default();
         self.driver.watch(&that, deadline, &mut |evaluator| {
             let holds = evaluator.truth(&that) == Ok(true);
             if holds {
-                doubts.observe(evaluator, &that);
+                accidents.observe(evaluator, &that);
             }
             !holds
         })?;
 
         match self.driver.evaluator().explain(&that) {
             Ok(_) => {
-                self.driver.track_step("always", doubts.reason());
+                self.driver.track_step("always", accidents.reason());
                 Ok(())
             }
             Err(Unmet::False(Reason { text: reason, detail })) => {

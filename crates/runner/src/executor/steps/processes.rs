@@ -147,7 +147,7 @@ impl Executor<'_> {
         self.driver.arm_site(process, SiteFault { site: site.clone(), after, fault })
     }
 
-    /// Cancels crash points and failures of the disk that have not happened yet.
+    /// Cancels crash points and disk errors that have not happened yet.
     pub(super) fn disarm(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
         for process in self.annotate_step(step, &nodes.nodes, "")? {
             self.driver.inject(&Fault::DisarmCrash { process })?;

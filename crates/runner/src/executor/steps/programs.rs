@@ -65,7 +65,7 @@ impl Driver<'_> {
         self.await_state(within, &|sim| !nodes.iter().any(|node| sim.is_up(*node)))
     }
 
-    /// Kills the programs that still run `grace` after the `request` to stop, each with a caveat.
+    /// Kills the programs that still run `grace` after the `request` to stop, each with a warning.
     pub fn kill_after_grace(&mut self, nodes: &[ProcessId], request: &str, grace: Span) -> Result<(), Halt> {
         for process in nodes.iter().copied() {
             if self.sim.is_up(process) {

@@ -2,7 +2,7 @@
 
 use super::marks::mark_kind;
 use crate::driver::Halt;
-use crate::driver::notebook::point;
+use crate::driver::run_state::point;
 use crate::executor::Executor;
 use crate::executor::steps::Lazy;
 use crate::observers::idle::Trigger;

@@ -25,7 +25,7 @@ struct Progress {
     /// Whether it has done something in any round.
     is_done: bool,
     /// The first reason why a round or a part did nothing. It counts unless the step is done.
-    doubt: Option<IdleReason>,
+    idle_reason: Option<IdleReason>,
     /// The first reason that counts even if other rounds are done, such as a request that no node took.
     refusal: Option<IdleReason>,
 }
@@ -98,7 +98,7 @@ impl IdleTracker {
     }
 
     fn progress(&mut self, path: String, verb: &'static str) -> &mut Progress {
-        self.steps.entry(path).or_insert(Progress { verb, is_done: false, doubt: None, refusal: None })
+        self.steps.entry(path).or_insert(Progress { verb, is_done: false, idle_reason: None, refusal: None })
     }
 
     /// Adds a round of a step, and why it did nothing if it did.
@@ -125,7 +125,7 @@ impl IdleTracker {
                 progress.refusal.get_or_insert(reason);
             }
             Some(reason) => {
-                progress.doubt.get_or_insert(reason);
+                progress.idle_reason.get_or_insert(reason);
             }
         }
     }
@@ -279,8 +279,8 @@ impl IdleTracker {
         }
 
         core::mem::take(&mut self.steps).into_iter().filter_map(|(step, progress)| {
-            let doubt = if progress.is_done { None } else { progress.doubt };
-            let reason = progress.refusal.or(doubt)?;
+            let idle_reason = if progress.is_done { None } else { progress.idle_reason };
+            let reason = progress.refusal.or(idle_reason)?;
             Some(IdleStep { step, verb: progress.verb.to_string(), reason })
         })
     }

@@ -123,7 +123,7 @@ impl PrintedLines {
         if found.is_some() || is_complete { Ok(found) } else { Err(PredicateError::ForgottenLines) }
     }
 
-    /// Returns a caveat if a step reads the lines, and a node is among the processes whose logs were `cut`.
+    /// Returns a warning if a step reads the lines, and a node is among the processes whose logs were `cut`.
     pub(crate) fn caveat(&self, scenario: &Scenario, cut: &SmallSet<ProcessId>) -> Option<&'static str> {
         let reads_lines = |step: &Step| step.predicate().is_some_and(seaworthy_fit::reads_lines);
         let may_miss = cut.iter().any(|process| process.0 < self.nodes) && scenario.has_step(&reads_lines);
@@ -147,7 +147,7 @@ mod tests {
     use sim_core::small_map::SmallSet;
 
     #[test]
-    fn a_cut_log_gives_a_caveat_only_if_it_belongs_to_a_node_and_a_step_reads_lines() {
+    fn a_cut_log_gives_a_warning_only_if_it_belongs_to_a_node_and_a_step_reads_lines() {
         let text = r#"{ "name": "reads", "nodes": 2, "steps": [{ "assert": { "printed": "leads" } }] }"#;
         let reads = Scenario::parse("reads.json", text).unwrap();
         let lines = PrintedLines::new(2, true);

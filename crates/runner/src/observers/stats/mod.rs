@@ -48,8 +48,8 @@ pub struct StatsCollector {
     applied: Option<(u64, Members)>,
     /// Whether the entry at index 1 is the initial configuration, and no change.
     pub(crate) bootstraps: bool,
-    /// The operator of opaque servers, whose calls are not those of the scenario.
-    pub(crate) operator: Option<ProcessId>,
+    /// The admin client of a server. Its calls are not part of the scenario.
+    pub(crate) admin_client: Option<ProcessId>,
     /// The faults and steps of opaque servers.
     pub(crate) server: Option<Box<ServerObserver>>,
     /// The record with the stack of the first process of such a server that has crashed.
@@ -166,7 +166,7 @@ impl StatsCollector {
             }
 
             Note::AwaitsSession { .. } => self.calls.note(now, process, note),
-            Note::Call(_) | Note::Return(_) if self.operator == Some(process) => {}
+            Note::Call(_) | Note::Return(_) if self.admin_client == Some(process) => {}
             Note::Call(_) => {
                 self.stats.calls += 1;
                 self.calls.note(now, process, note);
@@ -214,7 +214,7 @@ impl StatsCollector {
     #[cold]
     fn note_of_client(&mut self, now: VirtualTime, process: ProcessId, note: &ClientNote) {
         match note {
-            _ if self.operator == Some(process) => {}
+            _ if self.admin_client == Some(process) => {}
             ClientNote::Request(_) => {
                 self.stats.calls += 1;
                 self.calls.call(now, process);

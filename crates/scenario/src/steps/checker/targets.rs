@@ -137,7 +137,7 @@ impl Checker {
         }
     }
 
-    /// Checks a role. Without `roles`, only the table of a server can tell.
+    /// Checks a role. Without `roles`, only the server configuration can tell.
     fn role(&mut self, name: &Name, ordinal: Option<u16>) {
         let count = self.roles.iter().filter(|role| *role == name).count();
         if self.roles.is_empty() || usize::from(ordinal.unwrap_or(0)) < count {

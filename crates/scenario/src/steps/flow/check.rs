@@ -55,8 +55,8 @@ impl Checker {
 
     pub(crate) fn step(&mut self, step: &Step) {
         step.check(self);
-        if let Step::ForceNewCluster(founder) = step {
-            self.under("force_new_cluster", |c| c.only_one(&founder.nodes));
+        if let Step::ForceNewCluster(survivor) = step {
+            self.under("force_new_cluster", |c| c.only_one(&survivor.nodes));
         }
     }
 

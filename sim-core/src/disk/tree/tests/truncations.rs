@@ -19,7 +19,7 @@ fn write(offset: u64, text: &str) -> Change {
 }
 
 #[test]
-fn a_write_never_survives_without_the_change_of_size_before_it() {
+fn a_write_never_survives_without_the_size_change_before_it() {
     let allocate = Change::Allocate { end: 6, keeps_size: false };
     let cases: [(&[Change], &[&str]); 7] = [
         (&[Change::Resize(0), write(0, "B")], &["a=", "a=AAAA", "a=B"]),

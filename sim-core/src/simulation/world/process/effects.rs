@@ -376,7 +376,8 @@ impl<P: Process> Effects<'_, P> {
         self.world.current_request.take()
     }
 
-    /// Tells the observer what has become of a request. Adds no record.
+    /// Reports the result of a request to the observer. Adds no record. Requests are numbered, so that each
+    /// caller gets the answer to its own request.
     pub fn reply(&mut self, request: u64, reply: Reply<'_, P::Note>) {
         if !self.has_stopped() {
             self.observer.observe_reply(request, reply);
@@ -410,9 +411,9 @@ impl<P: Process> Effects<'_, P> {
         latency.sample(self.world.chance.process(self.process, purpose, which))
     }
 
-    /// Returns the [notebook](crate::Simulation::notebook) of the run.
+    /// Returns the [run state](crate::Simulation::notebook).
     pub fn notebook<T: Clone + Default + Send + Sync + 'static>(&mut self) -> &mut T {
-        self.world.notebook.get_mut()
+        self.world.run_state.get_mut()
     }
 
     /// Returns whether this process has stopped, so that the rest of its handler has no effect.

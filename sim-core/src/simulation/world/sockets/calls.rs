@@ -123,9 +123,9 @@ impl<P: Process> Effects<'_, P> {
     }
 
     /// Sets how long a socket sends, probes or waits for room before it fails, as `TCP_USER_TIMEOUT` does.
-    pub fn set_patience(&mut self, id: SocketId, patience: Option<Span>) {
+    pub fn set_patience(&mut self, id: SocketId, user_timeout: Option<Span>) {
         if let Some(socket) = self.socket(id) {
-            socket.patience = patience;
+            socket.user_timeout = user_timeout;
             self.world.watch_socket(id);
         }
     }

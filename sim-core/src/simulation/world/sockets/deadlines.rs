@@ -15,7 +15,7 @@ const CONNECT_SECONDS: u32 = 127;
 const SEND_SECONDS: u32 = 925;
 
 /// How long a closed socket waits for room. Linux gives up once its probes are two minutes apart.
-const CLOSED_PATIENCE: Span = Span::from_secs(300);
+const CLOSED_TIMEOUT: Span = Span::from_secs(300);
 
 /// The shortest time between two probes.
 const SECOND: Span = Span::from_secs(1);
@@ -24,14 +24,14 @@ const SECOND: Span = Span::from_secs(1);
 const RECOVERY_MAX: Span = Span::from_secs(60);
 
 impl<M> Socket<M> {
-    fn default_patience_seconds(&self) -> u32 {
+    fn default_timeout_seconds(&self) -> u32 {
         if self.phase == Phase::Connecting { CONNECT_SECONDS } else { SEND_SECONDS }
     }
 
     /// Returns the time at which it stops sending again, unless a segment arrives in order before.
     fn gives_up_at(&mut self, now: VirtualTime) -> VirtualTime {
-        let default = Span::from_secs(self.default_patience_seconds().into());
-        self.stuck_since.get_or_insert(now).after(self.patience.unwrap_or(default))
+        let default = Span::from_secs(self.default_timeout_seconds().into());
+        self.stuck_since.get_or_insert(now).after(self.user_timeout.unwrap_or(default))
     }
 
     /// Sets the time of its next retransmission. The last wait ends when it gives up.
@@ -66,17 +66,17 @@ impl<M> Socket<M> {
             return Some(KeepAlive {
                 idle: SECOND,
                 interval: SECOND,
-                probes: self.default_patience_seconds(),
+                probes: self.default_timeout_seconds(),
             });
         }
         let KeepAlive { idle, interval, probes } = self.keep_alive?;
         Some(KeepAlive { idle: idle.max(SECOND), interval: interval.max(SECOND), probes })
     }
 
-    /// Returns the time at which it stops waiting for room. An open socket does so only with a patience.
+    /// Returns the time at which it stops waiting for room. An open socket does so only with a user timeout.
     fn window_deadline(&self) -> Option<VirtualTime> {
-        let after_close = (self.phase == Phase::Closed).then_some(CLOSED_PATIENCE);
-        Some(self.blocked_since?.after(self.patience.or(after_close)?))
+        let after_close = (self.phase == Phase::Closed).then_some(CLOSED_TIMEOUT);
+        Some(self.blocked_since?.after(self.user_timeout.or(after_close)?))
     }
 
     fn next_probe(&self) -> Option<VirtualTime> {
@@ -147,8 +147,8 @@ impl<P: Process> World<P> {
         let is_known = self.tcp.socket(id.other_end()).is_some();
         let Some(socket) = self.tcp.socket_mut(id) else { return };
 
-        let gives_up = match socket.patience {
-            Some(patience) => socket.probes > 0 && self.now.since(socket.heard_at) >= patience,
+        let gives_up = match socket.user_timeout {
+            Some(user_timeout) => socket.probes > 0 && self.now.since(socket.heard_at) >= user_timeout,
             None => socket.probing().is_some_and(|probing| socket.probes >= probing.probes),
         };
         if gives_up {

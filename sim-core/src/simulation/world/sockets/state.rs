@@ -173,8 +173,8 @@ pub(super) struct Socket<M> {
     pub(super) has_received_close: bool,
 
     pub(super) keep_alive: Option<KeepAlive>,
-    /// How long it sends again or waits for room, if not as long as Linux does by default.
-    pub(super) patience: Option<Span>,
+    /// How long it retransmits or waits for room (`TCP_USER_TIMEOUT`). `None` means Linux's default.
+    pub(super) user_timeout: Option<Span>,
     /// When it last had a sign of the other end.
     pub(super) heard_at: VirtualTime,
     /// The number of probes since then.
@@ -214,7 +214,7 @@ impl<M> Socket<M> {
             freed: 0,
             has_received_close: false,
             keep_alive: None,
-            patience: None,
+            user_timeout: None,
             heard_at: now,
             probes: 0,
             stuck_since: None,

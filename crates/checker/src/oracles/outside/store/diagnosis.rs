@@ -53,7 +53,7 @@ struct Diagnosis<'a> {
     context: &'a Context<'a>,
     /// By operation: whether its reads have not been set aside.
     is_right: Vec<bool>,
-    /// The operations with which the operator has read the keys back.
+    /// The operations with which the admin client read the keys back.
     final_reads: BTreeSet<usize>,
     conflicts: SmallMap<Anomaly, Conflict>,
     findings: Findings,
@@ -86,14 +86,14 @@ impl Store {
     }
 }
 
-/// Returns the operator's first read of each key in the settled cluster, after the calls of the other
+/// Returns the admin client's first read of each key in the settled cluster, after the calls of the other
 /// clients. After a crash, it reads all keys back again.
 fn final_reads(model: &Model, settled_at: u64, crashes: &BTreeSet<u64>) -> BTreeSet<usize> {
     let access = |index: &usize| &model.operations[*index].access;
     let mut reads = BTreeSet::new();
     for all in model.keys.values() {
         let (mut first, others): (Vec<&usize>, Vec<&usize>) =
-            all.iter().partition(|index| access(index).is_of_operator);
+            all.iter().partition(|index| access(index).is_from_admin_client);
         let last_call = others.iter().map(|index| access(index).began.number).max();
         first.retain(|index| access(index).began.number > last_call.unwrap_or(0).max(settled_at));
         first.dedup_by_key(|index| crashes.range(..access(index).began.number).next_back());
@@ -190,7 +190,7 @@ impl<'a> Diagnosis<'a> {
         }
     }
 
-    /// Names a wrong read. `final_states` are the wrong states in which the operator has found keys.
+    /// Names a wrong read. `final_states` are the wrong states in which the admin client found keys.
     fn anomaly_of(&self, misread: &Misread<'_>, final_states: &BTreeSet<&Pair>) -> Anomaly {
         let reader = self.access(misread.reader);
         let missed = match misread.flaw {
@@ -289,7 +289,7 @@ impl<'a> Diagnosis<'a> {
     }
 
     /// Returns the keys that may have had a wrong write. A right watch differs from the calls to these.
-    fn doubtful_keys(&self) -> BTreeSet<&'a Bytes> {
+    fn unreliable_keys(&self) -> BTreeSet<&'a Bytes> {
         let is_of_reads = |anomaly: &Anomaly| {
             matches!(anomaly, Anomaly::StaleRead | Anomaly::BrokenRange | Anomaly::WrongPermission)
         };
@@ -302,12 +302,12 @@ impl<'a> Diagnosis<'a> {
     }
 
     fn compare_watches_and_leases(&mut self) {
-        let doubtful = self.doubtful_keys();
+        let unreliable = self.unreliable_keys();
         let all = self.model.operations.iter().zip(&self.is_right);
         let right = all.filter(|(_, is_right)| **is_right).map(|(operation, _)| operation);
         let mut witnesses = Vec::from_iter(right.filter(|it| it.is_certain()));
         witnesses.retain(|it| !self.context.behind.contains_key(&it.access.began.number));
-        witnesses.retain(|it| it.access.keys().all(|key| !doubtful.contains(key)));
+        witnesses.retain(|it| it.access.keys().all(|key| !unreliable.contains(key)));
         // No watch reports a permission, and a wrong kind of read may also be wrong in unproven ways.
         witnesses.retain(|it| match it.access.kind {
             Kind::Permission => false,
@@ -316,7 +316,7 @@ impl<'a> Diagnosis<'a> {
             Kind::Write | Kind::Grant | Kind::Swap | Kind::Transaction => true,
         });
 
-        if let Err(facts) = self.store.check_watches(self.model, &witnesses, &doubtful) {
+        if let Err(facts) = self.store.check_watches(self.model, &witnesses, &unreliable) {
             self.findings.violations.push(*facts);
         }
 

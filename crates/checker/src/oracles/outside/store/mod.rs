@@ -3,7 +3,8 @@
 //! Each call is an [`Access`], which reads some keys and then writes some, at one instant. The grant of a
 //! lease writes its key, and its expiry is a deletion with an unknown outcome. This module collects the
 //! accesses and the events of watches. They are checked at the end of the history, because only the later
-//! calls tell a stale read from a lost write.
+//! calls tell a stale read from a lost write. They are also checked before a waiver takes effect. Each
+//! anomaly becomes a separate violation.
 //!
 //! | module | job |
 //! |---|---|
@@ -52,7 +53,7 @@ pub(super) struct Store {
     /// The keys whose values the model cannot know, because a call has appended to them.
     appended: BTreeSet<Bytes>,
     /// The process that reads the keys back at the end.
-    operator: Option<ProcessId>,
+    admin_client: Option<ProcessId>,
     /// The record before which no read of that process proves a loss.
     pub(super) settled_at: u64,
     has_recovery: bool,
@@ -81,8 +82,8 @@ struct Access {
     /// Its process in the history, if it is a call to one key.
     client: Option<u64>,
     node: Option<ProcessId>,
-    /// Whether the operator has made it, on a key of the other clients.
-    is_of_operator: bool,
+    /// Whether the admin client made it, on a key of the other clients.
+    is_from_admin_client: bool,
     began: Stamp,
     answered: Option<Stamp>,
     /// When its client stopped waiting for an answer.
@@ -113,17 +114,17 @@ impl Store {
 
         let is_probe = call.key == Call::PROBE_KEY;
         if is_probe {
-            self.operator = Some(process);
+            self.admin_client = Some(process);
         }
-        let is_of_operator = self.operator == Some(process) && !is_probe;
+        let is_from_admin_client = self.admin_client == Some(process) && !is_probe;
         let kind = if call.key >= Call::PERMISSION_KEY { Kind::Permission } else { kind };
         let access = Access::new(kind, call.describe(false), stamp);
-        self.add(Access { client: Some(call.client), is_of_operator, reads, writes, ..access });
+        self.add(Access { client: Some(call.client), is_from_admin_client, reads, writes, ..access });
     }
 
     pub(super) fn request(&mut self, stamp: Stamp, process: ProcessId, request: &Request) {
-        let is_of_operator = self.operator == Some(process);
-        let new = |kind| Access { is_of_operator, ..Access::new(kind, request.describe(false), stamp) };
+        let is_from_admin_client = self.admin_client == Some(process);
+        let new = |kind| Access { is_from_admin_client, ..Access::new(kind, request.describe(false), stamp) };
 
         let access = match request {
             Request::Range { prefix, revision } => {
@@ -258,7 +259,7 @@ impl Access {
             text,
             client: None,
             node: None,
-            is_of_operator: false,
+            is_from_admin_client: false,
             began,
             answered: None,
             given_up: None,

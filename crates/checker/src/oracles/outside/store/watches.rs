@@ -78,14 +78,14 @@ impl Store {
     }
 
     /// Checks all watches against the `witnesses`, which are operations that have certainly taken effect.
-    /// The changes of the `doubtful` keys are left out.
+    /// The changes of the `unreliable` keys are left out.
     pub(super) fn check_watches(
         &self,
         model: &Model,
         witnesses: &[&Operation],
-        doubtful: &BTreeSet<&Bytes>,
+        unreliable: &BTreeSet<&Bytes>,
     ) -> Check {
-        let changes = self.changes(model, doubtful)?;
+        let changes = self.changes(model, unreliable)?;
         let mut witnesses = witnesses.to_vec();
         sort_by_key(&mut witnesses, |witness| witness.bounds.low);
 
@@ -101,8 +101,8 @@ impl Store {
     }
 
     /// Collects the changes of the keys of the model, and checks that a call can have made each.
-    fn changes(&self, model: &Model, doubtful: &BTreeSet<&Bytes>) -> Result<Changes<'_>, Box<Facts>> {
-        let is_checked = |key: &Bytes| model.keys.contains_key(key) && !doubtful.contains(key);
+    fn changes(&self, model: &Model, unreliable: &BTreeSet<&Bytes>) -> Result<Changes<'_>, Box<Facts>> {
+        let is_checked = |key: &Bytes| model.keys.contains_key(key) && !unreliable.contains(key);
         let mut changes = Changes::new();
         let mut copies: BTreeMap<&Pair, Vec<Sighting>> = BTreeMap::new();
         for feed in self.feeds.values() {

@@ -5,7 +5,7 @@ use super::*;
 use crate::record::LeaseAction;
 use sim_core::Span;
 
-const OPERATOR: u16 = 7;
+const ADMIN_CLIENT: u16 = 7;
 
 /// Returns the signatures of all violations, without their properties.
 fn signatures(run: Run) -> Vec<String> {
@@ -33,8 +33,8 @@ impl Run {
     }
 
     fn ends_with(self, value: &str) -> Self {
-        let probed = self.on_key(OPERATOR, Call::PROBE_KEY, Action::Put(bytes("probe")), Outcome::Done);
-        probed.on_key(OPERATOR, 0, Action::Get, Outcome::Read(Some(bytes(value))))
+        let probed = self.on_key(ADMIN_CLIENT, Call::PROBE_KEY, Action::Put(bytes("probe")), Outcome::Done);
+        probed.on_key(ADMIN_CLIENT, 0, Action::Get, Outcome::Read(Some(bytes(value))))
     }
 }
 

@@ -283,14 +283,14 @@ impl Liveness<'_, '_> {
         let is_over = |sim: &Cluster<'_>| {
             !leadership.lasts(sim) || needed_again(sim, leadership.core, stopped).is_some()
         };
-        let patience = self.driver.options_of(leadership.leader.0).election_timeout.1.times(2);
+        let time_limit = self.driver.options_of(leadership.leader.0).election_timeout.1.times(2);
 
         loop {
             let command = self.probe(leadership, attempt);
             if command.index(&self.driver.sim).is_none() {
                 // The leader writes the command later. Or it is transferring its leadership, or waits for
                 // earlier entries to be committed, and will accept another command.
-                let retry = self.driver.sim.now().after(patience).min(due.at);
+                let retry = self.driver.sim.now().after(time_limit).min(due.at);
                 let mut seen = None;
                 self.driver.run_to(retry, |sim| {
                     changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())

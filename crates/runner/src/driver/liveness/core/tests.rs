@@ -167,9 +167,8 @@ fn an_outgoing_voter_is_never_the_middle_of_a_bridge() {
     }
 }
 
-/// `fuzz --strategy swarm --seed 20261202`, run 37260: node 0 replicated an uncommitted configuration that
-/// removes it to nodes 2 and 4, and left. They are a majority of that configuration, but were not linked with
-/// each other.
+/// Node 0 replicated an uncommitted configuration that removes it to nodes 2 and 4, and left. They are a
+/// majority of that configuration, but have no link to each other.
 #[test]
 fn a_node_that_would_win_and_then_leave_cannot_win_over_the_links() {
     let mut led = cluster(&[(1, 2), (1, 1), (0, 0), (1, 1), (0, 0)]);

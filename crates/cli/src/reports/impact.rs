@@ -1,6 +1,7 @@
-//! Searches for the harm of a saved failure, saves the run that shows it, and describes the result.
+//! Searches for the client-visible impact of a saved failure, saves the run that shows it, and describes the
+//! result.
 //!
-//! The capsule of the harm has the file name of the failure's capsule, in the folder `harm` next to that.
+//! The impact capsule has the same file name as the failure's capsule, and goes into the subfolder `harm`.
 
 use crate::context::Context;
 use crate::input::files;
@@ -17,18 +18,19 @@ use seaworthy_text::{escaped, time};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// The result of a search for harm, and its files.
+/// The result of an impact search, and its files.
 pub(crate) struct Report {
     runs: u32,
     found: Option<(Harm, SavedCapsule)>,
 }
 
-/// Returns the folder for the harm of the capsule at `path`.
+/// Returns the folder for the impact of the capsule at `path`.
 fn folder(path: &Path) -> PathBuf {
     path.with_file_name("harm")
 }
 
-/// Searches for the harm of the capsule at `path`. Returns `None` if its failure needs no search.
+/// Searches for the client-visible impact of the capsule at `path`. Returns `None` if its failure needs no
+/// search.
 pub(crate) fn search(
     path: &Path,
     failure: &Capsule,
@@ -58,7 +60,7 @@ pub(crate) fn search(
 }
 
 impl Report {
-    /// Returns the harm in words, or that none was found.
+    /// Describes the impact, or says that none was found.
     pub(crate) fn summary(&self) -> String {
         let Some((harm, SavedCapsule { capsule, .. })) = &self.found else {
             return format!("none found in {}", counted(self.runs, "run"));
@@ -68,7 +70,7 @@ impl Report {
         format!("{}, in {} on {}", harm.phrase(), counted(steps.len(), "step"), counted(*nodes, "node"))
     }
 
-    /// Returns the HTML report of the harm.
+    /// Returns the HTML report of the impact.
     pub(crate) fn page(&self) -> Option<&Path> {
         self.found.as_ref()?.1.page.as_deref()
     }
@@ -92,7 +94,7 @@ impl Report {
     }
 }
 
-/// Returns a line about the harm of the capsule at `path`, if one was saved and it still happens.
+/// Returns a line about the impact of the capsule at `path`, if one was saved and it still happens.
 pub(crate) fn saved(path: &Path, failure: &Capsule) -> Option<String> {
     let path = Some(folder(path).join(failure.file_name())).filter(|path| path.is_file())?;
     let capsule = Capsule::parse(&files::read_text(&path).ok()?).ok()?;

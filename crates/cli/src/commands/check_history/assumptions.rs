@@ -10,7 +10,7 @@ use seaworthy_failure::words::counted;
 use seaworthy_text::{escaped, short};
 use serde_json::{Value as Json, json};
 
-pub(super) struct Doubts<'a> {
+pub(super) struct Assumptions<'a> {
     history: &'a History,
     checked: &'a Checked,
     other: Option<OtherInitial>,
@@ -22,7 +22,7 @@ pub(super) struct Doubts<'a> {
 
 const DEPENDS: &str = "the verdict depends on the initial value";
 
-impl<'a> Doubts<'a> {
+impl<'a> Assumptions<'a> {
     pub(super) fn of(history: &'a History, model: &Model, checked: &'a Checked, budget: u64) -> Self {
         let disorder = history.disorder();
         let sorted = if disorder.is_some() { history.sorted_by_time() } else { None };
@@ -143,7 +143,7 @@ impl<'a> Doubts<'a> {
         format!("{named}\n  {effect}; if the times are right, sort the events by them")
     }
 
-    /// Adds the fields of the doubts to the JSON document of the history.
+    /// Adds the assumptions to the history's JSON document.
     pub(super) fn add_to(&self, document: &mut Json) {
         let value = |value: Option<&Value>| Json::from(value.map(|value| self.spelled(value)));
         let Assumed { initial, nulls } = &self.checked.assumed;

@@ -57,7 +57,7 @@ pub(crate) fn warnings(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &
 }
 
 impl Driver<'_> {
-    /// Adds a caveat from [`Caveat::of_server`] about something that was excused or left out.
+    /// Adds a warning from [`Caveat::of_server`] about something that was excused or left out.
     pub fn warn(&mut self, caveat: Caveat) {
         self.sim.notebook_mut::<Notebook>().warn(caveat);
     }

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 /// Holds at most one value. Clones share it until one of them changes it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Notebook(Option<Arc<dyn Any + Send + Sync>>);
+pub(crate) struct RunState(Option<Arc<dyn Any + Send + Sync>>);
 
-impl Notebook {
-    const ONE_TYPE: &str = "a run has one type of notebook";
+impl RunState {
+    const ONE_TYPE: &str = "a run has one type of run state";
 
     pub(crate) fn get<T: Any>(&self) -> Option<&T> {
         self.0.as_ref()?.downcast_ref()
@@ -30,7 +30,7 @@ mod tests {
 
     #[test]
     fn a_clone_keeps_its_own_value() {
-        let mut original = Notebook::default();
+        let mut original = RunState::default();
         assert_eq!(original.get::<u8>(), None);
         *original.get_mut::<u8>() = 1;
         let mut clone = original.clone();

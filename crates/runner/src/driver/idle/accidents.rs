@@ -14,12 +14,12 @@ use seaworthy_scenario::{
 };
 use sim_core::{ProcessId, Span};
 
-/// Returns the doubt about a predicate without parts that has this result.
+/// Returns why a predicate without parts has this result only by accident, if it does.
 type Examine = fn(&Evaluator<'_>, &Predicate, bool) -> Option<IdleReason>;
 
-/// The doubts about a predicate, over the moments at which it has held.
+/// The reasons why a predicate may have held by accident, over all the moments at which it held.
 #[derive(Default)]
-pub(crate) struct Doubts {
+pub(crate) struct Accidents {
     /// The first ambiguity. One moment is enough for it to count.
     ambiguity: Option<IdleReason>,
     /// The first reason why it was vacuous. It counts only if no moment was sound.
@@ -27,7 +27,7 @@ pub(crate) struct Doubts {
     was_sound: bool,
 }
 
-impl Doubts {
+impl Accidents {
     /// Adds a moment at which the predicate holds.
     pub(crate) fn observe(&mut self, cluster: &Evaluator<'_>, predicate: &Predicate) {
         if !cluster.sim.observer().idle.is_on() || self.ambiguity.is_some() {
@@ -39,7 +39,7 @@ impl Doubts {
             let either: Examine = |cluster, part, holds| {
                 vacuity(cluster, part, holds).or_else(|| other_meaning(cluster, part, holds))
             };
-            match doubt(cluster, predicate, true, either) {
+            match find_accident(cluster, predicate, true, either) {
                 Some(reason) => self.vacuity = self.vacuity.take().or(Some(reason)),
                 None => self.was_sound = true,
             }
@@ -54,19 +54,19 @@ impl Doubts {
 
 /// Returns the second meaning on which this result of a predicate depends.
 pub(crate) fn ambiguity(cluster: &Evaluator<'_>, predicate: &Predicate, holds: bool) -> Option<IdleReason> {
-    doubt(cluster, predicate, holds, other_meaning)
+    find_accident(cluster, predicate, holds, other_meaning)
 }
 
-/// Returns a doubt about the parts on which this result of a predicate rests.
-fn doubt(
+/// Looks for an accident in the parts that decide this result of a predicate.
+fn find_accident(
     cluster: &Evaluator<'_>,
     predicate: &Predicate,
     holds: bool,
     examine: Examine,
 ) -> Option<IdleReason> {
-    let of_part = |part| doubt(cluster, part, holds, examine);
+    let of_part = |part| find_accident(cluster, part, holds, examine);
     match (predicate, holds) {
-        (Predicate::Not(inner), _) => doubt(cluster, inner, !holds, examine),
+        (Predicate::Not(inner), _) => find_accident(cluster, inner, !holds, examine),
         (Predicate::BuiltinOnly(own), _) if cluster.is_builtin() => of_part(&own.that),
         (Predicate::BuiltinOnly(_), _) => None,
         (Predicate::All(parts), true) | (Predicate::Any(parts), false) => parts.iter().find_map(of_part),
@@ -77,8 +77,8 @@ fn doubt(
                 return None;
             }
             let deciding = parts.iter().filter(|part| cluster.truth(part) == Ok(holds));
-            let doubts: Option<Vec<IdleReason>> = deciding.map(of_part).collect();
-            doubts?.into_iter().next()
+            let reasons: Option<Vec<IdleReason>> = deciding.map(of_part).collect();
+            reasons?.into_iter().next()
         }
         _ => examine(cluster, predicate, holds),
     }
