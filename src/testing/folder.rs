@@ -159,8 +159,8 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     Ok(FileResult::Passed)
 }
 
-/// Replays a capsule. Nearby runs follow if a server's run changed, if the capsule's events became
-/// impossible, or if a single-run capsule from another version passes.
+/// Replays a capsule. Nearby runs follow if the run of a server or a Go program changed, if the capsule's
+/// events became impossible, or if a single-run capsule from another version passes.
 fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
     attach(&mut capsule, test);
     let recordings = &Recordings::default();

@@ -4,8 +4,8 @@
 //! Raft is so fast that each of them makes the run again. A node that may diverge is a native server, whose
 //! run can take minutes: it is recorded once, and replayed once to confirm it. A search does not capture the
 //! bytes of messages, so a recording of its run gets them from that replay. A report needs a third run only
-//! if the records were too many to keep, or belong to another seed. A command that opens a run with
-//! `--digest` makes one more run to check that digest.
+//! if the records were too many to keep, or belong to another seed. Commands such as `show` and `explain`
+//! make at least one more run to check a `--digest`.
 //!
 //! Recordings last only for the work on one failure, because a binary may change between two commands.
 

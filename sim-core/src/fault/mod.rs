@@ -401,8 +401,13 @@ pub enum Fault {
     /// [tree](crate::disk::tree) stay pending, so that a later [`Fault::Crash`] can lose them, also while the
     /// process is down. Its appends and replacements become durable.
     ///
-    /// The records of every kill are this fault and then a [`Record::Crashed`](crate::Record::Crashed). A
-    /// later crash of the killed process adds a second `Crashed` record.
+    /// The records of every injected kill are this fault and then a
+    /// [`Record::Crashed`](crate::Record::Crashed). A later crash of the killed process adds a second
+    /// `Crashed` record.
+    ///
+    /// A stop or a panic after [`keep_machine_running`](crate::Effects::keep_machine_running) has the same
+    /// effects, but does not record this fault. The engines use that when a program panics or exits, and for
+    /// a stall with `kill`.
     Kill {
         /// The process.
         process: ProcessId,

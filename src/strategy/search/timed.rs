@@ -31,9 +31,9 @@ const WHOLE: Share = Share { index: 0, count: 1 };
 impl<M> Search<M> {
     /// Searches for this much real time, as `seaworthy fuzz --time` does. Call it in a plain `#[test]`.
     ///
-    /// On a server, about half of the time goes to trials, which each inject one targeted fault. Other nodes
-    /// get only random runs. The time limit interrupts neither the first run nor the work on a failure. Each
-    /// call draws new seeds, unless `PROPTEST_RNG_SEED` is set.
+    /// On a native server, about half of the time goes to trials, which each inject one targeted fault. Other
+    /// nodes get only random runs. The time limit interrupts neither the first run nor the work on a failure.
+    /// Each call draws new seeds, unless `PROPTEST_RNG_SEED` is set.
     ///
     /// `configure` changes a scenario before a trial adds its fault, and before a discovery run sets its
     /// steps and client pace. A trial takes its calls from those generated for its seed.

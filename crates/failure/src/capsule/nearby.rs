@@ -21,8 +21,8 @@ use sim_core::{RandomStream, Span};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// The usual number of runs in a search near a capsule. More runs would find a rarer recurrence, but every
-/// fixed capsule pays for all of them.
+/// The usual number of runs in a search near a capsule. More runs would find a rarer recurrence, but a search
+/// that finds nothing pays for all of them.
 pub const NEARBY_RUNS: u64 = 1_000;
 
 /// The same for an opaque node, whose runs take about a second.

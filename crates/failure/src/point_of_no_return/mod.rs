@@ -5,9 +5,9 @@
 //! at that moment (Antithesis calls this bug likelihood over time). Debugging best begins at the point of no
 //! return.
 //!
-//! A branch replays the past instead of cloning the state, because steps run as nested function calls. That
-//! costs at most twice as much. In a Go program, later stalls are redrawn at the same sites, and timers that
-//! are already set do not change.
+//! A branch replays the past instead of cloning the state, because steps run as nested function calls. A late
+//! branch therefore costs about as much as an early one. In a Go program, later stalls are redrawn at the
+//! same sites, and timers that are already set do not change.
 
 mod by_hand;
 

@@ -5,8 +5,8 @@
 //! give a client a wrong answer or stall. Reports that no node can have made truthfully, such as a log with a
 //! gap, count as that too.
 //!
-//! By default, a Raft other than the built-in node fails only if it breaks a needed rule. Any other breach is
-//! a note, and the run continues.
+//! By default, a Raft other than the built-in node fails only if it breaks a needed rule, or a rule that the
+//! scenario or its own declaration requests. Any other breach is a note, and the run continues.
 
 /// What needs a rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -42,7 +42,7 @@ use std::sync::{Arc, Mutex};
 use waves::Waves;
 
 /// The number of runs that are made twice, to see that another node is deterministic. More would catch rarer
-/// nondeterminism, but delay the start of every campaign.
+/// nondeterminism, but delay the start of the campaign.
 const RUNS_TWICE: u64 = 4;
 
 /// Where the seeds of the runs come from.

@@ -2,8 +2,11 @@
 //!
 //! The limits follow from [`Times`]. A round trip R, including its writes, gets an eighth of the shortest
 //! election timeout. An entry may also wait for a time W, for its batch and for the state machine. A request
-//! gets 4 R + 3 W, and the load writes every P = 2 (R + W). A follower that lacks N entries and snapshot
-//! chunks gets (N + 4) P, four heartbeat intervals, and the time that its link needs to recover.
+//! gets 4 R + 3 W, and a membership change gets twice that. The load writes every P = 2 (R + W).
+//!
+//! A follower that lacks N entries and snapshot chunks gets (N + 4) P, four heartbeat intervals, and the time
+//! that its link needs to recover. Each chunk that a drill may drop adds the longest election timeout and two
+//! heartbeat intervals.
 
 use super::{Abort, require};
 use crate::driver::liveness::{fast_enough, healed_disk, healed_link, snapshot_parts};

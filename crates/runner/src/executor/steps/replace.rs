@@ -1,10 +1,12 @@
 //! The step `replace`: the procedure by which an operator replaces a member (thesis §4.4).
 //!
-//! A node that was once the only voter could elect itself after a wipe. The step therefore starts it without
-//! a configuration, and compacts the other logs beyond the entry that removed it.
+//! A node that was once the only voter could elect itself after a wipe. The step therefore compacts the other
+//! logs beyond the entry that removed the node, and then starts it without a configuration.
 //!
 //! Former members that are down stay down until the new node catches up, so they cannot form a quorum with
-//! it. With `may_fail`, the step cannot rely on that, because it may end earlier.
+//! it.
+//!
+//! A step with `may_fail` relies on neither precaution, because it may end before the new node catches up.
 
 use crate::driver::Halt;
 use crate::executor::Executor;

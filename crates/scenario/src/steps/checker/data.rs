@@ -6,8 +6,8 @@ use crate::steps::Step;
 const MIB: u64 = 1 << 20;
 
 /// The bytes that all nodes together may store. A run needs up to five times as much memory. Until its next
-/// write, a node holds three copies of a large write: in the log, in the tail file, and in the writer's copy
-/// of that file.
+/// write, a node with the built-in storage holds three copies of a large write: in the log, in the tail file,
+/// and in the writer's copy of that file.
 const CLUSTER_MAX: u64 = 384 * MIB;
 
 /// The bytes that a node may store in a cluster of any size. Drawn scenarios stay below it.
