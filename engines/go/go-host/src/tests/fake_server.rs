@@ -31,6 +31,8 @@ pub(super) enum Deed {
     Discard,
     /// Serves it after the log has lost its last two entries. That happens only once in a run.
     RollBack,
+    /// Serves a read without the log entries of the last five seconds.
+    Lag,
     Refuse,
     NotConnect,
     Fail,
@@ -149,6 +151,7 @@ impl Fake {
                 world.roll_back();
                 (0, world.serve(&asked, task))
             }
+            Deed::Lag => (0, world.serve_late(&asked, task)),
             Deed::Refuse => (1, vec!["not the leader".into()]),
             Deed::Fail => (2, vec!["broken".into()]),
             Deed::NotConnect => (3, vec!["refused".into()]),
@@ -179,6 +182,14 @@ impl Fake {
 }
 
 impl World {
+    fn serve_late(&mut self, asked: &Asked, task: &Value<'_>) -> Vec<String> {
+        let writes = self.asked.iter().filter(|it| matches!(it.operation.as_str(), "Append" | "Publish"));
+        let recent = self.log.split_off(writes.filter(|it| it.at + 5 <= asked.at).count());
+        let values = self.serve(asked, task);
+        self.log.extend(recent);
+        values
+    }
+
     fn roll_back(&mut self) {
         if !self.has_rolled_back {
             self.log.truncate(self.log.len() - 2);

@@ -33,7 +33,7 @@ fn only_the_reads_on_new_connections_tell_a_lost_write_from_a_stale_read() {
     assert_eq!(failure(&kept, FAILOVER).signature().as_str(), "linearizability: not_linearizable stale_read");
 }
 
-/// Runs a write and a fault on two stores behind a proxy. Returns the signatures and the warnings.
+/// Runs a write and a fault on two stores behind a proxy. Returns the signatures.
 fn behind_proxy(fields: &'static str, deed: fn(&Asked) -> Deed) -> Vec<String> {
     let store = NodeRole { name: "store".into(), serves_clients: false, ..NodeRole::default() };
     let proxy = NodeRole { name: "proxy".into(), votes: false, ..NodeRole::default() };
@@ -43,8 +43,10 @@ fn behind_proxy(fields: &'static str, deed: fn(&Asked) -> Deed) -> Vec<String> {
         { "call": { "put": { "key": "x", "value": "2" } } }, { "isolate": 0 }, { "sleep": "2s" }]"#;
 
     let outcome = fake.run(scenario).unwrap();
-    let signatures = outcome.violations.iter().map(|it| it.signature().to_string());
-    signatures.chain(outcome.program_caveats.clone()).collect()
+    if outcome.violations.is_empty() {
+        assert_eq!(warnings(&outcome), [(WarningKind::LimitedClient, None)]);
+    }
+    outcome.violations.iter().map(|it| it.signature().to_string()).collect()
 }
 
 #[test]
@@ -54,6 +56,18 @@ fn stale_reads_through_a_proxy_may_miss_a_write_only_until_the_time_limit() {
     assert_eq!(run(|it| when(it.operation == "Put" && it.key == "x", Discard)), lost);
     assert_eq!(run(|it| when(it.operation == "Put" && it.at == 2, Discard)), lost);
     assert_eq!(run(|it| when(reads_x(it) && it.at < 70, Return("1"))), [""; 0]);
+
+    let refuses_at_times = |it: &Asked| when(reads_x(it), if it.at % 40 > 37 { Refuse } else { Return("1") });
+    assert_eq!(run(refuses_at_times), lost);
+}
+
+#[test]
+fn a_log_whose_reads_always_lag_loses_no_probe() {
+    for fields in ["Append Read StaleReads", "Publish Read StaleReads"] {
+        let lagging = |it: &Asked| when(it.operation == "Read", Lag);
+        passes(&Fake::new(fields, lagging), FAILOVER);
+        assert_eq!(behind_proxy(fields, lagging), [""; 0]);
+    }
 }
 
 #[test]
@@ -63,7 +77,6 @@ fn a_log_with_stale_reads_that_loses_entries_in_a_failover_is_no_outage() {
     assert_eq!(run(|it| when(it.operation == "Publish" && it.at == 2, Discard)), lost);
     // The deposed leader takes the first probe.
     assert_eq!(run(|it| when(it.operation == "Publish" && it.at == 4, Discard)), lost);
-    assert_eq!(run(|it| when(it.operation == "Read" && (4..40).contains(&it.at), Return(""))), [""; 0]);
 
     let reused = ["stream_consistency: position_reused log"];
     assert_eq!(run(|it| when(it.is_reconnected, RollBack)), reused);

@@ -1,7 +1,8 @@
 //! Waits until reads that may lag show the latest writes.
 //!
 //! A write that never shows may have been lost in a failover. The checker reports that as a loss only if the
-//! last reads take place. So these waits write further probes, and are content with any one of them.
+//! last reads take place. So these waits write further probes until one of them shows. In a log, they then
+//! wait for the newest probe too, because the last read must find every acknowledged entry.
 
 use super::{Attempt, BEHIND, Outage, PUBLISHED_MAX, Probe, Service, UNKNOWN_MAX};
 use crate::task::{Job, Served, bytes};
@@ -13,15 +14,24 @@ use sim_core::ProcessId;
 const ATTEMPTS_PER_PROBE: u32 = 8;
 
 impl Service<'_, '_> {
-    /// Finds a value that was published, or a later one. Each attempt reads twice as far from the `expected`
-    /// position as the one before. It also reads backwards, because the log may have lost its end.
+    /// Finds a value that was published, or a later one that replaces it as the probe.
     pub(super) fn locate(&mut self, value: Bytes, expected: u64) -> Result<Probe, Outage> {
         let mut values = vec![value];
+        let found = self.scan_log(&mut values, expected, true)?;
+        match values.pop() {
+            Some(newest) if newest != found.value => self.scan_log(&mut vec![newest], expected, false),
+            _ => Ok(found),
+        }
+    }
+
+    /// Finds any of the values. Each attempt reads twice as far from the `expected` position as the one
+    /// before. It also reads backwards, because the log may have lost its end.
+    fn scan_log(&mut self, values: &mut Vec<Bytes>, expected: u64, may_write: bool) -> Result<Probe, Outage> {
         let mut attempts = 0;
         let mut gap = 0;
         self.retry_on_any(|service, node| {
             attempts += 1;
-            if attempts % ATTEMPTS_PER_PROBE == 0 {
+            if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
                 values.push(service.write_new_value()?.0);
             }
 
@@ -47,11 +57,26 @@ impl Service<'_, '_> {
     /// Waits until a node shows a new write, and so all earlier ones.
     pub(super) fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         let mut probes = vec![self.write_elsewhere(node)?];
+        match self.await_any_probe(&mut probes, node, true)? {
+            Attempt::Served(()) if self.server.offer.is_log() && probes.len() > 1 => {
+                let mut newest = Vec::from_iter(probes.pop());
+                self.await_any_probe(&mut newest, node, false)
+            }
+            attempt => Ok(attempt),
+        }
+    }
+
+    fn await_any_probe(
+        &mut self,
+        probes: &mut Vec<Probe>,
+        node: ProcessId,
+        may_write: bool,
+    ) -> Result<Attempt<()>, Outage> {
         let mut attempts = 0;
         self.repeat(Some(node), &mut |service| {
             // A late write of an earlier probe may also have replaced the value of a key.
             attempts += 1;
-            if attempts % ATTEMPTS_PER_PROBE == 0 {
+            if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
                 probes.push(service.write_elsewhere(node)?);
             }
 
@@ -76,20 +101,23 @@ impl Service<'_, '_> {
     /// Repeats each of these stale reads until it shows the latest write. A probe is not enough for a proxy,
     /// which may pass each read to another replica.
     ///
-    /// Returns those that never do, as reads that must not lag: by then, every replica must have caught up.
+    /// Returns the reads that are still stale at the time limit, converted to strict reads.
     pub(super) fn await_latest_writes(
         &mut self,
         mut reads: Vec<Job>,
         node: ProcessId,
     ) -> Result<Attempt<Vec<Job>>, Outage> {
+        let mut has_served = false;
         let waited = self.repeat(None, &mut |service| {
             for read in core::mem::take(&mut reads) {
                 match service.read(&read, node)? {
                     Attempt::Served(served) if service.misses_write(&read, &served) => reads.push(read),
                     Attempt::Served(_) => {}
+                    Attempt::Failed(_) if has_served => reads.push(read),
                     Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),
                 }
             }
+            has_served = true;
             Ok(if reads.is_empty() { Break(Attempt::Served(Vec::new())) } else { Continue(BEHIND.into()) })
         });
 

@@ -11,7 +11,8 @@ use sim_core::ProcessId;
 /// The maximum number of distinct queries that the admin client repeats at the end.
 const QUERIES_MAX: usize = 32;
 
-const LAGGING_PROXY: &str = "stale queries through a node that does not vote cannot show a lost write";
+const LAGGING_PROXY: &str =
+    "stale reads through a proxy cannot show a write that only some replicas have lost";
 
 impl Service<'_, '_> {
     /// Reads everything from one node, and waits for the others. It also reads everything from each other
@@ -25,7 +26,7 @@ impl Service<'_, '_> {
     pub(super) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
         let first =
             self.retry_on_any(|service, node| Ok(service.read_all(node, has_settled)?.map(|()| node)))?;
-        // With stale reads, each node must show the probe. A deposed leader may have lost the first one.
+        // A ping with stale reads waits for the probe, which an unsettled cluster may still lose.
         if has_settled || !self.server.has_stale_reads {
             self.await_nodes(probe)?;
         }
@@ -104,7 +105,7 @@ impl Service<'_, '_> {
 
         // A proxy may pass the next read to a replica that has not caught up.
         let may_lag = self.server.has_stale_reads && !state(self.driver).layout[node].role.votes;
-        if may_lag && !knowledge(self.driver).queries.is_empty() {
+        if may_lag {
             self.driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
         }
         let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
