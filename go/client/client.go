@@ -1,7 +1,7 @@
 // Package client tells Seaworthy how to use a whole server, through the server's own client library.
 //
 // Call [Register] in an init function. The simulator runs several copies of the package, each on a machine of its own. It chooses
-// the operations and the nodes to ask, and checks the results. See `seaworthy-go manual clients`.
+// the operations and the nodes to ask, and checks the results. See `seaworthy-go manual server-reference`.
 //
 // An error or a timeout means that the outcome of an operation is unknown, unless the error is [ErrNoEffect]. So never retry a
 // write that may have had an effect: it could take effect twice. A panic ends the run as an error of this file.

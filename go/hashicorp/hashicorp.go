@@ -15,7 +15,7 @@
 //		})
 //	}
 //
-// See `seaworthy-go manual go`.
+// See `seaworthy-go manual hashicorp`.
 package hashicorp
 
 import (
