@@ -6,7 +6,7 @@ const SIGTERM: u8 = 15;
 
 fn build(server: &str) -> Result<crate::guest::Guest, seaworthy_go_build::BuildError> {
     let directory = folder().with_file_name("launch");
-    crate::guest::whole::server(&directory, server, false, &cache(), "launch.wasm", &mut || ())
+    crate::guest::server_build::server(&directory, server, false, &cache(), "launch.wasm", &mut || ())
 }
 
 static SERVER: LazyLock<Arc<dyn Module>> = LazyLock::new(|| {
