@@ -86,7 +86,7 @@ fn unsupported_system_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
     for outcome in [&pass, &failure] {
         let lines = verdict_lines(&restart, outcome);
         assert_eq!(
-            Vec::from_iter(lines.iter().filter(|line| line.contains("Linux"))),
+            Vec::from_iter(lines.iter().filter(|line| line.contains("unsupported"))),
             [&format!("  {LINE}")]
         );
     }

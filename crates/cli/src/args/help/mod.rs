@@ -241,6 +241,8 @@ mod tests {
         let offers = ["--go", "--lab ", "Go package", "Go program", "for Go", "pure Go", "python, go"];
         let plain = helps(Edition::Plain, "--help").concat() + &helps(Edition::Plain, "-h").concat();
         let with_go = helps(GO, "--help").concat();
+        // The help may wrap a line between two words.
+        let [plain, with_go] = [plain, with_go].map(|text| Vec::from_iter(text.split_whitespace()).join(" "));
         for offer in offers {
             assert!(!plain.contains(offer) && with_go.contains(offer), "{offer}");
         }

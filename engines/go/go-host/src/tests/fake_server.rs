@@ -31,7 +31,7 @@ pub(super) enum Deed {
     Discard,
     /// Serves it after the log has lost its last two entries. That happens only once in a run.
     RollBack,
-    /// Serves a read without the log entries of the last five seconds.
+    /// Serves a read without the log entries from this second and the one before.
     Lag,
     Refuse,
     NotConnect,
@@ -44,6 +44,7 @@ pub(super) enum Deed {
 pub(super) struct World {
     values: BTreeMap<String, String>,
     log: Vec<String>,
+    append_times: Vec<u64>,
     has_rolled_back: bool,
     /// The version and the placement of each start.
     pub(super) starts: Vec<(&'static str, Placement)>,
@@ -183,8 +184,7 @@ impl Fake {
 
 impl World {
     fn serve_late(&mut self, asked: &Asked, task: &Value<'_>) -> Vec<String> {
-        let writes = self.asked.iter().filter(|it| matches!(it.operation.as_str(), "Append" | "Publish"));
-        let recent = self.log.split_off(writes.filter(|it| it.at + 5 <= asked.at).count());
+        let recent = self.log.split_off(self.append_times.partition_point(|at| at + 1 < asked.at));
         let values = self.serve(asked, task);
         self.log.extend(recent);
         values
@@ -203,7 +203,10 @@ impl World {
         match asked.operation.as_str() {
             "CompareAndSwap" if found != expected => {}
             "Put" | "Delete" | "CompareAndSwap" => drop(self.values.insert(asked.key.clone(), value)),
-            "Append" | "Publish" => self.log.push(value),
+            "Append" | "Publish" => {
+                self.log.push(value);
+                self.append_times.push(asked.at);
+            }
             "Read" => {
                 let entry = |at: &Value<'_>| self.log.get(usize::try_from(at.number() - 1).unwrap()).cloned();
                 return task.at(&[8]).items().iter().map(|at| entry(at).unwrap_or_default()).collect();

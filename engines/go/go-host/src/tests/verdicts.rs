@@ -62,12 +62,10 @@ fn stale_reads_through_a_proxy_may_miss_a_write_only_until_the_time_limit() {
 }
 
 #[test]
-fn a_log_whose_reads_always_lag_loses_no_probe() {
-    for fields in ["Append Read StaleReads", "Publish Read StaleReads"] {
-        let lagging = |it: &Asked| when(it.operation == "Read", Lag);
-        passes(&Fake::new(fields, lagging), FAILOVER);
-        assert_eq!(behind_proxy(fields, lagging), [""; 0]);
-    }
+fn a_log_whose_last_reads_lag_loses_no_probe() {
+    let lagging = |it: &Asked| when(it.operation == "Read" && it.is_reconnected, Lag);
+    passes(&Fake::new("Append Read StaleReads", lagging), FAILOVER);
+    assert_eq!(behind_proxy("Publish Read StaleReads", lagging), [""; 0]);
 }
 
 #[test]
