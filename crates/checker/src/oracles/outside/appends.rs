@@ -17,6 +17,8 @@ pub(super) struct Appends {
     by_value: BTreeMap<Bytes, Append>,
     /// Whether a complete read may still reach a deposed leader, which lacks the latest appends.
     pub(super) is_unsettled: bool,
+    /// The first append that such a read has skipped, and that read.
+    skipped: Option<(Sighting, Sighting)>,
 }
 
 #[derive(Clone, Debug, Hash)]
@@ -47,12 +49,12 @@ impl Appends {
     }
 
     /// Checks the entries of a complete `read`, which are in order.
-    pub(super) fn check(&self, read: &Sighting, entries: &[StreamEntry]) -> Check {
+    pub(super) fn check(&mut self, read: &Sighting, entries: &[StreamEntry]) -> Check {
         let placed = entries.iter().filter_map(|entry| Some((entry.value.as_ref()?, entry.position)));
         let placed = Vec::from_iter(placed);
         self.check_order(read, &placed)?;
 
-        // A deposed leader may lack the latest appends, but none from before one that it has.
+        // Until the cluster has settled, a read may lack the latest appends.
         let began = |(value, _): &(&Bytes, u64)| self.by_value.get(*value).map(|append| append.began);
         let due =
             if self.is_unsettled { placed.iter().filter_map(began).max().unwrap_or(0) } else { read.record };
@@ -60,8 +62,17 @@ impl Appends {
         let positions = map_of(placed);
         let missing = self.by_value.iter().filter(|(value, _)| !positions.contains_key(value));
         let acknowledged = missing.filter_map(|(_, append)| append.acknowledged.as_ref());
-        match acknowledged.filter(|(record, _)| *record < due).min_by_key(|(record, _)| *record) {
-            Some((_, append)) => Err(Facts::AppendLost { append: append.clone(), read: read.clone() }.into()),
+        let first = acknowledged.filter(|(record, _)| *record < due).min_by_key(|(record, _)| *record);
+        let found = first.map(|(_, append)| (append.clone(), read.clone()));
+
+        // If two leaders have taken appends, only the settled cluster shows whose are lost.
+        let earlier = self.skipped.take();
+        if self.is_unsettled {
+            self.skipped = earlier.or(found);
+            return Ok(());
+        }
+        match found.or(earlier) {
+            Some((append, read)) => Err(Facts::AppendLost { append, read }.into()),
             None => Ok(()),
         }
     }

@@ -79,7 +79,9 @@ fn only_a_read_of_the_settled_cluster_proves_that_the_end_of_a_log_is_lost() {
         Request::Append(bytes("b")),
         Answer::Done,
     );
-    assert_eq!(signature(&skipped.reads_log(true, &WHOLE[1..])), "append_lost");
+    let skipped = skipped.reads_log(true, &WHOLE[1..]);
+    assert_eq!(signature(&skipped), "", "the settled cluster may keep `a` and lose `b`");
+    assert_eq!(signature(&settled(skipped, WHOLE)), "append_lost");
 }
 
 #[test]
