@@ -184,7 +184,7 @@ const CAPSULES: &str = ".seaworthy";
 /// How to search near the capsule of a program that was edited.
 #[derive(Args, Debug)]
 pub(crate) struct NearbyOptions {
-    /// Number of similar runs to search for the failure if the node's code has changed
+    /// Number of nearby runs to search for the failure if the node's code has changed
     /// [default: 1000; 100 for a server]
     #[arg(long, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]

@@ -105,7 +105,7 @@ const MOVED_SECTIONS: [(&str, &str, &str); 39] = [
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
 fn current_name(link: &str) -> &str {
     let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
-    let name = file.trim_start_matches("docs/").trim_end_matches(".md");
+    let name = file.trim_start_matches("../").trim_start_matches("docs/").trim_end_matches(".md");
     for (old, section, new) in MOVED_SECTIONS {
         if old == name && section == anchor {
             return new;
@@ -148,8 +148,10 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
         ));
     };
 
+    let parent = "../".repeat(wanted.matches('/').count());
     let link = |text: String, (name, _): &Page| {
-        text.replace(&format!("]({name}.md"), &format!("](seaworthy manual {name}"))
+        let command = format!("](seaworthy manual {name}");
+        text.replace(&format!("]({parent}{name}.md"), &command)
     };
     output.raw(pages.iter().fold(text.to_string(), link).as_bytes())?;
     Ok(Exit::Clean)
@@ -197,6 +199,7 @@ mod tests {
     fn an_anchor_leads_to_another_page_only_if_its_section_has_moved() {
         for (link, page) in [
             ("servers", "servers"),
+            ("../steps.md#drills", "steps"),
             ("servers#fix-the-bug", "servers"),
             ("servers#the-client", "clients"),
             ("docs/go-reference.md#clocks", "fault-model"),
