@@ -9,7 +9,7 @@ fn a_missing_system_call_is_an_error_of_the_tool_that_names_the_package() {
     let texts = [
         "linux needs system call 40 of linux/arm64 in syscall.Mount",
         "process_commands.go:15",
-        "no failure",
+        "does not count as a node failure",
     ];
     for arguments in ["run s.json", "run s.json --seeds 0..3", "shrink s.json"] {
         let ran = on_one_node(arguments, &command("mount")).ends(3, &texts);
