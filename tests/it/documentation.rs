@@ -301,9 +301,7 @@ fn the_manual_and_the_examples_have_no_history() {
     };
     let mut found = Vec::new();
     for (path, document) in texts(&[".md", ".svg", ".json"]).into_iter().filter(|(path, _)| is_manual(path)) {
-        // The historic bugs are commits of other repositories.
-        let ours = document.split("Commits are those of\n[etcd-io/raft]").next().unwrap_or(&document);
-        for (number, line) in (1..).zip(ours.lines()) {
+        for (number, line) in (1..).zip(document.lines()) {
             let phrases = ["first version", "earlier version", "previous version"];
             let phrases = phrases.into_iter().filter(|phrase| line.contains(phrase));
             found.extend(phrases.chain(commit_hashes(line)).map(|what| format!("{path}:{number}: {what}")));
