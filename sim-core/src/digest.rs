@@ -92,6 +92,15 @@ impl Digest {
         self.bytes(text.as_bytes());
     }
 
+    /// Hashes a text of a program, except for numbers such as `0x7f3a`. Addresses move with each library.
+    pub fn text_without_addresses(&mut self, text: &str) {
+        let mut parts = text.split("0x");
+        self.text(parts.next().unwrap_or_default());
+        for part in parts {
+            self.text(part.trim_start_matches(|letter: char| letter.is_ascii_hexdigit()));
+        }
+    }
+
     /// Hashes the length of `bytes`, and then the bytes in little-endian words.
     // Not inlined: an unoptimised caller would get an unoptimised copy, and one hashes the whole program.
     pub fn bytes(&mut self, bytes: &[u8]) {

@@ -4,6 +4,7 @@ use super::repeats::Repeats;
 use super::seeds::DrawnFrom;
 use super::speed;
 use super::summary::Summary;
+use crate::capsule::Capsule;
 use crate::execute::{CaveatKind, Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
@@ -149,7 +150,8 @@ fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
     let mut scenario = match files::load(path, test).map_err(failed)? {
         Stored::Scenario(scenario) => *scenario,
         Stored::Capsule(capsule) => {
-            let mut scenario = capsule.scenario;
+            let mut scenario = capsule.scenario.clone();
+            scenario.attachments.set(Capsule::clone(&capsule));
             // `SEAWORTHY_SEED` asks for another run than that of the capsule.
             if environment::seed().is_none() {
                 scenario.attachments.set(NamedRun::only(capsule.digest.digest));

@@ -17,6 +17,7 @@ pub(super) const DIGEST: &str = "SEAWORTHY_DIGEST";
 pub(super) const FILE: &str = "SEAWORTHY_FILE";
 pub(super) const SHRINK: &str = "SEAWORTHY_SHRINK";
 pub(super) const NEARBY: &str = "SEAWORTHY_NEARBY";
+pub(super) const USE_FILES: &str = "SEAWORTHY_USE_FILES";
 
 /// The value of a tool's variable that stands for the test's first failure, in place of a file.
 pub(super) const FIRST_FAILURE: &str = "1";
@@ -115,10 +116,27 @@ pub(crate) fn file() -> Option<PathBuf> {
 /// If it holds neither 0 nor 1.
 #[track_caller]
 pub(super) fn shrinks() -> Option<bool> {
-    match variable(SHRINK)?.as_str() {
+    switch(SHRINK)
+}
+
+/// Returns whether the failures of a server carry its real files. Panics as [`shrinks`] does.
+#[cfg(feature = "servers")]
+#[track_caller]
+pub(super) fn stores_files() -> bool {
+    switch("SEAWORTHY_STORE_FILES") == Some(true)
+}
+
+/// Returns the stored files that take the place of the test's server.
+pub(super) fn stored_files() -> Option<PathBuf> {
+    std::env::var_os(USE_FILES).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
+#[track_caller]
+fn switch(name: &str) -> Option<bool> {
+    match variable(name)?.as_str() {
         "0" => Some(false),
         "1" => Some(true),
-        text => panic!("{SHRINK}={}: expected 0 or 1", escaped(&short(text))),
+        text => panic!("{name}={}: expected 0 or 1", escaped(&short(text))),
     }
 }
 

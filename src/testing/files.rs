@@ -2,9 +2,10 @@
 
 use super::environment;
 use super::machine::try_from_json;
-use crate::capsule::Capsule;
-use crate::execute::{Unavailable, UserCode, build};
+use crate::capsule::{Capsule, KeepError, stored_files};
+use crate::execute::{Outcome, Unavailable, UserCode, build};
 use crate::node::Builtin;
+use crate::report::{argument, quoted};
 use crate::scenario::{Operation, Scenario, Seed, Step};
 use crate::stored::{self, Fitted, Stored};
 use crate::text::{escaped, literal};
@@ -76,6 +77,26 @@ pub(super) fn attach(capsule: &mut Capsule, test: &Scenario) {
     if let Some(reproduction) = &mut capsule.story {
         reproduction.scenario.attachments = test.attachments.clone();
     }
+}
+
+/// Says whether a run is the one that the capsule in a file has recorded. If not, offers its stored files.
+pub(super) fn say_which_run(capsule: &Capsule, file: Option<&Path>, outcome: &Outcome) {
+    let offer = file.filter(|_| !capsule.has_run(outcome)).and_then(|file| stored_files_line(file, Ok(())));
+    for line in capsule.comparison(outcome).iter().chain(&offer) {
+        environment::print(line);
+    }
+}
+
+/// Returns the line that offers the real files that were stored with a failure, or says why they are missing.
+pub(super) fn stored_files_line(failure: &Path, stored: Result<(), KeepError>) -> Option<String> {
+    if let Err(error) = stored {
+        return Some(escaped(&format!("could not store the files: {error}")));
+    }
+    let files = escaped(&quoted(&argument(&stored_files(failure)?)));
+    Some(format!(
+        "stored files: they may hold secrets; to run their programs, if you trust them, set {}={files}",
+        environment::USE_FILES
+    ))
 }
 
 /// Returns the seed of the capsule in `SEAWORTHY_FILE`, if that names one.

@@ -147,9 +147,10 @@ impl<'a> InspectedRun<'a> {
         self.explain(&run.outcome, &run.kept, &run.machine_lines(COMMANDS_MAX))
     }
 
-    /// Checks that the run of a capsule still has its failure.
+    /// Says whether a run is the one that its capsule has recorded, and checks that it still has its failure.
     fn check_failure(&self, outcome: &Outcome) -> Result<(), &'static str> {
         let Some(capsule) = &self.capsule else { return Ok(()) };
+        files::say_which_run(capsule, self.file, outcome);
         if outcome.violation().is_some_and(|found| capsule.is_same_failure(found)) {
             return Ok(());
         }

@@ -171,6 +171,9 @@ pub(super) fn after_pass(
     }
 
     environment::warn(&other_run(expected, outcome.digest));
+    if build::abilities(scenario).may_diverge {
+        environment::warn("the server, its client or the host's libraries may have changed");
+    }
     environment::warn(&format!(
         "its pass does not show a fix; trying the scenario with up to {FURTHER_SEEDS} further seeds"
     ));
@@ -192,7 +195,7 @@ fn warn_of_missing_digest(scenario: &Scenario) {
 fn search_nearby(original: &Scenario) -> Option<NearbyFailure> {
     let mut passed = 0;
     for seed in further_seeds(original.seed.0) {
-        let scenario = Scenario { seed: Seed(seed), ..original.clone() };
+        let scenario = Scenario { seed: Seed(seed), ..original.clone().derived() };
         let Ok(outcome) = Run::unchecked(&scenario).run() else { continue };
         let recordings = Recordings::default();
 

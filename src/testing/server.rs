@@ -14,7 +14,7 @@ use core::any::type_name_of_val;
 use core::fmt::Display;
 use core::panic::Location;
 use seaworthy_server::BuiltClient;
-use seaworthy_table::{FILE_SIZE_MAX, Source, load_named};
+use seaworthy_table::{FILE_SIZE_MAX, Source, load_named, load_stored};
 use serde_json::Value;
 use sim_core::Span;
 use std::collections::BTreeMap;
@@ -319,7 +319,10 @@ impl Server {
             return Ok(node.clone());
         }
 
-        let node = self.load(caller)?;
+        let mut node = environment::stored_files().map_or_else(|| self.load(caller), |path| stored(&path))?;
+        if environment::stores_files() {
+            node = node.storing_files().unwrap_or(node);
+        }
         loaded.insert(self, node.clone());
         Ok(node)
     }
@@ -385,6 +388,14 @@ impl Builder {
         self.settings.code.service = Some(service::check::<S>);
         self.of_type()
     }
+}
+
+/// Loads the server that was stored with a failure, and says so: its result is not that of today's build.
+fn stored(path: &Path) -> Result<Implementation, String> {
+    let what = escaped(&format!("{}={}", environment::USE_FILES, path.display()));
+    let node = load_stored(path).map_err(|error| format!("{what}: {error}"))?.node;
+    environment::warn(&format!("running the stored server and client of {what}, not those of this build"));
+    Ok(node)
 }
 
 /// Returns the command with which this test program runs only one of its tests.

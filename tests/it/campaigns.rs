@@ -1,9 +1,10 @@
 //! `seaworthy fuzz` and `seaworthy merge`: reports, results files, resuming and shards.
 
-use crate::support::program;
+use crate::support::{directory_with, printed, program};
 use serde_json::Value;
-use std::path::PathBuf;
-use std::process::Output;
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
 use test_host::bulk;
 
 fn fuzz(arguments: &[&str]) -> Output {
@@ -343,8 +344,8 @@ fn ctrl_c_ends_a_campaign_cleanly() {
     let name = path.to_str().expect("the path is UTF-8");
     let child = crate::support::interruptible_program()
         .args(["fuzz", "--runs", "1000000", "--seed", "9", "--results", name])
-        .stdout(std::process::Stdio::piped())
-        .stderr(std::process::Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
         .spawn()
         .expect("the program starts");
     // The first chunk follows a header of two lines. By then the program handles signals.
@@ -445,4 +446,31 @@ fn campaigns_that_cannot_write_their_results_do_not_start() {
     assert_eq!(output.status.code(), Some(3));
     assert!(output.stdout.is_empty());
     assert!(String::from_utf8_lossy(&output.stderr).contains("/no/such/folder/campaign.ndjson"));
+}
+
+/// Kills a campaign right after its first notice, whose command and capsule must then reproduce the failure.
+pub(crate) fn assert_survives_kill(directory: &Path, options: &str) {
+    let arguments = format!("fuzz {options} --seed 1 --time 1min --max-fail 999999999");
+    let mut command = program();
+    command.current_dir(directory).args(arguments.split(' ')).stdout(Stdio::null()).stderr(Stdio::piped());
+    let mut child = command.spawn().expect("the program starts");
+
+    let mut lines = BufReader::new(child.stderr.take().expect("it is piped")).lines().map_while(Result::ok);
+    let mut after = |label: &str| lines.find_map(|line| line.strip_prefix(label).map(str::to_string));
+    let notice = after("  to replay it: ").zip(after("  saved as: "));
+    child.kill().expect("it is our child");
+    child.wait().expect("it is our child");
+
+    let (line, capsule) = notice.expect("the failure is announced");
+    for subject in [line.split_once(" replay ").expect("it is a command").1, capsule.as_str()] {
+        let output = printed(directory, &format!("replay {subject}"), 1);
+        assert!(output.contains("reproduced"), "{output}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_campaign_that_goes_on_saves_its_failure_at_once() {
+    let scenario = r#"{ "name": "hasty", "nodes": 3, "steps": [{ "assert": "single_leader" }] }"#;
+    assert_survives_kill(&directory_with("campaigns/killed", &[("hasty.json", scenario)]), "hasty.json -q");
 }

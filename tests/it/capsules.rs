@@ -483,7 +483,7 @@ fn explain_says_why_it_has_no_point_of_no_return() {
         serde_json::from_str(&std::fs::read_to_string(&path).expect("the file exists")).expect("JSON");
     capsule["digest"] = "0123456789abcdef".into();
     std::fs::write(&path, capsule.to_string()).expect("the file can be written");
-    expect(&["shrink", as_text(&path)], 0, "the run differs from the one in the capsule");
+    expect(&["shrink", as_text(&path)], 0, "this is not the recorded run");
     let directory = path.parent().expect("the file has a parent");
     let scenario = directory.join("long.json");
     let text = r#"{ "name": "long", "nodes": 3, "steps": [{ "sleep": "200s" }, { "assert": "no_leader" }] }"#;

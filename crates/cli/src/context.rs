@@ -39,6 +39,7 @@ pub(crate) struct Context {
     has_own_raft: OnceLock<bool>,
     code_coverage: OnceLock<Arc<CodeCoverage>>,
     passed_status: OnceLock<u8>,
+    stores_files: OnceLock<()>,
 }
 
 impl Context {
@@ -50,6 +51,7 @@ impl Context {
             has_own_raft: OnceLock::new(),
             code_coverage: OnceLock::new(),
             passed_status: OnceLock::new(),
+            stores_files: OnceLock::new(),
         }
     }
 
@@ -81,15 +83,30 @@ impl Context {
         self.has_own_raft.get() == Some(&true)
     }
 
+    /// Lets the capsules of a server that is loaded later carry its real files.
+    pub(crate) fn store_files(&self) {
+        self.stores_files.get_or_init(|| ());
+    }
+
+    /// Returns whether the user has asked for that, although the node is no Linux server.
+    pub(crate) fn cannot_store_files(&self) -> bool {
+        let can_store = self.node.get().is_some_and(|it| it.started.node.storing_files().is_some());
+        self.stores_files.get().is_some() && !can_store
+    }
+
     /// Registers a node. `arguments` start it again.
     pub(crate) fn connect(
         &self,
-        started: Started,
+        mut started: Started,
         mut arguments: Vec<String>,
         timeout: Option<Span>,
     ) -> Implementation {
         if let Some(timeout) = timeout {
             arguments.extend(["--node-timeout".to_string(), timeout.to_string()]);
+        }
+
+        if self.stores_files.get().is_some() {
+            started.node = started.node.storing_files().unwrap_or(started.node);
         }
 
         let node = &self.node.get_or_init(|| Connection { started, arguments }).started.node;

@@ -110,12 +110,12 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     }
 }
 
-/// Reads the command line. A bug that this program does not know is an error, unless the project has a
-/// server.
+/// Reads the command line. A bug that this program does not know is an error, unless the project or the
+/// stored files have a server.
 fn parse(edition: Edition) -> Result<Cli, clap::Error> {
     let has_server = |matches: &ArgMatches| {
-        let named = matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>("project").ok()?);
-        nodes::project::has_server(named.map(PathBuf::as_path))
+        let path = |id| matches.subcommand().and_then(|(_, own)| own.try_get_one::<PathBuf>(id).ok()?);
+        path("use_files").is_some() || nodes::project::has_server(path("project").map(PathBuf::as_path))
     };
 
     let matches = help::command(edition).try_get_matches().or_else(|error| {

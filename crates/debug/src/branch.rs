@@ -172,7 +172,8 @@ impl Recording {
 
     /// Runs a changed scenario. Leaves out steps that are no longer possible, such as the delivery of a
     /// message that is no longer sent.
-    fn branch(&self, mut scenario: Scenario) -> Result<Branch, String> {
+    fn branch(&self, scenario: Scenario) -> Result<Branch, String> {
+        let mut scenario = scenario.derived();
         // The positions in the file are left out: the user typed a command.
         let problems: Vec<String> = scenario.findings().into_iter().map(|finding| finding.message).collect();
         if !problems.is_empty() {
@@ -185,7 +186,7 @@ impl Recording {
             // Both runs keep the same part, so that they can be compared.
             let part = Part::Since(*self.range().start());
             let recording = Self::part_of(scenario.clone(), self.seed, self.limits, part, RECORDS_MAX);
-            let recording = recording.map_err(|error| error.to_string())?;
+            let recording = recording.and_then(Self::with_verdict).map_err(|error| error.to_string())?;
             records += recording.lines().len();
 
             let may_go_on = left_out.len() < LEFT_OUT_MAX && records < RECORDS_MAX;

@@ -17,7 +17,7 @@ SHOW   where, nodes, node N, log N [COUNT], disk N [PATH], link N N, timers
        list [COUNT], table  events around this one                          (l)
        why, records, state  the causes, the records, all nodes as JSON
        explain, report FILE this run in sentences, or as an HTML report
-       export FOLDER        write the logs, files and traffic of servers so far
+       export FOLDER        write a report, logs, files and traffic so far
 WHAT   lose [RECORD]        run again without this message
 IF     delay [RECORD] TIME  run again with this latency
        crash 2, heal, …     run again with this step here; `stall 1 420ms`

@@ -7,7 +7,7 @@
 //!
 //! Each scenario runs once, and its records are kept ([`Recording`]). The state of the nodes follows from the
 //! records. Records do not show everything, such as the event queue: for that the scenario runs again up to
-//! the event. Such a replay also writes the logs, files and traffic of servers to a folder (`export/`).
+//! the event. Such a replay also exports the logs, files and traffic of servers, with a report (`export/`).
 
 mod branch;
 mod causes;
@@ -107,9 +107,12 @@ impl Debugger {
         limits: Limits,
         renderer: Renderer,
     ) -> Result<Self, Unavailable> {
-        let recording = Recording::of(scenario, seed, limits)?;
+        Ok(Self::of_recording(Recording::of(scenario, seed, limits)?, renderer))
+    }
+
+    fn of_recording(recording: Recording, renderer: Renderer) -> Self {
         let run = Run { what: String::new(), recording, snapshots: Snapshots::default(), at: 0 };
-        Ok(Self { runs: vec![run], now: 0, breakpoints: Vec::new(), breakpoints_ever: 0, renderer })
+        Self { runs: vec![run], now: 0, breakpoints: Vec::new(), breakpoints_ever: 0, renderer }
     }
 
     /// Returns the text to show before the first command.

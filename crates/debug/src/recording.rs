@@ -9,6 +9,7 @@ use seaworthy_checker::violation::Violation;
 use seaworthy_node::Abilities;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::build::disks::beginnings;
+use seaworthy_runner::internals::require_verdict;
 use seaworthy_runner::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use seaworthy_view::diff::Side;
@@ -187,10 +188,16 @@ impl Recording {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn of(scenario: Scenario, seed: u64, limits: Limits) -> Result<Self, Unavailable> {
-        Self::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)
+        Self::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)?.with_verdict()
     }
 
-    /// Runs a scenario and records a part of it: at most `most` records.
+    /// Fails if the run has no verdict. Such a run need not repeat, which most commands depend on.
+    pub(super) fn with_verdict(self) -> Result<Self, Unavailable> {
+        require_verdict(&self.scenario, &self.outcome)?;
+        Ok(self)
+    }
+
+    /// Runs a scenario and records at most `most` of its records, even if it has no verdict.
     pub(super) fn part_of(
         scenario: Scenario,
         seed: u64,
@@ -206,7 +213,7 @@ impl Recording {
             .limits(limits)
             .observer(&mut keeper)
             .inspector(inspector)
-            .run()?;
+            .run_for_report()?;
 
         let kept = keeper.finish();
         let EventCollector { mut events, active_steps, .. } = course;

@@ -10,11 +10,12 @@
 //! (`search/examples.rs`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
+use crate::words::full_seed_of;
 use core::fmt;
 use seaworthy_checker::violation::{Facts, Hindrance, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{CallLog, Limits, Outcome, Run, Unavailable, Verdict};
-use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_scenario::Scenario;
 use seaworthy_text::escaped;
 use sim_core::{RandomStream, Stamp};
 
@@ -33,9 +34,10 @@ const NATIVE_ADVICE: &str = "look for `rdrand`, `rdseed` or a real file that cha
 /// A node has given two different runs for one seed.
 #[derive(Debug)]
 pub struct Nondeterminism {
-    node: String,
-    seed: Seed,
-    divergence: Box<Divergence>,
+    node: Box<str>,
+    seed: Box<str>,
+    /// Where their records differ. There is none if only their system calls do.
+    divergence: Option<Box<Divergence>>,
     /// For a node that may diverge: what its system calls show.
     calls: Option<String>,
 }
@@ -43,8 +45,13 @@ pub struct Nondeterminism {
 impl Nondeterminism {
     /// Compares two runs of one seed on another node than the built-in one.
     pub fn between(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Option<Self> {
-        let node = scenario.implementation.clone()?;
-        let divergence = Box::new(Fingerprint::of(first).check(second).err()?);
+        let node = scenario.implementation.as_deref()?.into();
+        let divergence = Fingerprint::of(first).check(second).err().map(Box::new);
+        // A run without a verdict need not repeat to its last call.
+        let has_same_calls = first.system_calls.strict_hash() == second.system_calls.strict_hash();
+        if divergence.is_none() && (has_same_calls || first.lacks_verdict()) {
+            return None;
+        }
 
         let calls = abilities(scenario).may_diverge.then(|| {
             match first.system_calls.first_difference(&second.system_calls, scenario.nodes) {
@@ -55,7 +62,7 @@ impl Nondeterminism {
                 None => "all system calls that have returned are equal".to_string(),
             }
         });
-        Some(Self { node, seed: Seed(first.seed), divergence, calls })
+        Some(Self { node, seed: full_seed_of(scenario, first.seed).into(), divergence, calls })
     }
 }
 
@@ -63,6 +70,8 @@ impl fmt::Display for Nondeterminism {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { seed, divergence, .. } = self;
         let node = escaped(&self.node);
+        let divergence =
+            divergence.as_ref().map_or_else(|| "their system calls differ".into(), |it| it.to_string());
 
         match &self.calls {
             Some(calls) => {
@@ -79,7 +88,7 @@ impl fmt::Display for Nondeterminism {
 
 impl From<Nondeterminism> for Unavailable {
     fn from(cause: Nondeterminism) -> Self {
-        Self { message: cause.to_string(), name: cause.node }
+        Self { message: cause.to_string(), name: cause.node.into() }
     }
 }
 

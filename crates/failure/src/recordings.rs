@@ -288,7 +288,7 @@ impl Recordings {
         for recording in self.all().iter_mut() {
             recording.tape.records = Records(None);
             recording.tape.payloads = Payloads::default();
-            recording.outcome.system_calls = seaworthy_runner::CallLog::default();
+            recording.outcome.system_calls.forget_calls();
         }
     }
 

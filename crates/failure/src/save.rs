@@ -40,6 +40,8 @@ pub struct Saved {
     pub capsule: Capsule,
     /// The file of the capsule.
     pub path: Result<PathBuf, KeepError>,
+    /// The result of storing its real files, if the user has asked for that.
+    pub files: Result<(), KeepError>,
     /// The HTML report next to it; `None` without a heading, or if the run is too long to look at.
     pub page: Result<Option<PathBuf>, KeepError>,
 }
@@ -97,10 +99,11 @@ pub fn write(capsule: Capsule, recordings: &Recordings, destination: Destination
     let Destination { folder, heading, .. } = destination;
     let name = destination.name_of(&capsule);
     let path = capsule::write(folder, &name, &capsule.to_json());
+    let files = path.as_deref().map_or(Ok(()), |path| capsule::store_files(&capsule.scenario, path));
 
     let page = match heading(&capsule, path.as_deref().ok()) {
         Some(heading) => page::next_to(&folder.join(name), &capsule, recordings, heading),
         None => Ok(None),
     };
-    Saved { capsule, path, page }
+    Saved { capsule, path, files, page }
 }

@@ -1,6 +1,8 @@
-//! Numbers and paths as messages write them.
+//! Numbers, paths and runs as messages write them.
 
 use core::fmt::Display;
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_scenario::{Origin, Scenario, Seed};
 use std::path::Path;
 
 /// Returns a path that is safe to print: control characters and those that change the direction of text are
@@ -27,6 +29,21 @@ pub fn runs_and_trials(runs: u64, trials: u64) -> String {
         (0, _) => counted(trials, "trial"),
         _ => format!("{} and {}", counted(runs, "run"), counted(trials, "trial")),
     }
+}
+
+/// Returns the seed of a run as `replay` takes it. Without `--trial`, the seed of a trial gives another run.
+#[must_use]
+pub fn full_seed(seed: Seed, trial: Option<&Trial>) -> String {
+    trial.map_or_else(|| seed.to_string(), |trial| format!("{seed} --trial {trial}"))
+}
+
+/// Returns the same for a run of a scenario, or says that the seed alone does not replay it.
+#[must_use]
+pub fn full_seed_of(scenario: &Scenario, seed: u64) -> String {
+    if let Origin::Derived { .. } = *scenario.origin {
+        return format!("{} (does not replay without its scenario)", Seed(seed));
+    }
+    full_seed(Seed(seed), Trial::of_scenario(scenario).as_ref())
 }
 
 /// Writes a number with commas between its thousands.

@@ -17,6 +17,15 @@ pub struct FileOperation {
     pub at: Option<Frame>,
 }
 
+impl FileOperation {
+    /// Returns whether its file has the name or the extension of a lock file.
+    #[must_use]
+    pub fn is_on_lock_file(&self) -> bool {
+        let end = self.path.rsplit(['/', '.']).next().unwrap_or_default();
+        ["lock", "lck", "lockfile"].iter().any(|name| name.eq_ignore_ascii_case(end))
+    }
+}
+
 /// What a [`FileOperation`] does.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

@@ -7,6 +7,7 @@
 use core::cell::Cell;
 use core::ops::Range;
 use sim_core::ProcessId;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
@@ -62,6 +63,8 @@ pub struct StoppedProgram {
     pub folders: Vec<PathBuf>,
     /// The real folder of the image that its machine has in place of the real system, if any.
     pub image: Option<PathBuf>,
+    /// The stored files that its machine has in place of the real system, each with its original name.
+    pub copies: Vec<(OsString, PathBuf)>,
     /// The addresses at which it can have breakpoints.
     pub code: Vec<Range<u64>>,
     /// Its auxiliary vector.

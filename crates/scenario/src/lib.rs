@@ -85,7 +85,7 @@ pub use end::{Connectivity, Core, End, Live, Quorum};
 pub use initial::{InitialEntry, InitialMembers, InitialSnapshot, InitialState};
 pub use message_kind::MessageKind;
 pub use name::{Name, RESERVED};
-pub use network::{LinkRule, NetworkOptions};
+pub use network::{LinkRule, NetworkOptions, link_in_words};
 pub use node_key::NodeKey;
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};

@@ -58,6 +58,22 @@ impl NetworkOptions {
     }
 }
 
+/// Describes the latency and the loss of a link, and any other faults that it has.
+#[doc(hidden)]
+#[must_use]
+pub fn link_in_words(quality: &LinkQuality) -> String {
+    let LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth } = *quality;
+    let parts = [
+        Some(format!("latency {latency}, {loss} lost")),
+        (corrupt != Ratio::ZERO).then(|| format!("{corrupt} corrupted")),
+        (duplicate != Ratio::ZERO).then(|| format!("{duplicate} duplicated")),
+        (reorder != Ratio::ZERO).then(|| format!("{reorder} delayed by up to {reorder_by} more")),
+        fifo.then(|| "in order".to_string()),
+        (!bandwidth.is_unlimited()).then(|| format!("at most {bandwidth}")),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(", ")
+}
+
 /// How some links differ. Absent options stay as they were.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

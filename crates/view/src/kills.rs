@@ -1,12 +1,14 @@
 //! Tells kills and exits from crashes. All end with the same record, and differ in those before it.
 
-use seaworthy_checker::record::{ProgramNote, Record, Site, StallKind};
+use seaworthy_checker::record::{Note, ProgramNote, Record, Site, StallKind};
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::BTreeSet;
 
 /// The kills among the records of a run.
 #[derive(Default)]
 pub(crate) struct Kills {
+    /// Whether the nodes are servers. A server exits on a disk error, whereas a library's host may crash.
+    is_opaque: bool,
     /// The processes whose next end is a kill.
     announced: BTreeSet<ProcessId>,
     /// The numbers of the records at which a process is killed.
@@ -19,8 +21,8 @@ pub(crate) struct Kills {
 }
 
 impl Kills {
-    pub(crate) fn among(lines: &[(Stamp, Record)]) -> Self {
-        let mut kills = Self::default();
+    pub(crate) fn among(lines: &[(Stamp, Record)], is_opaque: bool) -> Self {
+        let mut kills = Self { is_opaque, ..Self::default() };
         for (stamp, record) in lines {
             kills.learn(*stamp, record);
         }
@@ -42,6 +44,9 @@ impl Kills {
         }
 
         match record {
+            Record::Noted { process, note: Note::StorageFailed { .. } } if self.is_opaque => {
+                self.exiting.insert(*process);
+            }
             Record::Injected { fault: Fault::Kill { process } } => {
                 self.announced.insert(*process);
             }

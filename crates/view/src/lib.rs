@@ -85,7 +85,7 @@ pub use page::state_of;
 pub use page::{About, page, state};
 pub use past::Past;
 pub use payloads::{Payloads, dump};
-pub use reader::recognition;
+pub use reader::{recognition, redirects};
 pub use records::{Records, record_to_mark};
 pub use shiviz::shiviz;
 pub use svg::svg;

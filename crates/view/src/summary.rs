@@ -144,7 +144,7 @@ fn counts(run: Records<'_>) -> String {
     let mut lost = 0;
     let mut stalls = 0;
 
-    let ends = crate::kills::Kills::among(run.lines);
+    let ends = crate::kills::Kills::among(run.lines, run.is_opaque());
     for (stamp, record) in run.lines {
         match record {
             Record::Noted { note: Note::Commit { index }, .. } => commit = commit.max(*index),

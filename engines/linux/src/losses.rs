@@ -111,6 +111,12 @@ impl Losses {
         self.wanted.extend(self.last_miss.take());
     }
 
+    /// Notes that the program opens a file for reading, and would create it only because it is missing. It
+    /// wants the contents of such a file, unless that is a lock file.
+    pub(crate) fn note_open(&mut self) {
+        self.wanted.extend(self.last_miss.take_if(|missed| !missed.loss.operation.is_on_lock_file()));
+    }
+
     /// Notes that the program gives this path to a file, whatever was there.
     pub(crate) fn note_new_name(&mut self, path: &str) {
         self.last_miss.take_if(|missed| missed.path == path);

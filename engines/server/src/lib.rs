@@ -35,7 +35,7 @@
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `state.rs` | the phase of the cluster, and the state of each node |
 //! | `verdict/` | what an exit, a crash or an outage means for the run |
-//! | `node/` | how a node starts and ends |
+//! | `node/`, `captures.rs` | how a node starts and ends; what an export sees of its commands |
 //! | `commands.rs`, `duties.rs` | hooks and their outputs; which hooks a node runs |
 //! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have called and seen: keys, positions and watches |
@@ -74,6 +74,7 @@
 
 mod backlog;
 pub mod call_log;
+mod captures;
 mod client;
 mod cluster;
 mod commands;
@@ -109,7 +110,7 @@ pub use seaworthy_program::coverage;
 pub use seaworthy_runner::WarningKind;
 pub use server::{CommandLauncher, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{
-    BuiltClient, Command, Folder, NativeTable, OperatorCommand, ServerError, ServerTable, SettingValue,
-    Template, Templates,
+    BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand, ServerError, ServerTable,
+    SettingValue, Template, Templates,
 };
 pub use task::{Argument, ClientOutput, Job, Reply, Served, Task, operation_of_call, operation_of_request};

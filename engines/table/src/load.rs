@@ -56,7 +56,7 @@ pub fn prepare_command(command: &Invocation<'_>) -> Result<PreparedCommand, Serv
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-fn traps_cpuid() -> bool {
+pub(crate) fn traps_cpuid() -> bool {
     std::env::var_os("SEAWORTHY_TRAP_CPUID").is_none_or(|value| value != "0")
 }
 
@@ -87,7 +87,7 @@ pub fn prepare_command(_: &Invocation<'_>) -> Result<PreparedCommand, ServerErro
 }
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-fn other_system() -> ServerError {
+pub(crate) fn other_system() -> ServerError {
     use std::env::consts::{ARCH, OS};
 
     let remedy = if ARCH == "x86_64" {

@@ -9,7 +9,7 @@ use crate::values::{SpannedError, Text, parse, table};
 use core::fmt;
 use core::ops::Range;
 use seaworthy_node::Implementation;
-use seaworthy_server::{BuiltClient, ServerError, ServerTable};
+use seaworthy_server::{BuiltClient, ConfigText, ServerError, ServerTable};
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::{escaped, short};
 use std::path::Path;
@@ -66,22 +66,24 @@ pub fn load_named(
     keys: Source<'_>,
     client: Option<BuiltClient>,
 ) -> Result<Implementation, LoadError> {
+    let config = ConfigText {
+        name: name.into(),
+        project: file.map(|file| file.text.into()),
+        keys: keys.text.into(),
+        has_test_client: client.is_some(),
+    };
     let file_text = file.map_or("", |file| file.text);
-    let shifted = " ".repeat(file_text.len() + 1) + keys.text;
+    let shifted = shifted_keys(&config);
     let located = |(span, message): SpannedError| located(file, keys, span, &message);
 
-    let mut server = table_of(name, file, &shifted, client.is_some()).map_err(located)?;
-    let Some(native) = &mut server.native else {
+    let server = table_of(&config).map_err(located)?;
+    let Some(native) = &server.native else {
         return Err(LoadError::NeedsGoEngine(name.into()));
     };
-    if client.is_some() {
-        native.client = None;
-    }
 
-    let native = native.clone();
     let in_go = "only the command line builds a client in Go: name one in Rust with `Server::client`";
     let build_client = &mut || client.clone().ok_or_else(|| in_go.to_string());
-    match load_program(directory, &server, &native, build_client, false) {
+    match load_program(directory, &server, native, build_client, false) {
         Ok(loaded) => Ok(loaded.node),
         Err(ServerError::Template { template, part, message }) => {
             let text = if template.span.start > file_text.len() { &shifted } else { file_text };
@@ -91,21 +93,24 @@ pub fn load_named(
     }
 }
 
-/// Reads the server configuration from the file, and overrides its keys with `keys`.
-fn table_of(
-    name: &str,
-    file: Option<Source<'_>>,
-    keys: &str,
-    has_client: bool,
-) -> Result<ServerTable, SpannedError> {
-    let file_text = file.map_or("", |file| file.text);
+/// Returns the keys of a test at their positions after the project file.
+fn shifted_keys(config: &ConfigText) -> String {
+    " ".repeat(config.project.as_ref().map_or(0, String::len) + 1) + &config.keys
+}
+
+/// Reads the server configuration from the project file, and overrides its keys with those of the test.
+pub(crate) fn table_of(config: &ConfigText) -> Result<ServerTable, SpannedError> {
+    let name = config.name.as_str();
+    let has_client = config.has_test_client;
+    let keys = &shifted_keys(config);
+    let file_text = config.project.as_deref().unwrap_or_default();
     let root = parse(file_text)?;
     let none = DeTable::new();
     let nodes = root.get("node").map(|nodes| table(nodes, "`[node.NAME]`")).transpose()?.unwrap_or(&none);
 
     let (span, mut own) = match nodes.get_key_value(name) {
         Some((key, value)) => (key.span(), table(value, "`[node.NAME]`")?.clone()),
-        None if file.is_some() => return Err(no_such_node(name, nodes)),
+        None if config.project.is_some() => return Err(no_such_node(name, nodes)),
         None => (1..1, DeTable::new()),
     };
     let mut keys = parse(keys)?;
@@ -122,6 +127,10 @@ fn table_of(
     if let Some(native) = &mut read.server.native {
         if !has_client && native.client.is_none() && read.directory.is_none() {
             return Err((span, "this node has no `client`: add `.client(TEST)` to the server".to_string()));
+        }
+        native.text = Some(config.clone());
+        if has_client {
+            native.client = None;
         }
         if !keeps_folders {
             native.client_folders.clear();

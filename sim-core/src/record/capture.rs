@@ -1,4 +1,4 @@
-//! The contents that are too large for records: packets, whole printed lines, and files.
+//! The contents that are too large for records: packets, whole printed lines, files and commands.
 //!
 //! Only an observer with [`Interest::CAPTURES`](crate::Interest::CAPTURES) gets them. They do not enter the
 //! digest, so a replay can capture what its run did not.
@@ -19,6 +19,39 @@ pub enum Capture<'a> {
     BeforeCrash(ProcessId, &'a Tree),
     /// The crash or the kill has left these files.
     AfterCrash(ProcessId, &'a Tree),
+    /// The machine of a process starts a command.
+    Command(ProcessId, &'a Command<'a>),
+}
+
+/// A program with all that it starts with.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Command<'a> {
+    /// What it is for.
+    pub kind: CommandKind<'a>,
+    /// The program and its arguments.
+    pub words: &'a [String],
+    /// The working directory, unless that is the root.
+    pub directory: Option<&'a str>,
+    /// The name and the value of each environment variable.
+    pub environment: &'a [(String, String)],
+    /// The path and the contents of each configuration file.
+    pub files: &'a [(String, String)],
+    /// The host name of the machine. It may be empty.
+    pub host: &'a str,
+    /// The version of the machine's main program. It may be empty.
+    pub version: &'a str,
+}
+
+/// What a [`Command`] is for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum CommandKind<'a> {
+    /// It is the main program of its machine.
+    #[default]
+    Main,
+    /// It prepares a new disk for the main program.
+    Preparation,
+    /// It runs next to the main program and in its environment, on the occasion with this name.
+    Hook(&'a str),
 }
 
 /// A segment of TCP or a datagram of UDP, as it leaves its sender.

@@ -7,7 +7,7 @@ pub(crate) mod observer;
 pub use crate::network::DropReason;
 pub use crate::panics::{DeathKind, PanicReport};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
-pub use capture::{Capture, Packet, Sequence};
+pub use capture::{Capture, Command, CommandKind, Packet, Sequence};
 pub use mark::{FaultKind, MarkKind};
 pub use observer::{Interest, Observer, RecordKind, Stamp};
 
@@ -331,7 +331,11 @@ impl<F: Encode, N: Encode> Encode for Record<F, N> {
             Self::Panicked { process, report, synced_lost } => {
                 digest.pair(of(process), u64::from(*synced_lost));
                 // The location is left out, because line numbers change with every edit of the file.
-                digest.text(&report.message);
+                if report.kind.is_some() {
+                    digest.text_without_addresses(&report.message);
+                } else {
+                    digest.text(&report.message);
+                }
             }
 
             Self::Sent { id, facts, bytes } => encode_sent(id, facts, *bytes, digest),

@@ -92,6 +92,9 @@ impl TestCommand {
     /// Returns a command of Cargo for the test's package, quoted for a shell.
     fn cargo(&self, subcommand: &str, arguments: &[String]) -> String {
         let mut variables = self.variables.clone();
+        if let Some(path) = environment::stored_files() {
+            variables.append(environment::USE_FILES, argument(&path));
+        }
         // A test may be behind a `cfg` that is no feature.
         if let Some(flags) = variable("RUSTFLAGS").filter(|flags| flags.contains("--cfg")) {
             variables.append("RUSTFLAGS", flags);

@@ -7,6 +7,7 @@ mod shrinking;
 
 use super::environment::NamedRun;
 use super::explanation::{ExplainedRun, conditions};
+use super::files::{say_which_run, stored_files_line};
 use super::replay::{self, RunNumber, Source};
 use super::{determinism, environment, inspection};
 use crate::capsule::{self, Capsule};
@@ -86,12 +87,16 @@ thread_local! {
 }
 
 impl Failure<'_> {
-    /// Replays the run of a native server if its verdict needs that. Prints a violation first.
+    /// Replays the run of a native server if its verdict needs that. First prints a violation, and the files
+    /// that differ from those of the attached capsule.
     ///
     /// # Errors
     ///
     /// If the replay differs. The run then has no verdict.
     pub(crate) fn confirm(&self, outcome: &Outcome) -> Result<(), Unavailable> {
+        if let Some(capsule) = self.scenario.attachments.get::<Capsule>().filter(|it| !it.files.is_empty()) {
+            say_which_run(capsule, environment::file().as_deref(), outcome);
+        }
         if let Some(violation) = outcome.violation()
             && outcome.verdict.is_failure()
             && needs_replay(self.scenario, outcome)
@@ -206,7 +211,7 @@ impl Failure<'_> {
         };
         let destination = Destination { folder: self.folder, name: None, heading };
         let saved = save(self.scenario, outcome, self.limits, &self.recordings, destination, shrink)?;
-        let Saved { capsule, path, mut page } = saved.expect("the run has a violation");
+        let Saved { capsule, path, files, mut page } = saved.expect("the run has a violation");
 
         let findings = findings.get().expect("`save` has shrunk the capsule");
         let file = self.folder.join(capsule.file_name());
@@ -228,6 +233,7 @@ impl Failure<'_> {
 
         let mut lines = self.explain(&capsule, findings);
         lines.push(file_line("capsule", path));
+        lines.extend(stored_files_line(&file, files));
         lines.extend(regression.map(|written| file_line("file to commit", written)));
         lines.extend(page.transpose().map(|written| file_line("report", written)));
         Ok(WrittenFailure { capsule: file, lines, offers, replay })
@@ -303,6 +309,7 @@ impl Failure<'_> {
         lines.extend(run.lines(finding(violation), "the run"));
         lines.extend(conditions(self.scenario, outcome, None));
         lines.push(file_line("scenario", capsule::write(self.folder, &name, &steps_only.to_text())));
+        lines.extend(stored_files_line(&path, capsule::store_files(self.scenario, &path)));
         lines.push(file_line("report", page));
         lines.extend(self.offers_for_test(Tool::ALL, Some(&path)));
         lines.push(format!("replay: {replay}"));

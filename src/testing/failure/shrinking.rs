@@ -96,7 +96,7 @@ impl Failure<'_> {
     /// Writes the capsule as it is, and returns the notice with which an interrupted shrink loses nothing.
     fn notice(&self, capsule: &Capsule, outcome: &Outcome) -> Notice {
         // The complete message reports a failed write.
-        drop(capsule::keep(self.folder, capsule));
+        drop(capsule::keep(self.folder, capsule).and_then(|path| capsule::store_files(self.scenario, &path)));
 
         let violation = &capsule.violation;
         let mut lines = vec![format!("found a violation of {}, and shrinks it", violation.property)];

@@ -40,6 +40,16 @@ fn read(project: &Project, path: &str) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
+/// Returns the report in a folder, which must contain each of `texts`.
+#[track_caller]
+fn report(project: &Project, folder: &str, texts: &[&str]) -> String {
+    let report = read(project, &format!("{folder}/report.md"));
+    for text in texts {
+        assert!(report.contains(text), "`{text}` is missing in:\n{report}");
+    }
+    report
+}
+
 fn are_equal(project: &Project, one: &str, other: &str) -> bool {
     succeeds(Command::new("diff").args(["-r", one, other]).current_dir(project.path()))
 }
@@ -88,6 +98,117 @@ fn an_export_has_the_logs_and_the_files_around_a_crash_and_repeats() {
 
 #[test]
 #[ignore = "slow"]
+fn the_report_of_a_lost_write_has_the_calls_the_lost_bytes_and_a_recipe() {
+    needs!(native_engine);
+    let project = careless("report");
+    project.ends("show story.json --export out", 0, &["the whole run fails", "may hold secrets"]);
+    let texts = [
+        "run\n\n**This run fails:**",
+        concat!("Seaworthy: ", env!("CARGO_PKG_VERSION")),
+        "  /opt/store\n",
+        "\nchanged: /data/log was a file of ",
+        "is now a file of 0 bytes; it differs from byte 0",
+        "disk: power is lost",
+        "\n/opt/store format /data\n",
+        "\n/opt/store client\n",
+        "\ncp -R crashes/node0-1/after/. /\n/opt/store serve /data off\n",
+        "- To crash a node",
+        "node 0 | serving 0 records",
+        r"PUT /keys/ship HTTP/1.1\r\n",
+    ];
+    let report = report(&project, "out", &texts);
+
+    let (_, rest) = report.split_once("These client calls").unwrap();
+    let (calls, _) = rest.split_once("\n## ").unwrap();
+    assert!(calls.contains(" put ") && calls.contains(" get ") && calls.contains("at node 0"), "{calls}");
+
+    let next = rest.split("\n## ").nth(1).unwrap();
+    assert!(
+        next.starts_with("The last file operations") && next.contains("to /data/log at offset"),
+        "{next}"
+    );
+    assert!(next.ends_with("node 0 crashes\n```\n"), "{next}");
+
+    let (startup, _) = report.rsplit_once("waited until the cluster serves").unwrap();
+    let (_, startup) = startup.split_once("## Logs").unwrap();
+    assert!(startup.contains("node 0 | formatted") && !startup.contains("Probe"), "{startup}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_report_has_the_network_and_linked_programs_and_no_indexes_of_steps() {
+    needs!(native_engine);
+    let project = Project::new("export-network", "operator.after_start = [['sh', '-c', 'true']]");
+    project.write_scenario(
+        r#""network": { "latency": { "constant": "2ms" }, "loss": "1%",
+            "links": [{ "from": 0, "to": "clients", "latency": { "constant": "3ms" } }] },
+        "steps": [{ "restart": 0 }, { "partition": [[0]] },
+            { "set_link": { "from": "clients", "to": 0, "latency": { "constant": "40ms" }, "duplicate": "5%" } },
+            { "call": { "get": { "key": "a" }, "expect": { "value": "1" } } }]"#,
+    );
+
+    project.ends("show story.json --export out", 0, &["the whole run fails"]);
+    let texts = [
+        "each link: latency 2ms, 1% lost\n",
+        "except from node 0 to client 0: latency 3ms, 1% lost\n",
+        ": latency 40ms, 1% lost, 5% duplicated\n",
+        "partition ends: all nodes",
+        "At least one step had no effect",
+        "bin/sh\n",
+    ];
+    let whole = report(&project, "out", &texts);
+    assert!(!whole.contains("steps[0]"), "{whole}");
+
+    let request = whole.lines().find(|line| line.contains("GET /keys/a ")).unwrap();
+    let record = request.split_whitespace().find_map(|word| word.strip_prefix('#')).unwrap();
+    project.ends(&format!("show story.json --to {record} --export early"), 0, &[]);
+    report(&project, "early", &["still in flight: GET /keys/a "]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_report_of_a_pass_says_so_and_has_each_rendered_command_and_file() {
+    needs!(native_engine);
+    let keys = r#"version = '1.2'
+environment.IS_RESTART = '{{ restart }}'
+files.motto = "```\n<b>{{ host }}"
+operator.after_start = [['touch', '/tmp/{{ host }} is up']]
+roles.front = { count = 1, votes = true, serves_clients = true }"#;
+    let project = Project::new("export-commands", keys);
+    project.write("seaworthy.toml", &read(&project, "seaworthy.toml").replace("sizes = [1]", ""));
+    project.write_scenario(r#""steps": [{ "kill": 0 }, { "restart": 0 }]"#);
+
+    project.ends("show story.json --export out", 0, &["the whole run passes"]);
+    let texts = [
+        "run\n\n**This run passes all checks.**",
+        "server: store 1.2",
+        "node 0: address 10.0.0.1, host name front0, role front",
+        "node 0 is killed  [node 0 is front0]",
+        "the files are as the process left them",
+        "\nIS_RESTART=False\n",
+        "\nIS_RESTART=True\n",
+        "````text\n```\n<b>front0\n````\n",
+        "touch '/tmp/front0 is up'\n",
+    ];
+    assert!(!report(&project, "out", &texts).contains("plain Linux"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_report_of_a_run_without_a_verdict_says_so() {
+    needs!(native_engine);
+    let project = Project::new("export-no-verdict", "client = ['sh', 'client.sh']");
+    let client = r#"read line; echo '{"protocol":1,"operations":["put","get"]}'; read line; exit 7"#;
+    project.write("client.sh", client);
+    project.write_scenario(r#""steps": []"#);
+
+    project.ends("show story.json --export out", 0, &["the whole run has no verdict"]);
+    report(&project, "out", &["run\n\n**This run has no verdict.**", "status 7"]);
+    debug(&project, "", 3, &["the client ended"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn an_export_ends_with_its_event() {
     needs!(native_engine);
     let project = careless("event");
@@ -95,6 +216,8 @@ fn an_export_ends_with_its_event() {
     assert!(read(&project, "early/node0/data/log").contains("afloat"));
     assert_eq!(read(&project, "early/node0.log"), "formatted\nserving 0 records\n");
     assert!(!project.path().join("early/crashes").exists());
+    let early = report(&project, "early", &["run\n\n**This report covers only the start", "fails later"]);
+    assert!(!early.contains("What went wrong") && !early.contains("node 0 crashes"), "{early}");
 
     let traffic = read(&project, "early/traffic.pcapng");
     assert!(traffic.contains("PUT /keys/ship") && !traffic.contains("GET /keys/ship"));
@@ -158,7 +281,9 @@ fn names_and_bytes_of_a_server_stay_in_the_folder_and_control_no_terminal() {
     let log = read(&project, "out/node0.log");
     assert!(log.contains(&format!("{}.\n", "0".repeat(3_000))));
     assert_eq!(log.lines().filter(|line| line.starts_with("line ")).count(), 5_000);
-    for text in [session, log, read(&project, "out/merged.log")] {
+    let report = report(&project, "out", &[" 120 of ", "characters left out]"]);
+    assert!(report.len() < 100_000);
+    for text in [session, log, report, read(&project, "out/merged.log")] {
         assert!(!text.contains(|c: char| c.is_control() && c != '\n'));
     }
 

@@ -19,6 +19,7 @@ mod images;
 mod libraries;
 mod moments;
 mod no_verdict;
+mod other_hosts;
 mod queues;
 mod raft_store;
 mod refusals;

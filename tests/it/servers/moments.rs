@@ -2,7 +2,7 @@
 
 use super::Project;
 use super::causes::capsule;
-use super::starts::digest;
+use super::starts::{assert_copies_agree, digest};
 use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1";
@@ -104,11 +104,7 @@ fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
         { "until": { "leader_is": "new" } }] }"#;
     project.write("story.json", story);
 
-    let mut alone = sim_core::Digest::new();
-    for seed in 2..4 {
-        alone.word(digest(&project, &format!("--seed {seed}")));
-    }
-    assert_eq!(digest(&project, "--seeds 2..4 --jobs 1"), alone.value());
+    assert_copies_agree(&project, 2..4, 1);
 
     project.write("story.json", &story.replace("INFO *", "WARN *"));
     project.ends(RUN, 1, &["no such line was printed"]);

@@ -67,6 +67,27 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 
 #[test]
 #[ignore = "slow"]
+fn a_failure_is_saved_before_it_is_announced() {
+    needs!(native_engine);
+    let project = failing("killed");
+    for options in ["-q --capsules quiet", "--format json --github --results all"] {
+        crate::campaigns::assert_survives_kill(project.path(), &format!("story.json {options}"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_search_that_has_a_failure_keeps_time_to_shrink_it() {
+    needs!(native_engine);
+    let search = "fuzz story.json --seed 1 --time 9s --max-fail 999999 --jobs 1";
+    let project = failing("share");
+    let output = project.ends(search, 1, &["shrinking the failure"]);
+    let early = output.lines().find_map(|line| line.strip_prefix("  saved as: ")).unwrap();
+    assert!(project.path().join(early).is_file(), "{output}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_time_limit_ends_a_run_that_has_begun() {
     needs!(native_engine);
     let expected = [

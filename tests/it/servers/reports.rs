@@ -35,6 +35,10 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
     project.ends("run story.json", 1, &[server, "crash node 0", "without an ordered journal: harsher than"]);
     let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &[server, "crash node 0", mild]);
     assert!(!output.contains("milder disk"), "{output}");
+    assert!(
+        output.contains("; 1 run; faults: ") && output.contains("; harsh disk: not needed; "),
+        "{output}"
+    );
     project.ends("explain --quick", 0, &[server, mild]);
 
     let explained = &project.json("explain --quick")["server"];
@@ -85,7 +89,8 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
     let trial =
         "milder disk: of 6 seeds, 6 failed in this way on its own disk, and 0 with an ordered journal";
     let facts = ["(no `version` is configured)", "harsher than ext4 and XFS", trial, "no proof"];
-    project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
+    let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
+    assert!(output.contains("; harsh disk: probably needed; "), "{output}");
     project.ends("explain --quick", 0, &facts);
 
     let story = &project.json("fuzz story.json --seed 1 --runs 1")["runs"][0]["capsule"]["story"];
@@ -114,6 +119,43 @@ fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
 
     // The option counts runs, although they are of one kind.
     assert!(project.json(&format!("{search} --max-fail 2"))["runs_done"].as_u64() < Some(24));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_overview_has_the_worst_kind_first_also_after_a_merge() {
+    needs!(native_engine);
+    let project = Project::new("overview", "arguments = ['serve', '/data', 'off']");
+    // The failed step has the shorter run, so the report describes it first.
+    let wrong = r#""steps": [{ "call": { "get": { "key": "a" }, "expect": { "value": "1" } } }]"#;
+    project.write_scenario(&format!(r#""steps": [{{ "choose": [{{ {wrong} }}, {{ {POWER_LOSS} }}] }}]"#));
+    let overview = |command: &str| {
+        let output = project.ends(&format!("{command} --no-shrink"), 1, &[]);
+        let rest = output.split_once("overview, the worst first:\n").unwrap().1;
+        Vec::from_iter(rest.lines().take(2).map(str::to_string))
+    };
+
+    let rows = overview("fuzz story.json --seeds 0..8 --max-fail 8 --results all");
+    assert!(
+        rows[0].starts_with("  possible data loss: ") && rows[1].starts_with("  failed check: "),
+        "{rows:?}"
+    );
+    assert!(rows[0].contains("power loss; harsh disk: may be needed; .seaworthy/"), "{rows:?}");
+    assert!(rows[1].contains("faults before shrinking: none; harsh disk: not needed"), "{rows:?}");
+    assert_eq!(overview("merge all --scenario story.json"), rows);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_needs_no_harsh_disk_if_its_power_loss_loses_nothing() {
+    needs!(native_engine);
+    let project = Project::new("intact", "");
+    project.write_scenario(
+        r#""steps": [{ "sleep": "40s" }, { "crash": 0 }, { "restart": 0 }, { "sleep": "1s" },
+            { "call": { "get": { "key": "a" }, "expect": { "value": "1" } } }]"#,
+    );
+    let texts = ["without an ordered journal", "shrinking: power loss; harsh disk: not needed"];
+    project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &texts);
 }
 
 #[test]

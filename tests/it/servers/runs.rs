@@ -11,7 +11,7 @@ pub(super) const FAULTS: &str = r#""workload": { "clients": 2, "operations": 12,
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 
-/// Returns the digest of the scenario of a project, with `cpuid` trapped or not.
+/// Returns the digest and the strict hash of the scenario of a project, with `cpuid` trapped or not.
 pub(super) fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String {
     let mut command = program();
     command.current_dir(project.path()).env("SEAWORTHY_TRAP_CPUID", u8::from(traps_cpuid).to_string());
@@ -20,7 +20,7 @@ pub(super) fn digest(project: &Project, seed: u32, traps_cpuid: bool) -> String 
     assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
 
     let report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
-    report["runs"][0]["digest"].as_str().expect("a run has a digest").to_string()
+    ["digest", "strict_hash"].map(|key| report["runs"][0][key].as_str().expect("a run has both")).join(" ")
 }
 
 #[test]

@@ -32,16 +32,31 @@ for task in map(json.loads, sys.stdin):
     print(json.dumps(answer), flush=True)
 "#;
 
-/// Returns the digest of all runs of the project's scenario, which one process makes.
-pub(super) fn digest(project: &Project, options: &str) -> u64 {
+/// Returns the digest and the strict hash of all runs of the project's scenario, which one process makes.
+pub(super) fn digest(project: &Project, options: &str) -> [u64; 2] {
     let mut command = program();
     command.current_dir(project.path()).args(["run", "story.json", "--format", "json"]);
     let output = command.args(options.split(' ')).output().expect("the program starts");
     assert!(output.status.success(), "{}{}", text(&output.stdout), text(&output.stderr));
 
     let report: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
-    let digest = report["runs"][0]["digest"].as_str().expect("it has a digest");
-    u64::from_str_radix(digest, 16).expect("a digest is a number")
+    let texts = ["digest", "strict_hash"].map(|key| report["runs"][0][key].as_str().expect("it has both"));
+    texts.map(|text| u64::from_str_radix(text, 16).expect("a hash is a number"))
+}
+
+/// Checks that runs from a cluster checkpoint make the same records and calls as runs that start themselves.
+pub(super) fn assert_copies_agree(project: &Project, seeds: core::ops::Range<u64>, jobs: u32) {
+    let mut all_records = sim_core::Digest::new();
+    let mut all_calls = 0;
+    for seed in seeds.clone() {
+        let [records, calls] = digest(project, &format!("--seed {seed}"));
+        all_records.word(records);
+        all_calls ^= calls;
+    }
+    assert_eq!(
+        digest(project, &format!("--seeds {seeds:?} --jobs {jobs}")),
+        [all_records.value(), all_calls]
+    );
 }
 
 #[test]
@@ -56,11 +71,7 @@ fn a_run_from_a_copy_repeats_in_a_new_process() {
         );
         project.write("story.json", &story);
 
-        let mut alone = sim_core::Digest::new();
-        for seed in 2..7 {
-            alone.word(digest(&project, &format!("--seed {seed}")));
-        }
-        assert_eq!(digest(&project, "--seeds 2..7 --jobs 2"), alone.value());
+        assert_copies_agree(&project, 2..7, 2);
     }
 }
 

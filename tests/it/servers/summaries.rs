@@ -106,6 +106,12 @@ fn a_summary_names_the_lost_file_that_the_next_start_wants_and_no_other() {
     for (name, first, later, expected) in [
         ("missing", "echo a > /id", "[ -e /id ]", ["creates /id", "does not find that file"]),
         (
+            "locked",
+            "echo a > /id; : <> /data/LOCK",
+            "{ [ -e /id ] || { : <> /data/LOCK; [ -e /pid ]; }; }",
+            ["creates /id", "does not find that file"],
+        ),
+        (
             "empty",
             ": > /id; sync /id; echo a >> /id",
             "read a < /id",
@@ -223,4 +229,24 @@ fn an_explanation_names_the_first_crash_that_tore_the_same_file() {
     project.write_scenario(&format!(r#""steps": [{{ "repeat": {{ "times": 40, "steps": [{round}] }} }}]"#));
 
     project.ends("explain story.json --quick", 0, &["The file is first torn before the restart at"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_report_names_the_node_that_answered_and_two_runs_agree() {
+    needs!(native_engine);
+    // The client goes to node 0, whichever node it is given.
+    let keys = "client = ['sh', '-c', 'sed -u s/10.0.0.2/10.0.0.1/g | store client']\n\
+                client_folders = ['store']\narguments = ['serve', '/data', 'off']\nsizes = [2]";
+    let project = Project::new("redirected", keys);
+    let put = r#"{ "call": { "put": { "key": "x", "value": "1" }, "to": 1 } }"#;
+    let crash = r#"{ "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }"#;
+    project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 2, "steps": [{put}, {crash}] }}"#));
+
+    let texts = ["was answered by node 0", "its client was given node 1"];
+    let run = || project.ends("run story.json --view none", 1, &texts);
+    assert_eq!(run(), run());
+    project.ends("explain story.json --quick", 0, &["at node 1 (answered by node 0)", texts[0]]);
+    project.ends("show story.json --format html", 0, &texts);
+    assert!(session(&project, "continue\nwhy\n").contains(texts[1]));
 }

@@ -48,6 +48,12 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
     let line =
         output.lines().find_map(|line| line.strip_prefix("replay: ")?.split_once(" replay ")).unwrap().1;
     assert!(line.contains(" --trial "), "{line}");
+    let name = Vec::from_iter(line.split(' ').take(3)).join(" ");
+    let headline = output.lines().find(|line| line.starts_with("FAIL ")).unwrap();
+    assert!(headline.contains(&format!("seed {name} ")) && name.contains("+limit:"), "{headline}");
+    assert!(output.contains(&format!("the run with seed {name} violates")), "{output}");
+    assert!(output.lines().any(|line| line.starts_with("  trial: ") && line.contains("/data")), "{output}");
+
     project.ends(&format!("replay {line} --output trial.json"), 1, &["reproduced: the digest is the same"]);
     project.ends(&format!("explain {line} --whole"), 0, &["/data/lock"]);
     project.ends(&format!("shrink {line}"), 0, &["/data/lock"]);
@@ -56,6 +62,34 @@ fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
 
     assert!(std::fs::read_to_string(project.path().join("trial.json")).unwrap().contains("\"site\""));
     project.ends("run trial.json", 1, &["/data/lock"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_further_trial_of_a_failure_has_its_whole_replay_command() {
+    needs!(native_engine);
+    let project = with_lock_file("further");
+    let output = project.ends("fuzz --seed 2 --runs 8 --no-shrink --check-anyway", 1, &[]);
+    let line = output.split_once("another trial: ").unwrap().1.lines().nth(1).unwrap();
+    let (_, arguments) = line.rsplit_once(" replay ").unwrap();
+    assert!(arguments.contains(" --trial ") && arguments.contains(" --check-anyway"), "{line}");
+    project.ends(&format!("replay {arguments}"), 1, &["reproduced: the digest is the same"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_trial_ends_at_its_event_limit_without_a_verdict() {
+    needs!(native_engine);
+    let project = Project::new("limited-trial", "");
+    let whole = project.json("replay 0x1 --trial restart")["runs"][0].take();
+    let events = whole["events"].as_u64().unwrap();
+    let replay = |limit: u64| format!("replay 0x1 --trial restart+limit:{limit}");
+    assert_eq!(project.json(&replay(events + 1))["runs"][0]["digest"], whole["digest"]);
+
+    let cut = replay(events / 2);
+    let reason = format!("the trial was still running after {} events", events / 2);
+    let output = project.ends(&cut, 3, &["NO VERDICT", &reason, &cut]);
+    assert_eq!(project.ends(&cut, 3, &[]), output);
 }
 
 #[test]

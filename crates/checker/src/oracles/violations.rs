@@ -105,6 +105,13 @@ impl Violations {
         self.lenient.binary_search(&node).is_ok()
     }
 
+    /// Adds a cause to the violation that was just reported for this record, unless that one was dropped.
+    pub(super) fn set_cause(&mut self, stamp: Stamp, cause: String) {
+        if let Some(violation) = self.violations.last_mut().filter(|it| it.record == stamp.number) {
+            violation.cause = Some(cause);
+        }
+    }
+
     /// Counts a check of `property`.
     #[inline]
     pub(super) fn count_check(&mut self, property: Property) {

@@ -2,6 +2,7 @@
 
 use super::{Format, Jobs, OverrideArgs, SeedRange, VIEWS, View};
 use crate::args::NodeArgs;
+use crate::args::node::STORE_FILES;
 use clap::Args;
 use seaworthy_fuzz::Strategy;
 use seaworthy_scenario::Seed;
@@ -116,6 +117,8 @@ pub(crate) struct ReportOptions {
     /// Write no capsules
     #[arg(long, conflicts_with = "capsules")]
     pub(crate) no_capsule: bool,
+    #[arg(long, help = STORE_FILES, conflicts_with = "no_capsule")]
+    pub(crate) store_files: bool,
     /// Do not shrink failures; implies --no-harm
     #[arg(long)]
     pub(crate) no_shrink: bool,

@@ -28,6 +28,11 @@ pub(crate) struct NodeArgs {
     /// command, a directory or a name
     #[arg(long, value_name = "NODE", help_heading = "Raft implementation", value_parser = command)]
     pub(crate) previous: Option<String>,
+    /// Run the server that --store-files saved, in place of --node and --previous. FILE is the `.files` file
+    /// next to a capsule. This runs its programs, so use only files that you trust
+    #[arg(long, value_name = "FILE", help_heading = "Raft implementation")]
+    #[arg(conflicts_with_all = ["node_command", "go", "lab", "node_timeout"])]
+    pub(crate) use_files: Option<PathBuf>,
     /// Time limit for each answer of a node's command [default: 1s]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
@@ -36,6 +41,10 @@ pub(crate) struct NodeArgs {
     #[arg(overrides_with = "project")]
     pub(crate) project: Option<PathBuf>,
 }
+
+/// The help of `--store-files`.
+pub(crate) const STORE_FILES: &str = "Store a Linux server's programs, libraries and configuration next to its \
+    capsules, for --use-files on another machine. They may hold secrets";
 
 /// The help of `--project`.
 pub(crate) const PROJECT: &str =
@@ -56,6 +65,10 @@ pub(crate) fn timeout(text: &str) -> Result<Span, String> {
 
 impl NodeArgs {
     pub(crate) const fn is_used(&self) -> bool {
-        self.node.is_some() || self.node_command.is_some() || self.go.is_some() || self.lab.is_some()
+        self.node.is_some()
+            || self.node_command.is_some()
+            || self.go.is_some()
+            || self.lab.is_some()
+            || self.use_files.is_some()
     }
 }

@@ -1,5 +1,6 @@
 //! The options of the commands that work on a single run.
 
+use crate::args::node::STORE_FILES;
 use crate::args::{Format, NodeArgs, OverrideArgs, VIEWS, View};
 use clap::{Args, ValueEnum};
 use core::str::FromStr;
@@ -149,6 +150,8 @@ pub(crate) struct Shrink {
     /// For a capsule: do not search for the client-visible impact of the broken rule, such as a lost write
     #[arg(long)]
     pub(crate) no_harm: bool,
+    #[arg(long, help = STORE_FILES)]
+    pub(crate) store_files: bool,
     #[command(flatten)]
     pub(crate) run: SubjectArgs,
 }
@@ -244,7 +247,7 @@ pub(crate) struct Show {
     /// Last record to show
     #[arg(long, value_name = "RECORD")]
     pub(crate) to: Option<u64>,
-    /// Write the logs, files and traffic of servers to a new folder, up to the end or to --to
+    /// Write a report and the logs, files and traffic of servers to a new folder, up to the end or to --to
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["format", "from"])]
     pub(crate) export: Option<PathBuf>,
     #[command(flatten)]

@@ -2,6 +2,7 @@
 
 use crate::args::Debug;
 use crate::context::Context;
+use crate::input::subject::say_which_run;
 use crate::reports::output_paths;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -13,11 +14,12 @@ use std::io;
 use std::path::Path;
 
 pub(crate) fn debug(args: &Debug, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let Subject { scenario, seed, limits, replay, .. } =
-        args.run.open_to_change(&args.file, context, output)?;
+    let subject = args.run.open_to_change(&args.file, context, output)?;
+    let Subject { scenario, seed, limits, replay, .. } = &subject;
     let renderer = Renderer { width: output.width, color: output.color, ascii: output.ascii };
-    let debugger =
-        Debugger::new(scenario, seed, limits, renderer).map_err(|error| Failure::file(&args.file, error))?;
+    let debugger = Debugger::new(scenario.clone(), *seed, *limits, renderer)
+        .map_err(|error| Failure::file(&args.file, error))?;
+    say_which_run(&subject, &debugger.place().0.outcome, output);
 
     let file = replay.scenario.as_ref().unwrap_or(&args.file);
     match session::run(debugger, &mut ProgramConsole { file, output }) {

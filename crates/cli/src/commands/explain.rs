@@ -2,8 +2,8 @@
 
 use crate::args::{Explain, Format};
 use crate::context::Context;
-use crate::input::files::{self, is_reproduced};
-use crate::input::subject::{no_violation, seed_in};
+use crate::input::files;
+use crate::input::subject::{compare_with_capsule, no_violation, seed_in};
 use crate::reports::capsules::shrink_with_spinner;
 use crate::reports::impact;
 use crate::terminal::output::{Output, print_result};
@@ -18,7 +18,7 @@ use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::page;
 use seaworthy_failure::report::{self, Conditions, Replay, title};
 use seaworthy_failure::shrink::DiskTrial;
-use seaworthy_failure::words::{counted, shown};
+use seaworthy_failure::words::{counted, full_seed_of, shown};
 use seaworthy_fuzz::some_names;
 use seaworthy_runner::{Outcome, Unavailable, Verdict};
 use seaworthy_scenario::{Scenario, Seed};
@@ -33,7 +33,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let unknown = |error: Unavailable| Failure::file(path, error);
     let subject = args.run.open(path, context, output)?;
     if let Some(capsule) = &subject.capsule {
-        is_reproduced(path, capsule)?;
+        files::check_unedited(path, capsule)?;
     }
 
     let recordings = &Recordings::default();
@@ -53,10 +53,12 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let (mut outcome, kept) =
         page::read(&scenario, scenario.seed.0, subject.limits, recordings).map_err(unknown)?;
     // What there is to explain may be that the run does not repeat.
-    if subject.capsule.as_ref().is_none_or(Capsule::lacks_verdict) && !is_minimal {
+    let is_unconfirmed = |capsule: &Capsule| capsule.lacks_verdict() || !capsule.has_run(&outcome);
+    if subject.capsule.as_ref().map_or(!is_minimal, is_unconfirmed) {
         recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
     }
 
+    compare_with_capsule(&subject, &outcome, output)?;
     let violation = match (outcome.violation(), &subject.capsule) {
         (found, Some(capsule)) if found.is_none_or(|found| !capsule.is_same_failure(found)) => {
             return Err(other_failure(path, capsule, &subject));
@@ -112,7 +114,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     let which = if has_reproduction && args.run.whole { " --whole" } else { "" };
     let export = can_export.then(|| {
         [
-            "For the whole logs, the files and the traffic:".to_string(),
+            "For a report to send, the whole logs, the files and the traffic:".to_string(),
             format!("  try: {}{which} --export exported", command("show")),
         ]
     });
@@ -165,7 +167,11 @@ impl Explained<'_> {
             let node = node.unwrap_or_default();
             format!("The minimal reproduction, on {nodes}{node} (--whole shows the original run):")
         } else {
-            format!("The run of {} with seed {}, on {nodes}:", escaped(&title(scenario)), scenario.seed)
+            format!(
+                "The run of {} with seed {}, on {nodes}:",
+                escaped(&title(scenario)),
+                full_seed_of(scenario, scenario.seed.0)
+            )
         })?;
         output.line(&self.explanation.events)?;
         print_result(&self.explanation.finding, true, output)?;
@@ -256,8 +262,11 @@ fn shrunk(
 fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {
     let why = capsule.version_note().map(|note| format!(": {note}")).unwrap_or_default();
     let is_sensitive_to_edits = seaworthy_runner::build::abilities(&capsule.scenario).is_sensitive_to_edits;
-    let why =
-        if is_sensitive_to_edits && why.is_empty() { ": the code has changed".to_string() } else { why };
+    let why = match why.as_str() {
+        "" if !capsule.files.is_empty() => ": the server, its client or the host's libraries have changed",
+        "" if is_sensitive_to_edits => ": the code has changed",
+        why => why,
+    };
     let replay = subject.replay.command(if is_sensitive_to_edits { "regress" } else { "replay" }, None);
     let message = format!("this is no longer the failure of the capsule{why}\n  try: {replay}");
     Failure { exit: Exit::NotReproduced, ..Failure::file(path, message) }

@@ -2,6 +2,7 @@
 
 use crate::args::{Explore, Format};
 use crate::context::Context;
+use crate::input::subject::say_which_run;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use indexmap::IndexMap;
@@ -28,6 +29,9 @@ const NEVER_CHECKED: &str = "liveness, service, the expectations of the scenario
 pub(crate) fn explore(args: &Explore, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let subject = args.run.open_to_change(&args.file, context, output)?;
     let bounds = bounds(args, &subject.scenario)?;
+    if subject.capsule.is_some() {
+        say_which_run(&subject, &subject.run()?, output);
+    }
     let course = Course::of(&subject.scenario, subject.seed, subject.limits)?;
     if let Some(violation) = &course.violation {
         let property = violation.property;

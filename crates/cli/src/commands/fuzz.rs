@@ -8,7 +8,7 @@ use crate::input::results::{self, Baseline};
 use crate::nodes::Nodes;
 use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
 use crate::reports::junit;
-use crate::reports::provisional::{Announced, Announcer};
+use crate::reports::provisional::{Announcer, Saving};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::{Progress, rate};
@@ -18,13 +18,15 @@ use core::ops::Range;
 use core::time::Duration;
 use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
-use seaworthy_failure::search::{CANNOT_START, Ending, Plan, Seeds, Shard, Summary, Watch, scenario_of};
+use seaworthy_failure::report::Replay;
+use seaworthy_failure::search::{
+    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Plan, Seeds, Shard, Summary, Watch, scenario_of,
+};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::{IS_OPTIMISED, Outcome, build};
+use seaworthy_runner::{IS_OPTIMISED, build};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::Span;
-use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The duration of a campaign without `--time`, `--runs` or `--seeds`.
@@ -88,6 +90,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     announce(args, &campaign, earlier_runs, output);
 
     let counts_kinds = goes_on(args, &campaign);
+    // Other nodes are shrunk within seconds.
+    let limits_shrinking = args.time.is_some() && campaign.is_of_opaque_node();
     let plan = Plan {
         campaign: &campaign,
         strategy: args.strategy,
@@ -95,6 +99,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         shard,
         bound,
         time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
+        shrinks_in_time: limits_shrinking && !args.report.no_shrink && !args.report.no_capsule,
         failures_max: args.max_fail.unwrap_or_else(|| default_failures_max(counts_kinds, args.time)),
         counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
@@ -109,10 +114,13 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let watch = Watch::start();
     let progress = Progress::of_search(bound.map(|bound| bound / shard.count), output);
     let line = progress.line();
-    line.at(earlier_runs, 0);
-    let announcer = Announcer::new(progress.line(), output);
-    let on_progress = |runs, failed| line.at(runs, failed);
-    let announce = &|outcome: &Outcome, trial: Option<&_>| announcer.announce(outcome, trial);
+    let on_progress =
+        |Count { runs, trials, failed }| line.at(runs, campaign.has_trials.then_some(trials), failed);
+    on_progress(Count { runs: earlier_runs, trials: results.trials(), failed: 0 });
+    let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
+    let saving = Saving { args: &args.report, replay: replay.clone() };
+    let announcer = Announcer::new(progress.line(), Some(saving), output);
+    let announce = &|failure: NewFailure<'_>| announcer.announce(failure);
     let ended = sim_core::catch(|| Ok(plan.run(&mut results, file, &watch, on_progress, announce)?));
     drop(progress);
     // The failures of a server took too long to be dropped for an error, even for a bug of ours.
@@ -142,8 +150,6 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         write_profile(path, profile, output);
     }
 
-    // Other nodes are shrunk within seconds.
-    let limits_shrinking = args.time.is_some() && campaign.is_of_opaque_node();
     let compared = earlier.map(|earlier| Compared::new(&results, earlier, &args.report));
     let input = ReportInput {
         compared: compared.as_ref(),
@@ -160,8 +166,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         deadline: if limits_shrinking { plan.time_limit.map(|limit| (watch, limit)) } else { None },
         examples: &summary.examples,
     };
-    warn_of_unconfirmed(&announcer.finish(), &results, &input, output);
-    warn_of_overlong(&summary.overlong, &campaign, &input, output);
+    announcer.finish(&results);
+    warn_of_overlong(&summary.overlong, &replay, output);
     let result = campaign::print_report(&results, &input, &args.report, output);
     if matches!(extent, Extent::Interrupted) && args.results.is_some() {
         output.info("interrupted; run the same command again to resume");
@@ -173,41 +179,14 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     result
 }
 
-/// Names the failures whose replay was abandoned. They are in no result, but the user has seen them.
-fn warn_of_unconfirmed(
-    announced: &[Announced],
-    results: &CampaignResults,
-    input: &ReportInput<'_>,
-    output: &mut Output,
-) {
-    let mut replay = campaign::replay_command(results.campaign(), input);
-    for Announced { signature, seed, trial, digest } in announced {
-        replay.trial.clone_from(trial);
-        if results
-            .failed()
-            .all(|run| run.signature != *signature && (run.seed.0 != *seed || run.trial != *trial))
-        {
-            output.warn(&format!(
-                "warning: the campaign ended with a provisional verdict for seed {}; to confirm it: {}",
-                Seed(*seed),
-                replay.line(*seed, &output.digest(digest))
-            ));
-        }
-    }
-}
-
 /// Names the abandoned runs that may be livelocks, which the results would hide.
-fn warn_of_overlong(
-    seeds: &BTreeSet<u64>,
-    campaign: &Campaign,
-    input: &ReportInput<'_>,
-    output: &mut Output,
-) {
-    let verb = if input.scenario.is_some() { "run" } else { "replay" };
-    for seed in seeds {
-        let command = campaign::replay_command(campaign, input).command(verb, Some(*seed));
+fn warn_of_overlong(runs: &[AbandonedRun], replay: &Replay, output: &mut Output) {
+    let verb = if replay.scenario.is_some() { "run" } else { "replay" };
+    for AbandonedRun { seed, trial, took } in runs {
+        let command = Replay { trial: trial.clone(), ..replay.clone() }.command(verb, Some(*seed));
         output.warn(&format!(
-            "warning: one run took more than half of the time, and was abandoned; to check it: {command}"
+            "warning: a run had not ended after {} s, and was abandoned; to check it: {command}",
+            took.as_secs()
         ));
     }
 }

@@ -36,6 +36,27 @@ use crate::{Exit, Failure};
 
 /// Runs a command.
 pub(super) fn dispatch(command: &Command, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
+    if stores_files(command) {
+        context.store_files();
+    }
+
+    let exit = run_command(command, context, output)?;
+    if context.cannot_store_files() {
+        output.info("--store-files has stored nothing, because the node is not a server with a `program`");
+    }
+    Ok(exit)
+}
+
+const fn stores_files(command: &Command) -> bool {
+    match command {
+        Command::Fuzz(args) => args.report.store_files,
+        Command::Merge(args) => args.report.store_files,
+        Command::Shrink(args) => args.store_files,
+        _ => false,
+    }
+}
+
+fn run_command(command: &Command, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     match command {
         Command::Init(args) => init::init(args, context.edition, output),
         Command::Manual { page } => manual::manual(page.as_deref(), output),

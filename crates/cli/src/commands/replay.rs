@@ -4,7 +4,7 @@ use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::context::Context;
 use crate::input::file_kind::FileKind;
 use crate::input::{files, subject};
-use crate::nodes::Nodes;
+use crate::nodes::{Nodes, stored_files_advice};
 use crate::reports::play::{Play, next_command};
 use crate::reports::seeds::FurtherSeeds;
 use crate::reports::suite::Suite;
@@ -18,7 +18,7 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{ReplayError, Subject};
 use seaworthy_failure::report;
 use seaworthy_failure::search::failed_run;
-use seaworthy_failure::words::shown;
+use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{IdleReason, IdleStep, Outcome};
 use seaworthy_scenario::{Expect, Origin, Scenario, Seed};
@@ -30,7 +30,11 @@ use std::path::Path;
 const AROUND: u64 = 60;
 
 /// Why a seed that passes says little about a native server.
-const NO_FIX: &str = "after a binary changes, a seed gives another run: its pass does not show a fix";
+const NO_FIX: &str = "after a binary or one of the host's libraries changes, a seed may give another \
+    run: its pass does not show a fix";
+
+/// Why the seed of a server's failure may pass by itself.
+const NO_TRIAL: &str = "if the failure was in a trial, add the --trial of its `replay:` line";
 
 pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
@@ -159,6 +163,8 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     );
     if may_hide_failure && is_same != Some(true) {
         notes.push(NO_FIX.to_string());
+        let may_lack_trial = args.trial.is_none() && args.scenario.is_none() && is_same.is_none();
+        notes.extend(may_lack_trial.then(|| NO_TRIAL.to_string()));
     }
     play.print(&played, &notes, next, context, output)?;
 
@@ -300,14 +306,16 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     } else {
         let violation = &capsule.violation;
         let title = escaped(&report::on_node(violation.label(), capsule.scenario.implementation.as_deref()));
-        output.line(&format!(
-            "recorded: {title}  seed {}  at {}",
-            capsule.seed,
-            time(violation.at.nanos())
-        ))?;
+        let seed = match *capsule.scenario.origin {
+            // Only its capsule replays such a run.
+            Origin::Shrunk | Origin::Derived { .. } => String::new(),
+            _ => format!("  seed {}", full_seed_of(&capsule.scenario, capsule.seed.0)),
+        };
+        output.line(&format!("recorded: {title}{seed}  at {}", time(violation.at.nanos())))?;
         output.line(&report::finding(violation).join("\n"))?;
 
         let mut notes = Vec::from_iter(capsule.version_note().map(|note| escaped(&note)));
+        notes.extend(stored_files_advice(path, &subject.replay.node));
         notes.extend(context.loss_warning());
         if matches!(exit, Exit::Clean | Exit::Undecided) {
             let caveats = replayed.outcome.caveat_lines(None);

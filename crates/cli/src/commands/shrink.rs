@@ -3,7 +3,7 @@
 use crate::args::Shrink;
 use crate::context::Context;
 use crate::edition::program;
-use crate::input::subject::no_violation;
+use crate::input::subject::{no_violation, say_which_run};
 use crate::reports::capsules::{self, length, shrink_until};
 use crate::reports::{impact, pages, provisional};
 use crate::terminal::interrupt;
@@ -17,15 +17,14 @@ use seaworthy_failure::report::{Replay, milder_disk, page};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::Unavailable;
 use seaworthy_scenario::{Expect, Scenario, Seed};
-use seaworthy_text::escaped;
 use seaworthy_view::printable;
 use std::path::Path;
 
 pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let path = &args.file;
-    let Subject { scenario, seed, limits, capsule, .. } = args.run.open(path, context, output)?;
+    let subject = args.run.open(path, context, output)?;
     let recordings = &Recordings::default();
-    if let Some(mut capsule) = capsule {
+    if let Some(mut capsule) = subject.capsule.clone() {
         if capsule.lacks_verdict() {
             return Err(Failure::file(path, "a run without a verdict cannot be shrunk; `explain` shows it"));
         }
@@ -36,21 +35,25 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
 
         let replayed = capsule.replay_recorded(recordings).map_err(|error| Failure::file(path, error))?;
-        if let Some(note) = capsule.binary_note(&replayed.outcome) {
-            output.info(&escaped(&note));
+        say_which_run(&subject, &replayed.outcome, output);
+        // Shrinking replaces a reproduction that does not match.
+        if matches!(replayed.answer, Answer::Edited { field } if !field.starts_with("story.")) {
+            let message = format!("{}: {}", shown(path), replayed.answer.describe(&capsule));
+            return Err(Failure::new(Exit::NotReproduced, message));
         }
-        match replayed.answer {
-            // Shrinking replaces a reproduction that does not match.
-            Answer::Edited { field } if !field.starts_with("story.") => {
-                let message = format!("{}: {}", shown(path), Answer::Edited { field }.describe(&capsule));
-                return Err(Failure::new(Exit::NotReproduced, message));
+
+        // A capsule and its stored files must stay those of one build.
+        if !capsule.has_run(&replayed.outcome) && (args.store_files || capsule::stored_files(path).is_some())
+        {
+            let why =
+                "stored files must belong to the recorded run; `regress` writes a capsule for this build";
+            return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, why) });
+        }
+        if path.is_file() && args.store_files {
+            let stored = capsules::written(capsule::store_files(&capsule.scenario, path), output);
+            if let Some(files) = stored.and(capsule::stored_files(path)) {
+                output.info(&format!("stored files, which may hold secrets: {}", shown(&files)));
             }
-            Answer::Differs { .. } => {
-                output.info(
-                    "the run differs from the one in the capsule (see `replay`); shrinking the new run",
-                );
-            }
-            _ => {}
         }
 
         let why = "the run does not fail in this build (see `replay`), ";
@@ -58,6 +61,8 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         // If the capsule came from a pipe, there is no file to update.
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
+            // The minimal reproduction may read further files.
+            capsules::written(capsule::store_files(&capsule.scenario, path), output);
             capsules::written(
                 page::next_to(path, &capsule, recordings, pages::heading(path, context)),
                 output,
@@ -75,10 +80,15 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         return written.map(|()| exit);
     }
 
+    if args.store_files {
+        return Err(Failure::new(Exit::Usage, "--store-files needs a capsule"));
+    }
+
+    let Subject { scenario, seed, limits, .. } = subject;
     let unknown = |error: Unavailable| Failure::file(path, error);
     let outcome = recordings.run(&scenario.clone().seeded(Seed(seed)), limits).map_err(unknown)?;
     if needs_replay(&scenario, &outcome) {
-        provisional::print(&outcome, output);
+        provisional::print(&scenario, &outcome, output);
     }
     recordings.confirm(&scenario, limits, &outcome).map_err(unknown)?;
     let Some(mut capsule) = Capsule::of_recorded(&scenario, &outcome, limits, recordings).map_err(unknown)?

@@ -125,12 +125,17 @@ pub(crate) fn parse_capsule(path: &Path, text: &str, nodes: &Nodes<'_>) -> Resul
     Ok(capsule)
 }
 
-/// Returns whether the seed of a capsule still gives its run. Fails if the capsule contradicts that run.
-pub(crate) fn is_reproduced(path: &Path, capsule: &Capsule) -> Result<bool, Failure> {
+/// Fails if a capsule contradicts its own run. A native server's runs are slow, so a command compares only
+/// the run that it makes anyway.
+pub(crate) fn check_unedited(path: &Path, capsule: &Capsule) -> Result<(), Failure> {
+    if !capsule.files.is_empty() {
+        return Ok(());
+    }
+
     let answer = capsule.replay().map_err(|error| Failure::file(path, error))?.answer;
     if matches!(answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. }) {
         let what = answer.describe(capsule);
         return Err(Failure::new(Exit::NotReproduced, format!("{}: {what}", shown(path))));
     }
-    Ok(answer == Answer::Reproduced)
+    Ok(())
 }

@@ -4,18 +4,19 @@ use crate::args::{OverrideArgs, SubjectArgs};
 use crate::context::Context;
 use crate::edition::program;
 use crate::input::files;
-use crate::nodes::Nodes;
+use crate::nodes::{Nodes, stored_files_advice};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::capsule::Capsule;
+use seaworthy_failure::capsule::{Answer, Capsule};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_fuzz::{self as fuzz, Strategy};
-use seaworthy_runner::Limits;
+use seaworthy_runner::{Limits, Outcome};
 use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_text::escaped;
 use std::path::Path;
 
 /// Returns the seed that an argument stands for, unless a file has that name. It needs `0x`: a missing
@@ -90,7 +91,10 @@ impl SubjectArgs {
             return usage("--digest needs a scenario or a seed: a capsule has its own digests");
         }
 
-        subject.seed = self.seed.map_or(subject.seed, |seed| seed.0);
+        if let Some(seed) = self.seed.filter(|seed| seed.0 != subject.seed) {
+            subject.seed = seed.0;
+            subject.scenario = subject.scenario.derived();
+        }
         self.overrides.to_overrides().apply(&mut subject.scenario);
         if let Some(expected) = &self.digest {
             subject.compare(&subject.run()?, expected, &Recordings::default())?;
@@ -188,10 +192,42 @@ pub(crate) fn of_line(
     Ok(if is_meant { beyond } else { subject })
 }
 
+/// Does what [`say_which_run`] does, and fails if a capsule contradicts its own run.
+pub(crate) fn compare_with_capsule(
+    subject: &Subject,
+    outcome: &Outcome,
+    output: &mut Output,
+) -> Result<(), Failure> {
+    if let (Some(capsule), Some(path)) = (&subject.capsule, &subject.replay.capsule)
+        && capsule.contradicts(outcome)
+    {
+        let what = Answer::Edited { field: "violation" }.describe(capsule);
+        return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, what) });
+    }
+    say_which_run(subject, outcome, output);
+    Ok(())
+}
+
+/// Says whether the run of a subject is the one that its capsule has recorded, if it has a capsule.
+pub(crate) fn say_which_run(subject: &Subject, outcome: &Outcome, output: &mut Output) {
+    let (Some(capsule), Some(path)) = (&subject.capsule, &subject.replay.capsule) else { return };
+    let mut lines = Vec::from_iter(capsule.comparison(outcome).iter().map(|line| escaped(line)));
+    if output.verbose {
+        let changed = outcome.files.changed_since(&capsule.files);
+        lines.extend(changed.iter().map(|name| format!("  differs: {}", escaped(name))));
+    }
+    if capsule.has_run(outcome) {
+        return output.info(&lines.join("\n"));
+    }
+
+    lines.extend(stored_files_advice(path, &subject.replay.node).map(|advice| format!("  {advice}")));
+    output.warn(&lines.join("\n"));
+}
+
 /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.
 pub(crate) fn failing(mut subject: Subject) -> Result<Subject, Failure> {
     if let (Some(capsule), Some(path)) = (&subject.capsule, &subject.replay.capsule) {
-        files::is_reproduced(path, capsule)?;
+        files::check_unedited(path, capsule)?;
         subject.scenario.expect = Expect::Pass;
     }
     Ok(subject)

@@ -1,10 +1,12 @@
 //! Finds the node of a capsule. If only a Rust test has it, says how that test opens the capsule.
 
-use super::Nodes;
+use super::{Nodes, server};
 use crate::{Exit, Failure};
-use seaworthy_failure::capsule::{Capsule, RustTest};
+use seaworthy_failure::capsule::{Capsule, RustTest, stored_files};
 use seaworthy_failure::report::{Shell, Tool, Variables, argument, quoted};
 use seaworthy_failure::words::shown;
+use seaworthy_runner::build::named_implementation;
+use seaworthy_text::escaped;
 use std::path::Path;
 
 impl Nodes<'_> {
@@ -22,9 +24,27 @@ impl Nodes<'_> {
             return Err(Failure::new(Exit::BadInput, advice(path, test)).about(path));
         }
 
+        if !self.is_for_suite
+            && let Some(advice) = stored_files_advice(path, &self.context.node_arguments())
+            && let Some(Err(missing)) = label.map(named_implementation)
+        {
+            let mut failure = started.err().unwrap_or_else(|| Failure::file(path, missing));
+            failure.message += &format!("\n{advice}");
+            return Err(failure);
+        }
+
         started?;
         self.check_variant(path, label)
     }
+}
+
+/// Says how to run the files that were stored with a capsule, unless it has none or `arguments` do that.
+pub(crate) fn stored_files_advice(capsule: &Path, arguments: &[String]) -> Option<String> {
+    let option = server::use_files(&stored_files(capsule)?);
+    let text = escaped(&Vec::from_iter(option.iter().map(|word| quoted(word))).join(" "));
+    let advice =
+        format!("to run the programs that are stored with the capsule, if you trust them, add `{text}`");
+    (!arguments.starts_with(&option)).then_some(advice)
 }
 
 /// Returns the error about a capsule of a test, with the commands that work.

@@ -1,8 +1,8 @@
 //! Chooses the Raft implementation that a command runs.
 //!
-//! The command line decides first: `--node`, `--node-command` or `--go`. Without those, a file runs on the
-//! node that it names. A run that names none gets the [`implied`] node, such as the only node of the project
-//! file.
+//! The command line decides first: `--use-files`, `--node`, `--node-command` or `--go`. Without those, a file
+//! runs on the node that it names. A run that names none gets the [`implied`] node, such as the only node of
+//! the project file.
 //!
 //! A file names a node, never a command, and a program starts only when a run needs it. If a capsule names
 //! `other` and the project file has several nodes, `replay` asks for `--node other` instead of starting it.
@@ -15,6 +15,7 @@ pub(crate) mod server;
 mod starting;
 mod variants;
 
+pub(crate) use capsules::stored_files_advice;
 pub(super) use starting::{start, start_go, start_named, start_server_in};
 
 use crate::args::NodeArgs;
@@ -139,6 +140,14 @@ impl<'a> Nodes<'a> {
             short_name: OnceCell::new(),
             go_name: OnceCell::new(),
         };
+
+        if let Some(path) = &args.use_files {
+            let arguments = [server::use_files(path), nodes.project_arguments.clone()].concat();
+            let node = context.connect(server::load_stored(path)?, arguments, None);
+            nodes.short_name = node.declaration().name().to_string().into();
+            nodes.chosen = Some(node);
+            return Ok(nodes);
+        }
 
         let timeout = args.node_timeout;
         let started = if let Some(command) = &args.node_command {

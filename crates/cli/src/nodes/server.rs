@@ -7,9 +7,10 @@ use crate::context::{Context, Started};
 use crate::edition::{Counting, GoNode, Progress};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
+use seaworthy_failure::report::argument;
 use seaworthy_failure::words::shown;
 use seaworthy_server::exec::NodeTable;
-use seaworthy_server::{BuiltClient, NativeTable, ServerError, ServerTable};
+use seaworthy_server::{BuiltClient, ConfigText, NativeTable, ServerError, ServerTable};
 use seaworthy_table::Loaded;
 use seaworthy_text::escaped;
 use std::path::Path;
@@ -28,6 +29,9 @@ pub(super) fn load(
     let progress = &mut |line: &str| output.info(&escaped(line));
     let loaded = match &table.native {
         Some(native) => {
+            let name = table.variant.as_ref().unwrap_or(&table.name).clone();
+            let text = ConfigText { name, project: Some(project.text.clone()), ..ConfigText::default() };
+            let native = &NativeTable { text: Some(text), ..native.clone() };
             load_program(&project.resolve("."), &client, table, native, context.counting(), progress)
         }
         None => (context.edition.loaders(what)?.server)(&client, table, context.counting(), progress),
@@ -35,6 +39,18 @@ pub(super) fn load(
 
     let GoNode { node, digest } = loaded.map_err(|error| failure(what, project, error, output))?;
     Ok(Started { node, program: None, package_digest: Some(digest) })
+}
+
+/// Loads the server of `--use-files`.
+pub(super) fn load_stored(path: &Path) -> Result<Started, Failure> {
+    let Loaded { node, digest, .. } = seaworthy_table::load_stored(path)
+        .map_err(|error| go::failure(&format!("--use-files {}", shown(path)), &error.to_string()))?;
+    Ok(Started { node, program: None, package_digest: Some(digest) })
+}
+
+/// Returns the arguments that run a stored server.
+pub(super) fn use_files(path: &Path) -> Vec<String> {
+    vec!["--use-files".to_string(), argument(path)]
 }
 
 /// Returns an error with its position in the project file, or else after `what`.

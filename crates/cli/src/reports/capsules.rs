@@ -5,7 +5,7 @@ use crate::reports::pages;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use crate::{Exit, Failure};
-use seaworthy_failure::capsule::{Answer, Capsule, KeepError, MinimalReproduction, Standing};
+use seaworthy_failure::capsule::{Answer, Capsule, KeepError, MinimalReproduction, Standing, stored_files};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::Saved;
@@ -28,7 +28,8 @@ pub(crate) struct SavedCapsule {
 
 impl SavedCapsule {
     /// Notes the files that could not be written. The program reports those errors at its end.
-    pub(crate) fn of(Saved { capsule, path, page }: Saved, output: &mut Output) -> Self {
+    pub(crate) fn of(Saved { capsule, path, files, page }: Saved, output: &mut Output) -> Self {
+        written(files, output);
         Self { capsule, path: written(path, output), page: written(page, output).flatten() }
     }
 }
@@ -91,13 +92,17 @@ pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
     });
 
     let file = path.map(Path::to_string_lossy);
-    json!({
+    let mut about = json!({
         "file": file,
         "implementation": capsule.scenario.implementation,
         "signature": capsule.signature,
         "size": capsule.size,
         "story": reproduction,
-    })
+    });
+    if let Some(files) = path.and_then(stored_files) {
+        about["stored_files"] = json!(files.to_string_lossy());
+    }
+    about
 }
 
 /// Returns the exit code for the result of a replay.

@@ -47,7 +47,7 @@ pub(crate) fn search(
         let name = failure.file_name();
         let heading = &capsules::headings(context);
         let destination = Destination { folder: &folder(path), name: Some(&name), heading };
-        let Saved { capsule, path, page } = save::write(capsule, &Recordings::default(), destination);
+        let Saved { capsule, path, page, .. } = save::write(capsule, &Recordings::default(), destination);
 
         // Only a warning, so that the search never changes the exit code of a command.
         if let Err(KeepError { path, error }) = &path {
@@ -68,6 +68,11 @@ impl Report {
         let Scenario { nodes, steps, .. } =
             capsule.story.as_ref().map_or(&capsule.scenario, |it| &it.scenario);
         format!("{}, in {} on {}", harm.phrase(), counted(steps.len(), "step"), counted(*nodes, "node"))
+    }
+
+    /// Returns the impact, if one was found.
+    pub(crate) fn harm(&self) -> Option<Harm> {
+        self.found.as_ref().map(|(harm, _)| *harm)
     }
 
     /// Returns the HTML report of the impact.

@@ -60,7 +60,7 @@ pub(crate) fn search_in_parallel(
 
     let progress = Progress::of_search(Some(runs), output);
     let line = progress.line();
-    capsule.search_nearby_in_parallel(runs, options.jobs.count(), |runs| line.at(runs, 0))
+    capsule.search_nearby_in_parallel(runs, options.jobs.count(), |runs| line.at(runs, None, 0))
 }
 
 /// Returns the lines that explain and debug the failure that the `replay` of a capsule has found.

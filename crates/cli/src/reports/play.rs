@@ -3,6 +3,7 @@
 use crate::Failure;
 use crate::args::{Explain, Format, View};
 use crate::context::Context;
+use crate::input::subject::compare_with_capsule;
 use crate::reports::{pages, provisional, strace};
 use crate::terminal::output::{Output, print_result};
 use core::ops::RangeInclusive;
@@ -11,10 +12,11 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report::{self, Likelihood, Replay, Sentences, Tool};
-use seaworthy_failure::words::shown;
+use seaworthy_failure::words::{full_seed_of, shown};
+use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
-use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 use seaworthy_view::{About, Heading, Records, TableOptions};
 use std::fs::File;
@@ -167,7 +169,7 @@ impl Play<'_> {
     pub(crate) fn play(&self, context: &Context, output: &mut Output) -> Result<RecordedRun, Failure> {
         let Subject { scenario, seed, limits, .. } = self.subject;
         strace::check(self.strace, scenario)?;
-        announce(scenario, &format!("seed {}", Seed(*seed)), output);
+        announce(scenario, &format!("seed {}", full_seed_of(scenario, *seed)), output);
         let file = |error: std::io::Error| {
             Failure::file(self.trace.unwrap_or_else(|| Path::new("the trace")), error)
         };
@@ -178,6 +180,7 @@ impl Play<'_> {
         let record = |_: &mut Output| RecordedRun::of(self.subject, &recordings, keeps_records, trace);
         let mut run = strace::record(self.strace, output, record)??;
         self.confirm(&mut run.outcome, output)?;
+        compare_with_capsule(self.subject, &run.outcome, output)?;
 
         let likelihood = match self.html.or(self.trace) {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
@@ -211,9 +214,6 @@ impl Play<'_> {
         if let Some(capsule) = capsule {
             earlier.push(&capsule.digest);
             earlier.extend(capsule.story.as_ref().map(|reproduction| &reproduction.digest));
-            if let Some(note) = capsule.binary_note(outcome) {
-                output.info(&format!("{}; to check a fix, use `regress`", escaped(&note)));
-            }
         }
 
         let is_replay = earlier.iter().any(|digest| digest.check(outcome).is_ok());
@@ -223,7 +223,7 @@ impl Play<'_> {
             return Ok(());
         }
 
-        provisional::print(outcome, output);
+        provisional::print(scenario, outcome, output);
         Ok(self.recordings.confirm_or_withhold(scenario, *limits, outcome)?)
     }
 
@@ -263,7 +263,7 @@ impl Play<'_> {
                 outcome.violation().map(|violation| violation.property),
             ),
             failed: !outcome.verdict.as_expected() || violation.is_some(),
-            seed: Seed(outcome.seed).to_string(),
+            seed: full_seed_of(&self.subject.scenario, outcome.seed),
             digest: format!("{:016x}", outcome.digest),
             ended: outcome.at,
         };
@@ -290,7 +290,9 @@ impl Play<'_> {
         }
 
         let logs = self.write_logs(played);
-        let notes = [lost.as_slice(), logs.as_slice(), notes].concat();
+        let trial = Trial::of_scenario(&self.subject.scenario);
+        let trial = trial.map(|trial| format!("trial: {}", escaped(&trial.in_words(None))));
+        let notes = [trial.as_slice(), lost.as_slice(), logs.as_slice(), notes].concat();
         let text = verdict_with_tools(self.subject, outcome, &notes, output);
         if self.draws(output) {
             let rows = output.rows(&text)

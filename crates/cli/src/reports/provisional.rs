@@ -1,24 +1,40 @@
-//! The verdict on a native server, before the replay that confirms it.
+//! Notices that come before a result: the verdict on a native server before the replay that confirms it, and
+//! each new kind of failure in a campaign.
 //!
-//! It goes to standard error, and has neither the word `FAIL` nor a replay line. So scripts see only verdicts
-//! that are confirmed.
+//! They go to standard error, and have neither the word `FAIL` nor the label `replay:`. So scripts see only
+//! verdicts that are confirmed.
+//!
+//! A campaign may be killed at any time, so it writes a capsule before it prints the notice. That file is
+//! never removed, because a log names it. The report adds to it only if it shows the same run.
 
+use crate::args::ReportOptions;
+use crate::reports::junit::github_line;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Line;
 use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_failure::capsule::KeepError;
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_failure::report;
+use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::{self, Replay};
+use seaworthy_failure::save::{self, Destination, Saved};
+use seaworthy_failure::search::NewFailure;
+use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::{Outcome, Verdict};
-use seaworthy_scenario::Seed;
+use seaworthy_runner::{Limits, Outcome, Unavailable, Verdict};
+use seaworthy_scenario::Scenario;
+use seaworthy_text::escaped;
 use std::sync::{Mutex, PoisonError};
 
+const PROVISIONAL: &str = "provisional verdict";
+const REPLAY_FOLLOWS: &str = "replaying the run to confirm its verdict";
+
 /// Prints what a run has shown, and that its replay follows.
-pub(crate) fn print(outcome: &Outcome, output: &mut Output) {
-    print_as("the run", outcome, output);
+pub(crate) fn print(scenario: &Scenario, outcome: &Outcome, output: &mut Output) {
+    output.info(&format!("{PROVISIONAL}: {}\n{REPLAY_FOLLOWS}", finding(scenario, outcome)));
 }
 
-fn print_as(subject: &str, outcome: &Outcome, output: &mut Output) {
+fn finding(scenario: &Scenario, outcome: &Outcome) -> String {
     let what = match (outcome.verdict, outcome.violation()) {
         (Verdict::FailedAsExpected(property), _) => format!("has the demanded violation of {property}"),
         (Verdict::FailedToFail(property), _) => format!("lacks the demanded violation of {property}"),
@@ -27,47 +43,119 @@ fn print_as(subject: &str, outcome: &Outcome, output: &mut Output) {
         (_, None) => "passes".to_string(),
     };
 
-    let mut lines = vec![format!("provisional verdict: {subject} with seed {} {what}", Seed(outcome.seed))];
+    let mut lines = vec![format!("the run with seed {} {what}", full_seed_of(scenario, outcome.seed))];
     lines.extend(outcome.violation().into_iter().flat_map(report::finding));
-    lines.push("replaying the run to confirm its verdict".to_string());
-    output.info(&lines.join("\n"));
+    lines.join("\n")
 }
 
-/// A failure that was announced before its replay.
-pub(crate) struct Announced {
-    pub(crate) signature: Option<Signature>,
-    pub(crate) seed: u64,
-    pub(crate) trial: Option<Trial>,
-    pub(crate) digest: Fingerprint,
+/// Writes the capsule of a run without shrinking and without an HTML report, unless `--no-capsule` is set.
+pub(crate) fn save_unshrunk(
+    scenario: &Scenario,
+    outcome: &Outcome,
+    limits: Limits,
+    recordings: &Recordings,
+    args: &ReportOptions,
+) -> Result<Option<Saved>, Unavailable> {
+    if args.no_capsule {
+        return Ok(None);
+    }
+    let destination = Destination { folder: &args.capsules, name: None, heading: &|_, _| None };
+    save::save(scenario, outcome, limits, recordings, destination, |_| Ok(()))
+}
+
+/// How a campaign saves and replays its failures.
+pub(crate) struct Saving<'a> {
+    pub(crate) args: &'a ReportOptions,
+    pub(crate) replay: Replay,
+}
+
+impl Saving<'_> {
+    /// Saves a failure, and returns its notice.
+    fn save(&self, failure: NewFailure<'_>, output: &Output) -> String {
+        let NewFailure { scenario, limits, outcome, recordings, is_provisional } = failure;
+        let label = if is_provisional { PROVISIONAL } else { "found a failure" };
+        let replay = Replay { trial: Trial::of_scenario(scenario), ..self.replay.clone() };
+        let command = replay.line(outcome.seed, &output.digest(&Fingerprint::of(outcome)));
+        let mut notice = format!("{label}: {}\n  to replay it: {command}", finding(scenario, outcome));
+
+        // The search goes on after an error. The report tries again, and decides the exit code.
+        let warning = |error: KeepError| format!("\n  warning: cannot write {}", escaped(&error.to_string()));
+        match save_unshrunk(scenario, outcome, limits, recordings, self.args) {
+            Ok(None) => {}
+            Ok(Some(Saved { path, files, .. })) => {
+                notice += &path.map_or_else(warning, |path| format!("\n  saved as: {}", shown(&path)));
+                notice.extend(files.err().map(warning));
+            }
+            Err(_) => notice += "\n  warning: the run could not be repeated, so it is not saved yet",
+        }
+        notice
+    }
+}
+
+/// A failure that has had a notice.
+struct Announced {
+    signature: Option<Signature>,
+    /// Its seed with its trial.
+    seed: String,
+    is_confirmed: bool,
 }
 
 /// Prints the first failure of each kind that a search finds, from any thread.
-pub(crate) struct Announcer {
+pub(crate) struct Announcer<'a> {
     line: Line,
+    saving: Option<Saving<'a>>,
     state: Mutex<(Output, Vec<Announced>)>,
 }
 
-impl Announcer {
-    pub(crate) fn new(line: Line, output: &Output) -> Self {
-        Self { line, state: Mutex::new((output.for_messages(), Vec::new())) }
+impl<'a> Announcer<'a> {
+    pub(crate) fn new(line: Line, saving: Option<Saving<'a>>, output: &Output) -> Self {
+        Self { line, saving, state: Mutex::new((output.for_messages(), Vec::new())) }
     }
 
-    pub(crate) fn announce(&self, outcome: &Outcome, trial: Option<&Trial>) {
+    pub(crate) fn announce(&self, failure: NewFailure<'_>) {
+        let NewFailure { scenario, outcome, is_provisional, .. } = failure;
         let (output, announced) = &mut *self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let signature = outcome.violation().map(Violation::signature);
-        if announced.iter().all(|earlier| earlier.signature != signature) {
-            self.line
-                .suspend(|| print_as(if trial.is_some() { "a trial" } else { "the run" }, outcome, output));
-            announced.push(Announced {
-                signature,
-                seed: outcome.seed,
-                trial: trial.cloned(),
-                digest: Fingerprint::of(outcome),
-            });
+        let seed = full_seed_of(scenario, outcome.seed);
+        if let Some(same) = announced.iter_mut().find(|earlier| earlier.seed == seed) {
+            same.is_confirmed |= !is_provisional;
+            return;
         }
+        // A provisional failure may never replay, so it cannot stand for a confirmed one.
+        if announced.iter().any(|it| it.signature == signature && (it.is_confirmed || is_provisional)) {
+            return;
+        }
+        announced.push(Announced { signature, seed, is_confirmed: !is_provisional });
+
+        let Some(saving) = &self.saving else {
+            return self.line.suspend(|| print(scenario, outcome, output));
+        };
+        let notice = saving.save(failure, output);
+        self.line.suspend(|| {
+            output.warn(&notice);
+            if saving.args.github {
+                output.warn(&github_line("notice", "found during the search", &notice));
+            }
+            if is_provisional {
+                output.info(REPLAY_FOLLOWS);
+            }
+        });
     }
 
-    pub(crate) fn finish(self) -> Vec<Announced> {
-        self.state.into_inner().unwrap_or_else(PoisonError::into_inner).1
+    /// Says what became of each announced failure that the report will not show.
+    pub(crate) fn finish(self, results: &CampaignResults) {
+        let (mut output, announced) = self.state.into_inner().unwrap_or_else(PoisonError::into_inner);
+        for Announced { signature, seed, is_confirmed } in announced {
+            let fate = if results.failed().any(|run| run.lacks_verdict() && run.full_seed() == seed) {
+                "did not repeat in its replay, so its command and its capsule may give another run"
+            } else if results.failed().any(|run| run.signature == signature) {
+                continue;
+            } else if is_confirmed {
+                "is not in the report, because the campaign ended at an earlier run"
+            } else {
+                "was still provisional when the campaign ended; to confirm it, run its command above"
+            };
+            output.warn(&format!("warning: the failure with seed {seed} {fate}"));
+        }
     }
 }

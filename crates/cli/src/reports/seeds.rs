@@ -30,15 +30,14 @@ pub(crate) fn run(
     output: &Output,
 ) -> Result<(), Unavailable> {
     if !abilities(&sweep.subject.scenario).is_opaque {
-        return sweep.run(seeds, jobs, observe, |_, _| {}, &|_, _| {});
+        return sweep.run(seeds, jobs, observe, |_, _| {}, &|_| {});
     }
 
     let progress = Progress::of_search(Some(seeds.end - seeds.start), output);
     let line = progress.line();
-    let announcer = Announcer::new(progress.line(), output);
-    sweep.run(seeds, jobs, observe, |runs, failed| line.at(runs, failed), &|run, trial| {
-        announcer.announce(run, trial)
-    })
+    let announcer = Announcer::new(progress.line(), None, output);
+    let on_progress = |runs, failed| line.at(runs, None, failed);
+    sweep.run(seeds, jobs, observe, on_progress, &|failure| announcer.announce(failure))
 }
 
 /// What further seeds show about the scenario of a replay line.
@@ -56,6 +55,8 @@ impl FurtherSeeds {
     /// Runs the scenario of a subject with the seeds after its own, until one fails.
     pub(crate) fn of(subject: &Subject, context: &Context, output: &mut Output) -> Result<Self, Failure> {
         output.info(&format!("trying the scenario with up to {FURTHER_SEEDS} further seeds"));
+        let scenario = subject.scenario.clone().derived();
+        let subject = &Subject { scenario, replay: subject.replay.clone(), capsule: None, ..*subject };
         let options = NearbyOptions::default();
         let accepted = Accepted::default();
         let mut sweep = Sweep::new(subject, &accepted);
@@ -90,9 +91,10 @@ impl FurtherSeeds {
             return output.line(&format!("the scenario also passes with {FURTHER_SEEDS} further seeds"));
         };
 
-        let mut lines = report::verdict_lines(&subject.scenario, outcome);
+        let mut lines = report::verdict_lines(&subject.scenario.clone().derived(), outcome);
         let result = if outcome.verdict.is_failure() { "still fails" } else { "does not pass" };
-        lines.push(format!("  the scenario {result}, with this further seed"));
+        let article = if subject.scenario.origin.is_drawn() { "a" } else { "this" };
+        lines.push(format!("  the scenario {result}, with {article} further seed"));
         lines.extend(self.capsule.as_deref().map(|path| format!("capsule: {}", shown(path))));
         print_result(&lines.join("\n"), true, output)?;
 

@@ -44,6 +44,11 @@ fn check_all(
     context: &Context,
     output: &mut Output,
 ) -> Result<Exit, Failure> {
+    if args.node.use_files.is_some() {
+        let message = "a regression suite tests today's build: for --use-files, give `replay` one capsule";
+        return Err(Failure::new(Exit::Usage, message));
+    }
+
     let paths = files::find_capsules(args.files)?;
     let nodes = Nodes::for_any_file(args.node, context, output)?;
     let mut of_other_versions = 0usize;

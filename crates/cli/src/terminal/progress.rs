@@ -55,6 +55,8 @@ enum Work {
     SingleRun(Duration),
     Search {
         runs: u64,
+        /// `None` if the search makes no trials.
+        trials: Option<u64>,
         failed: u64,
     },
     Described(String),
@@ -85,7 +87,7 @@ impl Progress {
             "{spinner} {pos} runs {elapsed} {wide_msg}"
         };
         let bar = output.draws_progress().then(|| bar(count, template));
-        Self::new(Work::Search { runs: 0, failed: 0 }, bar, output)
+        Self::new(Work::Search { runs: 0, trials: None, failed: 0 }, bar, output)
     }
 
     /// Starts the progress of work that describes itself.
@@ -124,9 +126,9 @@ impl Drop for Progress {
 }
 
 impl Line {
-    /// Shows the numbers of runs and of failures of a search.
-    pub(crate) fn at(&self, runs: u64, failed: u64) {
-        self.set(Work::Search { runs, failed });
+    /// Shows the numbers of runs, trials and failures of a search.
+    pub(crate) fn at(&self, runs: u64, trials: Option<u64>, failed: u64) {
+        self.set(Work::Search { runs, trials, failed });
     }
 
     pub(crate) fn describe(&self, text: String) {
@@ -217,13 +219,21 @@ impl Display {
     fn text(&self, now: Duration) -> String {
         let work = match &self.work {
             Work::SingleRun(began) => format!("running for {} s", now.saturating_sub(*began).as_secs()),
+            Work::Search { trials: Some(trials @ 1..), failed, .. } => {
+                format!("{}, {failed} failed in all", counted(*trials, "trial"))
+            }
             Work::Search { failed: 0, .. } => "none failed".to_string(),
             Work::Search { failed, .. } => format!("{failed} failed"),
             Work::Described(text) => text.clone(),
         };
         let Some(run) = self.run else { return work };
         let tenths = run.now.nanos() / 100_000_000;
-        format!("{work}; simulated {}.{} s of seed {}", tenths / 10, tenths % 10, Seed(run.seed))
+        let which = match self.work {
+            // The run may be a trial, which its seed alone does not replay.
+            Work::Search { trials: Some(_), .. } => "the current run".to_string(),
+            _ => format!("seed {}", Seed(run.seed)),
+        };
+        format!("{work}; simulated {}.{} s of {which}", tenths / 10, tenths % 10)
     }
 
     fn clear(&mut self) {
@@ -264,8 +274,18 @@ mod tests {
     }
 
     #[test]
+    fn a_search_with_trials_counts_them_and_names_no_seed() {
+        let mut display = log(Work::Search { runs: 4, trials: Some(9), failed: 5 });
+        display.follow(at(1, 100), SECOND);
+        assert_eq!(
+            display.line_of_log(20 * SECOND).unwrap(),
+            "4 runs, 9 trials, 5 failed in all; simulated 0.1 s of the current run"
+        );
+    }
+
+    #[test]
     fn the_line_of_a_search_follows_one_run_until_a_run_ends() {
-        let mut display = log(Work::Search { runs: 3, failed: 1 });
+        let mut display = log(Work::Search { runs: 3, trials: None, failed: 1 });
         for run in [at(1, 100), at(2, 900), at(1, 200)] {
             display.follow(run, SECOND);
         }

@@ -4,8 +4,17 @@ use textwrap::core::{Word, display_width};
 use textwrap::{Options, WordSeparator, WordSplitter};
 
 /// The beginnings of lines that people copy and scripts read. They stay whole.
-const WHOLE: [&str; 7] =
-    ["replay: ", "explain: ", "debug: ", "next: ", "capsule: ", "HTML report: ", "  try: "];
+const WHOLE: [&str; 9] = [
+    "replay: ",
+    "explain: ",
+    "debug: ",
+    "next: ",
+    "capsule: ",
+    "HTML report: ",
+    "  try: ",
+    "  to replay it: ",
+    "  saved as: ",
+];
 
 /// Spells out the signs that this program uses in sentences.
 pub(crate) fn with_ascii_signs(text: &str) -> String {

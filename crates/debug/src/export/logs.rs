@@ -56,7 +56,7 @@ impl<'a> Logs<'a> {
     /// Adds a line about a process to the merged log.
     pub(super) fn add_remark(&mut self, stamp: Stamp, process: ProcessId, text: &str) -> io::Result<()> {
         let name = self.name(process);
-        writeln!(self.merged, "{:>12} #{:<6} {name} {text}", time(stamp.at.nanos()), stamp.number)
+        writeln!(self.merged, "{}", stamped(stamp, &format!("{name} {text}")))
     }
 
     pub(super) fn flush(&mut self) -> io::Result<()> {
@@ -67,7 +67,7 @@ impl<'a> Logs<'a> {
     }
 
     fn add_line(&mut self, stamp: Stamp, process: ProcessId, line: &str) -> io::Result<()> {
-        let line = Vec::from_iter(line.split('\t').map(escaped)).join("\t");
+        let line = printable(line);
         self.count += 1;
         writeln!(self.log_of(process)?, "{line}")?;
         self.add_remark(stamp, process, &format!("| {line}"))
@@ -90,4 +90,14 @@ impl<'a> Logs<'a> {
             Some(client) => format!("client{client}"),
         }
     }
+}
+
+/// Returns a line with the time and the number of a record.
+pub(super) fn stamped(stamp: Stamp, text: &str) -> String {
+    format!("{:>12} #{:<6} {text}", time(stamp.at.nanos()), stamp.number)
+}
+
+/// Escapes a line for a text file, in which tabs are harmless.
+pub(super) fn printable(line: &str) -> String {
+    Vec::from_iter(line.split('\t').map(escaped)).join("\t")
 }

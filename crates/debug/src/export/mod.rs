@@ -1,20 +1,23 @@
-//! Writes the logs, the files and the traffic of a run up to an event into a folder.
+//! Writes a report, the logs, the files and the traffic of a run up to an event into a folder.
 //!
 //! The scenario runs again, and an observer writes what it captures, so memory holds little of it. The folder
 //! is empty before, and gets no links, so each path below it leads to something that the export has created.
 
 mod disks;
 mod logs;
+mod report;
 mod traffic;
 
-use crate::Debugger;
-use crate::recording::Recording;
+use crate::recording::{Part, RECORDS_MAX, Recording};
+use crate::{Debugger, Renderer};
 use core::cell::Cell;
 use logs::Logs;
+use report::{Captured, Crash};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_failure::capsule::KeepError;
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::{Inspection, Inspector, Run};
+use seaworthy_runner::{Inspection, Inspector, Limits, Run, Unavailable, Verdict};
+use seaworthy_scenario::Scenario;
 use seaworthy_text::time;
 use sim_core::disk::tree::Tree;
 use sim_core::record::Capture;
@@ -24,9 +27,25 @@ use std::path::Path;
 use std::{fs, io};
 use traffic::Traffic;
 
+const WARNING: &str = "warning: the export may hold secrets, such as passwords and keys in commands,\n  \
+    configuration, logs and data; read it before you share it\n";
+
 impl Debugger {
-    /// Writes the logs, the files and the traffic up to the current event into a new or empty folder. Returns
-    /// lines that say what it holds.
+    /// Does the same as [`Self::new`], but also opens a run without a verdict. Such a session supports only
+    /// `goto` with a record, and [`Self::export`].
+    #[doc(hidden)]
+    pub fn for_export(
+        scenario: Scenario,
+        seed: u64,
+        limits: Limits,
+        renderer: Renderer,
+    ) -> Result<Self, Unavailable> {
+        let recording = Recording::part_of(scenario, seed, limits, Part::Last, RECORDS_MAX)?;
+        Ok(Self::of_recording(recording, renderer))
+    }
+
+    /// Writes a report, the logs, the files and the traffic up to the current event into a new or empty
+    /// folder. Returns lines that say what it holds.
     ///
     /// # Errors
     ///
@@ -57,11 +76,17 @@ fn export(recording: &Recording, event: usize, folder: &Path) -> io::Result<Stri
         logs: Logs::create(folder, recording.scenario.nodes)?,
         traffic: Traffic::create(folder, recording.lines())?,
         crashes: vec![0; usize::from(recording.scenario.nodes)],
+        before_crash: None,
+        captured: Captured::default(),
         error: None,
     };
     exporter.replay()?;
     exporter.logs.flush()?;
     exporter.traffic.flush()?;
+
+    let text = report::text(recording, event, &exporter.captured, exporter.error.as_ref());
+    let written = fs::write(folder.join(report::FILE), text);
+    exporter.keep_error(written);
 
     match exporter.error {
         Some(error) => Err(error),
@@ -84,6 +109,9 @@ struct Exporter<'a> {
     traffic: Traffic,
     /// How often each node has gone down.
     crashes: Vec<u64>,
+    /// The files of the node that is going down.
+    before_crash: Option<Tree>,
+    captured: Captured,
     /// The first error. An observer cannot end its run.
     error: Option<io::Error>,
 }
@@ -107,9 +135,14 @@ impl Exporter<'_> {
         };
 
         let run = Run::unchecked(&recording.scenario).seed(recording.seed).limits(recording.limits);
-        run.observer(&mut *self).inspector(Inspector::after(seen, look)).run().map_err(io::Error::other)?;
+        let run = run.observer(&mut *self).inspector(Inspector::after(seen, look));
+        run.run_for_report().map_err(io::Error::other)?;
 
-        for (node, tree) in trees.ok_or_else(|| differs(seen))? {
+        // A run can end before its first inspection.
+        if trees.is_none() && seen > 0 {
+            self.keep_error(Err(differs(seen)));
+        }
+        for (node, tree) in trees.unwrap_or_default() {
             self.trees.entry(node).or_insert(tree);
         }
         for (node, tree) in core::mem::take(&mut self.trees) {
@@ -130,7 +163,13 @@ impl Exporter<'_> {
         match capture {
             Capture::Packet(packet) => self.traffic.add(stamp, packet),
             Capture::Line(process, line) => self.logs.add_captured(stamp, process, line),
+            Capture::Command(process, command) => {
+                self.captured.commands.add(stamp, (process.0 < nodes).then_some(process), command);
+                Ok(())
+            }
+
             Capture::BeforeCrash(node, tree) if node.0 < nodes => {
+                self.before_crash = Some(tree.clone());
                 self.crashes[node.index()] += 1;
                 let name = self.last_crash(node);
                 self.logs.add_remark(stamp, node, &format!("goes down, see {name}"))?;
@@ -140,6 +179,11 @@ impl Exporter<'_> {
                 // No inspection follows a step in which a node dies.
                 if stamp.number > self.seen {
                     self.trees.insert(node, tree.clone());
+                }
+                if let Some(before) = self.before_crash.take() {
+                    let folder = self.last_crash(node);
+                    let changes = report::compare(&before, tree);
+                    self.captured.crashes.push(Crash { node, stamp, folder, changes });
                 }
                 disks::write(tree, self.folder, &format!("{}/after", self.last_crash(node)))
             }
@@ -153,7 +197,14 @@ impl Exporter<'_> {
     }
 
     fn summary(&self, head: Stamp) -> String {
+        let verdict = match self.recording.outcome.verdict {
+            Verdict::Passed | Verdict::FailedToFail(_) => "passes",
+            Verdict::Failed | Verdict::FailedAsExpected(_) => "fails",
+            Verdict::Undecided => "is undecided",
+            Verdict::Withheld => "has no verdict",
+        };
         let mut rows = vec![
+            (report::FILE, format!("a report for a maintainer; the whole run {verdict}")),
             ("nodeN.log", "what each node has printed".to_string()),
             (logs::MERGED, format!("{}, in the order of the run", counted(self.logs.count, "printed line"))),
             ("nodeN/", "the files of each node".to_string()),
@@ -170,7 +221,7 @@ impl Exporter<'_> {
         for (name, what) in rows {
             out.push_str(&format!("  {name:16}{what}\n"));
         }
-        out
+        out + WARNING
     }
 }
 

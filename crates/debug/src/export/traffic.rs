@@ -167,7 +167,7 @@ impl Traffic {
 }
 
 /// Returns the [fates](Traffic::fates) of messages. A message is delivered if any copy of it is.
-fn fates(lines: &[(Stamp, Record)]) -> BTreeMap<u64, (&'static str, u64)> {
+pub(super) fn fates(lines: &[(Stamp, Record)]) -> BTreeMap<u64, (&'static str, u64)> {
     let mut undelivered = BTreeMap::new();
     let mut fates = BTreeMap::new();
     for (stamp, record) in lines {

@@ -10,7 +10,7 @@ use seaworthy_text::escaped;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, IsTerminal};
-use std::os::unix::fs::PermissionsExt;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
@@ -22,6 +22,7 @@ use tempfile::TempDir;
 /// The names in gdb's folder.
 const SOCKET: &str = "socket";
 const OUTPUT: &str = "output";
+const COPIES: &str = "copies";
 
 /// The folder of an image that holds separate debug information.
 const DEBUG_FILES: &str = "usr/lib/debug";
@@ -99,14 +100,23 @@ impl GdbCommand {
             command.args(["-iex", setting]);
         }
 
-        if let Some(image) = &stopped.image {
-            // Below the image itself, gdb would follow absolute links to the real system. Our folder has no
-            // libraries, so gdb takes them all from the search path.
+        if stopped.image.is_some() || !stopped.copies.is_empty() {
+            // Below an image itself, gdb would follow absolute links to the real system. Our folder has no
+            // libraries at their paths, so gdb takes them all from the search path.
             command.arg("-iex").arg(joined("set sysroot", folder.as_os_str()));
+        }
+        if let Some(image) = &stopped.image {
             command.arg("-iex").arg(joined("set debug-file-directory", image.join(DEBUG_FILES).as_os_str()));
         }
 
-        let folders = Vec::from_iter(stopped.folders.iter().map(|folder| folder.as_os_str()));
+        let copies = folder.join(COPIES);
+        fs::create_dir(&copies)?;
+        for (name, copy) in &stopped.copies {
+            symlink(copy, copies.join(name))?;
+        }
+
+        let folders =
+            Vec::from_iter(stopped.folders.iter().chain([&copies]).map(|folder| folder.as_os_str()));
         command.arg("-iex").arg(joined("set solib-search-path", &folders.join(OsStr::new(":"))));
         command.arg("-ex").arg(joined("target remote", folder.join(SOCKET).as_os_str()));
         command.args(["-ex", "monitor where"]);
@@ -176,6 +186,7 @@ mod tests {
                 file: None,
                 folders: vec!["/mounted/usr/lib/debug".into()],
                 image: image.map(Into::into),
+                copies: Vec::new(),
                 code: Vec::new(),
                 auxiliary: Vec::new(),
                 threads: Vec::new(),

@@ -69,7 +69,8 @@ pub(crate) fn attach(
     let finished = lock().finish();
     let outcome = outcome.map_err(|error| seaworthy_text::escaped(&error.to_string()))?;
     let (mut answer, record) = finished?;
-    answer.push_str(if outcome.digest == recording.outcome.digest {
+    let has_same_calls = outcome.system_calls.strict_hash() == recording.outcome.system_calls.strict_hash();
+    answer.push_str(if outcome.digest == recording.outcome.digest && has_same_calls {
         "gdb has ended, and the run had the same digest as before\n"
     } else {
         "gdb has ended, but it saw another run: the server was rebuilt, or does not repeat its runs\n"

@@ -2,11 +2,13 @@
 
 use super::{Evidence, RunFigures};
 use crate::fingerprint::Fingerprint;
+use crate::words::full_seed;
 use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::{Aiming, Trial};
 use seaworthy_runner::IdleSteps;
 use seaworthy_scenario::Seed;
+use seaworthy_text::escaped;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,6 +23,9 @@ pub struct FailedRun {
     /// What has changed the scenario of that seed, if it is a trial.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trial: Option<Trial>,
+    /// The name of the injection point of that trial's last fault. Older results lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub injection_point: Option<String>,
     /// The first violated property, or `None` if a violation was expected and did not occur.
     pub property: Option<Property>,
     /// The violation without the parts that differ between runs.
@@ -51,6 +56,18 @@ pub struct FailedRun {
 }
 
 impl FailedRun {
+    /// Returns its seed, with its trial if it is one.
+    #[must_use]
+    pub fn full_seed(&self) -> String {
+        full_seed(self.seed, self.trial.as_ref())
+    }
+
+    /// Describes its targeted faults in a text that is safe to print, if it is a trial.
+    #[must_use]
+    pub fn trial_in_words(&self) -> Option<String> {
+        Some(escaped(&self.trial.as_ref()?.in_words(self.injection_point.as_deref())))
+    }
+
     /// Returns whether it has no verdict, and so is no failure.
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {

@@ -1,6 +1,9 @@
 //! Finds what sets the runs with one kind of failure apart from those that have passed.
+//!
+//! Only random runs count, on both sides. Trials inherit the faults of the few runs that they repeat, so what
+//! they share says little about a cause. A failed trial can still rule a feature out.
 
-use super::Group;
+use super::{CampaignResults, Group};
 use core::fmt;
 use seaworthy_runner::Activity;
 use seaworthy_text::escaped;
@@ -42,19 +45,27 @@ impl fmt::Display for CommonFeature {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { feature, failures, passes, passes_with_it } = self;
         let feature = escaped(feature);
-        write!(f, "all {failures} have {feature}, against {passes_with_it} of the {passes} runs that passed")
+        write!(
+            f,
+            "all {failures} runs have {feature}, against {passes_with_it} of the {passes} runs that passed"
+        )
     }
 }
 
 impl Group<'_> {
-    /// Returns what sets these runs of a server apart from those that have `passed`, the rarest first.
+    /// Returns what sets these runs of a server apart from those that have passed, the rarest first.
     #[must_use]
-    pub fn common_features(&self, passed: &Activity) -> Vec<CommonFeature> {
+    pub fn common_features(&self, results: &CampaignResults) -> Vec<CommonFeature> {
+        let mut passed = Activity::default();
+        for chunk in results.chunks() {
+            passed.merge(&chunk.tally.activity);
+        }
+
         let of_passes = passed.features();
         let is_common = |feature: &&String| self.all.iter().all(|run| run.features.contains(*feature));
         let counted = |feature: &String| CommonFeature {
             feature: feature.clone(),
-            failures: self.all.len() as u64,
+            failures: self.all.iter().filter(|run| run.trial.is_none()).count() as u64,
             passes: passed.runs,
             passes_with_it: of_passes.get(feature).copied().unwrap_or(0),
         };

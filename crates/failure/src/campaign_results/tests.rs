@@ -20,6 +20,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
     let fails = number % 3 == 2;
     let found = FailedRun {
         trial: None,
+        injection_point: None,
         run: begin,
         seed: Seed(number),
         property: Some(Property::LogMatching),
@@ -210,4 +211,24 @@ fn results_of_an_older_version_can_be_read_and_merged_with_each_other_only() {
 fn text_of(version: u32, chunks: impl IntoIterator<Item = (u64, u64)>) -> String {
     let text = results(chunks).text();
     text.replace(&format!("\"sim_version\":{SIM_VERSION}"), &format!("\"sim_version\":{version}"))
+}
+
+#[test]
+fn only_random_runs_show_what_failures_have_in_common() {
+    let mut passes = chunk(0, 30);
+    passes.tally.activity.runs = 30;
+    let mut results = results([]);
+    results.add(passes).unwrap();
+
+    let run = FailedRun { features: ["a slow disk".to_string()].into(), ..chunk(2, 1).failed.remove(0) };
+    let trial = FailedRun { trial: "random+kill,0,1,0,0".parse().ok(), ..run.clone() };
+    let other = FailedRun { features: [].into(), ..trial.clone() };
+    for (all, counts) in [
+        (vec![&run, &run, &trial], vec![2]),
+        (vec![&trial, &trial], vec![]),
+        (vec![&run, &run, &other], vec![]),
+    ] {
+        let features = super::Group { shortest: all[0], all }.common_features(&results);
+        assert_eq!(Vec::from_iter(features.iter().map(|it| it.failures)), counts);
+    }
 }

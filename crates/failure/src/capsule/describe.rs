@@ -51,7 +51,7 @@ fn difference(event: Option<&(usize, String, String)>, capsule: &Capsule) -> Str
             escaped(here)
         ),
         None if Basis::of(&capsule.scenario) == Basis::Scenario => {
-            "the server, its client or its configuration has changed".to_string()
+            "the server, its client, its configuration or the host's libraries have changed".to_string()
         }
         None if capsule.has_no_schedule() => {
             "the capsule has no schedule to compare, because the run was too long".to_string()

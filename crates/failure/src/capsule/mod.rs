@@ -10,6 +10,7 @@
 
 mod basis;
 mod describe;
+mod files;
 mod keep;
 mod nearby;
 mod read;
@@ -22,6 +23,8 @@ mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_capsule::*;
+#[doc(hidden)]
+pub use files::{store_files, stored_files};
 #[doc(hidden)]
 pub use keep::target;
 pub use keep::{KeepError, keep};

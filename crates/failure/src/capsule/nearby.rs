@@ -158,7 +158,7 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
-        let scenario = self.nearby(number);
+        let scenario = self.nearby(number).derived();
         if self.lacks_verdict() {
             let outcome = self.replay_without_verdict(&scenario, &Recordings::default())?.outcome;
             if !self.breaks(&outcome) {

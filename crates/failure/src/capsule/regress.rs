@@ -187,7 +187,9 @@ impl Capsule {
 
         let whole = self.scenario.clone().seeded(self.seed);
         let scheduled = self.schedule.scenario(&self.scenario, &self.violation);
-        for mut scenario in self.reproduction_with_full_limit().into_iter().chain([whole, scheduled]) {
+        for mut scenario in
+            self.reproduction_with_full_limit().into_iter().chain([whole, scheduled.derived()])
+        {
             scenario.expect = Expect::Pass;
             scenario.implementation = self.running_label().or(scenario.implementation);
             if let Some(run) = if_failing(scenario.clone())? {
@@ -195,7 +197,7 @@ impl Capsule {
             }
             if !replayed.outcome.lacks_verdict()
                 && let Some(bent) = as_it_ran(&scenario, self.limits())?
-                && let Some(run) = if_failing(Scenario { expect: Expect::Pass, ..bent })?
+                && let Some(run) = if_failing(Scenario { expect: Expect::Pass, ..bent.derived() })?
             {
                 return Ok(Some(run));
             }

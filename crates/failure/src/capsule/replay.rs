@@ -150,10 +150,7 @@ impl Capsule {
     /// Returns a field that does not match the run, although the digest does.
     fn edited_field(&self, rerun: &Rerun) -> Option<&'static str> {
         let fields = [
-            (
-                "violation",
-                rerun.outcome.violation().is_some_and(|found| found.has_same_facts(&self.violation)),
-            ),
+            ("violation", self.has_violation(&rerun.outcome, &self.violation)),
             ("size", rerun.size == self.size),
             ("schedule", rerun.schedule == self.schedule),
         ];
@@ -164,10 +161,10 @@ impl Capsule {
     fn replay_reproduction(&self, recordings: &Recordings) -> Result<Answer, Unavailable> {
         let Some(reproduction) = &self.story else { return Ok(Answer::Reproduced) };
         let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits(), recordings)?;
-        let found = outcome.violation().filter(|found| found.has_same_facts(&reproduction.violation));
+        let has_violation = self.has_violation(&outcome, &reproduction.violation);
         Ok(match reproduction.digest.check(&outcome) {
             Ok(()) if !self.breaks(&outcome) => Answer::OtherViolation,
-            Ok(()) if found.is_none() => Answer::Edited { field: "story.violation" },
+            Ok(()) if !has_violation => Answer::Edited { field: "story.violation" },
             Ok(()) if size != reproduction.size => Answer::Edited { field: "story.size" },
             Ok(()) => Answer::Reproduced,
             Err(divergence) => {
@@ -332,18 +329,6 @@ impl Capsule {
         let recorded = self.scenario.implementation.as_deref().filter(|label| label.contains('@'))?;
         let running = self.running_label()?;
         (running != recorded).then(|| format!("the capsule has {recorded}, this program has {running}"))
-    }
-
-    /// Names the real files of a run that are not those of the capsule, if there are any.
-    #[must_use]
-    pub fn binary_note(&self, outcome: &Outcome) -> Option<String> {
-        /// An upgrade of Python changes dozens of files.
-        const NAMED_MAX: usize = 5;
-
-        let changed = Vec::from_iter(outcome.files.changed_since(&self.files));
-        let (named, others) = changed.split_at(changed.len().min(NAMED_MAX));
-        let rest = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
-        (!named.is_empty()).then(|| format!("the capsule has another build of {}{rest}", named.join(", ")))
     }
 
     /// Returns the name and the version that the capsule's node has in this program.

@@ -30,7 +30,7 @@ impl fmt::Display for ReplayError {
                     return cause.fmt(f);
                 }
 
-                let inputs = "the scenario file, the node, the build or the options";
+                let inputs = "the scenario file, the node, the build, the host's libraries or the options";
                 write!(f, "{divergence}\n  {inputs} differ from those that printed the digest")
             }
             Self::OtherRun { run, seed, node, divergence } => {

@@ -2,6 +2,7 @@
 
 use super::caveats::{Sentences, below_verdict};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
+use crate::words::full_seed_of;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::disks::beginnings;
@@ -34,7 +35,7 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
         inevitable: point,
         verdict: verdict(outcome.verdict.word(), outcome.violation().map(|violation| violation.property)),
         failed: !outcome.verdict.as_expected(),
-        seed: Seed(outcome.seed).to_string(),
+        seed: full_seed_of(scenario, outcome.seed),
         digest: format!("{:016x}", outcome.digest),
         replay,
         violations: outcome.violations.clone(),

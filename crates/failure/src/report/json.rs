@@ -53,6 +53,9 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         run["signature"] = json!(outcome.violation().map(Violation::signature));
         run["log"] = json!(log_lines(outcome, scenario.nodes));
     }
+    if outcome.system_calls.strict_hash() != 0 {
+        run["strict_hash"] = json!(format!("{:016x}", outcome.system_calls.strict_hash()));
+    }
     if outcome.recognition.is_some() {
         run["program"] = program_json(outcome);
     }

@@ -5,12 +5,13 @@ use super::caveats::below_verdict;
 use super::conditions::{Conditions, changed_settings};
 use super::logs::log_lines;
 use super::{on_node, role_counts, title};
+use crate::words::full_seed_of;
 use seaworthy_checker::record::DeathKind;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::{Hindrance, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Verdict};
-use seaworthy_scenario::{Origin, Scenario, Seed};
+use seaworthy_scenario::{Origin, Scenario};
 use seaworthy_text::{escaped, time};
 use seaworthy_view::{self as view, Records};
 
@@ -27,11 +28,13 @@ pub fn recognition(recognition: Option<&Recognition>) -> Vec<String> {
     recognition.map(view::recognition).unwrap_or_default()
 }
 
-/// Returns indented lines with the stack, the blocked goroutines and the stalls of a program that has failed.
+/// Returns indented lines with the redirected calls, the stack, the lost files and the stalls of a failure.
 fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let gist =
         Records::whole(scenario.nodes, &outcome.happened.evidence).gist(violation, outcome.happened.stalls);
-    gist.iter().map(|line| format!("  {}", clipped(line))).collect()
+    let responses = outcome.happened.server.as_ref().map(|run| run.redirected.as_slice());
+    let redirects = view::redirects(violation, responses.unwrap_or_default());
+    redirects.iter().chain(&gist).map(|line| format!("  {}", clipped(line))).collect()
 }
 
 /// Returns the verdict, and below it what is wrong and what a pass does not show.
@@ -42,7 +45,7 @@ pub fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
         title(scenario)
     };
     let name = escaped(&name);
-    let seed = Seed(outcome.seed);
+    let seed = full_seed_of(scenario, outcome.seed);
     let end = time(outcome.at.nanos());
     let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
 
@@ -109,11 +112,12 @@ pub fn note(note: &Violation) -> String {
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let Violation { property, record, at, cause, .. } = violation;
     let node = scenario.implementation.as_deref();
-    let seed = Seed(outcome.seed);
+    let seed = full_seed_of(scenario, outcome.seed);
     let subject = match (&*scenario.origin, node) {
         // Its seed is not the one that the search printed.
         (Origin::Shrunk, _) => on_node("in the minimal reproduction", node),
-        (Origin::Drawn(_), Some(node)) => format!("on {node}  seed {seed}"),
+        (Origin::Derived { .. }, _) => on_node("in a nearby run", node),
+        (Origin::Drawn(_) | Origin::Trial(_), Some(node)) => format!("on {node}  seed {seed}"),
         (Origin::Drawn(_), None) => format!("seed {seed}"),
         _ => format!("in {}  seed {seed}", title(scenario)),
     };

@@ -283,6 +283,11 @@ impl Accepted {
         signatures(run).all(|signature| self.covers(run, signature))
     }
 
+    /// Returns whether a run begins with a new failure. Shrinking keeps only the first violation.
+    pub fn is_worth_shrinking(&self, run: &FailedRun) -> bool {
+        run.signature.is_some() && !run.lacks_verdict() && !self.covers(run, run.signature.as_ref())
+    }
+
     /// Returns the signatures of a run that are not accepted.
     pub fn new_signatures<'a>(&self, run: &'a FailedRun) -> Vec<&'a Signature> {
         signatures(run).flatten().filter(|signature| !self.covers(run, Some(signature))).collect()

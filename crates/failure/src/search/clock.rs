@@ -7,7 +7,7 @@ use seaworthy_fuzz::run_seed;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Unavailable, Watcher, Watching};
 use seaworthy_scenario::Scenario;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
 
 /// A stopwatch for progress and `--time`. A run never sees wall time.
@@ -66,12 +66,23 @@ impl StopFlag {
 /// seconds or more before they kill.
 const GRACE: Duration = Duration::from_secs(5);
 
+/// Shrinking gets at most one of this many parts of the time limit.
+const SHRINKING_PARTS: u32 = 3;
+
+/// The time that is kept for shrinking one kind of failure. It pays for a whole shrink at 4 s a run.
+const SHRINKING_TIME: Duration = Duration::from_secs(600);
+
+/// An abandoned run is named if it has taken this long, or half of the time limit.
+const LONG_RUN: Duration = Duration::from_secs(10);
+
 /// Says when to end a campaign.
 pub(super) struct Clock {
     watch: Watch,
     stop: StopFlag,
     /// The time limit.
     bound: Option<Duration>,
+    /// The number of failures that must be shrunk within that limit.
+    shrinks: AtomicU32,
     /// When a signal was first noticed.
     signal: OnceLock<Duration>,
     /// Set once the results of further runs would be dropped.
@@ -86,10 +97,31 @@ impl Clock {
             watch,
             stop,
             bound,
+            shrinks: AtomicU32::new(0),
             signal: OnceLock::new(),
             is_done: AtomicBool::new(false),
             begun: Mutex::new(0),
         }
+    }
+
+    /// Keeps a part of the time limit for shrinking one more failure.
+    pub(super) fn reserve_shrink(&self) {
+        self.shrinks.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Returns when the runs in progress must end, if there is a time limit.
+    fn end(&self) -> Option<Duration> {
+        let bound = self.bound?;
+        Some(match self.shrinks.load(Ordering::Relaxed) {
+            0 => bound + GRACE,
+            shrinks => bound - (SHRINKING_TIME * shrinks).min(bound / SHRINKING_PARTS),
+        })
+    }
+
+    /// Returns whether a signal or the time limit has ended a run that took suspiciously long.
+    pub(super) fn has_cut_long_run(&self, took: Duration) -> bool {
+        let is_long = took >= LONG_RUN || self.bound.is_some_and(|bound| took > bound / 2);
+        is_long && !self.is_done.load(Ordering::Relaxed)
     }
 
     /// Ends the chunks in progress, whose results are no longer needed.
@@ -101,7 +133,7 @@ impl Clock {
     /// never read.
     pub(super) fn may_begin(&self, position: u64) -> bool {
         let mut begun = self.begun.lock().expect("no thread panics with this lock");
-        if !self.stop.is_set() && self.bound.is_none_or(|bound| self.watch.elapsed() < bound) {
+        if !self.stop.is_set() && self.bound.min(self.end()).is_none_or(|end| self.watch.elapsed() < end) {
             *begun = (position + 1).max(*begun);
         }
         position < *begun
@@ -126,7 +158,7 @@ impl Clock {
     /// Returns whether the chunks in progress must end now.
     pub(super) fn is_urgent(&self) -> bool {
         // A chunk of a slow node takes minutes.
-        let is_overdue = self.bound.is_some_and(|bound| self.watch.elapsed() >= bound + GRACE);
+        let is_overdue = self.end().is_some_and(|end| self.watch.elapsed() >= end);
         if is_overdue || self.is_done.load(Ordering::Relaxed) {
             return true;
         }
@@ -134,5 +166,28 @@ impl Clock {
             let now = self.watch.elapsed();
             now >= *self.signal.get_or_init(|| now) + GRACE
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Clock, Duration, StopFlag, Watch};
+
+    #[test]
+    fn each_failure_takes_time_from_the_search_up_to_a_third() {
+        let clock = Clock::new(Watch::start(), StopFlag::default(), Some(Duration::from_secs(4_500)));
+        for seconds in [4_505, 3_900, 3_300, 3_000, 3_000] {
+            assert_eq!(clock.end(), Some(Duration::from_secs(seconds)));
+            clock.reserve_shrink();
+        }
+    }
+
+    #[test]
+    fn a_long_run_is_named_without_a_time_limit_unless_the_search_is_done() {
+        let clock = Clock::new(Watch::start(), StopFlag::default(), None);
+        let is_named = |seconds| clock.has_cut_long_run(Duration::from_secs(seconds));
+        assert!(is_named(10) && !is_named(9));
+        clock.finish();
+        assert!(!is_named(10));
     }
 }

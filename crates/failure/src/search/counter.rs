@@ -5,11 +5,15 @@ use std::sync::{Mutex, MutexGuard};
 /// Passes the numbers of runs and of new failures to a callback, from any thread.
 pub(super) struct RunCounter<'a>(Mutex<Counts<'a>>);
 
-/// A number of runs, and how many of them have a new failure.
+/// How far a search has come.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Count {
-    pub(super) runs: u64,
-    pub(super) failed: u64,
+pub struct Count {
+    /// The number of runs.
+    pub runs: u64,
+    /// The number of trials.
+    pub trials: u64,
+    /// How many of both have a new failure.
+    pub failed: u64,
 }
 
 struct Counts<'a> {
@@ -17,11 +21,11 @@ struct Counts<'a> {
     total: Count,
     /// The runs that were counted before their chunks have joined the results.
     early: Count,
-    on_progress: &'a mut (dyn FnMut(u64, u64) + Send),
+    on_progress: &'a mut (dyn FnMut(Count) + Send),
 }
 
 impl<'a> RunCounter<'a> {
-    pub(super) fn new(total: Count, on_progress: &'a mut (dyn FnMut(u64, u64) + Send)) -> Self {
+    pub(super) fn new(total: Count, on_progress: &'a mut (dyn FnMut(Count) + Send)) -> Self {
         Self(Mutex::new(Counts { total, early: Count::default(), on_progress }))
     }
 
@@ -33,10 +37,11 @@ impl<'a> RunCounter<'a> {
         counts.show();
     }
 
-    /// Counts the new failures of trials whose chunk is in progress.
-    pub(super) fn add_failed_trials(&self, count: u64) {
+    /// Counts a trial whose chunk is in progress.
+    pub(super) fn add_trial(&self, has_failed: bool) {
         let mut counts = self.counts();
-        counts.early.failed += count;
+        counts.early.trials += 1;
+        counts.early.failed += u64::from(has_failed);
         counts.show();
     }
 
@@ -44,6 +49,7 @@ impl<'a> RunCounter<'a> {
     pub(super) fn add_chunk(&self, added: Count, total: Count) {
         let mut counts = self.counts();
         counts.early.runs = counts.early.runs.saturating_sub(added.runs);
+        counts.early.trials = counts.early.trials.saturating_sub(added.trials);
         counts.early.failed = counts.early.failed.saturating_sub(added.failed);
         counts.total = total;
         counts.show();
@@ -56,7 +62,11 @@ impl<'a> RunCounter<'a> {
 
 impl Counts<'_> {
     fn show(&mut self) {
-        (self.on_progress)(self.total.runs + self.early.runs, self.total.failed + self.early.failed);
+        (self.on_progress)(Count {
+            runs: self.total.runs + self.early.runs,
+            trials: self.total.trials + self.early.trials,
+            failed: self.total.failed + self.early.failed,
+        });
     }
 }
 
@@ -67,12 +77,13 @@ mod tests {
     #[test]
     fn a_failure_counts_at_once_and_not_again_with_its_chunk() {
         let mut shown = Vec::new();
-        let mut show = |runs, failed| shown.push((runs, failed));
-        let counter = RunCounter::new(Count { runs: 4, failed: 0 }, &mut show);
+        let mut show = |Count { runs, trials, failed }| shown.push((runs, trials, failed));
+        let counter = RunCounter::new(Count { runs: 4, trials: 0, failed: 0 }, &mut show);
 
         counter.add_run(true);
         counter.add_run(false);
-        counter.add_chunk(Count { runs: 2, failed: 1 }, Count { runs: 6, failed: 1 });
-        assert_eq!(shown, [(5, 1), (6, 1), (6, 1)]);
+        counter.add_trial(true);
+        counter.add_chunk(Count { runs: 2, trials: 1, failed: 2 }, Count { runs: 6, trials: 1, failed: 2 });
+        assert_eq!(shown, [(5, 0, 1), (6, 0, 1), (6, 1, 2), (6, 1, 2)]);
     }
 }

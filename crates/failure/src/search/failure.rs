@@ -9,13 +9,27 @@ use crate::replay::ReplayError;
 use crate::search::{StopFlag, evidence, scenario_of};
 use seaworthy_checker::violation::Violation;
 use seaworthy_fuzz::Strategy;
-use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{IdleSteps, Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 
-/// Gets a failure that is not accepted, with its trial, before its replay. Any thread may call it.
-pub type OnProvisional<'a> = &'a (dyn Fn(&Outcome, Option<&Trial>) + Sync);
+/// A failure that a search has just found, and that is not accepted.
+#[derive(Clone, Copy)]
+pub struct NewFailure<'a> {
+    /// The scenario of the run.
+    pub scenario: &'a Scenario,
+    /// The limits of the run.
+    pub limits: Limits,
+    /// Its result.
+    pub outcome: &'a Outcome,
+    /// Its records, if a campaign has made it on a native server.
+    pub recordings: &'a Recordings,
+    /// Whether a replay must still confirm it.
+    pub is_provisional: bool,
+}
+
+/// Gets failures before their search ends, and perhaps several of one kind. Any thread may call it.
+pub type OnFailure<'a> = &'a (dyn Fn(NewFailure<'_>) + Sync);
 
 /// Describes a failed run. It repeats the run for the evidence, unless `recordings` have it. With `has_bug`
 /// it runs without the injected bug first, and needs evidence only if that fails too.
@@ -52,6 +66,7 @@ pub fn failed_run(
         run,
         seed: Seed(outcome.seed),
         trial: None,
+        injection_point: None,
         property: violation.map(|violation| violation.property),
         signature: signatures.next(),
         other_signatures: signatures.collect(),

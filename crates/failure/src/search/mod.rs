@@ -19,10 +19,11 @@ mod sweep;
 mod toml;
 
 pub use accepted::{Accepted, Review};
-pub use campaign::{Ending, Plan, Seeds, Summary};
+pub use campaign::{AbandonedRun, Ending, Plan, Seeds, Summary};
 pub use clock::{StopFlag, Watch};
+pub use counter::Count;
 pub use examples::Examples;
-pub use failure::{OnProvisional, ReplayedFailure, failed_run};
+pub use failure::{NewFailure, OnFailure, ReplayedFailure, failed_run};
 pub use known::AcceptedRuns;
 pub use rate::Rate;
 pub use runs::scenario_of;

@@ -8,13 +8,13 @@ use crate::recordings::Recordings;
 use crate::replay::Subject;
 use crate::search::failure::finding_of;
 use crate::search::start::TrialStart;
-use crate::search::{Accepted, AcceptedRuns, OnProvisional};
+use crate::search::{Accepted, AcceptedRuns, NewFailure, OnFailure};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CallLog, CaveatLine, Caveats, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{CaveatLine, Caveats, Outcome, Run, Unavailable, Verdict};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.
@@ -59,6 +59,8 @@ pub struct Sweep<'a> {
     pub first_undecided: Option<Outcome>,
     /// The digest of all runs.
     pub digest: Digest,
+    /// The exclusive or of the strict hashes of their system calls.
+    pub strict_hash: u64,
 }
 
 impl<'a> Sweep<'a> {
@@ -78,6 +80,7 @@ impl<'a> Sweep<'a> {
             undecided: 0,
             first_undecided: None,
             digest: Digest::new(),
+            strict_hash: 0,
         }
     }
 
@@ -140,6 +143,9 @@ impl<'a> Sweep<'a> {
     fn count(&mut self, outcome: Outcome, finding: Option<FailedRun>, observe: impl FnOnce(&Outcome)) {
         let finding = finding.map(|finding| FailedRun { run: self.runs(), ..finding });
         self.digest.word(Fingerprint::of(&outcome).digest);
+        if !outcome.lacks_verdict() {
+            self.strict_hash ^= outcome.system_calls.strict_hash();
+        }
         self.recognition.clone_from(&outcome.recognition);
         if let Some(run) = &finding
             && self.known.add(run)
@@ -183,7 +189,7 @@ impl<'a> Sweep<'a> {
         jobs: usize,
         mut observe: impl FnMut(&Outcome),
         mut on_progress: impl FnMut(u64, u64),
-        on_provisional: OnProvisional<'_>,
+        on_provisional: OnFailure<'_>,
     ) -> Result<(), Unavailable> {
         let subject = self.subject;
         let accepted = self.known.accepted;
@@ -223,7 +229,7 @@ fn runs_of_start(
     subject: &Subject,
     seeds: Range<u64>,
     accepted: &Accepted,
-    on_provisional: OnProvisional<'_>,
+    on_provisional: OnFailure<'_>,
 ) -> Result<Vec<(Outcome, Option<FailedRun>)>, Unavailable> {
     let Subject { scenario, limits, .. } = subject;
 
@@ -232,14 +238,21 @@ fn runs_of_start(
         let recordings = Recordings::default();
         if determinism::needs_replay(scenario, &outcome) {
             if outcome.verdict.is_failure() && !accepted.may_accept(&outcome) {
-                on_provisional(&outcome, None);
+                on_provisional(NewFailure {
+                    scenario,
+                    limits: *limits,
+                    outcome: &outcome,
+                    recordings: &recordings,
+                    is_provisional: true,
+                });
             }
             recordings.confirm_or_withhold(scenario, *limits, &mut outcome)?;
         }
         let finding =
             finding_of(0, scenario, *limits, &mut outcome, accepted.needs_plain_run(), &recordings)?;
         // Many outcomes may wait for an earlier one.
-        Ok((Outcome { system_calls: CallLog::default(), ..outcome }, finding))
+        outcome.system_calls.forget_calls();
+        Ok((outcome, finding))
     };
     seeds.map(run).collect()
 }

@@ -4,6 +4,7 @@
 mod binaries;
 mod bookmarks;
 mod engine;
+mod origins;
 mod repetitions;
 mod replays;
 mod shrinks;
@@ -13,7 +14,9 @@ mod stops;
 use crate::campaign_results::{Campaign, CampaignResults};
 use crate::replay::Subject;
 use crate::report::Replay;
-use crate::search::{Accepted, Ending, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Watch};
+use crate::search::{
+    Accepted, Count, Ending, NewFailure, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Watch,
+};
 use core::cell::Cell;
 use core::num::NonZeroU8;
 use core::ops::Range;
@@ -57,7 +60,7 @@ fn sweep(scenario: &Scenario, seeds: Range<u64>, jobs: usize) -> Result<Vec<Outc
 
     let mut outcomes = Vec::new();
     let observe = |outcome: &Outcome| outcomes.push(outcome.clone());
-    Sweep::new(&subject, &accepted).run(seeds, jobs, observe, |_, _| {}, &|_, _| {})?;
+    Sweep::new(&subject, &accepted).run(seeds, jobs, observe, |_, _| {}, &|_| {})?;
     Ok(outcomes)
 }
 
@@ -139,6 +142,7 @@ impl Search {
             shard: Shard { index: self.shard.0, count: self.shard.1 },
             bound: self.bound(),
             time_limit: self.time_limit,
+            shrinks_in_time: false,
             failures_max: self.failures_max,
             counts_kinds: false,
             accepted: &Accepted::default(),
@@ -150,9 +154,12 @@ impl Search {
 
         let mut progress = Vec::new();
         let provisional = Mutex::new(Vec::new());
-        let announce =
-            |outcome: &Outcome, _: Option<&_>| provisional.lock().expect(UNPOISONED).push(outcome.seed);
-        let on_progress = |runs, failed| progress.push((runs, failed));
+        let announce = |failure: NewFailure<'_>| {
+            if failure.is_provisional {
+                provisional.lock().expect(UNPOISONED).push(failure.outcome.seed);
+            }
+        };
+        let on_progress = |Count { runs, failed, .. }| progress.push((runs, failed));
         let summary = plan.run(&mut results, None, &Watch::start(), on_progress, &announce)?;
 
         progress.dedup();

@@ -119,7 +119,7 @@ fn a_known_kind_is_replayed_only_for_a_new_shortest_run_and_as_a_sample() {
         assert!(is_replayed(group.shortest.seed.0) && is_replayed(group.all[0].seed.0));
     }
 
-    // Each shard confirms other runs, and its first failure has its evidence from a replay.
+    // Each shard confirms other runs.
     let mut merged = Search { threads: 3, shard: (0, 2), ..search.clone() }.run().unwrap().results;
     merged.merge(Search { shard: (1, 2), ..search.clone() }.run().unwrap().results).unwrap();
     assert_eq!(merged, results);

@@ -45,6 +45,13 @@ impl FaultKind {
     /// Every kind.
     pub const ALL: [Self; 9] =
         [Partitions, Messages, Crashes, Pauses, Disks, Clocks, Membership, Operations, DataLoss];
+
+    /// Returns whether a step itself causes or undoes a fault.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_in(step: &Step) -> bool {
+        !of_step(step).is_empty()
+    }
 }
 
 /// The kinds of an ending that heals only a quorum. It crashes or cuts off the others, and drops messages.

@@ -205,7 +205,8 @@ impl Tally {
         }
 
         let mut digest = Digest::new();
-        digest.pair(self.digest, outcome.digest);
+        // This digest serves only to check determinism, so it covers the system calls of a native server too.
+        digest.pair(self.digest, outcome.digest ^ outcome.system_calls.strict_hash());
         self.digest = digest.value();
     }
 

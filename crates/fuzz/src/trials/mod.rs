@@ -14,7 +14,7 @@
 //! | module | job |
 //! |---|---|
 //! | `discovery.rs`, `actions.rs`, `script.rs` | the steps of discovery runs and of faults |
-//! | `text.rs` | a trial as one word, for replay lines and results |
+//! | `text.rs` | a trial as one word, for replay lines and results; and as a sentence |
 //! | `survey/` | finds the injection points in the records of a run |
 //! | `points.rs` | what is known about each injection point |
 //! | `aiming/` | chooses the next trials |
@@ -44,7 +44,7 @@ use core::fmt;
 use discovery::{Discovery, Phase};
 use script::Script;
 use seaworthy_node::Declaration;
-use seaworthy_scenario::{FileSite, Scenario};
+use seaworthy_scenario::{FileSite, Origin, Scenario};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
@@ -65,6 +65,8 @@ pub struct Trial {
     discovery: Option<Discovery>,
     /// Each one replaces the end of the steps so far.
     injections: Vec<Injection>,
+    /// The number of events after which it ends without a verdict.
+    events_max: Option<u64>,
 }
 
 /// One fault at one injection point.
@@ -137,8 +139,17 @@ impl Trial {
             injection.write(&mut script)?;
         }
 
+        script.scenario.events_max = script.scenario.events_max.into_iter().chain(self.events_max).min();
+        script.scenario.origin = Origin::Trial(self.to_string()).into();
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;
         Ok(script.scenario)
+    }
+
+    /// Returns the trial that has made a scenario, if any.
+    #[must_use]
+    pub fn of_scenario(scenario: &Scenario) -> Option<Self> {
+        let Origin::Trial(word) = &*scenario.origin else { return None };
+        word.parse().ok()
     }
 
     /// Returns the number of its steps before its last fault. Its parent has made the same run until then.

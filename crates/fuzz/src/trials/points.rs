@@ -33,6 +33,9 @@ pub struct Moments {
     /// The cost of the trials that inject a fault.
     pub(super) aimed_cost: u64,
     pub(super) random_cost: u64,
+    /// The most events in a random run that has a verdict.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) longest_run: u64,
 }
 
 /// A kind of injection point.
@@ -116,6 +119,7 @@ impl Moments {
         add(&mut self.tour_cost, later.tour_cost);
         add(&mut self.aimed_cost, later.aimed_cost);
         add(&mut self.random_cost, later.random_cost);
+        self.longest_run = self.longest_run.max(later.longest_run);
     }
 
     /// Returns an injection point, and adds it if it is new.

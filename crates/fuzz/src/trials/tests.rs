@@ -30,6 +30,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
         let trial = Trial {
             discovery,
             injections: vec![Injection { action, round: stream.bits(), place }; stream.index(4)],
+            events_max: stream.coin().then(|| stream.between(1, 999)),
         };
 
         let mut word = trial.to_string();
@@ -55,7 +56,7 @@ fn each_action_fits_each_step_of_each_discovery_run_and_keeps_the_steps_before_i
     let is_removal = |step: &Step| matches!(step, Step::Administer(it) if it.operation.as_str() == "remove");
 
     for discovery in Discovery::ALL {
-        let parent = Trial { discovery: Some(discovery), injections: Vec::new() };
+        let parent = Trial { discovery: Some(discovery), ..Trial::default() };
         let steps = scenario_of(&parent).steps;
         for (step, kind) in steps.iter().enumerate() {
             for visit in [None, Some((site("/data/*.log", "log.c:7"), 2))] {
@@ -166,6 +167,25 @@ fn a_trial_targets_the_node_and_the_instant_of_an_assertion() {
     let offset = Span::from_nanos(500);
     assert_eq!(next.trial.injections[0].place, Place { step: 0, offset, node: 1, visit: None });
     assert_eq!(next.scenario.steps[0], Step::Sleep(Sleep::For(offset)));
+    assert_eq!(aiming.next_point().unwrap(), "the assertion `a late step`");
+
+    // The event limit follows the longest random run, and the trial's word gives it to a replay.
+    for (longest_run, limit) in [(0, Some(200_000)), (30_000, Some(300_000)), (u64::MAX, None)] {
+        let known = &Moments { longest_run, ..known.clone() };
+        let next = aiming.next(&Field { known, ..field }).unwrap();
+        let replayed = Trial::of_scenario(&next.scenario).unwrap().scenario(scenario.clone(), node).unwrap();
+        assert_eq!([next.scenario.events_max, replayed.events_max], [limit; 2]);
+    }
+}
+
+#[test]
+fn a_trial_describes_each_of_its_faults() {
+    let trial: Trial = "operations+error,0,5,1,2,1,sync,/data/@,log.c:7+kill,0,9,0,1".parse().unwrap();
+    assert_eq!(
+        trial.in_words(Some("the line `ready`")),
+        "node 2 gets a disk error (sync of /data/* at log.c:7), then node 1 is killed (the line `ready`), in \
+         a run that calls the admin operations"
+    );
 }
 
 #[test]
@@ -216,6 +236,7 @@ fn no_trial_hits_a_role_that_suffers_no_faults() {
                 let trial = Trial {
                     discovery: Some(discovery),
                     injections: vec![Injection { action: action.clone(), round: 0, place }],
+                    events_max: None,
                 };
                 hit.extend(
                     trial.scenario(drawn.clone(), &node).iter().flat_map(hit_roles).map(|(_, role)| role),

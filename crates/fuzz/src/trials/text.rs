@@ -1,11 +1,11 @@
-//! Writes a trial as one word that a shell needs no quotes for, and reads it again.
+//! Writes a trial as one word that a shell needs no quotes for, and reads it again. Also describes it.
 //!
 //! The word begins with the kind of discovery run or `random`, and each injection follows after a `+`. An
 //! injection consists of its action, its round and its place: step, nanoseconds and node. A file operation
-//! adds its visit, action, path and line:
+//! adds its visit, action, path and line. The event limit comes last:
 //!
 //! ```text
-//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582
+//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582+limit:200000
 //! ```
 
 use super::actions::Action;
@@ -14,7 +14,7 @@ use super::{INJECTIONS_MAX, Injection, Place, Trial, TrialError};
 use core::fmt;
 use core::str::FromStr;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
-use seaworthy_scenario::{FileSite, SiteAction};
+use seaworthy_scenario::{FileSite, Origin, SiteAction};
 use sim_core::Span;
 
 const RANDOM: &str = "random";
@@ -38,10 +38,59 @@ fn number<T: FromStr>(field: &str) -> Result<T, TrialError> {
     field.parse().map_err(|_| TrialError::Malformed)
 }
 
+impl Trial {
+    /// Describes its faults and the run that they hit. The text may contain a server's words.
+    ///
+    /// `last_point` names the injection point of the last fault. A trial itself knows only file sites.
+    #[must_use]
+    pub fn in_words(&self, last_point: Option<&str>) -> String {
+        let run = match self.discovery {
+            None => "a random run",
+            Some(Discovery::Election) => "a run that forces an election",
+            Some(Discovery::CatchUp) => "a run that makes a node catch up",
+            Some(Discovery::Operations) => "a run that calls the admin operations",
+            Some(Discovery::Restart) => "a run that restarts a node",
+            Some(Discovery::Replacement) => "a run that replaces a member",
+            Some(Discovery::Bootstrap) => "a run that bootstraps the cluster",
+        };
+        let Some((last, earlier)) = self.injections.split_last() else {
+            return format!("{run}, with no targeted fault");
+        };
+
+        let mut faults = Vec::from_iter(earlier.iter().map(|injection| injection.in_words(None)));
+        faults.push(last.in_words(last_point));
+        format!("{}, in {run}", faults.join(", then "))
+    }
+}
+
+impl Injection {
+    fn in_words(&self, point: Option<&str>) -> String {
+        let Place { step, node, visit, .. } = &self.place;
+        let fault = match &self.action {
+            Action::Crash => format!("node {node} loses power"),
+            Action::Kill => format!("node {node} is killed"),
+            Action::CrashAll => "all nodes lose power".to_string(),
+            Action::Error => format!("node {node} gets a disk error"),
+            Action::FullDisk => format!("the disk of node {node} fills up"),
+            Action::Stall => format!("node {node} stalls"),
+            Action::CutOff => format!("node {node} is cut off from its peers"),
+            Action::Pause => format!("node {node} is paused"),
+            Action::Shutdown => format!("node {node} is shut down"),
+            Action::Administer(name) => format!("`{name}` starts on node {node}"),
+        };
+        match (point, visit) {
+            (Some(point), _) => format!("{fault} ({point})"),
+            (None, Some((site, _))) => format!("{fault} ({site})"),
+            (None, None) => format!("{fault} (at steps[{step}])"),
+        }
+    }
+}
+
 impl fmt::Display for Trial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.discovery.map_or(RANDOM, Discovery::name))?;
-        self.injections.iter().try_for_each(|injection| write!(f, "+{injection}"))
+        self.injections.iter().try_for_each(|injection| write!(f, "+{injection}"))?;
+        self.events_max.map_or(Ok(()), |events| write!(f, "{}{events}", Origin::TRIAL_LIMIT))
     }
 }
 
@@ -49,13 +98,17 @@ impl FromStr for Trial {
     type Err = TrialError;
 
     fn from_str(text: &str) -> Result<Self, TrialError> {
+        let (text, events_max) = match text.split_once(Origin::TRIAL_LIMIT) {
+            Some((rest, events)) => (rest, Some(number(events)?)),
+            None => (text, None),
+        };
         let mut parts = text.split('+');
         let name = parts.next().unwrap_or_default();
         let discovery = Discovery::ALL.into_iter().find(|discovery| discovery.name() == name);
         if (discovery.is_none() && name != RANDOM) || parts.clone().count() > INJECTIONS_MAX {
             return Err(TrialError::Malformed);
         }
-        Ok(Self { discovery, injections: parts.map(str::parse).collect::<Result<_, _>>()? })
+        Ok(Self { discovery, injections: parts.map(str::parse).collect::<Result<_, _>>()?, events_max })
     }
 }
 

@@ -7,7 +7,17 @@ use crate::host::Converting;
 use crate::{Actions, Convention, Declaration, Event, MessageFacts, Node, NodeId, Start, Term};
 use core::any::{Any, TypeId};
 use core::fmt;
+use std::io;
+use std::path::Path;
 use std::sync::{Arc, OnceLock};
+
+/// The folder next to capsules that has the copies of their real files.
+#[doc(hidden)]
+pub const STORED_COPIES: &str = "files";
+
+/// Copies the real files that a server's runs have read into a folder, and returns one line that lists them.
+#[doc(hidden)]
+pub type FileStore = Arc<dyn Fn(&Path) -> io::Result<String> + Send + Sync>;
 
 /// A [`Node`] type with its declaration and settings. Clones share them.
 #[derive(Clone)]
@@ -21,6 +31,9 @@ pub struct Implementation {
     /// For a whole program: what the runner starts in place of a [`Node`].
     program: Option<Arc<dyn Any + Send + Sync>>,
     previous: Option<Arc<Self>>,
+    file_store: Option<FileStore>,
+    /// Whether the user wants the real files stored with each capsule.
+    stores_files: bool,
 }
 
 type StartFn = dyn Fn(&Start, &mut Actions<Envelope>) -> Box<dyn AnyNode> + Send + Sync;
@@ -40,6 +53,8 @@ impl Implementation {
             outage: None,
             program: None,
             previous: None,
+            file_store: None,
+            stores_files: false,
         }
     }
 
@@ -55,6 +70,8 @@ impl Implementation {
             outage: None,
             program: Some(Arc::new(program)),
             previous: None,
+            file_store: None,
+            stores_files: false,
         }
     }
 
@@ -63,6 +80,32 @@ impl Implementation {
     #[must_use]
     pub fn program<P: Any + Send + Sync>(&self) -> Option<Arc<P>> {
         self.program.clone()?.downcast().ok()
+    }
+
+    /// Says how the real files of a native server can be stored.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_file_store(self, store: FileStore) -> Self {
+        Self { file_store: Some(store), ..self }
+    }
+
+    /// Returns the same node, whose capsules carry its real files. Returns `None` if it cannot store any.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn storing_files(&self) -> Option<Self> {
+        let can_store = self.versions().all(|version| version.file_store.is_some());
+        can_store.then(|| Self { stores_files: true, ..self.clone() })
+    }
+
+    /// Stores the real files in a folder, if the user wants that. Returns a line for each version.
+    #[doc(hidden)]
+    pub fn store_files(&self, folder: &Path) -> io::Result<Option<String>> {
+        let stores = self.versions().filter_map(|version| version.file_store.as_ref());
+        self.stores_files.then(|| stores.map(|store| Ok(store(folder)? + "\n")).collect()).transpose()
+    }
+
+    fn versions(&self) -> impl Iterator<Item = &Self> {
+        [self].into_iter().chain(self.previous())
     }
 
     /// Marks the nodes as running in a child process. Searches then make fewer runs. Once `outage` is set,

@@ -2,7 +2,7 @@
 
 use core::fmt;
 use seaworthy_text::time;
-use sim_core::{ProcessId, VirtualTime};
+use sim_core::{Digest, ProcessId, VirtualTime};
 use std::sync::Arc;
 
 /// A system call that has returned.
@@ -32,6 +32,7 @@ pub struct CallLog {
     pages: Vec<Arc<Vec<CallInRun>>>,
     last_page: Vec<CallInRun>,
     count: usize,
+    strict_hash: u64,
 }
 
 impl fmt::Debug for CallLog {
@@ -57,6 +58,25 @@ impl CallLog {
                 self.pages.push(Arc::new(core::mem::replace(&mut self.last_page, Vec::with_capacity(PAGE))));
             }
         }
+    }
+
+    /// Adds the hash of some calls to the [strict hash](Self::strict_hash).
+    pub const fn add_to_hash(&mut self, hash: u64) {
+        let mut digest = Digest::new();
+        digest.pair(self.strict_hash, hash);
+        self.strict_hash = digest.value();
+    }
+
+    /// Returns the hash of all calls of the run, with their addresses and results. Unlike the run's digest, it
+    /// depends on the libraries of the host.
+    #[must_use]
+    pub const fn strict_hash(&self) -> u64 {
+        self.strict_hash
+    }
+
+    /// Frees the calls, and keeps their hash.
+    pub fn forget_calls(&mut self) {
+        *self = Self { strict_hash: self.strict_hash, ..Self::default() };
     }
 
     /// Returns whether it has no call.

@@ -16,6 +16,7 @@ mod log_line;
 mod note;
 mod outside;
 mod program;
+mod responses;
 mod step_result;
 pub mod timers;
 pub mod wording;
@@ -33,6 +34,7 @@ pub use program::{
     FileAction, FileOperation, Frame, Lookup, Observation, ProgramNote, Recognition, Site, Stall, StallKind,
     StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
 };
+pub use responses::{Response, ResponseTracker};
 pub use sim_core::DeathKind;
 pub use step_result::{StepRefusal, StepResult};
 

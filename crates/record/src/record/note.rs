@@ -395,7 +395,7 @@ impl Note {
 
             Self::StorageFailed { what } => {
                 digest.word(22);
-                digest.text(what);
+                digest.text_without_addresses(what);
             }
             Self::StorageCorrupt { what } => {
                 digest.word(27);

@@ -56,7 +56,7 @@ pub enum ProgramNote {
     SystemCalls {
         /// Their number.
         count: u64,
-        /// The hash of the calls, and of all bytes that the program has sent or written with them.
+        /// The hash of the bytes that the program has sent or written to files with them.
         hash: Hash64,
         /// What those calls have shown.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -164,7 +164,8 @@ impl Recognition {
     }
 }
 
-/// Leaves out positions in the source code, which change with every edit.
+/// Leaves out positions in the source code, which change with every edit. Also leaves out addresses and the
+/// number of system calls, which change with the libraries of the host.
 impl Encode for ProgramNote {
     #[inline]
     fn encode(&self, digest: &mut Digest) {
@@ -173,7 +174,7 @@ impl Encode for ProgramNote {
             Self::Rewound { index, state } => digest.pair(1 | index << 8, state.0),
             Self::Printed(text) => {
                 digest.word(2);
-                digest.text(text);
+                digest.text_without_addresses(text);
             }
 
             Self::Stalled(stall) => digest.pair(3, stall.span.nanos()),
@@ -183,7 +184,7 @@ impl Encode for ProgramNote {
             Self::Exited(_) => digest.word(21),
             Self::Origin(_) => digest.word(23),
             Self::States(_) => digest.word(24),
-            Self::SystemCalls { count, hash, observed: _ } => digest.pair(25 | count << 8, hash.0),
+            Self::SystemCalls { hash, .. } => digest.pair(25, hash.0),
             Self::Broke(broken) => {
                 digest.word(22);
                 digest.text(broken.0.rule_id().name());

@@ -25,6 +25,10 @@ impl Hindrance {
             }
             Self::Client(_) => "this is a client error, so it does not count as a server failure",
             Self::Replay => "a run that cannot be repeated does not count as a server failure",
+            Self::TrialLimit => {
+                "the search has set this limit, so it does not count as a server failure; to let the trial \
+                 run longer, replay it without its `+limit:N` and `--digest`"
+            }
             Self::Table => {
                 "this points to a mistake in the server configuration, so it does not count as a server \
                  failure"
@@ -36,7 +40,7 @@ impl Hindrance {
         match self {
             Self::Node => format!("cannot simulate {node}: {what}"),
             Self::Client(_) => format!("the client ended: {what}"),
-            Self::Replay => what.to_string(),
+            Self::Replay | Self::TrialLimit => what.to_string(),
             Self::Table => format!("the server configuration does not work on {node}: {what}"),
         }
     }
@@ -50,6 +54,7 @@ impl Hindrance {
             Self::Node => format!("node: {}", with_names_of_calls(reason)),
             Self::Client(_) => format!("client: {}", without_numbers(reason)),
             Self::Replay => "replay".to_string(),
+            Self::TrialLimit => "trial_limit".to_string(),
             Self::Table => format!("{TABLE}: {}", with_names_of_calls(reason)),
         };
 

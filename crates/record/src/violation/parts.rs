@@ -352,4 +352,6 @@ pub enum Hindrance {
     Replay,
     /// The server configuration contains a mistake.
     Table,
+    /// A trial has used up the events that its search allows it.
+    TrialLimit,
 }

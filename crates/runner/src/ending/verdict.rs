@@ -12,7 +12,7 @@ use crate::driver::{Driver, run_state};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
-use seaworthy_scenario::{Expect, Scenario};
+use seaworthy_scenario::{Expect, Origin, Scenario};
 use seaworthy_text::escaped;
 use sim_core::Stamp;
 use sim_core::small_map::SmallMap;
@@ -57,6 +57,18 @@ pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
     Some(Violation::of(Facts::NoVerdict { hindrance, what }, stamp, is_node.then_some(process)))
 }
 
+/// Returns the same finding if the `failure` of a trial is its event limit. That limit is too low to prove a
+/// livelock.
+pub(super) fn trial_limit(driver: &Driver<'_>, failure: &Violation) -> Option<Violation> {
+    let Facts::EventLimit { events } = failure.facts.as_deref()? else { return None };
+    if driver.scenario.origin.trial_limit() != Some(*events) {
+        return None;
+    }
+
+    let what = format!("the trial was still running after {events} events, which suggests a livelock");
+    Some(Violation::of(Facts::NoVerdict { hindrance: Hindrance::TrialLimit, what }, driver.now(), None))
+}
+
 /// Returns a violation for the first warning of each kind that the project has turned into a failure. A run
 /// that has not reached its end has left much untested, so only its suspicious warnings count.
 pub(super) fn failing_warnings(driver: &Driver<'_>, is_complete: bool) -> Vec<Violation> {
@@ -97,12 +109,16 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
     let Some(Facts::NoVerdict { hindrance, what }) = finding.facts.as_deref() else { return Ok(()) };
 
     let event = match (hindrance, finding.node) {
+        (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
         (_, None) => "the client ended".into(),
         (Hindrance::Table, Some(node)) => format!("the server configuration does not work on node {node}"),
         (_, Some(node)) => format!("cannot simulate node {node}"),
     };
     let seed = outcome.seed;
-    let message =
-        format!("{event} in the run with seed {seed:#x}: {}\n{}", escaped(what), hindrance.excuse());
+    let run = match &*scenario.origin {
+        Origin::Trial(name) => format!("the trial {}", escaped(name)),
+        _ => "the run".to_string(),
+    };
+    let message = format!("{event} in {run} with seed {seed:#x}: {}\n{}", escaped(what), hindrance.excuse());
     Err(Unavailable { name: scenario.implementation.clone().unwrap_or_default(), message })
 }

@@ -142,9 +142,9 @@ pub fn agree(one: &(Stamp, Record), other: &(Stamp, Record)) -> bool {
         return one.0 == other.0 && text == other_text;
     }
 
-    // An old trace does not know what system calls have shown.
+    // An old trace does not know what system calls have shown, and their number depends on the host.
     let calls = |(stamp, record): &(Stamp, Record)| match ProgramNote::of(record)? {
-        (process, ProgramNote::SystemCalls { count, hash, .. }) => Some((*stamp, process, *count, *hash)),
+        (process, ProgramNote::SystemCalls { hash, .. }) => Some((*stamp, process, *hash)),
         _ => None,
     };
     if let Some(own) = calls(one) {

@@ -83,7 +83,7 @@ impl Records<'_> {
         let mut clients = BTreeMap::new();
         let mut faults = Vec::new();
         let words = crate::words::Words::new(self.nodes, false, false);
-        let kills = crate::kills::Kills::among(self.lines);
+        let kills = crate::kills::Kills::among(self.lines, self.is_opaque());
 
         for (stamp, record) in self.lines {
             oracle.observe(*stamp, record);

@@ -1,12 +1,14 @@
 //! The facts about opaque servers that most likely lead to the cause of a violation: a lost file that a node
-//! has wanted, and an answer from a node that was cut off. They are no proof.
+//! has wanted, the node that answered a call, and an answer from a node that was cut off. They are no proof.
 
-use crate::program::files::LossyCrash;
+use crate::program::crashes::LossyCrash;
+use crate::reader::redirects;
 use crate::records::Records;
 use crate::words::Words;
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::{Anomaly, Facts, Violation};
 use seaworthy_text::time;
+use sim_core::order::set_of;
 use sim_core::{ProcessId, Stamp};
 
 /// A few sentences, and the records of the faults that they are about.
@@ -17,7 +19,10 @@ pub(super) struct Clue {
 
 pub(super) fn all(run: Records<'_>, violation: &Violation) -> Vec<Clue> {
     let words = run.words(false, false);
-    let mut clues = Vec::from_iter(answer_without_majority(run, violation, &words));
+    let responses = run.redirected_calls(violation);
+    let clue = |line: String| Clue { text: format!("The {line}."), records: Vec::new() };
+    let mut clues = Vec::from_iter(redirects(violation, &responses).into_iter().map(clue));
+    clues.extend(answer_without_majority(run, violation, &words));
 
     // A later call has found the write that a stale read misses, so no crash has lost it.
     if violation.facts.as_deref().and_then(Facts::anomaly) != Some(Anomaly::StaleRead) {
@@ -32,13 +37,15 @@ fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clu
 
     let clue = |alike: &[LossyCrash<'_>]| {
         let mut text = alike[0].paragraph();
-        let mut others = Vec::from_iter(alike.iter().map(|it| it.node).filter(|node| *node != alike[0].node));
-        others.dedup();
+        let all = alike.iter().flat_map(LossyCrash::restarts);
+        let nodes = set_of(all.clone().map(|(node, _)| node));
+        let others = Vec::from_iter(nodes.into_iter().filter(|node| *node != alike[0].node));
         if !others.is_empty() {
             text += &format!(" Crashes also damage this file on {}.", words.names(&others));
         }
 
-        let mut records = Vec::from_iter(alike.iter().flat_map(|crash| crash_and_restart(run, crash)));
+        let mut records =
+            Vec::from_iter(all.flat_map(|(node, restart)| crash_and_restart(run, node, restart)));
         if let Some((restart, sentence)) = alike[0].earlier_tear(run.up_to(violation.record)) {
             text += &format!(" {sentence}");
             records.push(restart);
@@ -52,10 +59,9 @@ fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clu
 }
 
 /// Returns the records of a crash and of the restart after it.
-fn crash_and_restart(run: Records<'_>, crash: &LossyCrash<'_>) -> Vec<u64> {
-    let own = run.up_to(crash.restart.number).iter().rev().filter(|(_, record)| {
-        matches!(record, Record::Crashed { .. } | Record::Booted { .. })
-            && record.process() == Some(crash.node)
+fn crash_and_restart(run: Records<'_>, node: ProcessId, restart: Stamp) -> Vec<u64> {
+    let own = run.up_to(restart.number).iter().rev().filter(|(_, record)| {
+        matches!(record, Record::Crashed { .. } | Record::Booted { .. }) && record.process() == Some(node)
     });
     own.take(2).map(|(stamp, _)| stamp.number).collect()
 }
@@ -64,7 +70,7 @@ fn crash_and_restart(run: Records<'_>, crash: &LossyCrash<'_>) -> Vec<u64> {
 fn answer_without_majority(run: Records<'_>, violation: &Violation, words: &Words) -> Option<Clue> {
     let end = run.misfit(violation)?;
     let call = words.exchanges.at(end)?;
-    let node = call.node?;
+    let node = call.response?.node;
 
     let mut cluster = run.cluster();
     let mut cut: Option<Stamp> = None;
@@ -78,7 +84,7 @@ fn answer_without_majority(run: Records<'_>, violation: &Violation, words: &Word
     let apart = cluster.cut_off_from(node)?;
 
     let mut text = format!(
-        "The call {} {}, although that node has been cut off from {} since {}.",
+        "The call {} {}, although node {node} has been cut off from {} since {}.",
         call.operation(),
         call.result(),
         words.names(&apart),

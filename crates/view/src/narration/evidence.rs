@@ -4,7 +4,8 @@
 use super::decisive::QuorumMessages;
 use super::suspects::{self, Suspect};
 use super::{ExplainOptions, Explainer, explainer};
-use crate::program::files::{LossyCrash, failures};
+use crate::program::crashes::LossyCrash;
+use crate::program::files::failures;
 use crate::program::stalls::{self, Stalled};
 use crate::program::{past_leaders, stack, thread_noun};
 use crate::records::Records;

@@ -3,6 +3,7 @@
 //!
 //! Names of functions and files, and all that a program prints, are user text.
 
+pub(crate) mod crashes;
 pub(crate) mod files;
 pub(crate) mod stalls;
 

@@ -1,11 +1,35 @@
 //! The calls and requests of an opaque server's clients, each with all that its records say.
 
 use crate::program::clipped;
-use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, Record, Request, Return};
-use seaworthy_text::inert;
+use seaworthy_checker::record::{
+    Answer, ClientNote, Note, Outcome, Record, Request, Response, ResponseTracker, Return,
+};
+use seaworthy_checker::violation::Violation;
+use seaworthy_text::{inert, time};
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
+
+/// The most redirected calls that a report names.
+const REDIRECTS_MAX: usize = 4;
+
+/// Returns a line for each of the last conflicting calls that were redirected to another node.
+#[must_use]
+pub fn redirects(violation: &Violation, responses: &[Response]) -> Vec<String> {
+    let calls = violation.conflicting_calls();
+    let conflicts = |it: &Response| calls.contains(&it.call) || calls.contains(&it.end.number);
+
+    let mut lines = Vec::new();
+    for Response { call, end, asked, node } in
+        responses.iter().filter(|it| it.is_redirected() && conflicts(it))
+    {
+        let at = time(end.at.nanos());
+        lines.push(format!(
+            "call #{call} was answered by node {node} at {at}; its client was given node {asked}"
+        ));
+    }
+    lines.split_off(lines.len().saturating_sub(REDIRECTS_MAX))
+}
 
 /// Describes the result of a call.
 pub(super) fn result(back: &Return, ascii: bool) -> String {
@@ -19,7 +43,10 @@ pub(super) fn result(back: &Return, ascii: bool) -> String {
 
 /// A call or a request, with all that its records say.
 pub(crate) struct Exchange {
+    /// The node that the client was given.
     pub(crate) node: Option<ProcessId>,
+    /// The node that answered, if the traffic shows it.
+    pub(crate) response: Option<Response>,
     pub(crate) begin: Stamp,
     pub(crate) end: Option<Stamp>,
     pub(crate) is_served: bool,
@@ -31,9 +58,16 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    /// Returns `put "x" = "1" at node 2`.
+    /// Returns `put "x" = "1" at node 2`, and the node that answered if that is another one.
     pub(crate) fn operation(&self) -> String {
-        self.node.map_or_else(|| self.operation.clone(), |node| format!("{} at node {node}", self.operation))
+        let operation = &self.operation;
+        match (self.response.filter(Response::is_redirected), self.node) {
+            (Some(Response { asked, node, .. }), _) => {
+                format!("{operation} at node {asked} (answered by node {node})")
+            }
+            (None, Some(node)) => format!("{operation} at node {node}"),
+            (None, None) => operation.clone(),
+        }
     }
 
     /// Returns `succeeds at revision 7`, or the error.
@@ -57,8 +91,14 @@ pub(crate) struct Exchanges {
 impl Exchanges {
     pub(super) fn among(lines: &[(Stamp, Record)], ascii: bool) -> Self {
         let mut exchanges = Self::default();
+        let mut responses = ResponseTracker::default();
         for (stamp, record) in lines {
             exchanges.learn(*stamp, record, ascii);
+            if let Some(response) = responses.observe(*stamp, record)
+                && let Some(index) = exchanges.indexes.get(&response.call)
+            {
+                exchanges.all[*index].response = Some(response);
+            }
         }
         exchanges
     }
@@ -94,7 +134,8 @@ impl Exchanges {
             (_, Some(ClientNote::WatchBegins { .. })) => {
                 self.asked.remove(process);
             }
-            (_, Some(ClientNote::Error(error))) => {
+            // A client that gives no reason has the name of its result as its error.
+            (_, Some(ClientNote::Error(error))) if !matches!(&**error, "unknown" | "no_effect") => {
                 if let Some(index) = self.open.get(process) {
                     self.all[*index].error = Some(inert(&clipped(error), ascii));
                 }
@@ -109,6 +150,7 @@ impl Exchanges {
         let node = self.asked.remove(&process);
         self.all.push(Exchange {
             node,
+            response: None,
             begin,
             end: None,
             is_served: false,

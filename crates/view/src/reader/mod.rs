@@ -8,6 +8,7 @@
 mod exchanges;
 
 pub(crate) use exchanges::Exchanges;
+pub use exchanges::redirects;
 
 use crate::program::clipped;
 use core::fmt::Debug;

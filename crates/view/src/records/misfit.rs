@@ -3,10 +3,10 @@
 use super::Records;
 use seaworthy_checker::linear::{BUDGET_DEFAULT, Model, Verdict, check};
 use seaworthy_checker::oracles::Linearizability;
-use seaworthy_checker::record::{ClientNote, Note, Outcome, Record};
+use seaworthy_checker::record::{ClientNote, Note, Outcome, Record, Response};
 use seaworthy_checker::violation::{Property, Violation};
 use sim_core::Stamp;
-use sim_core::order::sort_by_key;
+use sim_core::order::{set_of, sort_by_key};
 
 type Line = (Stamp, Record);
 
@@ -31,6 +31,18 @@ impl<'a> Records<'a> {
             ends.rfind(|(stamp, _)| stamp.at == last)
         };
         end.map(|(stamp, _)| stamp.number)
+    }
+
+    /// Returns the conflicting calls that were answered by a node other than the one their client was given.
+    #[must_use]
+    pub fn redirected_calls(self, violation: &Violation) -> Vec<Response> {
+        let exchanges = self.reader().exchanges(self.lines, false);
+        let calls = set_of(violation.conflicting_calls());
+        calls
+            .into_iter()
+            .filter_map(|call| exchanges.at(call)?.response)
+            .filter(Response::is_redirected)
+            .collect()
     }
 
     /// Returns the record that begins a call or a request, and the one that ends it.

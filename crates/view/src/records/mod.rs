@@ -144,7 +144,7 @@ impl<'a> Records<'a> {
         if words.has_inferred_records {
             words.past_leaders = past_leaders(self.lines);
         }
-        words.kills = crate::kills::Kills::among(self.lines);
+        words.kills = crate::kills::Kills::among(self.lines, self.is_opaque());
         words.exchanges = words.reader.exchanges(self.lines, ascii);
         words.learn_commands(self.past, self.lines);
         words

@@ -3,12 +3,14 @@
 use crate::program::clipped;
 use crate::records::Records;
 use crate::text::aligned;
-use seaworthy_checker::record::{LogLine, ProgramNote};
+use seaworthy_checker::record::{LogLine, ProgramNote, Record, Severity};
 use seaworthy_text::escaped;
-use sim_core::{ProcessId, Stamp};
+use sim_core::order::{set_of, sort_by_key};
+use sim_core::record::MarkKind;
+use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeSet;
 
-/// The number of last lines of a node, and the most lines with its earlier warnings.
+/// The number of last lines of a node, and the most lines in all.
 const LAST_LINES: usize = 2;
 const LINES_MAX: usize = 5;
 
@@ -29,20 +31,64 @@ impl<'a> Records<'a> {
     }
 }
 
-/// Returns a heading, and the last lines and warnings of a node that differ in more than their numbers. It
-/// leaves out stacks, which would hide the line before them.
-pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String> {
-    let mut seen = BTreeSet::new();
-    let is_new = |(_, line): &(Stamp, LogLine)| seen.insert(line.reason().replace(char::is_numeric, ""));
-    let is_useful = |(_, line): &(Stamp, LogLine)| !line.text().is_empty() && !line.text().starts_with(HINT);
+/// Why a line is shown, the best reason first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Relevance {
+    Last,
+    /// It is a warning or worse, and the node first printed it after a fault.
+    NewProblem,
+    New,
+    Problem,
+}
+
+/// Returns the record of the first fault. At time zero, faults only set the cluster up.
+fn first_fault(lines: &[(Stamp, Record)]) -> Option<u64> {
+    let mut of_steps = lines.iter().take_while(|(_, record)| record.mark_kind() != Some(MarkKind::Liveness));
+    let (stamp, _) = of_steps.find(|(stamp, record)| {
+        stamp.at > VirtualTime::ZERO && matches!(record, Record::Injected { .. } | Record::Crashed { .. })
+    })?;
+    Some(stamp.number)
+}
+
+/// Returns the most relevant lines of a node that differ in more than their numbers, in order. It leaves out
+/// stacks, which would hide the line before them.
+fn relevant_lines(run: Records<'_>, node: ProcessId, record: u64) -> Vec<(Stamp, LogLine)> {
     let without_stacks = run.raw_lines(node, record).filter(|(_, line)| !LogLine::is_of_stack(line));
-    let printed = without_stacks.map(|(stamp, line)| (stamp, LogLine::parse(line.trim_start())));
+    let mut printed =
+        Vec::from_iter(without_stacks.map(|(stamp, line)| (stamp, LogLine::parse(line.trim_start()))));
+    printed.retain(|(_, line)| !line.text().is_empty() && !line.text().starts_with(HINT));
 
-    let different = printed.filter(is_useful).filter(is_new).enumerate();
-    let wanted = different.filter(|(index, (_, line))| *index < LAST_LINES || line.is_problem());
-    let mut chosen: Vec<(Stamp, LogLine)> = wanted.take(LINES_MAX).map(|(_, line)| line).collect();
-    chosen.reverse();
+    let fault = first_fault(run.up_to(record));
+    let pattern = |line: &LogLine| line.reason().replace(char::is_numeric, "");
+    let early = printed.iter().filter(|(stamp, _)| fault.is_none_or(|fault| stamp.number < fault));
+    let usual = set_of(early.map(|(_, line)| pattern(line)));
+    let mut seen = BTreeSet::new();
+    printed.retain(|(_, line)| seen.insert(pattern(line)));
 
+    let mut ranked = Vec::new();
+    for (index, (stamp, line)) in printed.into_iter().enumerate() {
+        let is_new = !usual.contains(&pattern(&line));
+        let precedes_faults = fault.is_some_and(|fault| stamp.number < fault);
+        let relevance = match line.severity() {
+            _ if index < LAST_LINES => Relevance::Last,
+            _ if is_new && line.is_problem() => Relevance::NewProblem,
+            _ if is_new => Relevance::New,
+            Some(Severity::Warning) if precedes_faults => continue,
+            _ if line.is_problem() => Relevance::Problem,
+            _ => continue,
+        };
+        ranked.push(((relevance, index), (stamp, line)));
+    }
+
+    sort_by_key(&mut ranked, |(rank, _)| *rank);
+    let mut chosen = Vec::from_iter(ranked.into_iter().take(LINES_MAX).map(|(_, line)| line));
+    sort_by_key(&mut chosen, |(stamp, _)| stamp.number);
+    chosen
+}
+
+/// Returns a heading, and the most relevant lines that a node has printed up to a record.
+pub(crate) fn lane(run: Records<'_>, node: ProcessId, record: u64) -> Vec<String> {
+    let chosen = relevant_lines(run, node, record);
     let times = aligned(chosen.iter().map(|(stamp, _)| stamp.at));
     let lines = chosen
         .iter()

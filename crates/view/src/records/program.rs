@@ -2,8 +2,8 @@
 
 use super::Records;
 use super::goroutines::Goroutines;
-use crate::program::files::{self, LossyCrash};
-use crate::program::{recognition_in, stack, stalls};
+use crate::program::crashes::{LossyCrash, other_losses};
+use crate::program::{files, recognition_in, stack, stalls};
 use seaworthy_checker::record::{Frame, ProgramNote, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
@@ -80,7 +80,7 @@ impl<'a> Records<'a> {
             crashes.iter().filter(|it| it.is_suspect()).map(LossyCrash::sentence).collect();
         losses.dedup();
         lines.extend(losses);
-        lines.extend(files::other_losses(&crashes));
+        lines.extend(other_losses(&crashes));
         lines.extend(self.last_stalls(violation, stalls));
         lines
     }

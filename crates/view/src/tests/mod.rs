@@ -1,5 +1,6 @@
 //! Traces written by hand, and how the views show them.
 
+mod clues;
 mod explaining;
 mod golden;
 mod inert;

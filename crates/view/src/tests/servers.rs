@@ -6,8 +6,8 @@ use crate::cluster::Standing;
 use crate::{About, ExplainOptions, Keeper, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, Hash64, NodeRules, Observation,
-    ProgramNote, Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced,
+    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, Hash64, NodeRules, Note,
+    Observation, ProgramNote, Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced,
     UnsyncedOperation,
 };
 use seaworthy_checker::violation::Violation;
@@ -22,7 +22,7 @@ fn exchange(trace: &mut Trace, node: u16, request: Request, answer: Answer) {
 }
 
 /// The nodes acknowledge 20 entries. Then node 0 is killed, node 1 exits, node 2 crashes, and all is lost.
-fn lost_log() -> (Trace, Violation) {
+pub(super) fn lost_log() -> (Trace, Violation) {
     let rules = NodeRules { program: Some(Recognition::opaque(Vec::new())), ..NodeRules::default() };
     let mut trace = Trace::new(3);
     trace.push(Record::Declared { note: Directive::Rules(vec![rules; 3]).into() });
@@ -72,6 +72,30 @@ fn an_explanation_has_the_conflict_the_crashes_the_stalls_and_the_servers_own_li
         assert!(text.contains(part), "{part}\n{text}");
     }
     assert!(!text.contains("v2") && !text.contains("took=19"), "{text}");
+}
+
+#[test]
+fn an_exit_after_a_disk_error_is_no_crash() {
+    let (mut trace, _) = lost_log();
+    trace.at(50_000).note(2, Note::StorageFailed { what: "exit with status 1".into() }).crash(2, 0);
+    trace.at(60_000).push(Record::Booted { process: p(2), life: 3 });
+
+    let text = Records::whole(3, &trace.lines).narrative(None);
+    assert!(text.contains("node 2 exits.") && text.contains("node 2 restarts."), "{text}");
+}
+
+#[test]
+fn an_error_that_only_repeats_its_result_is_left_out() {
+    for (error, end) in [("unknown", "unknown outcome."), ("timeout", "unknown outcome: timeout.")] {
+        let (mut trace, _) = lost_log();
+        trace.note(3, ClientNote::Request(Request::ReadLog { from: 1, is_complete: true }).into());
+        trace.note(3, ClientNote::Error(error.into()).into());
+        trace.note(3, ClientNote::Answer(Answer::Unknown).into());
+
+        let options = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };
+        let text = Records::whole(3, &trace.lines).explanation(None, options).events;
+        assert!(text.contains(end), "{text}");
+    }
 }
 
 #[test]

@@ -54,13 +54,12 @@ impl<H: Host> Files<H> {
 
     /// Takes note of a call that is about to be served.
     pub(super) fn before_call(call: FileCall<'_>, fx: Fx<'_, '_, H>) {
-        // Such a call creates the file only because it is missing.
         if let FileCall::Update(Update::Open { flags, .. }, _) = call
             && flags.access.reads()
             && !flags.truncates
             && let Some(losses) = Self::losses(fx)
         {
-            losses.confirm_miss();
+            losses.note_open();
         }
     }
 

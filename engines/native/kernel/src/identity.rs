@@ -5,6 +5,7 @@ use crate::abi::{Limit, Plain, SystemInfo, SystemNames};
 use crate::call::{PAGE, Result, TRANSFER_MAX, fail_if, int, size, word};
 use crate::calls::system_calls;
 use crate::{Current, TaskId};
+use sim_core::RandomStream;
 use syscalls::Errno;
 
 /// The id of the usual user, and of its group.
@@ -106,7 +107,7 @@ impl Limits {
 
 system_calls! {
     |this|
-    getrandom(buffer: OutBytes, length: Size, flags: Flags) => this.get_random(buffer, length);
+    getrandom(buffer: OutBytes, length: Size, flags: Flags) => this.get_random(buffer, length, flags);
     uname(names: Address) => this.name_machine(names);
     sysinfo(info: Out<SystemInfo>) => this.describe_machine(info);
     getrlimit(resource: Int, limit: Out<Limit>) => this.limit(0, resource, 0, limit);
@@ -174,18 +175,24 @@ system_calls! {
         this.refuse_call(Errno::ENOSYS);
 }
 
+fn bytes_from(random: &mut RandomStream, count: u64) -> Vec<u8> {
+    let words = core::iter::repeat_with(|| random.bits());
+    words.flat_map(u64::to_le_bytes).take(size(count.min(TRANSFER_MAX))).collect()
+}
+
 impl Current<'_> {
     /// Returns bytes that the seed decides.
     pub(crate) fn random_bytes(&mut self, count: u64) -> Vec<u8> {
-        let words = core::iter::repeat_with(|| self.kernel.random.bits());
-        words.flat_map(u64::to_le_bytes).take(size(count.min(TRANSFER_MAX))).collect()
+        bytes_from(&mut self.kernel.random, count)
     }
 
-    fn get_random(&mut self, address: u64, count: u64) -> Result {
+    fn get_random(&mut self, address: u64, count: u64, flags: i32) -> Result {
+        let mut own = self.thread().startup.as_mut().map(|startup| startup.random_for(count, flags));
+
         // The length may be far beyond the end of the buffer, so the bytes are drawn page by page.
         let count = count.min(TRANSFER_MAX);
         for done in (0..count).step_by(size(PAGE)) {
-            let bytes = self.random_bytes(PAGE.min(count - done));
+            let bytes = bytes_from(own.as_mut().unwrap_or(&mut self.kernel.random), PAGE.min(count - done));
             match self.write_bytes(address + done, &bytes) {
                 Err(_) if done > 0 => return Ok(done),
                 other => other?,

@@ -12,9 +12,9 @@
 //! that must wait is tried again when something has changed. For example, a thread reads an empty pipe and
 //! waits. Another thread writes to the pipe, which is a change, and the read then succeeds.
 //!
-//! Computing and printing take no time, and any other call takes a microsecond. An unsupported system call
-//! fails and is [reported](Report::Refused). A limit, or a loop that no thread ends, is a death of the kind
-//! [`Unsupported`](DeathKind::Unsupported): no verdict.
+//! Computing, printing and the startup of a program take no time, and any other call takes a microsecond. An
+//! unsupported system call fails and is [reported](Report::Refused). A limit, or a loop that no thread ends,
+//! is a death of the kind [`Unsupported`](DeathKind::Unsupported): no verdict.
 //!
 //! This file has the state of a machine. Most modules below own a part of that state, and have the rows and
 //! the handlers of its system calls.
@@ -32,6 +32,7 @@
 //! | `memory` | address spaces, the loader, the vDSO, and the probes for coverage |
 //! | `descriptors` | the table of descriptors, pipes, polling and sockets |
 //! | `files` | paths: the simulated disk, real folders that are only read, `/proc` and `/dev` |
+//! | `library`, `inventory` | reads the real machine; stored files in its place |
 //! | `root` | an unpacked image in place of the real system |
 //! | `processor`, `identity` | what `cpuid`, `uname` and the like say |
 //! | `stalls` | stacks, and threads that stall |
@@ -63,6 +64,7 @@ mod descriptors;
 mod files;
 mod identity;
 mod image;
+mod inventory;
 mod library;
 mod memory;
 mod processor;
@@ -81,6 +83,7 @@ pub use busy_waits::BusyWaits;
 pub use calls::signatures::Signature;
 pub use files::ASSERTION_VARIABLES;
 pub use image::Image;
+pub use inventory::{Inventory, RealKind, RealStatus};
 pub use library::Library;
 pub use root::Root;
 pub use setup::{Mount, Setup};
@@ -93,7 +96,7 @@ use descriptors::Descriptors;
 use files::Files;
 use identity::{Account, Limits};
 use memory::{SpaceId, Spaces};
-use scheduler::{BusyWait, Scheduler};
+use scheduler::{BusyWait, Scheduler, Startup};
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_trap::{Context, SharedClock};
 use signals::{End, ProcessSignals, Signal, ThreadSignals};
@@ -158,6 +161,8 @@ struct Thread {
     short_timeouts: u32,
     /// How often it has printed since its last other call.
     prints: u32,
+    /// The startup of its program, until that is over.
+    startup: Option<Startup>,
     stall: ThreadStall,
     futex: Option<FutexWait>,
     /// The futex that is cleared at its end, or 0.
@@ -190,6 +195,7 @@ impl Thread {
             busy_wait: None,
             short_timeouts: 0,
             prints: 0,
+            startup: None,
             stall: ThreadStall::default(),
             futex: None,
             exit_futex: 0,

@@ -113,6 +113,18 @@ impl Kernel {
         self.threads.iter().filter(move |(_, thread)| thread.process == process)
     }
 
+    /// Returns the real folders that may have the libraries of a process with these `mapped` files.
+    fn library_folders(&self, mapped: &[&PathBuf]) -> Vec<PathBuf> {
+        let mut folders = Vec::from_iter(mapped.iter().filter_map(|real| real.parent().map(PathBuf::from)));
+        // A program that has just begun has not mapped its libraries yet. A mount is a folder or a file.
+        for mount in &self.setup.mounts {
+            folders.extend(mount.real.ancestors().take(2).map(PathBuf::from));
+        }
+        folders.extend(self.setup.root.iter().flat_map(|root| root.folders_for_gdb()));
+        folders.dedup();
+        folders
+    }
+
     fn running_program(&self, id: TaskId, process: &Process) -> RunningProgram {
         let name = process.program.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
         let mut calls = self.threads_in(id).filter_map(|(_, thread)| awaited_call(thread));
@@ -137,28 +149,26 @@ impl Traceable for Kernel {
         let Some(space) = self.spaces.get(process.space) else { return };
 
         let mut file = None;
-        let mut folders = Vec::new();
+        let mut mapped = Vec::new();
         for region in space.regions.iter() {
             let Contents::File { path, image, .. } = &region.contents else { continue };
             if **path == *process.program {
                 file.clone_from(&image.real_path);
             }
-            folders.extend(image.real_path.iter().filter_map(|real| real.parent().map(PathBuf::from)));
+            mapped.extend(&image.real_path);
         }
-        // A program that has just begun has not mapped its libraries yet. A mount is a folder or a file.
-        for mount in &self.setup.mounts {
-            folders.extend(mount.real.ancestors().take(2).map(PathBuf::from));
-        }
-        folders.extend(self.setup.root.iter().flat_map(|root| root.folders_for_gdb()));
-        folders.dedup();
-        let image = self.setup.root.as_ref().map(|root| root.real.clone());
+
+        let stored = self.setup.library.stored.as_ref();
+        let copies = stored.map(|stored| stored.copies_by_name(&mapped)).unwrap_or_default();
+        let folders = if stored.is_some() { Vec::new() } else { self.library_folders(&mapped) };
+        let image = self.setup.root.as_ref().filter(|_| stored.is_none()).map(|root| root.real.clone());
 
         let threads = self.threads_in(task).map(|(id, thread)| stopped_thread(*id, thread)).collect();
         let code = space.regions.iter().filter(|it| it.is_fixed_code()).map(|it| it.range.clone()).collect();
         let auxiliary = process.auxiliary.clone();
         let replaced = self.breakpoints.replaced_bytes(process.space);
         space.lend_memory(replaced, |memory| {
-            look(StoppedProgram { file, folders, image, code, auxiliary, threads, memory })
+            look(StoppedProgram { file, folders, image, copies, code, auxiliary, threads, memory })
         });
     }
 }

@@ -1,7 +1,9 @@
 //! Keeps what is needed to trust the verdict of a program that runs on the real processor.
 //!
-//! - All system calls, and all bytes that a program sends, writes or prints, enter the digest. One record
-//!   has the hash of all that a machine does in an event, and in the hidden wake-ups before it.
+//! - The bytes that a program sends or writes to files enter the digest. One record has their hash for an
+//!   event, and for the hidden wake-ups before it.
+//! - The *strict hash* also covers each system call with its address and result, and each printed byte. Those
+//!   depend on the libraries of the host, so it only compares two runs on one machine.
 //! - The calls themselves go into a log, which then shows the call that differs.
 //! - Unsupported system calls cause a warning, and the hashes of real files go into capsules.
 
@@ -41,8 +43,10 @@ impl Unrecorded {
 /// What one machine has done during one event.
 #[derive(Default)]
 pub(crate) struct Audit {
-    /// The hash of its calls and bytes.
-    digest: Digest,
+    /// The hash of its calls and all their bytes.
+    strict: Digest,
+    /// The hash of the bytes that it has sent or written to files.
+    output: Digest,
     /// The hash of the bytes since the last call has returned.
     bytes: Option<Digest>,
     calls: u64,
@@ -55,7 +59,9 @@ impl Audit {
     pub(crate) fn on_report(&mut self, report: &Report<'_>, fx: Fx<'_, '_>) {
         match report {
             Report::Called(call) => self.add_call(call, fx),
-            Report::Printed(_, bytes) | Report::Asserted { bytes, .. } => self.on_bytes(bytes),
+            Report::Printed(_, bytes) | Report::Asserted { bytes, .. } => {
+                self.bytes.get_or_insert_default().bytes(bytes)
+            }
             Report::Refused(call) if self.unsupported.len() < UNSUPPORTED_CALLS_MAX => {
                 self.unsupported.insert((*call).to_string());
             }
@@ -83,7 +89,10 @@ impl Audit {
 
     /// Takes note of bytes that leave the program, such as those of a datagram.
     pub(crate) fn on_bytes(&mut self, bytes: &[u8]) {
-        self.bytes.get_or_insert_default().bytes(bytes);
+        let mut hash = Digest::new();
+        hash.bytes(bytes);
+        self.output.word(hash.value());
+        self.bytes.get_or_insert_default().word(hash.value());
     }
 
     fn take_bytes(&mut self) -> u64 {
@@ -94,9 +103,9 @@ impl Audit {
         let CallRecord { time, thread, number, address, result } = *call;
         let bytes = self.take_bytes();
 
-        self.digest.pair(time, u64::from(thread.cast_unsigned()) << 32 | u64::from(number));
-        self.digest.pair(address, result.cast_unsigned());
-        self.digest.word(bytes);
+        self.strict.pair(time, u64::from(thread.cast_unsigned()) << 32 | u64::from(number));
+        self.strict.pair(address, result.cast_unsigned());
+        self.strict.word(bytes);
         self.calls += 1;
 
         let logged = SystemCall { time, thread, name: call.name(), address, result, bytes };
@@ -110,8 +119,9 @@ impl Audit {
         if self.calls > 0 || self.bytes.is_some() {
             // A call that has written may still wait.
             let bytes = self.take_bytes();
-            self.digest.word(bytes);
-            unrecorded.add(self.calls, self.digest.value());
+            self.strict.word(bytes);
+            fx.notebook::<Notebook>().system_calls.add_to_hash(self.strict.value());
+            unrecorded.add(self.calls, self.output.value());
         }
 
         let notebook = fx.notebook::<Notebook>();

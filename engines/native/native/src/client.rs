@@ -1,6 +1,6 @@
 //! The machine of a client: passes tasks to its standard input, and results from its standard output.
 
-use crate::installation::{Installation, Position};
+use crate::installation::{Installation, Position, command_of};
 use crate::protocol::{Conversation, Line, SILENT};
 use crate::python::{CompiledModules, packages};
 use crate::running::{RunningKernel, State};
@@ -16,6 +16,7 @@ use seaworthy_server::{
     Caller, ClientDescription, ClientProgram, Launch, Layout, Machine, NamedTexts, NoDescription, ServerNode,
 };
 use seaworthy_text::escaped;
+use sim_core::record::{Capture, CommandKind};
 
 /// How many of its last lines an error shows of a client that has not described itself.
 const LAST_LINES: usize = 12;
@@ -84,7 +85,9 @@ impl NativeClient {
         let conversation =
             Conversation::begin(layout.clone(), &initial_members, caller.users(), Caller::settings(fx));
         let mut program = RunningKernel::new(machine, conversation);
-        program.begin(self.setup(Position { machine: fx.id().0, cluster: Some(&layout) }).into());
+        let setup = self.setup(Position { machine: fx.id().0, cluster: Some(&layout) });
+        fx.capture(Capture::Command(fx.id(), &command_of(&setup, CommandKind::Main)));
+        program.begin(setup.into());
         program
     }
 }

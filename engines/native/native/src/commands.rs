@@ -43,6 +43,7 @@ impl Commands {
         }
         for CommandStart { number, index, mut arguments } in self.duties.take_starts(node, now, fx) {
             arguments.insert(0, self.programs[index].clone());
+            node.capture_hook(index, &arguments, fx);
             kernel.add_command(number, arguments, CommandEnd::OUTPUT_MAX + 1);
             self.unsupported_calls.insert(number, Vec::new());
         }

@@ -2,7 +2,9 @@
 
 use seaworthy_kernel::{Library, Mount, Root, Setup};
 use seaworthy_linux::FileOptions;
-use seaworthy_server::{Launch, Layout};
+use seaworthy_server::{Launch, Layout, NativeTable};
+use serde::{Deserialize, Serialize};
+use sim_core::record::{Command, CommandKind};
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
@@ -19,7 +21,7 @@ const ENVIRONMENT: [(&str, &str); 5] =
     [("HOME", "/"), ("LANG", "C.UTF-8"), ("PYTHONDONTWRITEBYTECODE", "1"), ("TZ", "UTC"), ("USER", "user")];
 
 /// The user named in the server configuration.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct User {
     /// Its id, and that of its group.
     pub(crate) ids: [u32; 2],
@@ -54,7 +56,34 @@ impl Position<'_> {
     pub(crate) const ALONE: Self = Self { machine: 0, cluster: None };
 }
 
+/// Returns what an observer sees of the command that a machine starts.
+pub(crate) fn command_of<'a>(setup: &'a Setup, kind: CommandKind<'a>) -> Command<'a> {
+    Command {
+        kind,
+        words: &setup.command,
+        directory: setup.directory.as_deref(),
+        environment: &setup.environment,
+        files: &setup.files,
+        ..Command::default()
+    }
+}
+
 impl Installation {
+    /// Adds what the server configuration says about the machine of a node.
+    pub(crate) fn for_node(self, native: &NativeTable) -> Self {
+        Self {
+            working_directory: native.working_directory.clone(),
+            file_options: native.file_options.clone(),
+            memory_max: native.memory.unwrap_or(self.memory_max),
+            ..self
+        }
+    }
+
+    /// Does the same for the machine of a client.
+    pub(crate) fn for_client(self, native: &NativeTable) -> Self {
+        Self { memory_max: native.memory.unwrap_or(0).max(self.memory_max), ..self }
+    }
+
     /// Returns a machine that runs a program with the environment and the files of `launch`.
     pub(crate) fn setup(
         &self,

@@ -10,6 +10,7 @@
 //! | module | job |
 //! |---|---|
 //! | `table/` | finds and checks the files named in a server configuration, and creates the node |
+//! | `stored/` | stores the real files of the runs, so that another machine can replay them |
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
 //! | `starts.rs` | the limits on the real resources that cluster checkpoints use |
 //! | `node.rs` | the commands before a server, and which of its deaths have no verdict |
@@ -39,10 +40,12 @@ mod protocol;
 mod python;
 mod running;
 mod starts;
+mod stored;
 mod table;
 mod trial;
 mod udp;
 mod unsupported_calls;
 mod world;
 
-pub use table::{Surroundings, load, prepare_command};
+pub use stored::Manifest;
+pub use table::{Surroundings, load, load_stored, prepare_command};

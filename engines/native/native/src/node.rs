@@ -16,7 +16,7 @@
 use crate::assertions;
 use crate::commands::Commands;
 use crate::deaths::is_crash;
-use crate::installation::{Installation, Position};
+use crate::installation::{Installation, Position, command_of};
 use crate::running::{RunningKernel, State};
 use crate::unsupported_calls::Change;
 use crate::world::{EPOCH, Seen};
@@ -31,6 +31,7 @@ use seaworthy_server::{
     Duties, Launch, Machine, MachineHost, NodeProcessKind, NodeProgram, ProcessEnd, ServerNode,
 };
 use sim_core::ProcessId;
+use sim_core::record::CommandKind;
 use sim_core::small_map::SmallSet;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -249,6 +250,8 @@ impl RunningKernel<Node> {
     fn begin_next(&mut self, node: &ServerNode, fx: Fx<'_, '_>) {
         let setup = self.role.waiting.pop_front().expect("the process ends with its server");
         self.role.current.clone_from(&setup.command[0]);
+        let kind = if self.is_preparing() { CommandKind::Preparation } else { CommandKind::Main };
+        node.capture_command(command_of(&setup, kind), fx);
         self.begin(setup);
 
         if !self.is_preparing() {

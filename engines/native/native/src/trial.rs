@@ -14,7 +14,9 @@ use seaworthy_server::exec::{Ending, Finished, Print, Printed};
 use seaworthy_server::{Machine, Program};
 use sim_core::disk::tree::Tree;
 use sim_core::tcp::{Event, SocketId};
-use sim_core::{DiskError, DiskView, ProcessId, Settings, Simulation, Span, Stamp, VirtualTime, WriteId};
+use sim_core::{
+    Digest, DiskError, DiskView, ProcessId, Settings, Simulation, Span, Stamp, VirtualTime, WriteId,
+};
 use std::sync::Arc;
 
 const SEED: u64 = 0;
@@ -75,7 +77,11 @@ impl Trial {
     pub(crate) fn run_command(setup: Setup, conditions: Conditions, print: Print<'_>) -> Finished {
         let (mut trial, ending) = Self::run_whole(|| Self::boot(setup, Vec::new(), conditions), print);
         let refused_calls = trial.sim.notebook_mut::<Notebook>().refused_calls.iter().cloned().collect();
-        Finished { ending, refused_calls, digest: trial.sim.digest() }
+        // A command has no cluster, so its digest serves only to check that it repeats itself.
+        let mut digest = Digest::new();
+        digest.word(trial.sim.digest());
+        digest.word(trial.sim.notebook_mut::<Notebook>().system_calls.strict_hash());
+        Finished { ending, refused_calls, digest: digest.value() }
     }
 
     /// Runs a command without input to its end. Also returns its standard output, and the real files that it

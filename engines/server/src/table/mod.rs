@@ -9,7 +9,7 @@ mod tests;
 mod value;
 mod variables;
 
-pub use native::{BuiltClient, Command, Folder, NativeTable, OperatorCommand};
+pub use native::{BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand};
 pub use templates::Templates;
 pub use value::SettingValue;
 

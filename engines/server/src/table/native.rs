@@ -4,6 +4,7 @@ use super::Template;
 use crate::commands::{CommandRule, Occasion};
 use seaworthy_linux::FileOptions;
 use seaworthy_node::ServerOffer;
+use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
 /// The keys that require a `program`.
@@ -37,6 +38,22 @@ pub struct NativeTable {
     pub memory: Option<u64>,
     /// Whether a panic in Rust fails the run even if the server survives it.
     pub fails_on_panic: bool,
+    /// The text of the whole server configuration. Without it, the server's files cannot be stored.
+    pub text: Option<ConfigText>,
+}
+
+/// A server configuration as it was written, so that another machine can read it again.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ConfigText {
+    /// The name in `[node.NAME]`.
+    pub name: String,
+    /// The text of the project file, if there is one.
+    pub project: Option<String>,
+    /// The keys that a Rust test has set, in TOML.
+    pub keys: String,
+    /// Whether that test is the client.
+    pub has_test_client: bool,
 }
 
 /// A client that the server configuration does not name: a built Go package or a test program.

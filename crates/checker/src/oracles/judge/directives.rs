@@ -260,10 +260,15 @@ impl Judge {
         if let Some(finding) = self.findings.failure.as_ref().filter(|it| it.hindrance().is_some()) {
             let mut wrong_answers = Vec::new();
             if self.outside.is_some()
-                && matches!(finding.hindrance(), Some(Hindrance::Node | Hindrance::Table))
+                && matches!(
+                    finding.hindrance(),
+                    Some(Hindrance::Node | Hindrance::Table | Hindrance::TrialLimit)
+                )
             {
-                wrong_answers
-                    .extend(self.violations().iter().filter(|it| it.property != Property::NoPanic).cloned());
+                // The event limit of a trial cannot have caused a crash.
+                let keeps_crashes = finding.hindrance() == Some(Hindrance::TrialLimit);
+                let counts = |it: &&Violation| keeps_crashes || it.property != Property::NoPanic;
+                wrong_answers.extend(self.violations().iter().filter(counts).cloned());
             }
             return if wrong_answers.is_empty() { vec![finding.clone()] } else { wrong_answers };
         }

@@ -474,16 +474,9 @@ impl Outside {
         report: &PanicReport,
         violations: &mut Violations,
     ) {
-        let Some(kind) = report.kind else { return };
-        let Some(lines) = self.last_lines.get(&process) else { return };
-        let message = lines.explain_death(kind, &report.message, stamp.at);
-        if message == report.message {
-            return;
+        if let Some(lines) = self.last_lines.get(&process) {
+            lines.report_death(stamp, process, report, violations);
         }
-
-        violations.add(Property::NoPanic, stamp, process, || {
-            Facts::from(&PanicReport { message, ..report.clone() })
-        });
     }
 
     /// Forgets all positions, because a recovery of the whole cluster may take them back.

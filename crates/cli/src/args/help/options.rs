@@ -82,8 +82,8 @@ pub(super) fn laid_out(mut option: Arg, command: &str, edition: Edition) -> Arg 
         "adapter" => option = option.value_parser(languages(edition)),
         _ => {}
     }
-    // `run` draws no scenarios. It reads this option only to say why it does not apply.
-    let is_refused = command == "run" && long == "beyond-model";
+    // These commands read an option only to say why it does not apply.
+    let is_refused = matches!((command, long), ("run", "beyond-model") | ("regress", "use-files"));
     if is_refused || !is_offered(long, edition) {
         return option.hide(true);
     }

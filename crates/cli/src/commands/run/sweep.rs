@@ -37,7 +37,7 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
     let others = lines.iter().filter(|line| !report::is_warning_of_runs(line.kind));
     let caveats: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
 
-    let sums = json!({
+    let mut sums = json!({
         "name": scenario.name,
         "implementation": scenario.implementation,
         "node": report::node(scenario),
@@ -55,6 +55,9 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         "warning_counts": Warnings::from(&sweep.caveats),
         "digest": format!("{:016x}", sweep.digest.value()),
     });
+    if sweep.strict_hash != 0 {
+        sums["strict_hash"] = json!(format!("{:016x}", sweep.strict_hash));
+    }
     sweep.examples().map(run).chain([sums]).collect()
 }
 

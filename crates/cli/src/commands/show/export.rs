@@ -7,7 +7,6 @@ use crate::input::subject;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_debug::{Debugger, Renderer, Reply};
-use seaworthy_failure::replay::Subject;
 use std::path::Path;
 
 pub(super) fn export(
@@ -21,11 +20,11 @@ pub(super) fn export(
         return Err(Failure::new(Exit::Usage, message));
     }
 
-    let Subject { scenario, seed, limits, .. } =
-        subject::failing(args.run.open(&args.file, context, output)?)?;
+    let subject = subject::failing(args.run.open(&args.file, context, output)?)?;
     let renderer = Renderer { width: output.width, color: output.color, ascii: output.ascii };
-    let mut debugger =
-        Debugger::new(scenario, seed, limits, renderer).map_err(|error| Failure::file(&args.file, error))?;
+    let mut debugger = Debugger::for_export(subject.scenario.clone(), subject.seed, subject.limits, renderer)
+        .map_err(|error| Failure::file(&args.file, error))?;
+    subject::compare_with_capsule(&subject, &debugger.place().0.outcome, output)?;
 
     let end = debugger.place().0.outcome.records;
     let record = args.to.map_or(end, |to| to.min(end));

@@ -32,7 +32,7 @@ const NAME: &str = "seaworthy.toml";
 #[derive(Debug, Default)]
 pub(crate) struct Project {
     path: Option<PathBuf>,
-    text: String,
+    pub(super) text: String,
     pub(crate) nodes: Vec<NamedNode>,
     findings: Vec<Finding>,
     /// Whether the command line names the file.

@@ -33,6 +33,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
     let mut signatures = signatures.iter().map(|text| Signature::from((*text).to_string()));
     FailedRun {
         trial: None,
+        injection_point: None,
         run: 0,
         seed: Seed(7),
         property: None,

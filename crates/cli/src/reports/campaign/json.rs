@@ -1,9 +1,10 @@
 //! The report of a campaign as JSON, without its single runs.
 
 use super::{
-    Compared, Extent, FailureKind, ReportInput, SEEDS_SHOWN, caveat_lines, reach, weak_pass_warnings,
+    Compared, Extent, FailureKind, ReportInput, SEEDS_SHOWN, caveat_lines, overview, reach, replay_command,
+    weak_pass_warnings,
 };
-use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::report::Sentences;
 use seaworthy_failure::search::AcceptedRuns;
 use seaworthy_fuzz::{CANARY, Tally};
@@ -20,6 +21,10 @@ pub(super) fn about(
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
     let tally = results.tally();
+    let trial = |run: &FailedRun| {
+        let replay = reach::replay_line(run, &replay_command(campaign, input));
+        json!({ "seed": run.seed, "trial": run.trial, "faults": run.trial_in_words(), "replay": replay })
+    };
     let describe = |kind: &&FailureKind<'_>| {
         let group = kind.group;
         json!({
@@ -30,7 +35,8 @@ pub(super) fn about(
             "evidence": group.shortest.evidence,
             "not_accepted": kind.objections(),
             "count": group.all.len(),
-            "in_common": group.common_features(&tally.activity),
+            "in_common": group.common_features(results),
+            "trials": Vec::from_iter(reach::trials(group).take(SEEDS_SHOWN).map(trial)),
             "seeds": reach::seeds(group).take(SEEDS_SHOWN).collect::<Vec<Seed>>(),
         })
     };
@@ -59,6 +65,7 @@ pub(super) fn about(
         "accepted_runs": known.runs,
         "accepted": known.json(),
         "failures": failures.iter().map(describe).collect::<Vec<_>>(),
+        "overview": Vec::from_iter(overview(&failures).iter().map(super::Row::json)),
         "kinds_without_verdict": no_verdict.iter().map(describe).collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),

@@ -5,7 +5,7 @@
 use crate::reports::campaign::{
     Compared, FailureKind, ReportInput, ranges, weak_pass_warnings, why_undecided,
 };
-use crate::reports::junit::{FailureText, Package, Properties, Report, plain};
+use crate::reports::junit::{FailureText, Package, Properties, Report, github_line, plain};
 use crate::terminal::output::Output;
 use core::time::Duration;
 use seaworthy_checker::violation::Property;
@@ -86,6 +86,7 @@ pub(crate) fn write_campaign<'a>(
 fn with_reproduction(failure: FailureText, kind: &FailureKind<'_>) -> FailureText {
     let runs = if kind.lacks_verdict() { "runs of this kind" } else { "failing runs of this kind" };
     let failure = failure.with(runs, kind.group.all.len()).with("replay", &kind.line);
+    let failure = failure.with_lines(Vec::from_iter(kind.trial_line()));
     let failure = kind.objections().iter().fold(failure, |failure, why| failure.with("project file", why));
     match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
         Some((Some(path), _)) => failure.with("capsule", shown(path)),
@@ -106,9 +107,4 @@ pub(crate) fn annotation(one: &FailureKind<'_>) -> String {
 pub(crate) fn annotation_of_difference(compared: &Compared) -> String {
     let level = if compared.fails() { "error" } else { "warning" };
     github_line(level, "differs from the baseline", &compared.text())
-}
-
-fn github_line(level: &str, title: &str, text: &str) -> String {
-    let text = plain(text).replace('%', "%25").replace('\n', "%0A");
-    format!("::{level} title=seaworthy: {title}::{text}")
 }

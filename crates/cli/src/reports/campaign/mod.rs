@@ -17,12 +17,11 @@ use crate::code_coverage::Profile;
 use crate::edition::program;
 use crate::nodes::Nodes;
 use crate::reports::play::{all_as, look_at_warning};
-use crate::terminal::output::{Output, print_result};
+use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::time::Duration;
-use kind::{
-    FailureKind, defers_finding, find_impact, offer_shrink, print_impact_and_entry, print_saved, replay, save,
-};
+use kind::overview::{Row, overview};
+use kind::{FailureKind, report_kind};
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
@@ -83,6 +82,16 @@ impl ReportInput<'_> {
         let stop = self.stop.clone();
         let deadline = self.deadline;
         move || stop.is_set() || deadline.is_some_and(|(watch, limit)| watch.elapsed() >= limit)
+    }
+
+    /// Returns the input for the first of `count` shrinks, which share the time that is left equally.
+    fn for_first_of(&self, count: usize) -> Self {
+        let count = u32::try_from(count.max(1)).expect("only a few kinds are shown");
+        let deadline = self.deadline.map(|(watch, limit)| {
+            let now = watch.elapsed();
+            (watch, now + limit.saturating_sub(now) / count)
+        });
+        Self { deadline, ..*self }
     }
 
     /// Returns whether a difference from the baseline fails the command.
@@ -160,27 +169,10 @@ pub(crate) fn print_report(
     }
 
     let mut failures = Vec::new();
-    for group in groups.iter().take(GROUPS_SHOWN) {
-        let mut one = replay(results.campaign(), input, group, output)?;
-        let defers_finding = defers_finding(args, input, &one);
-        if args.format == Format::Text {
-            // Printed first, since shrinking and writing files can fail.
-            print_result(&one.text(results.campaign(), defers_finding, output), true, output)?;
-        }
-
-        save(args, input, &mut one, output)?;
-        if args.format == Format::Text {
-            print_saved(&one, results, defers_finding, output)?;
-        }
-
-        offer_shrink(input, &one, output);
-
-        one.impact = find_impact(args, input, &one, output)?;
-        if args.format == Format::Text {
-            print_impact_and_entry(&one, results, output)?;
-            output.offer(&one.inspection_lines(input.nodes.context))?;
-        }
-        failures.push(one);
+    let shown = &groups[..groups.len().min(GROUPS_SHOWN)];
+    for (index, group) in shown.iter().enumerate() {
+        let shrinks = shown[index..].iter().filter(|it| input.accepted.is_worth_shrinking(it.shortest));
+        failures.push(report_kind(group, results, &input.for_first_of(shrinks.count()), args, output)?);
     }
 
     let replay = replay_command(results.campaign(), input);
@@ -203,6 +195,7 @@ pub(crate) fn print_report(
         print_pass(results, input, &known, output)?;
     } else {
         print_totals(results, &groups, output)?;
+        print_overview(&overview(&all), results.campaign(), output)?;
     }
 
     if let Some(path) = &args.junit {
@@ -307,19 +300,29 @@ fn recognition(results: &CampaignResults) -> Option<Recognition> {
     results.tally().recognition.or_else(declared)
 }
 
-pub(crate) fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
+fn replay_command(campaign: &Campaign, input: &ReportInput<'_>) -> Replay {
+    replay_of(campaign, input.strategy, input.scenario, input.nodes)
+}
+
+/// Returns what it takes to replay the runs of a campaign.
+pub(crate) fn replay_of(
+    campaign: &Campaign,
+    strategy: Strategy,
+    scenario: Option<&Path>,
+    nodes: &Nodes<'_>,
+) -> Replay {
     Replay {
         capsule: None,
         program: program(),
-        scenario: input.scenario.map(Path::to_path_buf),
-        strategy: input.strategy,
+        scenario: scenario.map(Path::to_path_buf),
+        strategy,
         trial: None,
         mutation: campaign.mutation.clone(),
         beyond_model: campaign.is_beyond_model(),
         check_anyway: campaign.check_anyway,
         check_steps: campaign.check_steps,
         strict: campaign.strict,
-        node: input.nodes.arguments(campaign.implementation.as_deref()),
+        node: nodes.arguments(campaign.implementation.as_deref()),
     }
 }
 
@@ -435,6 +438,18 @@ fn print_totals(results: &CampaignResults, groups: &[Group<'_>], output: &mut Ou
     } else {
         Ok(())
     }
+}
+
+/// Prints the overview, unless it would only repeat the short report of a library's one failure.
+fn print_overview(rows: &[Row<'_>], campaign: &Campaign, output: &mut Output) -> std::io::Result<()> {
+    if rows.is_empty() || (rows.len() == 1 && !campaign.is_of_opaque_node()) {
+        return Ok(());
+    }
+    output.line("overview, the worst first:")?;
+    for row in rows {
+        output.line(&format!("  {row}"))?;
+    }
+    Ok(())
 }
 
 /// Prints which runs have no result, if any.

@@ -2,7 +2,9 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
 
-use super::{Extent, FailureKind, ReportInput, caveat_lines, mostly_accepted, ranges, reach, recognition};
+use super::{
+    Extent, FailureKind, ReportInput, caveat_lines, mostly_accepted, overview, ranges, reach, recognition,
+};
 use crate::code_coverage::Profile;
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::CampaignResults;
@@ -68,6 +70,10 @@ pub(super) fn write(
         .chain(warnings);
     page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
 
+    if !failures.is_empty() {
+        page.heading("Overview, the worst first");
+        page.list(&Vec::from_iter(overview(&failures).iter().map(ToString::to_string)));
+    }
     for (heading, kinds) in [("Kinds of failure", failures), ("Runs without a verdict", no_verdict)] {
         if !kinds.is_empty() {
             page.heading(heading);
@@ -138,6 +144,7 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
         headline.map(Content::Strong),
         Some(if what.contains('\n') { Content::Code(what) } else { Content::Text(what) }),
         Some(Content::Text(format!("{}, first in {first}.", reach::size(kind.group)))),
+        kind.trial_line().map(Content::Text),
         (!logs.is_empty()).then(|| Content::Code(logs.join("\n"))),
         report.map(|report| link("Open the report", report)),
         kind.impact

@@ -3,12 +3,16 @@
 use super::SEEDS_SHOWN;
 use crate::terminal::output::Output;
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Group};
+use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::runs_and_trials;
 use seaworthy_scenario::Seed;
 use seaworthy_view::Document;
 
 /// The most untried sites that the terminal shows without `--verbose`.
 const SITES_SHOWN: usize = 5;
+
+/// The most further trials that the terminal shows for a kind of failure.
+const TRIALS_SHOWN: usize = 3;
 
 /// Says how many runs and trials a campaign has made.
 pub(super) fn made(results: &CampaignResults) -> String {
@@ -43,6 +47,26 @@ pub(super) fn seed_list(group: &Group<'_>) -> String {
     let first = Vec::from_iter(seeds(group).take(SEEDS_SHOWN).map(|seed| seed.to_string()));
     let more = if seeds(group).count() > SEEDS_SHOWN { ", …" } else { "" };
     if first.is_empty() { String::new() } else { format!(": seeds {}{more}", first.join(", ")) }
+}
+
+/// Returns the trials that have one kind of failure.
+pub(super) fn trials<'a>(group: &Group<'a>) -> impl Iterator<Item = &'a FailedRun> {
+    group.all.iter().copied().filter(|found| found.trial.is_some())
+}
+
+/// Returns the command that replays one of them. `campaign` has the options of its campaign.
+pub(super) fn replay_line(found: &FailedRun, campaign: &Replay) -> String {
+    Replay { trial: found.trial.clone(), ..campaign.clone() }.line(found.seed.0, &found.digest)
+}
+
+/// Returns the faults and the commands of the first of them, except the one that the report shows.
+pub(super) fn other_trials(group: &Group<'_>, campaign: &Replay) -> Vec<String> {
+    let mut lines = Vec::new();
+    for found in trials(group).filter(|found| *found != group.shortest).take(TRIALS_SHOWN) {
+        lines.extend(found.trial_in_words().map(|faults| format!("another trial: {faults}")));
+        lines.push(format!("to replay it: {}", replay_line(found, campaign)));
+    }
+    lines
 }
 
 /// Says where in its campaign a failure has occurred.

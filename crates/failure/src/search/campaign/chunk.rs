@@ -1,6 +1,6 @@
 //! Makes the runs of one chunk, and confirms those that need it.
 
-use super::Plan;
+use super::{AbandonedRun, Plan};
 use crate::campaign_results::{Chunk, FailedRun, MEASURED_RUNS_MAX, RunFigures};
 use crate::determinism;
 use crate::parallel::{Flow, in_order};
@@ -10,8 +10,9 @@ use crate::search::counter::{Count, RunCounter};
 use crate::search::examples::ConfirmedKinds;
 use crate::search::failure::finding_of;
 use crate::search::start::TrialStart;
-use crate::search::{Examples, OnProvisional, scenario_of};
+use crate::search::{Examples, NewFailure, OnFailure, scenario_of};
 use crate::surveyor::Surveyor;
+use seaworthy_checker::violation::Signature;
 use seaworthy_fuzz::trials::{Aiming, Moments, Trial};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_process::Pipeline;
@@ -20,10 +21,13 @@ use seaworthy_scenario::{End, Scenario};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
+const UNPOISONED: &str = "no thread panics with this lock";
+
 /// What a chunk needs of one run.
 struct FinishedRun {
+    scenario: Scenario,
+    limits: Limits,
     outcome: Outcome,
-    ends_live: bool,
     failed: Option<FailedRun>,
     recordings: Recordings,
     /// The states that it reached, if they are counted.
@@ -58,10 +62,16 @@ pub(super) struct Worker<'a, 'c> {
     pub(super) clock: &'a Arc<Clock>,
     pub(super) counter: &'a RunCounter<'c>,
     pub(super) start: &'a TrialStart,
+    /// Whether the node is a native server, whose failures need a replay.
+    pub(super) may_diverge: bool,
     pub(super) confirmed: ConfirmedKinds,
-    /// The seeds for [`Summary::overlong`](super::Summary::overlong).
-    pub(super) overlong: Mutex<BTreeSet<u64>>,
-    pub(super) on_provisional: OnProvisional<'a>,
+    /// The runs for [`Summary::overlong`](super::Summary::overlong).
+    pub(super) overlong: Mutex<Vec<AbandonedRun>>,
+    /// The kinds of which `on_failure` has had a confirmed failure.
+    pub(super) announced: Mutex<BTreeSet<Option<Signature>>>,
+    /// The kinds for which the clock keeps time.
+    pub(super) to_shrink: Mutex<BTreeSet<Option<Signature>>>,
+    pub(super) on_failure: OnFailure<'a>,
 }
 
 impl Worker<'_, '_> {
@@ -105,8 +115,15 @@ impl Worker<'_, '_> {
                 chunk.figures.push(RunFigures::of(&finished.outcome));
             }
             match finished.failed {
-                None => chunk.tally.add(&finished.outcome, finished.ends_live),
+                None => chunk.tally.add(&finished.outcome, matches!(finished.scenario.end, End::Live(_))),
                 Some(found) => {
+                    self.announce(
+                        &found,
+                        &finished.scenario,
+                        finished.limits,
+                        &finished.outcome,
+                        &finished.recordings,
+                    );
                     if is_slow {
                         examples.add(&found, finished.recordings, plan.accepted);
                     }
@@ -124,6 +141,53 @@ impl Worker<'_, '_> {
         });
 
         FinishedChunk { chunk, added, states, examples, error }
+    }
+
+    /// Passes on a confirmed failure if its kind is new, and keeps time for shrinking it.
+    pub(super) fn announce(
+        &self,
+        found: &FailedRun,
+        scenario: &Scenario,
+        limits: Limits,
+        outcome: &Outcome,
+        recordings: &Recordings,
+    ) {
+        self.reserve_shrink(found);
+        // Even a search that ends here may wait minutes for the earlier runs of a native server.
+        let is_report_far = self.plan.failures_max > 1 || self.may_diverge;
+        if !is_report_far
+            || !self.plan.is_new_failure(found)
+            || !self.announced.lock().expect(UNPOISONED).insert(found.signature.clone())
+        {
+            return;
+        }
+
+        let _watching = self.plan.stop.watch_all();
+        let pass_on = |_| {
+            (self.on_failure)(NewFailure { scenario, limits, outcome, recordings, is_provisional: false });
+            Some(())
+        };
+        // Saving repeats the run. A pipeline may hold this thread's process, but another thread gets its own.
+        let jobs = if self.plan.program.is_some() { 2 } else { 1 };
+        in_order(1, jobs, pass_on, |_, ()| Flow::Stop);
+    }
+
+    /// Keeps time for shrinking a failure, unless its kind has that already.
+    pub(super) fn reserve_shrink(&self, found: &FailedRun) {
+        if self.plan.shrinks_in_time
+            && self.plan.accepted.is_worth_shrinking(found)
+            && self.to_shrink.lock().expect(UNPOISONED).insert(found.signature.clone())
+        {
+            self.clock.reserve_shrink();
+        }
+    }
+
+    /// Notes a run that was abandoned, if it has taken long since `watch` was started.
+    pub(super) fn note_abandoned(&self, seed: u64, trial: Option<&Trial>, watch: Watch) {
+        let took = watch.elapsed();
+        if self.clock.has_cut_long_run(took) {
+            self.overlong.lock().expect(UNPOISONED).push(AbandonedRun { seed, trial: trial.cloned(), took });
+        }
     }
 
     /// Returns whether a chunk has only runs without a verdict so far, because the node cannot start.
@@ -166,10 +230,7 @@ impl Worker<'_, '_> {
         let finished = self.run_one(run);
 
         if finished.as_ref().is_err_and(Unavailable::is_abandoned) {
-            let is_long = self.plan.time_limit.is_some_and(|limit| watch.elapsed() > limit / 2);
-            if is_long && !self.clock.is_over() {
-                self.overlong.lock().expect("no thread panics with this lock").insert(self.plan.seed_of(run));
-            }
+            self.note_abandoned(self.plan.seed_of(run), None, watch);
             return None;
         }
 
@@ -184,23 +245,23 @@ impl Worker<'_, '_> {
         let (scenario, limits) = scenario_of(self.plan.campaign, self.plan.strategy, seed);
         let recordings = Recordings::default();
 
-        let plain = execute::Run::unchecked(&scenario).seed(seed).limits(limits);
+        let plain = || execute::Run::unchecked(&scenario).seed(seed).limits(limits);
         let mut states = None;
         let mut points = None;
         let mut outcome = if self.plan.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
-            let outcome = plain.observer(&mut coverage).run_for_report()?;
+            let outcome = plain().observer(&mut coverage).run_for_report()?;
             states = Some(coverage.states());
             outcome
         } else if self.plan.campaign.has_trials {
             Surveyor::default()
                 .run(&scenario, limits, 0, &recordings, &mut |run| points = Some(Aiming::moments_of(run)))?
-        } else if self.confirmed.is_empty() {
-            plain.run_for_report()?
+        } else if !self.may_diverge {
+            plain().run_for_report()?
         } else {
-            // Once a failure is confirmed, later ones need no replay, so their evidence comes from this run.
+            // The capsule of a new failure comes from this run, and so does the evidence of a known one.
             let mut tape = Tape::default();
-            let outcome = tape.attach(plain).run_for_report()?;
+            let outcome = tape.attach(plain()).run_for_report()?;
             recordings.add(&scenario, limits, &outcome, tape);
             outcome
         };
@@ -208,8 +269,7 @@ impl Worker<'_, '_> {
         // The first run shows at once if a server never repeats itself.
         let label = Label { run, trial: None, is_sampled: run == 0 || determinism::is_sampled(seed) };
         let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
-        let ends_live = matches!(scenario.end, End::Live(_));
-        Ok(FinishedRun { outcome, ends_live, failed, recordings, states, points })
+        Ok(FinishedRun { scenario, limits, outcome, failed, recordings, states, points })
     }
 
     /// Replays a run if it needs that, and describes it if it has failed or has no verdict.
@@ -237,8 +297,7 @@ impl Worker<'_, '_> {
 
         // The time limit does not drop a failure that may be new.
         let _watching = self.clock.abandon_when(Clock::is_over);
-        let may_be_known = !recordings.is_empty() && !self.confirmed.is_empty();
-        let described = if may_be_known { describe(outcome)? } else { None };
+        let described = if self.confirmed.is_empty() { None } else { describe(outcome)? };
         if !is_sampled && described.as_ref().is_some_and(|found| self.confirmed.cover(found, accepted)) {
             // No report shows this run, and its chunk may wait long for an earlier one.
             recordings.forget_records();
@@ -248,7 +307,7 @@ impl Worker<'_, '_> {
         let is_accepted = described.map(|found| accepted.accepts(&found));
         let _watching = (is_accepted == Some(true)).then(|| self.clock.abandon_when(Clock::abandons_runs));
         if !is_accepted.unwrap_or_else(|| accepted.may_accept(outcome)) && !outcome.lacks_verdict() {
-            (self.on_provisional)(outcome, trial);
+            (self.on_failure)(NewFailure { scenario, limits, outcome, recordings, is_provisional: true });
         }
         recordings.confirm_or_withhold(scenario, limits, outcome)?;
 

@@ -30,14 +30,14 @@ use crate::search::examples::ConfirmedKinds;
 use crate::search::failure::finding_of;
 use crate::search::shard::PendingChunks;
 use crate::search::start::TrialStart;
-use crate::search::{Accepted, Examples, OnProvisional, Shard, StopFlag, Watch, scenario_of};
+use crate::search::{Accepted, Examples, OnFailure, Shard, StopFlag, Watch, scenario_of};
 use chunk::{FinishedChunk, Worker};
 use core::time::Duration;
+use seaworthy_fuzz::trials::Trial;
 use seaworthy_fuzz::{States, Strategy, run_seed};
 use seaworthy_process::Program;
 use seaworthy_runner::{self as execute, Unavailable};
 use sim_core::order::set_of;
-use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use waves::Waves;
 
@@ -68,6 +68,8 @@ pub struct Plan<'a> {
     pub bound: Option<u64>,
     /// The wall-clock time after which it ends.
     pub time_limit: Option<Duration>,
+    /// Whether failures are shrunk within that time, so that each kind makes the search end earlier.
+    pub shrinks_in_time: bool,
     /// The number of new failures that ends the campaign.
     pub failures_max: u64,
     /// Whether the failures of one kind count once for that, so that a frequent bug does not hide the others.
@@ -97,8 +99,18 @@ pub struct Summary {
     pub cannot_start: bool,
     /// The recorded runs that its report will show.
     pub examples: Examples,
-    /// The seeds of the runs that were abandoned after more than half of the time limit. They may never end.
-    pub overlong: BTreeSet<u64>,
+    /// The runs and trials that were abandoned after a long time. They may never end.
+    pub overlong: Vec<AbandonedRun>,
+}
+
+/// A run that a signal or the time limit has ended.
+pub struct AbandonedRun {
+    /// Its seed.
+    pub seed: u64,
+    /// Its trial, if it is one.
+    pub trial: Option<Trial>,
+    /// The wall-clock time for which it ran.
+    pub took: Duration,
 }
 
 /// How far a campaign has come.
@@ -120,17 +132,17 @@ impl Plan<'_> {
     /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
     ///
     /// `on_progress` gets the numbers of runs and of new failures so far: after each chunk, and for an opaque
-    /// node after each run.
+    /// node after each run. `on_failure` gets each new kind of failure, unless the report follows at once.
     pub fn run(
         &self,
         results: &mut CampaignResults,
         mut file: Option<ResultsFile>,
         watch: &Watch,
-        on_progress: impl FnMut(u64, u64) + Send,
-        on_provisional: OnProvisional<'_>,
+        on_progress: impl FnMut(Count) + Send,
+        on_failure: OnFailure<'_>,
     ) -> Result<Summary, Unavailable> {
         let clock = Arc::new(Clock::new(*watch, self.stop.clone(), self.time_limit));
-        let mut summary = self.run_chunks(results, &mut file, &clock, on_progress, on_provisional)?;
+        let mut summary = self.run_chunks(results, &mut file, &clock, on_progress, on_failure)?;
 
         if let Some(file) = file
             && summary.write_error.is_none()
@@ -146,8 +158,8 @@ impl Plan<'_> {
         results: &mut CampaignResults,
         file: &mut Option<ResultsFile>,
         clock: &Arc<Clock>,
-        mut on_progress: impl FnMut(u64, u64) + Send,
-        on_provisional: OnProvisional<'_>,
+        mut on_progress: impl FnMut(Count) + Send,
+        on_failure: OnFailure<'_>,
     ) -> Result<Summary, Unavailable> {
         let mut summary = Summary::default();
         let mut failed = self.count_new(results.failed());
@@ -157,17 +169,24 @@ impl Plan<'_> {
 
         let start = &TrialStart::of_campaign(self.campaign);
         let mut runs = results.runs();
-        let counter = &RunCounter::new(Count { runs, failed }, &mut on_progress);
+        let mut trials = results.trials();
+        let counter = &RunCounter::new(Count { runs, trials, failed }, &mut on_progress);
         let confirmed = ConfirmedKinds::default();
         let worker = Worker {
             plan: self,
             clock,
             counter,
             start,
+            may_diverge: self.campaign.abilities().may_diverge,
             confirmed,
             overlong: Mutex::default(),
-            on_provisional,
+            announced: Mutex::default(),
+            to_shrink: Mutex::default(),
+            on_failure,
         };
+        for found in results.failed() {
+            worker.reserve_shrink(found);
+        }
 
         let is_slow = self.campaign.is_of_opaque_node();
         let (wanted, pending) = self.pending(results);
@@ -226,7 +245,8 @@ impl Plan<'_> {
             let runs_before = before.map_or(0, |it| it.runs);
             runs = runs - runs_before + chunk.runs.max(runs_before);
             failed += failed_now - failed_before;
-            counter.add_chunk(added, Count { runs, failed });
+            trials += added.trials;
+            counter.add_chunk(added, Count { runs, trials, failed });
 
             was_cut |= !wanted.is_complete(&chunk);
             // Cannot fail: the results do not have this chunk, or another part of it.

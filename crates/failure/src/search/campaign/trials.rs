@@ -4,7 +4,7 @@ use super::chunk::{FinishedChunk, Label, Worker};
 use super::waves::Waves;
 use crate::determinism;
 use crate::recordings::Recordings;
-use crate::search::clock::Clock;
+use crate::search::clock::{Clock, Watch};
 use crate::search::{Shard, scenario_of};
 use crate::surveyor::Surveyor;
 use seaworthy_fuzz::trials::{Field, NextTrial, Share};
@@ -70,9 +70,16 @@ impl Worker<'_, '_> {
 
         let limits = limits_for(field.node);
         let recordings = Recordings::default();
-        let mut outcome = surveyor.run(&scenario, limits, trial.shared_steps(), &recordings, &mut |run| {
+        let injection_point = aiming.next_point();
+        let watch = Watch::start();
+        let outcome = surveyor.run(&scenario, limits, trial.shared_steps(), &recordings, &mut |run| {
             aiming.add_trial(run, field)
-        })?;
+        });
+        if outcome.as_ref().is_err_and(Unavailable::is_abandoned) {
+            self.note_abandoned(scenario.seed.0, Some(&trial), watch);
+        }
+
+        let mut outcome = outcome?;
         let label = Label { run, trial: Some(&trial), is_sampled };
         let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
         // The signal may have reached the program too.
@@ -82,11 +89,14 @@ impl Worker<'_, '_> {
 
         trials.aiming = aiming;
         let new = self.plan.count_new(&failed);
+        added.trials += 1;
         added.failed += new;
-        self.counter.add_failed_trials(new);
+        self.counter.add_trial(new > 0);
         match failed {
             None => trials.tally.add_trial(&outcome, matches!(scenario.end, End::Live(_)), &trial),
-            Some(found) => {
+            Some(mut found) => {
+                found.injection_point = injection_point;
+                self.announce(&found, &scenario, limits, &outcome, &recordings);
                 examples.add(&found, recordings, self.plan.accepted);
                 trials.failed.push(found);
             }

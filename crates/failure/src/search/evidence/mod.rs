@@ -19,6 +19,9 @@ use sim_core::order::sort_by_key;
 /// runs of the same bug.
 const PROPOSED_MAX: usize = 2;
 
+/// The frames of every exit of a Go program whose function table is too old to read.
+const FRAMES_OF_ANY_EXIT: [&str; 3] = ["os", "runtime", "syscall"];
+
 /// What a run must show, besides its signature.
 #[derive(Clone, Debug, Default)]
 pub struct Demands {
@@ -103,7 +106,8 @@ impl Demands {
         let needed = |kind| all(kind).filter(move |name| is_needed(kind, name)).take(PROPOSED_MAX);
 
         let mut names = Vec::new();
-        names.extend(needed(Stack).map(|name| (Stack, name)));
+        let frames = all(Stack).filter(|name| !FRAMES_OF_ANY_EXIT.contains(name) && is_needed(Stack, name));
+        names.extend(frames.take(PROPOSED_MAX).map(|name| (Stack, name)));
         names.extend(needed(Stuck).chain(all(Stuck)).take(1).map(|name| (Blocked, name)));
         // Most stalls, events and options of a long run have nothing to do with its failure.
         if minimal.is_some() {

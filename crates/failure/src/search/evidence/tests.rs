@@ -80,3 +80,10 @@ fn an_acknowledgement_is_old_if_a_leader_gets_it_and_either_node_has_a_later_ter
         assert_eq!(last_has(&records, Event::OldAcknowledgement), is_old, "{records:?}");
     }
 }
+
+#[test]
+fn frames_that_fit_any_exit_are_not_proposed() {
+    let stack = json!({ "stack": { "os": 0, "runtime": 0, "save": 0, "syscall": 0 } });
+    let demands = super::Demands::proposed(&serde_json::from_value(stack).unwrap(), None);
+    assert_eq!(demands.names, [(super::EvidenceKind::Stack, "save".to_string())]);
+}

@@ -15,7 +15,7 @@ use super::Trial;
 use super::discovery::{Discovery, Phase};
 use super::points::{Kind, Moments, add};
 use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
-use crate::{Scope, stream_for, within_model};
+use crate::{Scope, limits_for, stream_for, within_model};
 use seaworthy_node::Declaration;
 use seaworthy_runner::Verdict;
 use seaworthy_scenario::{Scenario, Seed};
@@ -32,6 +32,13 @@ const NO_VERDICT_PARTS: u64 = 4;
 
 /// The same for a trial outside the scope, so that a narrow scope soon leads back to random runs.
 const OUT_OF_SCOPE_PARTS: u64 = 100;
+
+/// A trial may have this many times the events of the longest random run. Nodes that flood each other after a
+/// fault would otherwise use up the campaign's time.
+const EVENTS_FACTOR: u64 = 10;
+
+/// The lowest such limit. It lets the liveness check wait minutes for a cluster whose random runs are short.
+const EVENTS_MIN: u64 = 200_000;
 
 /// One of several searches that run side by side, and cannot see each other.
 #[derive(Clone, Copy, Debug)]
@@ -110,7 +117,8 @@ impl Aiming {
     pub fn moments_of(run: ObservedRun<'_>) -> Moments {
         let may_be_parent = within_model(run.scenario.clone()) == *run.scenario;
         let (points, cost) = observe(run, &Trial::default(), &[], may_be_parent);
-        Moments { random_cost: cost.unwrap_or(0), ..points }
+        let longest_run = if cost.is_some() { run.outcome.stats.events } else { 0 };
+        Moments { random_cost: cost.unwrap_or(0), longest_run, ..points }
     }
 
     /// Learns from a random run. All of those come before the first trial.
@@ -126,6 +134,9 @@ impl Aiming {
             self.learned.retain_news(field.known);
         }
 
+        let longest_run = field.known.longest_run.max(self.learned.longest_run);
+        let events = longest_run.saturating_mul(EVENTS_FACTOR).max(EVENTS_MIN);
+        let events_max = (events < limits_for(field.node).events_max).then_some(events);
         while !self.is_done() {
             if self.planned.is_empty() {
                 self.planned = self.plan(field);
@@ -133,15 +144,22 @@ impl Aiming {
 
             let Planned { seed, trial, .. } =
                 self.planned.last().expect("a plan has at least a discovery run");
+            let trial = Trial { events_max, ..trial.clone() };
             match trial.scenario((field.draw)(seed.0), field.node) {
                 Ok(scenario) if field.scope.admits(&scenario) => {
-                    return Some(NextTrial { trial: trial.clone(), scenario });
+                    return Some(NextTrial { trial, scenario });
                 }
                 Ok(_) => self.skip(self.learned.random_cost / OUT_OF_SCOPE_PARTS),
                 Err(_) => self.skip(0),
             }
         }
         None
+    }
+
+    /// Returns the name of the injection point that the next trial targets, if it has a fault.
+    #[must_use]
+    pub fn next_point(&self) -> Option<String> {
+        self.planned.last()?.moment.as_ref().map(|(name, _)| name.clone())
     }
 
     /// Learns from the run of the next trial.
@@ -234,7 +252,7 @@ impl Aiming {
         let discovery = Discovery::ALL[usize::try_from(number % kinds).expect("there are few kinds")];
 
         let round = (number / kinds).saturating_mul(field.shard.count).saturating_add(field.shard.index);
-        let trial = Trial { discovery: Some(discovery), injections: Vec::new() };
+        let trial = Trial { discovery: Some(discovery), ..Trial::default() };
         Planned { seed: starts::seed_of_round(round, field), trial, moment: None, shared_cost: 0 }
     }
 }

@@ -6,13 +6,17 @@ use crate::stats::add_counts;
 use seaworthy_text::escaped;
 use serde::{Deserialize, Serialize};
 use sim_core::order::set_of;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A report warns if fewer than this percentage of the calls were answered.
 const ANSWERED_PERCENT_MIN: u64 = 50;
 
 /// It also warns about an operation with this many calls and no answer.
 const UNANSWERED_MIN: u64 = 20;
+
+fn feature_of_fault(name: &str) -> String {
+    format!("the fault `{name}`")
+}
 
 /// What server runs did. A sum does not depend on the order of its runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -159,12 +163,20 @@ impl Activity {
     #[must_use]
     pub fn features(&self) -> BTreeMap<String, u64> {
         let mut features = BTreeMap::new();
-        features.extend(self.faults.iter().map(|(name, runs)| (format!("the fault `{name}`"), *runs)));
+        features.extend(self.faults.iter().map(|(name, runs)| (feature_of_fault(name), *runs)));
         features.extend(self.operations().map(|(name, counts)| (format!("a call of `{name}`"), counts.runs)));
         features.extend(self.settings.iter().map(|(name, runs)| (format!("the setting `{name}`"), *runs)));
         features.extend(self.sizes.iter().map(|(size, runs)| (format!("a cluster of {size}"), *runs)));
         features.retain(|_, runs| *runs > 0);
         features
+    }
+
+    /// Returns whether the [features](Self::features) of a run show that no disk has lost or changed data.
+    #[must_use]
+    pub fn shows_intact_disks(features: &BTreeSet<String>) -> bool {
+        let losses = [Kind::LostWrite, Kind::TornWrite, Kind::LyingSync, Kind::DamagedFile, Kind::LostFile];
+        // Older results have no features.
+        !features.is_empty() && !losses.iter().any(|kind| features.contains(&feature_of_fault(kind.name())))
     }
 
     /// Returns a warning if so few calls were answered that the checks had little to see.

@@ -16,6 +16,8 @@ pub use assertions::AssertionCounts;
 pub use log::LogExcerpt;
 pub use observer::ServerObserver;
 
+use faults::Kind;
+use seaworthy_checker::record::Response;
 use seaworthy_scenario::Name;
 use serde::Serialize;
 use sim_core::{ProcessId, VirtualTime};
@@ -34,6 +36,8 @@ pub struct ServerRun {
     pub step_count: u64,
     /// What each node and client has printed since its last start.
     pub logs: BTreeMap<ProcessId, LogExcerpt>,
+    /// The calls that were answered by a node other than the one that their client was given.
+    pub redirected: Vec<Response>,
     /// The role of each node, if its scenario has roles.
     pub roles: Vec<Name>,
     /// How its disks lost power.
@@ -47,6 +51,15 @@ pub struct ServerRun {
 impl ServerRun {
     /// The most steps that are kept.
     pub const STEPS_MAX: usize = 12;
+
+    /// Returns whether its disks may lose or change data that a healthy disk with ext4 or XFS keeps.
+    #[must_use]
+    pub fn has_harsh_disk(&self) -> bool {
+        let of_synced_data = [Kind::LyingSync, Kind::DamagedFile, Kind::LostFile].map(Kind::name);
+        self.power_losses.without_journal > 0
+            || self.power_losses.leaves_zeros
+            || self.activity.faults.keys().any(|fault| of_synced_data.contains(&fault.as_str()))
+    }
 }
 
 /// How the disks of a run lost power.

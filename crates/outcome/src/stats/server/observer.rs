@@ -6,19 +6,23 @@ use super::faults::Kind;
 use super::{Activity, AssertionCounts, PowerLosses, ServerRun};
 use crate::stats::DISK_FAULTS;
 use seaworthy_checker::record::{
-    ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, StepResult, UnsyncedOperation,
+    ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, Response, ResponseTracker,
+    StepResult, UnsyncedOperation,
 };
 use seaworthy_scenario::Scenario;
 use sim_core::disk::tree::Survival;
 use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{
     ClockChange, DiskError, Fault, FsyncMode, Interest, LinkQuality, PanicReport, ProcessId, Ratio,
-    RecordKind, VirtualTime,
+    RecordKind, Stamp, VirtualTime,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The bytes that a disk writes at once.
 const SECTOR: u64 = 512;
+
+/// The bytes by which the bandwidths of two links are compared.
+const PACKET: u64 = 1_500;
 
 /// Collects a [`ServerRun`].
 #[derive(Clone, Debug, Default)]
@@ -31,6 +35,7 @@ pub struct ServerObserver {
     targets: BTreeSet<(ProcessId, Kind)>,
     run: ServerRun,
     assertions: AssertionCounts,
+    responses: ResponseTracker,
     /// The nodes whose disks have an ordered journal now.
     journaled: BTreeSet<ProcessId>,
     /// The node whose next `Crashed` record is a kill.
@@ -59,7 +64,8 @@ impl ServerObserver {
         RecordKind::Noted,
         RecordKind::Marked,
         RecordKind::Declared,
-    ]);
+    ])
+    .union(ResponseTracker::INTEREST);
 
     /// Creates the observer for a run of this scenario.
     #[must_use]
@@ -74,7 +80,7 @@ impl ServerObserver {
             journaled,
             ..Self::default()
         };
-        observer.kinds.extend(kinds_of_link(&scenario.network.quality()));
+        observer.kinds.extend(kinds_of_link(&scenario.network.quality(), None));
         observer
     }
 
@@ -89,7 +95,10 @@ impl ServerObserver {
     }
 
     /// Reads the next record.
-    pub fn observe(&mut self, at: VirtualTime, record: &Record) {
+    pub fn observe(&mut self, stamp: Stamp, record: &Record) {
+        self.run.redirected.extend(self.responses.observe(stamp, record).filter(Response::is_redirected));
+
+        let at = stamp.at;
         match record {
             Record::Injected { fault } => self.inject(at, fault),
             Record::Crashed { process, operation, .. } => self.crash(*process, operation.is_some()),
@@ -270,7 +279,9 @@ impl ServerObserver {
             Fault::SetCrashMode { process, .. } => {
                 self.journaled.insert(*process);
             }
-            Fault::SetQuality { quality, .. } if is_setup => self.kinds.extend(kinds_of_link(quality)),
+            Fault::SetQuality { quality, .. } if is_setup => {
+                self.kinds.extend(kinds_of_link(quality, self.usual_link.as_ref()));
+            }
             Fault::SetClock { clock: Drift { ppm: 0 } | Right, .. } => {}
             Fault::SetClock { clock: Drift { .. } | Wander { .. }, .. } if is_setup => {
                 self.kinds.insert(Kind::ClockDrift);
@@ -371,7 +382,7 @@ impl ServerObserver {
             return;
         }
 
-        let mut kinds = kinds_of_link(quality);
+        let mut kinds = kinds_of_link(quality, self.usual_link.as_ref());
         if kinds.is_empty() {
             kinds.push(Kind::DelayedMessages);
         }
@@ -381,13 +392,18 @@ impl ServerObserver {
     }
 }
 
-/// Returns the faults that a link of this quality has all the time.
-fn kinds_of_link(quality: &LinkQuality) -> Vec<Kind> {
+/// Returns the faults that a link of this quality has all the time. Being slower than `usual` is one.
+fn kinds_of_link(quality: &LinkQuality, usual: Option<&LinkQuality>) -> Vec<Kind> {
+    let is_slower = usual.is_some_and(|usual| {
+        quality.latency.longest() > usual.latency.longest()
+            || quality.bandwidth.time_for(PACKET) > usual.bandwidth.time_for(PACKET)
+    });
     let rates = [
         (quality.loss, Kind::LostMessages),
         (quality.corrupt, Kind::LostMessages),
         (quality.duplicate, Kind::DuplicatedMessages),
         (quality.reorder, Kind::DelayedMessages),
     ];
-    rates.into_iter().filter(|(rate, _)| *rate != Ratio::ZERO).map(|(_, kind)| kind).collect()
+    let kinds = rates.into_iter().filter(|(rate, _)| *rate != Ratio::ZERO).map(|(_, kind)| kind);
+    kinds.chain(is_slower.then_some(Kind::DelayedMessages)).collect()
 }

@@ -16,7 +16,7 @@ fn observed(records: impl IntoIterator<Item = Record>) -> ServerRun {
     let scenario = Scenario::new("five", 5);
     let mut observer = ServerObserver::new(&scenario);
     for record in records {
-        observer.observe(VirtualTime::from_nanos(1), &record);
+        observer.observe(sim_core::Stamp { number: 1, at: VirtualTime::from_nanos(1) }, &record);
     }
     observer.conclude(&scenario, Activity::default(), &[])
 }
@@ -144,7 +144,7 @@ fn a_sum_counts_the_faults_of_each_role_and_shows_a_role_without_any() {
             mark(MarkKind::Liveness),
             injected(Fault::StallDisk { process: ProcessId(2) }),
         ] {
-            observer.observe(VirtualTime::from_nanos(1), &record);
+            observer.observe(sim_core::Stamp { number: 1, at: VirtualTime::from_nanos(1) }, &record);
         }
         observer.conclude(&scenario, Activity::default(), &[0, held_writes]).activity
     };
@@ -160,4 +160,13 @@ fn a_sum_counts_the_faults_of_each_role_and_shows_a_role_without_any() {
     ];
     assert_eq!(Vec::from_iter(of_roles), expected);
     assert!(observed([crashed(Some(3))]).activity.faults_by_role.is_empty());
+}
+
+#[test]
+fn a_disk_that_loses_synced_data_is_harsh_and_one_that_reports_an_error_is_not() {
+    for (fault, is_harsh) in [("lying sync", true), ("damaged file", true), ("failed sync", false)] {
+        let mut run = ServerRun::default();
+        run.activity.faults.insert(fault.to_string(), 1);
+        assert_eq!(run.has_harsh_disk(), is_harsh, "{fault}");
+    }
 }

@@ -5,8 +5,10 @@ use crate::driver::Halt;
 use crate::executor::Executor;
 use crate::executor::steps::{Lazy, ProcessNames};
 use core::fmt;
-use seaworthy_scenario::{Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target};
-use sim_core::order::sort;
+use seaworthy_scenario::{
+    Clog, Cut, Ends, Held, HeldLinks, Hold, LinkRule, Links, Partition, Step, Target, link_in_words,
+};
+use sim_core::order::{set_of, sort};
 use sim_core::{Fault, InFlight, ProcessId};
 
 /// The links that a step names, in a run with `count` nodes.
@@ -114,17 +116,26 @@ impl Executor<'_> {
         let side = |group: &Vec<ProcessId>| ProcessNames { processes: group, count }.to_string();
         let is_whole =
             matches!(&groups[..], [all] if all.len() == usize::from(count) && self.is_server(all[0]));
-        let note = if is_whole { ", which ends the partition" } else { in_flight_note(in_flight) };
         let sides = Lazy(|| groups.iter().map(side).collect::<Vec<_>>().join(" | "));
-        self.driver.annotate(mark_kind(step), format_args!("partition {sides}{note}"));
+        if is_whole {
+            self.driver.annotate(mark_kind(step), "partition ends: all nodes are on one side");
+        } else {
+            let note = in_flight_note(in_flight);
+            self.driver.annotate(mark_kind(step), format_args!("partition {sides}{note}"));
+        }
         self.driver.inject(&Fault::Partition { groups, in_flight })
     }
 
     pub(super) fn set_link(&mut self, step: &Step, rule: &LinkRule) -> Result<(), Halt> {
         let links = self.links(step, &rule.from, &rule.to)?;
-        self.driver.annotate(mark_kind(step), format_args!("set the quality of {links}"));
-        for (from, to) in links.pairs() {
-            let quality = rule.over(self.driver.sim.quality(from, to));
+        let pairs = links.pairs();
+        let qualities =
+            Vec::from_iter(pairs.iter().map(|(from, to)| rule.over(self.driver.sim.quality(*from, *to))));
+        let values = Lazy(|| Vec::from_iter(set_of(qualities.iter().map(link_in_words))).join("; or "));
+        let colon = if pairs.is_empty() { "" } else { ": " };
+        self.driver.annotate(mark_kind(step), format_args!("set the quality of {links}{colon}{values}"));
+
+        for ((from, to), quality) in pairs.into_iter().zip(qualities.iter().copied()) {
             self.driver.inject(&Fault::SetQuality { from, to, quality })?;
         }
         Ok(())

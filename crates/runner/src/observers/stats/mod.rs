@@ -18,11 +18,11 @@ pub(crate) use links::{LinkTraffic, MessageGroup};
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    ClientNote, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
+    ClientNote, FileAction, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
 };
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{RunStats, ServerObserver, Situations};
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{
     CrashMode, CrashPoint, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime,
 };
@@ -54,6 +54,8 @@ pub struct StatsCollector {
     pub(crate) server: Option<Box<ServerObserver>>,
     /// The record with the stack of the first process of such a server that has crashed.
     pub first_stack: Option<Stamp>,
+    /// By node: the paths that its last lossy crash may have brought back, until it changes them again.
+    removed: SmallMap<ProcessId, SmallSet<String>>,
     /// The highest index that any node knows to be committed.
     committed: u64,
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
@@ -264,7 +266,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
             disruptions.observe(stamp.at, record);
         }
         if let Some(server) = &mut self.server {
-            server.observe(stamp.at, record);
+            server.observe(stamp, record);
             if let Record::Noted { note: Note::Program(note), .. } = record
                 && let ProgramNote::Stack(_) = **note
             {
@@ -281,15 +283,22 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     self.lines.add(*process, line);
                 }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
+                if let ProgramNote::Unsynced(all) = &**note {
+                    let removals = all.iter().filter(|it| it.operation.action == FileAction::Remove);
+                    self.removed.insert(*process, removals.map(|it| it.operation.path.clone()).collect());
+                }
+
                 let is_evidence = match &**note {
                     ProgramNote::Kept
                     | ProgramNote::Rewound { .. }
                     | ProgramNote::Printed(_)
-                    | ProgramNote::File(_)
                     | ProgramNote::Origin(_)
                     | ProgramNote::Assertion(_)
                     | ProgramNote::AssertionDeclared { .. }
                     | ProgramNote::States(_) => false,
+                    ProgramNote::File(operation) => {
+                        self.removed.get_mut(process).is_some_and(|paths| paths.remove(&operation.path))
+                    }
                     ProgramNote::SystemCalls { observed, .. } => {
                         observed.iter().any(|it| matches!(it, Observation::Wants(_)))
                     }

@@ -7,7 +7,8 @@ use crate::program::{Role, RunningProgram, run_steps};
 use crate::value::Value;
 use seaworthy_program::{Death, Module};
 use seaworthy_runner::adapter::program::{Fx, die};
-use seaworthy_server::{NodeProgram, ProcessEnd, ServerNode};
+use seaworthy_server::{Launch, NodeProgram, ProcessEnd, ServerNode};
+use sim_core::record::Command;
 
 const SIGTERM: u64 = 15;
 
@@ -18,6 +19,10 @@ pub(super) fn start(main: &dyn Module, node: &ServerNode, life: u32, fx: Fx<'_, 
 
     let launch = node.launch(is_new_disk, fx);
     write_launch(fx.id(), node.node_count(), node.name(), &launch, &mut program.frames);
+
+    let Launch { arguments, environment, files, .. } = &launch;
+    let words = [&[node.name().to_string()], arguments.as_slice()].concat();
+    node.capture_command(Command { words: &words, environment, files, ..Command::default() }, fx);
     program
 }
 

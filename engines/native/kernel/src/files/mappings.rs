@@ -17,7 +17,6 @@ use super::disk::Loaded;
 use super::node::{Device, DiskNode, Fixed, Node, Source, unreadable};
 use crate::call::{Incomplete, PAGE, Result, fail_if, size};
 use crate::image::Image;
-use crate::library::open_unchanged;
 use crate::memory::{Contents, DiskFile, Region, Sharing};
 use crate::signals::{End, Signal};
 use crate::world::World;
@@ -101,12 +100,21 @@ impl Current<'_> {
         Ok((path, self.image_of(&node)?))
     }
 
+    /// Reports the use of a program under a path that may contain links.
+    pub(crate) fn report_use_as(&mut self, path: &[u8]) -> Result<()> {
+        let node = self.find(libc::AT_FDCWD, path, true)?.existing()?;
+        let Node::Fixed(fixed) = self.with_bytes(node) else { return Ok(()) };
+        self.report_use(&Fixed { path: path.to_vec(), ..fixed })
+    }
+
     /// Returns the contents that a file has now.
     fn image_of(&mut self, node: &Node) -> Result<Arc<Image>> {
         match node {
-            Node::Fixed(Fixed { source: Source::Real(real), .. }) => open_unchanged(&real.path, &real.status)
-                .and_then(|_| self.kernel.setup.library.image(&real.path))
-                .map_err(|error| unreadable(&real.path, &error)),
+            Node::Fixed(Fixed { source: Source::Real(real), .. }) => {
+                let library = &self.kernel.setup.library;
+                let image = library.open(&real.path, &real.status).and_then(|_| library.image(&real.path));
+                image.map_err(|error| unreadable(&real.path, &error))
+            }
             Node::Fixed(Fixed { source: Source::Text { bytes, .. }, .. }) => {
                 Ok(Arc::new(Image::of_bytes(bytes.to_vec())))
             }

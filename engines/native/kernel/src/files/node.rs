@@ -2,7 +2,7 @@
 
 use crate::call::{Incomplete, Result};
 use crate::descriptors::Pseudo;
-use crate::library::{RealKind, RealStatus};
+use crate::inventory::{RealKind, RealStatus};
 use crate::memory::SpaceId;
 use crate::{Current, TaskId};
 use seaworthy_linux::{FileKind, Handle, is_in_memory};

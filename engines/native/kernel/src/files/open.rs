@@ -226,6 +226,9 @@ impl Current<'_> {
         };
         let is_pipe = node.kind() == FileKind::Pipe && flags & libc::O_PATH == 0;
         let inode = node.identity().inode;
+        if matches!(node, Node::Disk(_)) && !node.is_directory() {
+            self.thread().end_startup();
+        }
         let file = self.add_file(node);
         if is_pipe {
             return self.open_named_pipe(inode, file, flags);

@@ -12,10 +12,10 @@ use crate::abi;
 use crate::call::{Incomplete, Result, TRANSFER_MAX, fail_if, int, size};
 use crate::calls::system_calls;
 use crate::descriptors::{self, Buffers, FileId};
-use crate::library::read_unchanged;
 use crate::world::Report;
 use seaworthy_linux::{FileKind, Handle, SyncCall, Update, Whence};
 use sim_core::tcp::WINDOW;
+use std::os::unix::fs::FileExt;
 use syscalls::Errno;
 
 /// What `O_DIRECT` demands of offsets, and of the addresses and lengths of buffers.
@@ -256,7 +256,8 @@ impl Current<'_> {
         Ok(match source {
             Source::Real(real) if length > 0 => {
                 let mut bytes = vec![0; length];
-                read_unchanged(&real.path, &real.status, start, &mut bytes)
+                let file = self.kernel.setup.library.open(&real.path, &real.status);
+                file.and_then(|file| file.read_exact_at(&mut bytes, start))
                     .map_err(|error| unreadable(&real.path, &error))?;
                 bytes
             }

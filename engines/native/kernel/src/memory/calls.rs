@@ -18,6 +18,10 @@ const COMMITTED_MAX: u64 = 1 << 40;
 /// The addresses of `MAP_32BIT`.
 const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
 
+/// The addresses for memory without a file. They lie below the libraries, whose sizes would otherwise move
+/// every heap, and so change when an allocator asks for more.
+const ANONYMOUS_MAPPINGS: Range<u64> = MAPPINGS.start..MAPPINGS.end - (1 << 30);
+
 /// The last advice of `madvise` that Linux knows.
 const ADVICE_MAX: i32 = 25;
 
@@ -111,7 +115,7 @@ impl Current<'_> {
 
     /// Maps zeros that the program can read and write, and returns their address.
     pub(crate) fn map_zeros(&mut self, length: u64) -> Result {
-        let range = self.place(0, length, 0)?;
+        let range = self.place(0, length, libc::MAP_ANONYMOUS)?;
         let start = range.start;
         self.space().map(Region::new(range, READ_WRITE, Contents::Private))?;
         Ok(start)
@@ -134,7 +138,13 @@ impl Current<'_> {
         match pages(page_start(wish), length) {
             Ok(range) if range.start >= ADDRESS_MIN && regions.is_free(&range) => Ok(range),
             _ => {
-                let within = if flags & libc::MAP_32BIT != 0 { LOW_MAPPINGS } else { MAPPINGS };
+                let within = if flags & libc::MAP_32BIT != 0 {
+                    LOW_MAPPINGS
+                } else if flags & libc::MAP_ANONYMOUS != 0 {
+                    ANONYMOUS_MAPPINGS
+                } else {
+                    MAPPINGS
+                };
                 Ok(regions.find_free(page_end(length), within).ok_or(Errno::ENOMEM)?)
             }
         }
@@ -178,7 +188,7 @@ impl Current<'_> {
         let new = match in_place {
             _ if is_fixed => self.place(wish, new_length, libc::MAP_FIXED)?,
             Some(new) if new.end <= old.end || self.space().regions.is_free(&(old.end..new.end)) => new,
-            _ if may_move => self.place(0, new_length, 0)?,
+            _ if may_move => self.place(0, new_length, libc::MAP_ANONYMOUS)?,
             _ => return Err(Errno::ENOMEM.into()),
         };
         fail_if(is_fixed && new.start < old.end && old.start < new.end, Errno::EINVAL)?;

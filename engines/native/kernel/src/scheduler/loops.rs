@@ -57,7 +57,9 @@ impl Current<'_> {
             self.kernel.check_memory()?;
         }
 
-        let reads_left = self.kernel.random.between(CLOCK_READS[0], CLOCK_READS[1]);
+        let [fewest, most] = CLOCK_READS;
+        let reads_left =
+            if self.thread().is_starting() { most } else { self.kernel.random.between(fewest, most) };
         let core = self.thread().priorities.core().cast_unsigned();
         let mut clock =
             SharedClock { now: self.kernel.now, wall_offset: self.kernel.wall_offset, reads_left, core };

@@ -6,17 +6,19 @@
 //!
 //! A call takes a microsecond, and the clock of the machine may run [`LEAD_MAX`] ahead of the simulation. A
 //! busy machine then pauses until the simulation has caught up. So a thread that polls lets time pass, and a
-//! machine needs no event for each short sleep. [Prints](prints) are the exception: they take no turn.
+//! machine needs no event for each short sleep. [Prints](prints) and the [startup] of a program take no time.
 
 mod cycles;
 mod foresight;
 mod loops;
 mod prints;
 mod queue;
+mod startup;
 mod steps;
 mod survey;
 mod waits;
 
+pub(crate) use startup::Startup;
 pub(crate) use steps::is_single_step;
 pub(crate) use waits::BusyWait;
 
@@ -182,7 +184,11 @@ impl Current<'_> {
 
     /// Prepares the call at which the thread has stopped, or acts on its fault.
     fn take_stop(&mut self, stop: Stop) -> Result<()> {
-        self.kernel.now += CALL_NANOS;
+        self.count_startup_stop(stop);
+        if !self.thread().is_starting() {
+            self.kernel.now += CALL_NANOS;
+        }
+
         match stop {
             Stop::Call => {
                 self.thread().state = State::Calls;
@@ -224,6 +230,7 @@ impl Current<'_> {
             Err(Incomplete::Waits(wait)) if !self.is_interrupted(wait) => {
                 self.thread().state = State::Waits(wait);
                 self.thread().attempt.is_repeated = true;
+                self.thread().end_startup();
                 return Ok(());
             }
             Err(Incomplete::Waits(wait)) => self.interrupt(wait),

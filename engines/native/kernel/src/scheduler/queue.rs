@@ -91,8 +91,10 @@ impl Kernel {
         self.rouse_due();
 
         let last = self.scheduler.last;
-        let can_stay = self.threads.get(&last).is_some_and(|thread| self.can_run(thread));
-        if can_stay && !self.random.one_in(self.scheduler.switch_one_in) {
+        if let Some(thread) = self.threads.get(&last)
+            && self.can_run(thread)
+            && (thread.is_starting() || !self.random.one_in(self.scheduler.switch_one_in))
+        {
             return Some(last);
         }
 

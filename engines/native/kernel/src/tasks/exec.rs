@@ -3,6 +3,7 @@
 use crate::call::{Event, Incomplete, OnSignal, Result, Wait, fail_if};
 use crate::image::Image;
 use crate::memory::Start;
+use crate::scheduler::Startup;
 use crate::time::MILLISECOND;
 use crate::{Current, State};
 use std::sync::Arc;
@@ -45,9 +46,16 @@ impl Current<'_> {
             setup.environment.iter().map(|(name, value)| format!("{name}={value}").into_bytes());
         let path = arguments.first().cloned().unwrap_or_default();
 
-        self.prepare(path, arguments, environment.collect()).map_err(|NotRunnable { path, why, .. }| {
+        let prepared = self.prepare(path, arguments, environment.collect());
+        let start = prepared.map_err(|NotRunnable { path, why, .. }| {
             Incomplete::Unsupported(format!("`{}` {why}", String::from_utf8_lossy(&path).escape_debug()))
-        })
+        })?;
+
+        // Reports look a program up by the path in its command.
+        if start.name != start.program.0 {
+            self.report_use_as(&start.name)?;
+        }
+        Ok(start)
     }
 
     pub(super) fn execute(&mut self, path: u64, arguments: u64, environment: u64) -> Result {
@@ -173,8 +181,10 @@ impl Current<'_> {
         let context = self.load(&start)?;
         let auxiliary = self.read_auxiliary(context.registers.rsp, &start)?;
         let name = start.name.rsplit(|byte| *byte == b'/').next().unwrap_or_default();
+        let startup = Startup::new(self.kernel.random.bits());
         let thread = self.thread();
         thread.context = context;
+        thread.startup = Some(startup);
         thread.name = name.iter().copied().take(NAME_MAX).collect();
         thread.exit_futex = 0;
         thread.priorities.core_address = 0;

@@ -9,6 +9,10 @@ const DEPTH_MAX: usize = 3;
 
 /// Returns the lines of advice about packages, for a client that has ended at its start.
 pub(crate) fn advice(installation: &Installation) -> String {
+    if installation.library.is_stored() {
+        return "of those, it sees only the stored copies".into();
+    }
+
     let is_of_packages = |path: &String| Some(path) == installation.python_path.as_ref();
     let Some(mount) = installation.mounts.iter().find(|mount| is_of_packages(&mount.path)) else {
         return "`client_venv` adds a virtual environment, and `client_root` replaces the system".into();

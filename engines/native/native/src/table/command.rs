@@ -1,7 +1,7 @@
 //! Prepares the machine of a single command: an empty one, or the first node of a role.
 
 use super::mounts::{FOLDER_OPTION, Located, Mounts};
-use super::{FOLDERS, bare_installation, libraries, mount_node, native_of, node_installation, programs};
+use super::{FOLDERS, bare_installation, libraries, mount_node, native_of, programs};
 use crate::installation::Position;
 use crate::trial::{Conditions, Trial};
 use seaworthy_kernel::{Library, Setup};
@@ -36,7 +36,7 @@ pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<Pr
     let mut mounts = mounts.for_command_line();
     let program = mount_command(command, &mut mounts, &bare.library).map_err(without_position)?;
     let installation = match native {
-        Some(native) => node_installation(native, mounts, &bare),
+        Some(native) => mounts.install(&bare).for_node(native),
         None => mounts.install(&bare),
     };
     launch.environment.extend_from_slice(command.environment);

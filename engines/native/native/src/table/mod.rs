@@ -1,5 +1,5 @@
 //! Creates a node from a server configuration with a `program`. This is the only part of the engine that
-//! knows real paths.
+//! looks for real paths.
 
 mod command;
 mod coverage;
@@ -17,6 +17,7 @@ use crate::engine::NativeEngine;
 use crate::installation::{Installation, NAMED};
 use crate::node::NativeServer;
 use crate::python::CompiledModules;
+use crate::stored::{self, Manifest};
 use mounts::{Located, Mounts};
 use seaworthy_kernel::{Kernel, Library, Setup};
 use seaworthy_node::Implementation;
@@ -25,6 +26,7 @@ use seaworthy_server::{
     BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Template, Templates,
     implementation,
 };
+use seaworthy_text::escaped;
 use sim_core::Digest;
 use std::path::Path;
 use std::sync::Arc;
@@ -70,7 +72,7 @@ pub fn load(
     let (_, main_programs) = &roles[table.main_role()];
     let coverage = surroundings.counts_functions.then(|| coverage::of(&main_programs[0], &bare.library));
     let coverage = coverage.transpose().map_err(|why| native.program.error(why))?;
-    let (mut client, client_program) = client(native, &mut surroundings, &bare)?;
+    let (client, client_program) = client(native, &mut surroundings, &bare)?;
 
     let mut digest = Digest::new();
     let mut servers = Vec::new();
@@ -81,18 +83,50 @@ pub fn load(
         servers.push(Arc::new(NativeServer { coverage: coverage.clone(), ..server }));
     }
 
+    let digest = format!("{:016x}", digest.value());
+    Ok((connect(table, native, templates, servers, client, &digest)?, digest, coverage))
+}
+
+/// Creates a node from stored files, whose copies are in `folder`. `table` was read from the manifest.
+///
+/// # Errors
+///
+/// If the manifest or a copy is damaged or missing, or the client does not describe itself.
+pub fn load_stored(
+    table: &ServerTable,
+    manifest: &Manifest,
+    folder: &Path,
+    traps_cpuid: bool,
+) -> Result<Implementation, ServerError> {
+    let programs = manifest.programs(table, folder, bare_installation(traps_cpuid)?);
+    let (servers, client) = programs.map_err(|error| ServerError::Build(escaped(&error.to_string())))?;
+    connect(table, native_of(table), Templates::checked(table)?, servers, client, &manifest.digest)
+}
+
+/// Asks the client what it offers, and returns the node.
+fn connect(
+    table: &ServerTable,
+    native: &NativeTable,
+    templates: Templates,
+    servers: Vec<Arc<NativeServer>>,
+    mut client: NativeClient,
+    digest: &str,
+) -> Result<Implementation, ServerError> {
     let described = client.describe();
     if let Ok((_, used)) = &described {
         client.modules = CompiledModules::of(&client.installation, &client.arguments, used)?;
     }
 
-    let engine = NativeEngine { servers, client, description: described.map(|(description, _)| description) };
-    let node = implementation(table.server(templates, None), Arc::new(engine));
+    let description = described.map(|(description, _)| description);
+    let engine = Arc::new(NativeEngine { servers, client, description });
+    let node = implementation(table.server(templates, None), engine.clone());
     let node = node.map_err(|error| match (&error, &native.client) {
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
         _ => ServerError::Build(error.to_string()),
     })?;
-    Ok((node, format!("{:016x}", digest.value()), coverage))
+
+    let Some(config) = native.text.clone() else { return Ok(node) };
+    Ok(node.with_file_store(stored::file_store(engine, config, digest.into())))
 }
 
 const fn native_of(table: &ServerTable) -> &NativeTable {
@@ -124,16 +158,6 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
 fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
     let commands = native.before.iter().chain(native.operator.iter().map(|command| &command.run));
     [&native.program].into_iter().chain(commands.map(|command| &command.program))
-}
-
-/// Returns the machine of a node that sees these files.
-fn node_installation(native: &NativeTable, mounts: Mounts<'_>, bare: &Installation) -> Installation {
-    Installation {
-        working_directory: native.working_directory.clone(),
-        file_options: native.file_options.clone(),
-        memory_max: native.memory.unwrap_or(bare.memory_max),
-        ..mounts.install(bare)
-    }
 }
 
 /// Lets a machine see the root and the folders of a node, and those programs with their libraries.
@@ -175,7 +199,7 @@ fn server(
         programs::check_script(program, arguments, &mounts).map_err(|why| written.error(why.to_string()))?;
     }
 
-    let installation = node_installation(native, mounts, bare);
+    let installation = mounts.install(bare).for_node(native);
     for (program, written) in programs.iter().zip(programs_of(native)) {
         programs::check(program, &installation, launch, FOLDERS)
             .map_err(|why| written.error(why.to_string()))?;
@@ -227,8 +251,7 @@ fn client(
 
     let python_path =
         native.client_venv.as_ref().map(|written| venv::add(written, &program, &mut mounts)).transpose()?;
-    let memory_max = native.memory.unwrap_or(0).max(bare.memory_max);
-    let installation = Installation { memory_max, python_path, ..mounts.install(bare) };
+    let installation = Installation { python_path, ..mounts.install(bare).for_client(native) };
     if let Some(command) = &native.client {
         let checked = programs::check(&program, &installation, &Launch::default(), CLIENT_FOLDERS);
         checked.map_err(|why| command.program.error(why.to_string()))?;

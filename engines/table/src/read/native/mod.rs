@@ -54,6 +54,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         file_options: Default::default(),
         memory: keys.get("memory").map(limit).transpose()?,
         fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
+        text: None,
     }))
 }
 

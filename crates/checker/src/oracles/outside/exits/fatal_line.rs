@@ -3,8 +3,9 @@
 //! That is the last line with a fatal level. An exit without one has its last error, or the line before its
 //! stack. A line that says only that the server ends does not count.
 
-use super::{DELAY_MAX, is_general, reason};
+use super::{DELAY_MAX, announces_end, is_general, reason};
 use crate::record::{LogLine, Severity};
+use crate::violation::ROOT_CAUSE;
 use sim_core::VirtualTime;
 use std::collections::VecDeque;
 
@@ -26,6 +27,8 @@ struct Candidate {
     at: VirtualTime,
     text: Box<str>,
     precedes_stack: bool,
+    /// The last of the causes that are listed below it.
+    root_cause: Option<Box<str>>,
 }
 
 impl Candidates {
@@ -40,7 +43,38 @@ impl Candidates {
         if self.0.len() == LINES_MAX {
             self.0.pop_front();
         }
-        self.0.push_back(Candidate { at, text: line.into(), precedes_stack: false });
+        self.0.push_back(Candidate { at, text: line.into(), precedes_stack: false, root_cause: None });
+    }
+
+    /// Adds a cause to the error above the last line, which is the heading of its causes.
+    pub(super) fn add_cause(&mut self, cause: &str) {
+        if let Some(error) = self.0.iter_mut().nth_back(1) {
+            error.root_cause = Some(cause.into());
+        }
+    }
+
+    /// Returns the last error before an exit that says more than that the server ends, with its root cause.
+    /// Returns nothing if the `message` of the exit contains it already.
+    pub(super) fn hidden_error(&self, exit: VirtualTime, message: &str) -> Option<String> {
+        let recent = self.0.iter().rev().take_while(|it| exit.since(it.at) <= DELAY_MAX);
+        for candidate in recent {
+            let line = LogLine::parse(candidate.text.trim_start());
+            let error = reason(&line);
+            let is_error = line.severity() >= Some(Severity::Error);
+            if is_error && let Some(cause) = &candidate.root_cause {
+                let cause = reason(&LogLine::parse(cause));
+                return (!message.contains(&cause)).then(|| format!("{error}{ROOT_CAUSE}{cause}"));
+            }
+            if is_general(&error) || announces_end(&error) {
+                continue;
+            }
+
+            let is_quoted = message.contains(&error) || message.contains(&quote(&line));
+            if is_error || (is_quoted && line.severity().is_none()) {
+                return (!is_quoted).then_some(error);
+            }
+        }
+        None
     }
 
     /// Returns the last line with a fatal level shortly before a death.

@@ -3,14 +3,15 @@
 //! The reason is the line that it prints as it exits. A server that first closes its files has logged the
 //! reason a little earlier, as an error. If that error lists its causes, or says only that the server ends,
 //! its cause is added. Stored signatures depend on these rules, so a reason that they miss comes after all
-//! that (`fatal_line.rs`).
+//! that (`fatal_line.rs`), or becomes the cause of the violation, which is in no signature.
 
 mod fatal_line;
 
+use crate::oracles::violations::Violations;
 use crate::record::LogLine;
-use crate::violation::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, ROOT_CAUSE};
+use crate::violation::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, Facts, Property, ROOT_CAUSE};
 use fatal_line::Candidates;
-use sim_core::{DeathKind, Span, VirtualTime};
+use sim_core::{DeathKind, PanicReport, ProcessId, Span, Stamp, VirtualTime};
 use std::collections::VecDeque;
 
 /// How long, and how many lines, before an exit an error may be its reason.
@@ -23,6 +24,9 @@ const GENERAL_WORDS: &str = "\
     exit exited exiting failed failure fatal ftl giving has internal is level main msg node now occurred \
     process program quitting run server service shutdown shutting start startup status stopped stopping \
     terminated terminating the to unable unexpected unexpectedly unrecoverable up will with";
+
+/// How the words begin with which a server says that it ends.
+const ENDINGS: [&str; 5] = ["abort", "exit", "shut", "stop", "terminat"];
 
 /// The last lines that a process has printed since its start.
 #[derive(Clone, Debug, Default, Hash)]
@@ -38,7 +42,9 @@ pub(super) struct LastLines {
 impl LastLines {
     pub(super) fn add(&mut self, at: VirtualTime, line: &str) {
         let is_indented = line.starts_with([' ', '\t']);
-        if !(is_indented && self.is_in_causes) {
+        if is_indented && self.is_in_causes {
+            self.candidates.add_cause(without_ordinal(line.trim()));
+        } else {
             self.candidates.add(at, line);
         }
 
@@ -63,8 +69,32 @@ impl LastLines {
         self.root_cause = None;
     }
 
+    /// Reports a death, if the log says more about it than its message does.
+    pub(super) fn report_death(
+        &self,
+        stamp: Stamp,
+        process: ProcessId,
+        report: &PanicReport,
+        violations: &mut Violations,
+    ) {
+        let Some(kind) = report.kind else { return };
+        let message = self.explain_death(kind, &report.message, stamp.at);
+        let error =
+            if kind == DeathKind::Exit { self.candidates.hidden_error(stamp.at, &message) } else { None };
+        if message == report.message && error.is_none() {
+            return;
+        }
+
+        violations.add(Property::NoPanic, stamp, process, || {
+            Facts::from(&PanicReport { message, ..report.clone() })
+        });
+        if let Some(error) = error {
+            violations.set_cause(stamp, format!("probably the logged error: {error}"));
+        }
+    }
+
     /// Adds to the message of a death what the log says about its reason.
-    pub(super) fn explain_death(&self, kind: DeathKind, message: &str, at: VirtualTime) -> String {
+    fn explain_death(&self, kind: DeathKind, message: &str, at: VirtualTime) -> String {
         let fatal = self.candidates.fatal(at);
         let (mut text, line) = match kind {
             DeathKind::Exit => (self.explain(message, at), fatal.or_else(|| self.candidates.error(at))),
@@ -132,6 +162,19 @@ fn is_general(error: &str) -> bool {
     words.filter(|word| !word.is_empty()).all(is_listed)
 }
 
+/// Returns whether an error says that the server ends, with at most one other word, such as its name.
+fn announces_end(error: &str) -> bool {
+    let error = error.to_lowercase();
+    let words = Vec::from_iter(error.split_whitespace());
+    let Some(end) = words.iter().position(|word| ENDINGS.iter().any(|it| word.starts_with(it))) else {
+        return false;
+    };
+
+    // A word with a colon names the logger.
+    let names = words[..end].iter().filter(|word| !word.ends_with(':') && !is_general(word));
+    names.count() <= 1 && words[end..].iter().all(|word| is_general(word))
+}
+
 /// Removes the number that `anyhow` gives to each of several causes.
 fn without_ordinal(cause: &str) -> &str {
     cause.split_once(": ").filter(|(number, _)| number.parse::<u8>().is_ok()).map_or(cause, |(_, rest)| rest)
@@ -190,6 +233,40 @@ mod tests {
                 last.explain_death(DeathKind::Exit, "exit", VirtualTime::ZERO),
                 format!("exit: {expected}")
             );
+        }
+    }
+
+    #[test]
+    fn an_error_that_the_message_of_an_exit_lacks_is_its_cause_and_stays_out_of_its_signature() {
+        let chain = "ERROR no start\n\nCaused by:\n    0: no store\n    1: bad name\nINFO closing";
+        let end = "ERROR acme_server: Acme terminated with exit code 1!";
+        let whole = Some("ERROR no start, whose cause is: bad name");
+        for (before, last_line, expected) in [
+            (chain, end, whole),
+            (chain, "INFO closed", whole),
+            ("ERROR bad name", end, Some("ERROR bad name")),
+            (chain, "ERROR no log", None),
+            (chain, "ERROR exiting: corruption", None),
+            (chain, "cannot open the log", None),
+            ("WARN bad name", end, None),
+        ] {
+            let mut last = LastLines::default();
+            for line in before.lines().chain([last_line]) {
+                last.add(VirtualTime::ZERO, line);
+            }
+            let report =
+                PanicReport { message: "exit".into(), place: "main".into(), kind: Some(DeathKind::Exit) };
+            let mut violations = Violations::default();
+            last.report_death(
+                Stamp { number: 1, at: VirtualTime::ZERO },
+                ProcessId(0),
+                &report,
+                &mut violations,
+            );
+
+            let violation = &violations.violations()[0];
+            assert_eq!(violation.cause, expected.map(|it| format!("probably the logged error: {it}")));
+            assert!(!violation.signature().as_str().contains("bad name"), "{last_line}");
         }
     }
 

@@ -29,7 +29,9 @@ fn an_export_has_the_logs_the_traffic_and_the_file_that_a_kill_leaves() {
     CommandOutput::of(program(HTTPSTORE, show).arg(folder.path())).ends(0, &[]);
 
     let files = folder.files();
-    for (name, text) in [("node0.log", "serving on"), ("traffic.pcapng", "HTTP/1.1")] {
+    let command = "**Node 1** (`node1`) starts the server";
+    for (name, text) in [("node0.log", "serving on"), ("traffic.pcapng", "HTTP/1.1"), ("report.md", command)]
+    {
         assert!(String::from_utf8_lossy(&files[&folder.path().join(name)]).contains(text), "{name}");
     }
 

@@ -13,7 +13,7 @@ use super::node::{DiskPath, Fixed, Node, Origin, Real, Source, join, unreadable}
 use super::paths::{Found, names};
 use crate::Current;
 use crate::call::{Incomplete, Result, fail_if};
-use crate::library::RealKind;
+use crate::inventory::RealKind;
 use crate::setup::Mount;
 use crate::world::Report;
 use seaworthy_linux::{Handle, Update};
@@ -132,7 +132,8 @@ impl Current<'_> {
             by_path.get_or_default(&mount.path).push(mount);
         }
         for mount in by_path.values().flatten() {
-            let real = mount.real.canonicalize().map_err(|error| unreadable(&mount.real, &error))?;
+            let real =
+                setup.library.without_links(&mount.real).map_err(|error| unreadable(&mount.real, &error))?;
             let Some(source) = self.real_source(real.clone(), Origin::User)? else {
                 return Err(unreadable(&real, &std::io::Error::other("it is neither a file nor a folder")));
             };
@@ -262,7 +263,7 @@ impl Current<'_> {
         if let Source::Real(Real { path, status, .. }) = &file.source
             && status.kind == RealKind::Regular
         {
-            let hash = self.kernel.setup.library.hash(path).map_err(|error| unreadable(path, &error))?;
+            let hash = self.kernel.setup.library.note_use(path).map_err(|error| unreadable(path, &error))?;
             self.world.report(Report::Used { path: &file.path, hash });
         }
         Ok(())

@@ -19,7 +19,7 @@ use crate::Current;
 use crate::call::{Incomplete, Result, fail_if, int, short};
 use crate::files::node::{DiskNode, DiskPath, Fixed, Node, Source, join};
 use crate::files::paths::{Found, names};
-use crate::library::RealKind;
+use crate::inventory::RealKind;
 use crate::setup::Setup;
 use seaworthy_linux::{FileKind, Handle, Update, Whence, is_in_memory};
 use sim_core::disk::tree::{Attributes, Inode};

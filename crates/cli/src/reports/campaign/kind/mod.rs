@@ -1,30 +1,33 @@
 //! One kind of failure of a campaign: has its shortest run replayed and saved, and describes it as text and
 //! JSON. A kind of run without a verdict takes the same path, but is not shrunk.
 
+pub(super) mod overview;
+mod shrinking;
+
 use super::{ReportInput, reach, replay_command};
 use crate::Failure;
-use crate::args::ReportOptions;
+use crate::args::{Format, ReportOptions};
 use crate::context::Context;
 use crate::reports::capsules::{self, SavedCapsule};
 use crate::reports::impact;
 use crate::reports::play::verdict;
-use crate::terminal::output::Output;
+use crate::reports::provisional::save_unshrunk;
+use crate::terminal::output::{Output, print_result};
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
-use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
+use seaworthy_failure::capsule::{MinimalReproduction, stored_files};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Conditions, Replay, Tool};
-use seaworthy_failure::save::{self, Destination};
-use seaworthy_failure::search::{Accepted, ReplayedFailure, Review};
+use seaworthy_failure::search::{Accepted, ReplayedFailure};
 use seaworthy_failure::words::shown;
-use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, Verdict};
+use seaworthy_runner::{Limits, Outcome, Verdict};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 use seaworthy_view::Records;
 use serde_json::{Value, json};
+use shrinking::{defers_finding, find_impact, offer_shrink, shrink_and_write};
 
 /// A kind of failure with its shortest run.
 pub(crate) struct FailureKind<'a> {
@@ -38,6 +41,8 @@ pub(crate) struct FailureKind<'a> {
     pub(crate) saved: Option<SavedCapsule>,
     /// The run of its minimal reproduction, if an entry could be about it.
     minimal: Option<Box<FailedRun>>,
+    /// The result of that run, for a server.
+    minimal_outcome: Option<Outcome>,
     /// Whether a signal or the deadline has left its capsule without a fully shrunk run.
     is_shrink_unfinished: bool,
     /// The result of the search for its client-visible impact, if there was one.
@@ -57,6 +62,7 @@ impl<'a> FailureKind<'a> {
             line,
             saved: None,
             minimal: None,
+            minimal_outcome: None,
             is_shrink_unfinished: false,
             impact: None,
         }
@@ -85,6 +91,11 @@ impl<'a> FailureKind<'a> {
         let mut lines = report::log_lines(&run.outcome, run.scenario.nodes);
         lines.extend(Conditions::of(&run.scenario, &run.outcome).iter().flat_map(Conditions::lines));
         lines
+    }
+
+    /// Returns the line about the targeted faults of its run, if that is a trial.
+    pub(super) fn trial_line(&self) -> Option<String> {
+        Some(format!("trial: {}", self.group.shortest.trial_in_words()?))
     }
 
     fn word(&self) -> &'static str {
@@ -147,12 +158,12 @@ impl<'a> FailureKind<'a> {
     }
 
     /// Returns the failure as text. With `defers_finding`, only its first line and its replay line.
-    pub(super) fn text(&self, campaign: &Campaign, defers_finding: bool, output: &Output) -> String {
+    fn text(&self, campaign: &Campaign, defers_finding: bool, output: &Output) -> String {
         let version = campaign.sim_version;
         match &self.replayed {
             Some(run) => {
-                let text =
-                    verdict(&run.scenario, &self.replay, &run.outcome, &self.later_violations(), output);
+                let notes = Vec::from_iter(self.trial_line().into_iter().chain(self.later_violations()));
+                let text = verdict(&run.scenario, &self.replay, &run.outcome, &notes, output);
                 let named =
                     Scenario { implementation: Some(campaign.node().to_string()), ..run.scenario.clone() };
                 let first = report::verdict_lines(&named, &run.outcome).swap_remove(0);
@@ -164,9 +175,11 @@ impl<'a> FailureKind<'a> {
                 head.chain(text.lines().skip(replaced)).collect::<Vec<_>>().join("\n")
             }
             None => {
-                let FailedRun { seed, record, .. } = self.group.shortest;
+                let seed = self.group.shortest.full_seed();
+                let record = self.group.shortest.record;
                 let note = if version == SIM_VERSION {
-                    "its replay gave another run, or was interrupted, so there is no capsule".to_string()
+                    "its replay gave another run, or was interrupted, so this report has no capsule"
+                        .to_string()
                 } else {
                     format!(
                         "this command needs the program that found the failure, with sim_version {version}"
@@ -185,19 +198,17 @@ impl<'a> FailureKind<'a> {
     }
 
     /// Returns the lines that explain and debug the failure, if this program can replay it.
-    pub(super) fn inspection_lines(&self, context: &Context) -> Vec<String> {
+    fn inspection_lines(&self, context: &Context) -> Vec<String> {
         let Some(run) = &self.replayed else { return Vec::new() };
         let capsule = self.saved.as_ref().and_then(|saved| saved.path.as_deref());
         let replay = capsule.map_or_else(|| self.replay.clone(), |path| context.replay_of(path));
         replay.inspection_lines(Tool::all_for(&run.outcome), Some(run.outcome.seed))
     }
 
-    /// Runs the minimal reproduction of a server, and returns its conditions as JSON.
+    /// Returns the conditions of a server's minimal reproduction as JSON.
     fn minimal_conditions(&self) -> Option<Value> {
-        let run = self.replayed.as_ref().filter(|run| run.outcome.happened.server.is_some())?;
         let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
-        let outcome = run.recordings.run(scenario, run.limits).ok()?;
-        Some(Conditions::of(scenario, &outcome)?.json())
+        Some(Conditions::of(scenario, self.minimal_outcome.as_ref()?)?.json())
     }
 
     /// Returns the failure as JSON. What only a replay could show is null.
@@ -262,8 +273,44 @@ impl<'a> FailureKind<'a> {
     }
 }
 
+/// Replays, saves, prints and shrinks the shortest run of a kind of failure.
+pub(super) fn report_kind<'a>(
+    group: &'a Group<'a>,
+    results: &CampaignResults,
+    input: &ReportInput<'a>,
+    args: &ReportOptions,
+    output: &mut Output,
+) -> Result<FailureKind<'a>, Failure> {
+    let mut one = replay(results.campaign(), input, group, output)?;
+    // The run is saved before it is named, in case the program is killed while it shrinks.
+    let saved = one.replayed.as_ref().map_or(Ok(None), |run| {
+        // After a signal, a run that is too long to be recorded gets no capsule.
+        let _watching = input.stop.is_set().then(|| input.stop.watch(&run.scenario));
+        save_unshrunk(&run.scenario, &run.outcome, run.limits, &run.recordings, args)
+    });
+
+    let defers_finding = defers_finding(args, input, &one);
+    if args.format == Format::Text {
+        print_result(&one.text(results.campaign(), defers_finding, output), true, output)?;
+    }
+    if let Some(saved) = input.stop.unless_abandoned(saved)?.flatten() {
+        shrink_and_write(saved, args, input, &mut one, output)?;
+    }
+    if args.format == Format::Text {
+        print_saved(&one, results, &replay_command(results.campaign(), input), defers_finding, output)?;
+    }
+    offer_shrink(input, &one, output);
+
+    one.impact = find_impact(args, input, &one, output)?;
+    if args.format == Format::Text {
+        print_impact_and_entry(&one, results, output)?;
+        output.offer(&one.inspection_lines(input.nodes.context))?;
+    }
+    Ok(one)
+}
+
 /// Replays the shortest run of a kind of failure, which must be the same as before.
-pub(super) fn replay<'a>(
+fn replay<'a>(
     campaign: &Campaign,
     input: &ReportInput<'a>,
     group: &'a Group<'a>,
@@ -274,7 +321,7 @@ pub(super) fn replay<'a>(
     let recordings = input.examples.recordings_of(found);
     if campaign.abilities().may_diverge && recordings.is_empty() && !input.stop.is_set() {
         let what = if found.lacks_verdict() { "run without a verdict" } else { "failure" };
-        output.info(&format!("replaying the {what} with seed {}", found.seed));
+        output.info(&format!("replaying the {what} with seed {}", found.full_seed()));
     }
     let Some(mut run) = ReplayedFailure::of(found, campaign, input.strategy, recordings, input.stop)? else {
         return Ok(FailureKind::recorded(group, &replay, input.accepted));
@@ -298,122 +345,19 @@ pub(super) fn replay<'a>(
     Ok(FailureKind { replayed: Some(run), line, ..FailureKind::recorded(group, &replay, input.accepted) })
 }
 
-/// Writes the capsule of a failure, unless `--no-capsule` is set. After a signal or the deadline it is not
-/// shrunk, since that can take minutes.
-pub(super) fn save(
-    args: &ReportOptions,
-    input: &ReportInput<'_>,
-    one: &mut FailureKind<'_>,
-    output: &mut Output,
-) -> Result<(), Failure> {
-    let Some(run) = &one.replayed else { return Ok(()) };
-    if args.no_capsule {
-        return Ok(());
-    }
-
-    let mut minimal = None;
-    let mut is_unfinished = false;
-    let shrink = |capsule: &mut Capsule| {
-        let earlier = capsule.story.clone();
-        if !shrinks(args, input, one) {
-            is_unfinished = wants_shrink(args, one) && earlier.is_none();
-            return Ok(());
-        }
-        match capsules::shrink_until(input.stop_condition(), capsule, &run.recordings, output) {
-            // A replay has confirmed the whole run, and other kinds are still to be reported.
-            Err(error) if abilities(&run.scenario).may_diverge => {
-                output.warn(&format!("the failure was not shrunk: {error}"));
-            }
-            Err(error) => return Err(error),
-            Ok(_) => {}
-        }
-        if input.stop_condition()() {
-            // Half a shrink must not replace the result of an earlier one.
-            is_unfinished = earlier.is_none();
-            capsule.story = earlier.or_else(|| capsule.story.take());
-        }
-
-        let _watching = input.stop.watch(&run.scenario);
-        match input.stop.unless_abandoned(input.accepted.review(capsule, &run.recordings))? {
-            Some(Review::Kept(run)) => minimal = run,
-            Some(Review::Removed) => {
-                output.info("shrinking led to an accepted failure, so the capsule holds only the whole run");
-            }
-            None => {}
-        }
-        Ok(())
-    };
-
-    let heading = &capsules::headings(input.nodes.context);
-    let destination = Destination { folder: &args.capsules, name: None, heading };
-    // After a signal, a run that is too long to be recorded gets no capsule.
-    let _watching = input.stop.is_set().then(|| input.stop.watch(&run.scenario));
-    let saved = save::save(&run.scenario, &run.outcome, run.limits, &run.recordings, destination, shrink);
-    let saved = input.stop.unless_abandoned(saved)?.flatten();
-    one.saved = saved.map(|saved| SavedCapsule::of(saved, output));
-    one.minimal = minimal;
-    one.is_shrink_unfinished = is_unfinished;
-    Ok(())
-}
-
-fn wants_shrink(args: &ReportOptions, one: &FailureKind<'_>) -> bool {
-    // Shrinking keeps only the first violation.
-    !args.no_shrink && !one.begins_accepted() && !one.lacks_verdict()
-}
-
-fn shrinks(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
-    wants_shrink(args, one) && !input.stop_condition()()
-}
-
-/// Prints the command that shrinks a failure, if a signal or the deadline has prevented or ended that.
-pub(super) fn offer_shrink(input: &ReportInput<'_>, one: &FailureKind<'_>, output: &mut Output) {
-    let Some(SavedCapsule { capsule, path: Some(path), .. }) = &one.saved else { return };
-    if one.is_shrink_unfinished {
-        let why = if input.stop.is_set() { "interrupted before it could" } else { "no time is left to" };
-        let further = if capsule.story.is_some() { " further" } else { "" };
-        let command = input.nodes.context.replay_of(path).command("shrink", None);
-        output.info(&format!("{why} shrink the failure{further}; to do that: {command}"));
-    }
-}
-
-/// Returns whether the finding waits for the minimal reproduction, which has other nodes and indexes.
-pub(super) fn defers_finding(args: &ReportOptions, input: &ReportInput<'_>, one: &FailureKind<'_>) -> bool {
-    let violation = one.replayed.as_ref().and_then(|run| run.outcome.violation());
-    !args.no_capsule && shrinks(args, input, one) && violation.is_some_and(|it| !it.is_failed_step())
-}
-
 /// Prints what is wrong in the minimal reproduction, or without one in the whole run.
 fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> Result<(), Failure> {
     let Some(run) = &one.replayed else { return Ok(()) };
     let lines = if let Some(reproduction) = one.shrunk() {
         let scenario = Scenario { expect: Expect::Pass, ..reproduction.scenario.clone() };
-        let outcome = run.recordings.run(&scenario, run.limits)?;
+        let outcome =
+            one.minimal_outcome.clone().map_or_else(|| run.recordings.run(&scenario, run.limits), Ok)?;
         report::verdict_lines(&scenario, &outcome)
     } else {
         output.line("in the whole run, which was not shrunk:")?;
         report::verdict_lines(&run.scenario, &run.outcome)
     };
     Ok(output.line(&lines[1..].join("\n"))?)
-}
-
-/// Searches for the client-visible impact of a failure that was shrunk and saved, unless `--no-harm` is set.
-pub(super) fn find_impact(
-    args: &ReportOptions,
-    input: &ReportInput<'_>,
-    one: &FailureKind<'_>,
-    output: &mut Output,
-) -> Result<Option<impact::Report>, Failure> {
-    match &one.saved {
-        Some(SavedCapsule { capsule, path: Some(path), .. })
-            if !args.no_harm && shrinks(args, input, one) =>
-        {
-            Ok(input
-                .stop
-                .unless_abandoned(impact::search(path, capsule, input.nodes.context, output))?
-                .flatten())
-        }
-        _ => Ok(None),
-    }
 }
 
 /// Prints the stalls that a minimal reproduction needs.
@@ -433,9 +377,10 @@ fn print_stalls(
 }
 
 /// Prints the other seeds of a kind of failure, its files, and a finding that was deferred.
-pub(super) fn print_saved(
+fn print_saved(
     one: &FailureKind<'_>,
     results: &CampaignResults,
+    of_campaign: &Replay,
     defers_finding: bool,
     output: &mut Output,
 ) -> Result<(), Failure> {
@@ -446,14 +391,22 @@ pub(super) fn print_saved(
             reach::size(one.group),
             reach::seed_list(one.group)
         ))?;
-        for feature in one.group.common_features(&results.tally().activity) {
+        for feature in one.group.common_features(results) {
             output.line(&format!("  {feature}"))?;
+        }
+        for trial in reach::other_trials(one.group, of_campaign) {
+            output.line(&format!("  {trial}"))?;
         }
     }
 
     if let Some(SavedCapsule { capsule, path, page }) = &one.saved {
         if let Some(path) = path {
             output.line(&format!("capsule: {}", shown(path)))?;
+        }
+        if let Some(files) = path.as_deref().and_then(stored_files) {
+            let option = escaped(&format!("--use-files {}", report::quoted(&report::argument(&files))));
+            output
+                .line(&format!("stored files, which may hold secrets: on another machine, add {option}"))?;
         }
         if let Some(page) = page {
             output.line(&format!("HTML report: {}", shown(page)))?;
@@ -483,7 +436,7 @@ pub(super) fn print_saved(
 }
 
 /// Prints the impact of a kind of failure, and the entry that would accept the failure.
-pub(super) fn print_impact_and_entry(
+fn print_impact_and_entry(
     one: &FailureKind<'_>,
     results: &CampaignResults,
     output: &mut Output,
