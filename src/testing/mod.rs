@@ -25,6 +25,8 @@
 //! | `SEAWORTHY_DEBUG` | opens the same run in the debugger |
 //! | `SEAWORTHY_NEARBY` | sets the number of similar runs in which [`Builder::check_folder`] looks for a fixed bug |
 //! | `SEAWORTHY_SHRINK` | `0` reports a failure without shrinking it; `1` shrinks it despite [`Builder::shrink`] |
+//! | `SEAWORTHY_STORE_FILES` | `1` stores a Linux server's programs and configuration next to its capsule |
+//! | `SEAWORTHY_USE_FILES` | runs the programs that this `.files` file lists, in place of those of the host |
 
 mod arguments;
 mod builder;

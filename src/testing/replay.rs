@@ -184,7 +184,9 @@ pub(super) fn after_pass(
 fn warn_of_missing_digest(scenario: &Scenario) {
     let has_only_seed = environment::seed().is_some() && environment::named_run().is_none();
     if has_only_seed && build::abilities(scenario).may_diverge && begin_comparison() {
-        environment::warn("after a binary changes, a seed gives another run: its pass does not show a fix");
+        environment::warn(
+            "after a binary or a library changes, a seed may give another run: its pass does not show a fix",
+        );
     }
 }
 

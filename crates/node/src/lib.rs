@@ -94,7 +94,7 @@ pub mod transcript;
 pub use declaration::{BUILTIN, Convention, Declaration, Feature, Program, Recognition, Setting};
 pub use event::{Event, Start, Ticks};
 pub use host::{Action, Actions, Host};
-pub use implementation::{FileStore, Implementation, STORED_COPIES};
+pub use implementation::{FileStore, Implementation, STORED_COPIES, STORED_LIST_MAX};
 pub use node::Node;
 #[doc(hidden)]
 pub use operations::ClientOperation;

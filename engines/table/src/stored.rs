@@ -1,13 +1,10 @@
 //! Loads a server from the files that were stored with a capsule.
 
 use crate::load::Loaded;
-use seaworthy_node::STORED_COPIES;
+use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
 use seaworthy_server::ServerError;
 use seaworthy_text::{escaped, file};
 use std::path::Path;
-
-/// The maximum size of a `.files` file in bytes.
-const MANIFESTS_MAX: u64 = 64 << 20;
 
 /// Loads the server that a `.files` file describes, with its previous version if the run had one. This runs
 /// the stored client, so only the user may choose the file.
@@ -16,7 +13,7 @@ const MANIFESTS_MAX: u64 = 64 << 20;
 ///
 /// If that file or one of its copies is missing, damaged or too large, or this system cannot run programs.
 pub fn load_stored(path: &Path) -> Result<Loaded, ServerError> {
-    let text = file::read_text(path, MANIFESTS_MAX).map_err(invalid)?;
+    let text = file::read_text(path, STORED_LIST_MAX).map_err(invalid)?;
     let target = path.canonicalize().ok().filter(|_| path.is_symlink());
     let folder = target.as_deref().unwrap_or(path).with_file_name(STORED_COPIES);
 

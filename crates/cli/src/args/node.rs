@@ -43,8 +43,8 @@ pub(crate) struct NodeArgs {
 }
 
 /// The help of `--store-files`.
-pub(crate) const STORE_FILES: &str = "Store a Linux server's programs, libraries and configuration next to its \
-    capsules, for --use-files on another machine. They may hold secrets";
+pub(crate) const STORE_FILES: &str = "Store a Linux server's programs, libraries and configuration next to \
+    its capsules, for --use-files on another machine. They may hold secrets";
 
 /// The help of `--project`.
 pub(crate) const PROJECT: &str =

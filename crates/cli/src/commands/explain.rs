@@ -110,7 +110,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         _ => command("debug"),
     };
 
-    let can_export = conditions.is_some() && !outcome.lacks_verdict() && (has_reproduction || !is_minimal);
+    let can_export = conditions.is_some() && (has_reproduction || !is_minimal);
     let which = if has_reproduction && args.run.whole { " --whole" } else { "" };
     let export = can_export.then(|| {
         [

@@ -179,10 +179,11 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     result
 }
 
-/// Names the abandoned runs that may be livelocks, which the results would hide.
+/// Names the longest abandoned run, which may be a livelock that the results would hide. A slow server
+/// leaves one such run for each job, so the others would only mislead.
 fn warn_of_overlong(runs: &[AbandonedRun], replay: &Replay, output: &mut Output) {
     let verb = if replay.scenario.is_some() { "run" } else { "replay" };
-    for AbandonedRun { seed, trial, took } in runs {
+    if let Some(AbandonedRun { seed, trial, took }) = runs.iter().max_by_key(|run| run.took) {
         let command = Replay { trial: trial.clone(), ..replay.clone() }.command(verb, Some(*seed));
         output.warn(&format!(
             "warning: a run had not ended after {} s, and was abandoned; to check it: {command}",

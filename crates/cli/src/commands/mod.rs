@@ -41,7 +41,9 @@ pub(super) fn dispatch(command: &Command, context: &Context, output: &mut Output
     }
 
     let exit = run_command(command, context, output)?;
-    if context.cannot_store_files() {
+    // A merge starts its node only if there is a failure.
+    let has_no_node = matches!(command, Command::Merge(_)) && exit == Exit::Clean;
+    if context.cannot_store_files() && !has_no_node {
         output.info("--store-files has stored nothing, because the node is not a server with a `program`");
     }
     Ok(exit)

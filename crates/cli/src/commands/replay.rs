@@ -315,6 +315,10 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         output.line(&report::finding(violation).join("\n"))?;
 
         let mut notes = Vec::from_iter(capsule.version_note().map(|note| escaped(&note)));
+        if capsule.binary_note(&replayed.outcome).is_some() && !capsule.has_run(&replayed.outcome) {
+            notes.push("this is not the recorded run; -v lists all files that differ".to_string());
+            notes.extend(subject::changed_files(&capsule, &replayed.outcome, output));
+        }
         notes.extend(stored_files_advice(path, &subject.replay.node));
         notes.extend(context.loss_warning());
         if matches!(exit, Exit::Clean | Exit::Undecided) {

@@ -4,6 +4,7 @@ use crate::args::Shrink;
 use crate::context::Context;
 use crate::edition::program;
 use crate::input::subject::{no_violation, say_which_run};
+use crate::nodes::stored_files_advice;
 use crate::reports::capsules::{self, length, shrink_until};
 use crate::reports::{impact, pages, provisional};
 use crate::terminal::interrupt;
@@ -63,6 +64,10 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         if path.is_file() && written.is_ok() {
             // The minimal reproduction may read further files.
             capsules::written(capsule::store_files(&capsule.scenario, path), output);
+            if !args.store_files && stored_files_advice(path, &subject.replay.node).is_some() {
+                output
+                    .warn("warning: the reproduction may read files that are not stored; add --store-files");
+            }
             capsules::written(
                 page::next_to(path, &capsule, recordings, pages::heading(path, context)),
                 output,

@@ -212,16 +212,19 @@ pub(crate) fn compare_with_capsule(
 pub(crate) fn say_which_run(subject: &Subject, outcome: &Outcome, output: &mut Output) {
     let (Some(capsule), Some(path)) = (&subject.capsule, &subject.replay.capsule) else { return };
     let mut lines = Vec::from_iter(capsule.comparison(outcome).iter().map(|line| escaped(line)));
-    if output.verbose {
-        let changed = outcome.files.changed_since(&capsule.files);
-        lines.extend(changed.iter().map(|name| format!("  differs: {}", escaped(name))));
-    }
+    lines.extend(changed_files(capsule, outcome, output).iter().map(|line| format!("  {line}")));
     if capsule.has_run(outcome) {
         return output.info(&lines.join("\n"));
     }
 
     lines.extend(stored_files_advice(path, &subject.replay.node).map(|advice| format!("  {advice}")));
     output.warn(&lines.join("\n"));
+}
+
+/// Returns a line for each file of a run that is not that of the capsule, if the user has passed `-v`.
+pub(crate) fn changed_files(capsule: &Capsule, outcome: &Outcome, output: &Output) -> Vec<String> {
+    let changed = output.verbose.then(|| outcome.files.changed_since(&capsule.files));
+    changed.iter().flatten().map(|name| format!("differs: {}", escaped(name))).collect()
 }
 
 /// Checks a capsule, and makes its violation a failure. A minimal reproduction expects it, and would pass.

@@ -45,6 +45,10 @@ fn finding(scenario: &Scenario, outcome: &Outcome) -> String {
 
     let mut lines = vec![format!("the run with seed {} {what}", full_seed_of(scenario, outcome.seed))];
     lines.extend(outcome.violation().into_iter().flat_map(report::finding));
+    // The first violation may be an accepted one.
+    let later = outcome.violations.iter().skip(1);
+    lines
+        .extend(later.map(|it| format!("  it also violates {}: {}", it.property, escaped(&it.first_line()))));
     lines.join("\n")
 }
 

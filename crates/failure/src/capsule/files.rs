@@ -2,10 +2,11 @@
 
 use super::{Capsule, KeepError, replace};
 use seaworthy_checker::violation::Violation;
-use seaworthy_node::STORED_COPIES;
+use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
 use seaworthy_runner::Outcome;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::Scenario;
+use std::io;
 use std::path::{Path, PathBuf};
 
 /// The extension of the file that lists the stored files of a capsule.
@@ -26,6 +27,10 @@ pub fn store_files(scenario: &Scenario, capsule: &Path) -> Result<(), KeepError>
     let Some(node) = node_of(scenario) else { return Ok(()) };
     let path = capsule.with_extension(EXTENSION);
     let written = match node.store_files(&path.with_file_name(STORED_COPIES)) {
+        Ok(Some(manifests)) if manifests.len() as u64 > STORED_LIST_MAX => Err(io::Error::other(format!(
+            "the list of the files is too large: expected at most {} MiB",
+            STORED_LIST_MAX >> 20
+        ))),
         Ok(Some(manifests)) => replace(&path, &manifests),
         other => other.map(drop),
     };

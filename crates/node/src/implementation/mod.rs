@@ -15,6 +15,10 @@ use std::sync::{Arc, OnceLock};
 #[doc(hidden)]
 pub const STORED_COPIES: &str = "files";
 
+/// The maximum size of a `.files` file in bytes.
+#[doc(hidden)]
+pub const STORED_LIST_MAX: u64 = 64 << 20;
+
 /// Copies the real files that a server's runs have read into a folder, and returns one line that lists them.
 #[doc(hidden)]
 pub type FileStore = Arc<dyn Fn(&Path) -> io::Result<String> + Send + Sync>;

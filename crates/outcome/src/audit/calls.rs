@@ -67,8 +67,8 @@ impl CallLog {
         self.strict_hash = digest.value();
     }
 
-    /// Returns the hash of all calls of the run, with their addresses and results. Unlike the run's digest, it
-    /// depends on the libraries of the host.
+    /// Returns the hash of all calls of the run, with their addresses and results. Unlike the run's digest,
+    /// it depends on the libraries of the host.
     #[must_use]
     pub const fn strict_hash(&self) -> u64 {
         self.strict_hash

@@ -20,7 +20,7 @@ use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{Conditions, below_verdict, finding, remarks, title};
 use seaworthy_failure::words::full_seed_of;
-use seaworthy_runner::Verdict;
+use seaworthy_runner::{CaveatKind, Verdict};
 use seaworthy_scenario::Origin;
 use seaworthy_text::time;
 use seaworthy_view::{ExplainOptions, Explanation, Records};
@@ -241,7 +241,15 @@ impl<'a> Report<'a> {
         if *scenario.origin == Origin::Shrunk {
             out.paragraph("This run was shrunk from a longer one, so the failure probably needs each fault.");
         }
-        let warnings = Vec::from_iter(below_verdict(scenario, outcome).iter().map(ToString::to_string));
+        // The reader has no scenario file in which to look up a step.
+        let (idle, others): (Vec<_>, Vec<_>) =
+            below_verdict(scenario, outcome).into_iter().partition(|line| line.kind == CaveatKind::IdleStep);
+        if !idle.is_empty() {
+            out.paragraph(
+                "At least one step had no effect, so rely on the timeline and not on the test's name.",
+            );
+        }
+        let warnings = Vec::from_iter(others.iter().map(ToString::to_string));
         out.short_block("The whole run has these warnings:", &warnings, SECTION_MAX / 4);
         out.block("These are the main events:", &lines_of(&self.explanation.events));
     }
