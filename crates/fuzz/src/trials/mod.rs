@@ -16,6 +16,7 @@
 //! | `discovery.rs`, `actions.rs`, `script.rs` | the steps of discovery runs and of faults |
 //! | `text.rs` | a trial as one word, for replay lines and results; and as a sentence |
 //! | `survey/` | finds the injection points in the records of a run |
+//! | `templates.rs` | learns which words of log lines vary |
 //! | `points.rs` | what is known about each injection point |
 //! | `aiming/` | chooses the next trials |
 //! | `reach.rs` | says what was not tried |
@@ -28,6 +29,7 @@ mod points;
 mod reach;
 mod script;
 mod survey;
+mod templates;
 #[cfg(test)]
 mod tests;
 mod text;

@@ -1,12 +1,12 @@
 //! The known injection points of a server, and the faults that were tried at each.
 
-use super::{Place, Trial};
+use super::{Place, Trial, templates};
 use seaworthy_runner::add_counts;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The most injection points of each kind. A log with random words would otherwise fill the memory.
+/// The most injection points of each kind. Random names would otherwise fill the memory.
 pub(super) const POINTS_MAX: usize = 2_000;
 
 /// The most runs that are kept for an injection point. More would vary the parents of its trials, but enlarge
@@ -46,7 +46,9 @@ pub(super) enum Kind {
     Site,
     /// One of the first syncs in an election or a catch-up.
     Promise,
-    /// Another stage of such work, or one of a restart or an operation.
+    /// The last sync, rename or removal of an operation. A kill there leaves the most unfinished work.
+    Completion,
+    /// Another stage of an election, a catch-up, a restart or an operation.
     Stage,
     Assertion,
     #[default]
@@ -103,6 +105,7 @@ impl Moments {
     /// Adds the injection points of later runs.
     pub fn merge(&mut self, later: &Self) {
         let mut counts = self.counts();
+        let has_new_line = later.has_line_outside(self);
         for (name, point) in &later.all {
             let count = counts.entry(point.kind).or_default();
             if let Some(known) = self.all.get_mut(name) {
@@ -112,6 +115,9 @@ impl Moments {
                 self.all.insert(name.clone(), point.clone());
             }
         }
+        if has_new_line {
+            self.join_lines(&Self::default());
+        }
 
         self.signatures.extend(later.signatures.iter().cloned());
         add_counts(&mut self.wasted, &later.wasted);
@@ -120,6 +126,24 @@ impl Moments {
         add(&mut self.aimed_cost, later.aimed_cost);
         add(&mut self.random_cost, later.random_cost);
         self.longest_run = self.longest_run.max(later.longest_run);
+    }
+
+    fn lines(&self) -> impl Iterator<Item = &str> {
+        self.all.iter().filter(|(_, point)| point.kind == Kind::Line).map(|(name, _)| name.as_str())
+    }
+
+    fn has_line_outside(&self, known: &Self) -> bool {
+        self.lines().any(|name| !known.all.contains_key(name))
+    }
+
+    /// Joins the lines that differ only in words that vary, here or together with the `known` lines. The
+    /// names of the injection points are all that is learned, so results need to store nothing else.
+    pub(super) fn join_lines(&mut self, known: &Self) {
+        if self.has_line_outside(known) {
+            for (name, template) in templates::learn(self.lines().chain(known.lines())) {
+                self.rename(&name, template);
+            }
+        }
     }
 
     /// Returns an injection point, and adds it if it is new.

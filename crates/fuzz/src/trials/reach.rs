@@ -39,7 +39,7 @@ impl Reach {
         for chunk in early {
             points.merge(chunk);
         }
-        let early_count = points.all.len();
+        let early_points = points.all.clone();
         for chunk in late {
             points.merge(chunk);
         }
@@ -47,6 +47,7 @@ impl Reach {
         let names = |is_wanted: fn(&InjectionPoint) -> bool| {
             Vec::from_iter(points.all.iter().filter(|(_, it)| is_wanted(it)).map(|(name, _)| name.clone()))
         };
+        let new = points.all.keys().filter(|name| !early_points.contains_key(*name)).count();
         let counts = points.counts();
         let sites = counts.get(&Kind::Site).copied().unwrap_or(0);
         Self {
@@ -55,7 +56,7 @@ impl Reach {
             sites_without_error: names(|it| it.kind == Kind::Site && !it.has_error),
             other_moments: points.all.len() - sites,
             untried_moments: names(|it| it.kind != Kind::Site && it.all_tries() <= it.skips),
-            new_in_last_quarter: (with_trials >= PARTS).then(|| points.all.len() - early_count),
+            new_in_last_quarter: (with_trials >= PARTS).then_some(new),
             is_full: counts.values().any(|count| *count >= POINTS_MAX),
         }
     }

@@ -8,7 +8,7 @@ mod stages;
 use super::crashes::LastOperations;
 use super::discovery::{Discovery, Phase};
 use super::points::{InjectionPoint, Kind, Moments, Sighting};
-use super::{INJECTIONS_MAX, Place, Trial};
+use super::{INJECTIONS_MAX, Place, Trial, templates};
 use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_checker::record::{FileOperation, ProgramNote, Record};
@@ -89,7 +89,11 @@ pub(super) fn survey(
 ///
 /// The syncs of a stage follow the sites of their path. They have no source line, so their names alone cannot
 /// tell a random name from another file.
+///
+/// Joins the lines with random words too.
 pub(super) fn join_random_names(points: &mut Moments, known: &Moments) {
+    points.join_lines(known);
+
     let mut joined_paths = BTreeMap::new();
     for name in points.names_of(&[Kind::Site]) {
         let Some((action, rest)) = name.split_once(" of ") else { continue };
@@ -201,15 +205,23 @@ impl<'a> Survey<'a> {
     /// Finds the printed lines. No fault can come between those of one instant, so the rarest stands for all.
     fn find_lines(&mut self) {
         let mut lines = Vec::new();
-        let mut counts: BTreeMap<String, u64> = BTreeMap::new();
         for (index, (stamp, record)) in self.own_records() {
             if let Some((ProcessId(node), ProgramNote::Printed(line))) = ProgramNote::of(record)
                 && node < self.run.scenario.nodes
-                && let Some(template) = shapes::template(line)
+                && let Some(shape) = shapes::of_line(line)
             {
-                *counts.entry(template.clone()).or_default() += 1;
-                lines.push(((stamp.at, node), template, Visit { index, node, is_at_file: false }));
+                lines.push(((stamp.at, node), shape, Visit { index, node, is_at_file: false }));
             }
+        }
+
+        // A line with a random word would otherwise be the rarest of each instant.
+        let learned = templates::learn(lines.iter().map(|(_, shape, _)| shape.as_str()));
+        let mut counts: BTreeMap<String, u64> = BTreeMap::new();
+        for (_, shape, _) in &mut lines {
+            if let Some(template) = learned.get(shape) {
+                shape.clone_from(template);
+            }
+            *counts.entry(shape.clone()).or_default() += 1;
         }
 
         for instant in lines.chunk_by(|one, other| one.0 == other.0) {

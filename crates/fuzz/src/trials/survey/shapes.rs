@@ -2,18 +2,17 @@
 //!
 //! These are guesses. A wrong one splits an injection point or joins two, and decides no verdict.
 
-/// The most characters of a template. A longer one would distinguish more messages, but also keep more of
-/// their varying values.
-const TEMPLATE_MAX: usize = 80;
+use crate::trials::templates;
+
+/// The most words and separators that are kept of a line. They must reach a message after a long prefix. More
+/// would enlarge the results.
+const TOKENS_MAX: usize = 200;
 
 /// The fewest characters of a random name. `mkstemp` generates six.
 const RANDOM_MIN: usize = 6;
 
 /// What stands between the numbers of a list.
 const SEPARATORS: [char; 6] = [' ', ',', '.', ':', '-', '+'];
-
-/// The beginnings of the message in a structured line.
-const MESSAGE_KEYS: [&str; 5] = ["\"msg\":\"", "\"message\":\"", "\"msg\": \"", "\"message\": \"", "msg=\""];
 
 /// Returns whether a word looks like a number or a random name.
 fn is_variable(word: &str) -> bool {
@@ -55,25 +54,12 @@ fn add_star(shape: &mut String) {
     if kept.ends_with('*') { shape.truncate(kept.len()) } else { shape.push('*') }
 }
 
-/// Returns the template of a line, or `None` if it continues the previous line. The indented lines of a stack
-/// trace are therefore never injection points.
-pub(super) fn template(line: &str) -> Option<String> {
-    if line.starts_with('\t') || line.starts_with("  ") {
-        return None;
-    }
-
-    let message = MESSAGE_KEYS.iter().find_map(|key| line.split_once(key)?.1.split('"').next());
-    let text = message.unwrap_or(line);
-    // Quotes and braces hold values, unless the whole line is an object.
-    let prose = if text.starts_with('{') {
-        text.to_string()
-    } else {
-        let before_braces = text.split(" {").next().unwrap_or(text);
-        Vec::from_iter(before_braces.split('"').step_by(2)).join("*")
-    };
-
-    let template: String = masked(prose.trim()).chars().take(TEMPLATE_MAX).collect();
-    template.contains(char::is_alphabetic).then_some(template)
+/// Returns a line without its numbers and its padding, unless no letter is left.
+pub(super) fn of_line(line: &str) -> Option<String> {
+    let mut shape = masked(&Vec::from_iter(line.split_whitespace()).join(" "));
+    let end = templates::tokens(&shape).take(TOKENS_MAX).map(str::len).sum();
+    shape.truncate(end);
+    shape.contains(char::is_alphabetic).then_some(shape)
 }
 
 #[cfg(test)]
@@ -88,19 +74,9 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_differ_only_in_their_values_have_one_template() {
-        let cases = [
-            (
-                r#"{"ts":"12:00","msg":"8e9e became leader at term 2","peer":"b"}"#,
-                Some("* became leader at term *"),
-            ),
-            ("12:00:01.5 INFO members [1, 2, 3] of \"orders\"", Some("* INFO members [*] of *")),
-            ("INFO state {role: leader}", Some("INFO state")),
-            ("\tmain.go:12 +0x1d", None),
-            ("17", None),
-        ];
-        for (line, expected) in cases {
-            assert_eq!(template(line).as_deref(), expected, "{line}");
-        }
+    fn a_line_loses_its_numbers_its_padding_and_a_long_end() {
+        assert_eq!(of_line("  12:00:01.5  INFO\tmembers [1, 2, 3]").unwrap(), "* INFO members [*]");
+        assert_eq!(of_line(&"é ".repeat(999)).unwrap(), "é ".repeat(TOKENS_MAX / 2));
+        assert_eq!(of_line(" 17"), None);
     }
 }
