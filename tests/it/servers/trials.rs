@@ -2,16 +2,18 @@
 
 use super::Project;
 use crate::support::root;
+use seaworthy::fuzz::trials::Moments;
 use seaworthy_failure::campaign_results::CampaignResults;
 use test_host::{bulk, needs};
 
 /// Makes the store hold a lock file for a moment of each start, and assert that none is left. That comes
-/// after more file operations than a random crash counts.
+/// after more file operations than a random crash counts, and after the instant of the start.
 const LOCK_FILE: &str = r#"
 __attribute__((constructor)) static void lock(int count, char **arguments) {
     if (strcmp(arguments[1], "serve") != 0) return;
     int scratch = open("/data/scratch", O_CREAT | O_WRONLY, 0600);
     for (int i = 0; i < 100; i++) pwrite(scratch, "x", 1, 0);
+    usleep(1000);
 
     assert(access("/data/lock", F_OK) != 0);
     fsync(open("/data/lock", O_CREAT | O_WRONLY, 0600));
@@ -20,11 +22,38 @@ __attribute__((constructor)) static void lock(int count, char **arguments) {
 }
 "#;
 
-fn with_lock_file(name: &str) -> Project {
-    let project = Project::new(name, "program = './locking'\nfolders = ['store']");
+/// Makes the store assert at each start that `/data/current` has at most one line of `REWRITE`.
+const ONE_LINE: &str = r#"
+__attribute__((constructor)) static void check(void) {
+    assert(lseek(open("/data/current", O_RDONLY), 0, SEEK_END) <= 2);
+}
+"#;
+
+/// An operation that appends to its temporary file, which is wrong if an earlier attempt has left one.
+const REWRITE: &str =
+    "operator.administer.rewrite = ['sh', '-c', 'echo x >> /data/new; mv /data/new /data/current']";
+
+/// Makes the store print one message with a random word at each start.
+const RANDOM_WORD: &str = r#"
+__attribute__((constructor)) static void greet(void) {
+    unsigned char word[9] = {0};
+    getentropy(word, 8);
+    for (int i = 0; i < 8; i++) word[i] = 'a' + word[i] % 26;
+    fprintf(stderr, "  INFO {} [\"session %s begins\"]\n", word);
+    usleep(100);
+}
+"#;
+
+/// Returns a project whose store has some further C code, and whose configuration has some further keys.
+fn extended(name: &str, code: &str, keys: &str) -> Project {
+    let project = Project::new(name, &format!("program = './extended'\nfolders = ['store']\n{keys}"));
     let store = root().join("tests/it/servers/store.c");
-    project.compile(&format!("#include \"{}\"\n{LOCK_FILE}", store.display()), "-g -w -o locking");
+    project.compile(&format!("#include \"{}\"\n{code}", store.display()), "-g -w -o extended");
     project
+}
+
+fn with_lock_file(name: &str) -> Project {
+    extended(name, LOCK_FILE, "")
 }
 
 pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
@@ -37,8 +66,8 @@ pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
 fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
     needs!(native_engine);
     let project = with_lock_file("aimed");
-    let search = "fuzz --seed 2 --runs 8 --max-fail 1";
-    project.ends(&format!("{search} --no-trials"), 0, &["PASS 8 runs on"]);
+    let search = "fuzz --seed 2 --runs 4 --max-fail 1";
+    project.ends(&format!("{search} --no-trials"), 0, &["PASS 4 runs on"]);
 
     let output = project.ends(
         search,
@@ -146,6 +175,43 @@ fn neither_jobs_nor_resuming_change_the_trials() {
 
     project.ends(&format!("{search} many --runs 24 --jobs 3"), 1, &["resuming after"]);
     assert!(results(&project, "many") == whole);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_trial_kills_a_node_before_an_operation_completes_and_repeats_the_operation() {
+    needs!(native_engine);
+    let project = extended("repeated", ONE_LINE, REWRITE);
+    project.ends(
+        "fuzz --seed 1 --runs 12 --max-fail 999 --no-capsule --results results",
+        1,
+        &["/data/current"],
+    );
+
+    let results = results(&project, "results");
+    let point = Some("the last rename of `rewrite`");
+    let found = results.failed().find(|it| it.injection_point.as_deref() == point).expect("that trial fails");
+    project.ends(&format!("replay {}", found.full_seed()), 1, &["/data/current"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn neither_jobs_nor_resuming_change_what_is_learned_about_a_line() {
+    needs!(native_engine);
+    let project = extended("same-lines", RANDOM_WORD, "");
+    let search = "fuzz --seed 1 --results";
+    project.ends(&format!("{search} one --runs 12 --jobs 1"), 0, &[]);
+    project.ends(&format!("{search} many --runs 6"), 0, &[]);
+    project.ends(&format!("{search} many --runs 12 --jobs 3"), 0, &["resuming after"]);
+    assert!(results(&project, "many") == results(&project, "one"));
+
+    let mut points = Moments::default();
+    for chunk in results(&project, "one").chunks() {
+        points.merge(chunk.trials.as_ref().unwrap().aiming.learned());
+    }
+    let points = serde_json::json!(points);
+    let sessions = points["all"].as_object().unwrap().keys().filter(|name| name.contains("session"));
+    assert_eq!(Vec::from_iter(sessions), [r#"the line `INFO {} ["session * begins"]`"#]);
 }
 
 #[test]

@@ -4,11 +4,14 @@
 //!
 //! A power loss on one node, a kill and a disk error hit the exact file operation. A stall or a full disk
 //! begins just before it, and may hit an earlier operation of the same instant or step.
+//!
+//! A stored trial names the steps of its earlier faults by their indexes. So add steps only at the end.
 
+use super::discovery::OPERATION_LENGTH;
 use super::script::Script;
 use super::{Injection, TrialError};
 use crate::one;
-use crate::servers::steps::partition_into;
+use crate::servers::steps::{partition_into, plain_operations};
 use crate::shares::Percent;
 use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
@@ -18,9 +21,9 @@ use seaworthy_scenario::{
 };
 use sim_core::Span;
 
-/// One in this many trials ends with a power loss, which shows what the recovery left unsynced. The others
-/// skip it, because a restart costs time and can hide a stuck node.
-const LAST_CRASH_ONE_IN: u64 = 4;
+/// One in this many trials restarts its node again after the recovery. The others skip that, because a
+/// restart costs time and can hide a stuck node.
+const LAST_RESTART_ONE_IN: u64 = 4;
 
 /// What a trial does at its injection point.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +60,10 @@ impl Action {
     pub(super) const fn suits_bootstrap(&self) -> bool {
         !matches!(self, Self::CrashAll | Self::Administer(_))
     }
+
+    const fn ends_process(&self) -> bool {
+        matches!(self, Self::Crash | Self::Kill | Self::CrashAll | Self::Shutdown)
+    }
 }
 
 impl Injection {
@@ -88,25 +95,58 @@ impl Injection {
             script.sleep(place.offset);
         }
 
+        let interrupted = self.interrupted_operation(script, next.as_ref());
         if let Some((site, nth)) = &place.visit {
-            self.arm(site, *nth, script);
+            self.arm(site, *nth, interrupted.is_some(), script);
             match next.ok_or(TrialError::DoesNotFit)? {
                 Step::Sleep(_) => script.sleep(Span::from_nanos(1)),
                 cause => script.add(cause),
             }
         }
-        self.strike_and_recover(script);
+        self.strike(script);
+        self.recover(script);
+        self.end(interrupted, script);
         script.keep_clients();
         Ok(())
     }
 
+    /// Returns the operation that the fault may cut short, unless it changes the members. A fault at a file
+    /// operation hits the `next` step.
+    fn interrupted_operation(&self, script: &Script<'_>, next: Option<&Step>) -> Option<Name> {
+        if !self.action.ends_process() && !matches!(self.action, Action::Error | Action::FullDisk) {
+            return None;
+        }
+
+        let is_armed = self.place.visit.is_some();
+        let cause = if is_armed && matches!(next, Some(Step::Administer(_))) { next } else { None };
+        let mut elapsed = Span::ZERO;
+        for step in script.scenario.steps.iter().chain(cause).rev() {
+            match step {
+                Step::Sleep(Sleep::For(span)) => elapsed = elapsed.plus(*span),
+                Step::Administer(begun) if begun.node == Target::node(self.place.node) => {
+                    let is_plain = plain_operations(script.server).contains(&begun.operation.as_str());
+                    return (is_plain && elapsed <= script.span(OPERATION_LENGTH))
+                        .then(|| begun.operation.clone());
+                }
+                _ => {}
+            }
+        }
+        None
+    }
+
     /// Adds the step that waits for a file operation.
-    fn arm(&self, site: &FileSite, nth: u64, script: &mut Script<'_>) {
+    fn arm(&self, site: &FileSite, nth: u64, interrupts_operation: bool, script: &mut Script<'_>) {
         let node = Target::node(self.place.node);
         let operation = OperationRef::Coming(nth);
         let is_sync = site.action == Some(SiteAction::Sync);
         let when = match site.action {
             Some(SiteAction::Sync) => CrashPoint::Before,
+            // The file that it would put away stays for the repeated operation.
+            Some(SiteAction::Rename | SiteAction::Remove)
+                if interrupts_operation && self.action == Action::Kill =>
+            {
+                CrashPoint::Before
+            }
             Some(SiteAction::Write) if self.action != Action::Kill && script.stream.coin() => {
                 CrashPoint::Torn
             }
@@ -153,12 +193,11 @@ impl Injection {
         }
     }
 
-    fn strike_and_recover(&self, script: &mut Script<'_>) {
+    fn strike(&self, script: &mut Script<'_>) {
         let node = self.place.node;
-        let crash = Step::Crash(Crash::of(Target::node(node)));
         match &self.action {
             Action::Crash | Action::Kill if self.place.visit.is_some() => {}
-            Action::Crash => script.add(crash.clone()),
+            Action::Crash => script.crash(node),
             Action::Kill => script.kill(node),
             Action::CrashAll => script.add(Step::Crash(Crash::of(script.victims.target()))),
             Action::Shutdown => script.add(Step::Shutdown(one(node))),
@@ -187,19 +226,9 @@ impl Injection {
         if script.scenario.steps[self.place.step..].contains(&Step::HoldWrites(one(node))) {
             script.add(Step::ReleaseWrites(one(node)));
         }
-
-        self.recover(script);
-        // The first error at a site comes alone, so that a known failure after a crash cannot hide it.
-        let is_first_error = self.action == Action::Error && self.round == 0;
-        if script.stream.one_in(LAST_CRASH_ONE_IN) && !is_first_error {
-            script.add(crash);
-            script.restart_crashed();
-            script.wait(Percent(30));
-        }
     }
 
     fn recover(&self, script: &mut Script<'_>) {
-        let has_died = Action::ANYWHERE.contains(&self.action) || self.action == Action::Shutdown;
         if matches!(self.action, Action::Stall | Action::CutOff | Action::Pause) {
             // The node may answer from its old state before it hears of the others.
             work_if_bootstrapped(script, Percent(20));
@@ -207,7 +236,7 @@ impl Injection {
         script.wait(Percent(5));
         script.stop_clients();
 
-        if has_died
+        if self.action.ends_process()
             && script.victims.voters.contains(&self.place.node)
             && has_isolated_node(&script.scenario.steps)
         {
@@ -220,6 +249,61 @@ impl Injection {
         if self.round % 2 == 1 || is_bootstrapping(script) {
             script.work(Percent(20));
         }
+    }
+
+    /// Ends some trials with a restart, and repeats the `interrupted` operation before one. A power loss
+    /// shows what the node left unsynced. A kill keeps the damage that a power loss would undo.
+    fn end(&self, interrupted: Option<Name>, script: &mut Script<'_>) {
+        // The first error at a site comes alone, so that a known failure after a crash cannot hide it.
+        if self.action == Action::Error && self.round == 0 {
+            return;
+        }
+
+        let node = self.place.node;
+        let restarts = script.stream.one_in(LAST_RESTART_ONE_IN);
+        // A repetition is long. It follows each kill, which leaves the most files behind.
+        let was_killed = self.action == Action::Kill;
+        let repeated = if was_killed || script.stream.coin() { interrupted } else { None };
+        // The first one does not mix kills and power losses, so that neither hides the bugs of the other.
+        let kills = if repeated.is_some() && self.round == 0 { was_killed } else { script.stream.coin() };
+        let restart = |script: &mut Script<'_>| {
+            if kills {
+                script.kill(node);
+            } else {
+                script.crash(node);
+            }
+            script.restart_crashed();
+            script.wait(Percent(30));
+        };
+
+        if restarts {
+            restart(script);
+        }
+        if let Some(operation) = repeated {
+            repeat(script, &operation, node);
+            restart(script);
+        }
+    }
+}
+
+/// Repeats an operation after further calls and the other operations. The files of its first attempt are
+/// outdated by then, so it does harm if it uses them.
+fn repeat(script: &mut Script<'_>, operation: &Name, node: u16) {
+    script.add(Step::Heal);
+    script.restart_crashed();
+    script.await_election();
+    let length = Percent::draw(&mut script.stream, Percent(100)..=Percent(250));
+    script.work(length);
+
+    let mut names = plain_operations(script.server);
+    names.retain(|name| *name != operation.as_str() && script.victims.of_operation(name).contains(&node));
+    script.stream.shuffle(&mut names);
+    names.push(operation.as_str());
+
+    for name in names {
+        script.administer_and_wait(name, node);
+        // An operation may go on after its answer.
+        script.wait(Percent(50));
     }
 }
 

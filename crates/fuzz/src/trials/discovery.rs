@@ -10,9 +10,12 @@ use crate::servers::steps::plain_operations;
 use crate::servers::victims::one_of;
 use crate::shares::Percent;
 use core::ops::Range;
-use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_scenario::{Crash, If, Isolate, Nodes, Predicate, Step, Target};
+use seaworthy_node::ServerOffer;
+use seaworthy_scenario::{If, Isolate, Nodes, Predicate, Step, Target};
 use sim_core::{InFlight, Span};
+
+/// How long the work of a node belongs to an operation that leaves the members as they are.
+pub(super) const OPERATION_LENGTH: Percent = Percent(100);
 
 /// A kind of discovery run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,7 +115,7 @@ fn phase(script: &mut Script<'_>, name: &str, node: Option<u16>, write: &dyn Fn(
 fn election(script: &mut Script<'_>, node: u16) -> Phase {
     let isolate = |nodes| Step::Isolate(Isolate { nodes, in_flight: InFlight::Drop });
     let mut step = isolate(Target::node(node));
-    if script.server.offers(ClientOperation::Leader) {
+    if script.server.names_leader() {
         let that = Predicate::single_leader();
         step = Step::If(If { that, then: vec![isolate(Target::Leader)], otherwise: vec![step] });
     }
@@ -157,7 +160,7 @@ fn operations(script: &mut Script<'_>) -> Vec<Phase> {
     let mut phases = Vec::new();
     for name in names {
         let node = one_of(&script.victims.of_operation(name), &mut script.stream);
-        phases.push(operation(script, name, node, Percent(100)));
+        phases.push(operation(script, name, node, OPERATION_LENGTH));
         script.work(Percent(10));
         script.wait(Percent(20));
     }
@@ -170,7 +173,7 @@ fn restart(script: &mut Script<'_>, node: u16) -> Phase {
     script.await_election();
 
     script.work(Percent(30));
-    script.add(Step::Crash(Crash::of(Target::node(node))));
+    script.crash(node);
     script.wait(Percent(20));
     let phase = phase(script, "a restart", Some(node), &|script| {
         script.restart_crashed();

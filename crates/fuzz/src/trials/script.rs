@@ -5,7 +5,7 @@ use crate::servers::victims::Victims;
 use crate::shares::Percent;
 use crate::{one, stream_for};
 use seaworthy_node::ServerOffer;
-use seaworthy_scenario::{Call, ClientSet, Cut, Links, Name, Nodes, Scenario, Sleep, Step, Target};
+use seaworthy_scenario::{Call, ClientSet, Crash, Cut, Links, Name, Nodes, Scenario, Sleep, Step, Target};
 use sim_core::{InFlight, RandomStream, Span};
 
 /// Each client of a test makes one call in this time, but only a few in a row, so that some are left.
@@ -100,6 +100,10 @@ impl<'a> Script<'a> {
         self.add(Step::Kill(one(node)));
     }
 
+    pub(super) fn crash(&mut self, node: u16) {
+        self.add(Step::Crash(Crash::of(Target::node(node))));
+    }
+
     /// Cuts the links between a node and its peers. Clients still reach it.
     pub(super) fn cut_off(&mut self, node: u16) {
         self.add(Step::Cut(Cut { ends: with_peers(Target::node(node)), in_flight: InFlight::Drop }));
@@ -111,6 +115,13 @@ impl<'a> Script<'a> {
 
     pub(super) fn administer(&mut self, name: &str, node: u16) {
         self.add(administer(name, Target::node(node), &self.scenario));
+    }
+
+    pub(super) fn administer_and_wait(&mut self, name: &str, node: u16) {
+        self.administer(name, node);
+        if let Some(Step::Administer(step)) = self.scenario.steps.last_mut() {
+            step.wait = true;
+        }
     }
 }
 

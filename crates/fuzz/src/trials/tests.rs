@@ -1,11 +1,13 @@
 //! Tests of the names and the scenarios of trials. `tests/it/servers/trials.rs` runs them.
 
+use super::templates::tests::word;
 use super::*;
-use crate::servers::tests::{hit_roles, offering_everything, with_roles};
+use crate::servers::tests::{hit_roles, linux_server, offering_everything, with_roles};
 use crate::{FaultKind, Scope, Strategy, draw_for, replace_workload};
 use seaworthy_checker::record::{Assertion, AssertionKind, ProgramNote, Record};
+use seaworthy_node::ClientOperation;
 use seaworthy_runner::Run;
-use seaworthy_scenario::{Call, Operation, SiteAction, Sleep, Step};
+use seaworthy_scenario::{Administer, Call, CrashPoint, Operation, SiteAction, Sleep, Step, Target};
 use sim_core::{ProcessId, RandomStream, Stamp, VirtualTime};
 
 fn site(path: &str, at: &str) -> FileSite {
@@ -245,4 +247,183 @@ fn no_trial_hits_a_role_that_suffers_no_faults() {
         }
     }
     assert_eq!(Vec::from_iter(hit), ["proxy", "replica"]);
+}
+
+/// Returns a server with three plain operations, and a random scenario with three nodes.
+fn with_operations() -> (Declaration, Scenario) {
+    let node = linux_server(&[ClientOperation::Put, ClientOperation::Get]);
+    let drawn =
+        (0..).map(|seed| draw_for(Strategy::Portfolio, seed, &node)).find(|it| it.nodes == 3).unwrap();
+    (node, drawn)
+}
+
+/// Returns the index of the step after the first operation of a discovery run, and that operation.
+fn first_operation(drawn: &Scenario, node: &Declaration) -> (usize, Administer) {
+    let steps = "operations".parse::<Trial>().unwrap().scenario(drawn.clone(), node).unwrap().steps;
+    let operation =
+        |(index, step)| if let Step::Administer(it) = step { Some((index + 1, it)) } else { None };
+    steps.into_iter().enumerate().find_map(operation).unwrap()
+}
+
+#[test]
+fn an_interrupted_operation_is_repeated_after_calls_and_the_other_operations_and_before_a_restart() {
+    let (node, drawn) = with_operations();
+    let (step, begun) = first_operation(&drawn, &node);
+    let victim = (0..3).find(|number| begun.node == Target::node(*number)).unwrap();
+    let ending = |action: &str, round: u64, step: usize, victim: u16| {
+        let trial: Trial =
+            format!("operations+{action},{round},{step},1,{victim},1,rename,/new,").parse().unwrap();
+        trial.scenario(drawn.clone(), &node).unwrap().steps.split_off(trial.shared_steps())
+    };
+    let is_operation = |step: &Step| matches!(step, Step::Administer(_));
+
+    let mut steps = ending("kill", 0, step, victim);
+    assert!(matches!(&steps[0], Step::KillAt(kill) if kill.when == CrashPoint::Before));
+    steps.retain(|step| !matches!(step, Step::Sleep(_)));
+    let [
+        ..,
+        Step::StartClients(_),
+        _,
+        Step::Administer(_),
+        Step::Administer(other),
+        Step::Administer(again),
+        kill,
+        Step::Restart(_),
+    ] = &steps[..]
+    else {
+        panic!("{steps:?}");
+    };
+    assert_eq!(*again, Administer { wait: true, ..begun.clone() });
+    assert!(other.operation != begun.operation && *kill == Step::Kill(crate::one(victim)));
+
+    for action in ["crash", "error"] {
+        assert!((1..9).any(|round| ending(action, round, step, victim).iter().any(is_operation)));
+    }
+    let on_other_node = ending("kill", 0, step, (victim + 1) % 3);
+    let after_its_end = ending("kill", 0, step + 2, victim);
+    for steps in
+        [on_other_node, after_its_end, ending("stall", 0, step, victim), ending("error", 0, step, victim)]
+    {
+        assert!(!steps.iter().any(is_operation));
+    }
+}
+
+#[test]
+fn a_trial_ends_with_a_kill_as_often_as_with_a_power_loss() {
+    let (node, drawn) = with_operations();
+    let mut verbs = Vec::new();
+    for round in 0..400 {
+        let trial: Trial = format!("restart+shutdown,{round},1,1,0").parse().unwrap();
+        verbs.extend(trial.scenario(drawn.clone(), &node).unwrap().steps.iter().map(Step::verb));
+    }
+    for verb in ["kill", "crash"] {
+        let count = verbs.iter().filter(|it| **it == verb).count();
+        assert!((35..=65).contains(&count), "{verb}: {count}");
+    }
+}
+
+#[test]
+fn the_recovery_from_an_interrupted_operation_keeps_the_step_numbers_of_stored_trials() {
+    let (node, drawn) = with_operations();
+    let (step, _) = first_operation(&drawn, &node);
+    for victim in 0..3 {
+        let trial: Trial = format!("operations+kill,0,{step},1,{victim}").parse().unwrap();
+        let steps = trial.scenario(drawn.clone(), &node).unwrap().steps;
+        let verbs = Vec::from_iter(steps[trial.shared_steps()..].iter().map(Step::verb));
+        assert_eq!(verbs[..5], ["kill", "sleep", "stop_clients", "restart", "sleep"]);
+    }
+}
+
+#[test]
+fn the_discovery_run_of_the_operations_deletes_keys() {
+    let node = &linux_server(&[ClientOperation::Put, ClientOperation::Get, ClientOperation::Delete]);
+    let draw = &|seed| draw_for(Strategy::Portfolio, seed, node);
+    let scope = &Scope::default();
+    let known = &Moments { tours: (0..602).collect(), ..Moments::default() };
+    let whole = Share { index: 0, count: 1 };
+    for seed in 0..6 {
+        let field = Field { node, draw, scope, seed, chunk: 0, known, lane: whole, shard: whole };
+        let mut aiming = Aiming::default();
+        aiming.add_random_run(&Moments { random_cost: 5_000, ..Moments::default() });
+
+        let next = aiming.next(&field).unwrap();
+        assert_eq!(next.trial.discovery, Some(Discovery::Operations));
+        assert!(next.scenario.workload.unwrap().mix.delete > 0);
+    }
+}
+
+/// Returns the injection points of a random run in which a node prints each text in an instant of its own.
+fn points_of_log(texts: impl IntoIterator<Item = String>) -> Moments {
+    let mut records = Vec::new();
+    for (nanos, text) in (1..).zip(texts) {
+        for line in text.lines() {
+            let stamp = Stamp { number: records.len() as u64 + 1, at: VirtualTime::from_nanos(nanos) };
+            let note = ProgramNote::Printed(line.into()).into();
+            records.push((stamp, Record::Noted { process: ProcessId(0), note }));
+        }
+    }
+
+    let scenario = &Scenario::new("passes", 1);
+    let outcome = &Run::new(scenario).run().unwrap();
+    Aiming::moments_of(ObservedRun { scenario, outcome, records: &records, step_starts: &[] })
+}
+
+#[test]
+fn each_message_is_one_injection_point_in_each_layout_with_or_without_a_random_word() {
+    let messages = ["won the election", "stored a vote", "loaded a snapshot", "stepped down"];
+    let layouts = [
+        "[2027-03-04T05:06:NUMBER.5Z INFO  db::raft] MESSAGE, index: NUMBER",
+        "2027-03-04T05:06:NUMBER.5Z DEBUG tokio-runtime-worker ThreadId(NUMBER) serve{group=users}:\
+         RaftCore{id=2 group=users}:run_loop: openraft::core::raft_core: MESSAGE",
+        r#"[2027/03/04 05:06:NUMBER.5 +00:00] [INFO] [peer.rs:88] ["MESSAGE"] [peer_id=NUMBER]"#,
+        "2027.03.04 05:06:NUMBER.5 [ NUMBER ] {} <Debug> RaftInstance: MESSAGE",
+        "  2027-03-04T05:06:NUMBER.5Z  WARN db::raft: MESSAGE\n    at src/node.rs:40\n    in db::tick\n\n",
+        r#"{"level":"info","ts":NUMBER.5,"fields":{"event":"MESSAGE","index":NUMBER},"target":"db"}"#,
+        r#"time=2027-03-04T05:06:NUMBER.5Z level=info text="MESSAGE" index=NUMBER"#,
+    ];
+
+    let stream = &mut RandomStream::new(1, "layouts", 0);
+    for layout in layouts {
+        for has_word in [false, true] {
+            let line = |number: usize| {
+                let word = if has_word { format!(" for {}", word(stream)) } else { String::new() };
+                let message = format!("{}{word}", messages[number % 4]);
+                layout.replace("NUMBER", &number.to_string()).replace("MESSAGE", &message)
+            };
+            let names = points_of_log((0..80).map(line)).names_of(&[points::Kind::Line]);
+            assert_eq!(names.len(), 4, "{names:#?}");
+            assert!(messages.iter().all(|message| names.iter().any(|name| name.contains(message))));
+        }
+    }
+}
+
+#[test]
+fn a_line_with_a_random_word_does_not_hide_a_rare_line_of_its_instant() {
+    let stream = &mut RandomStream::new(1, "hidden", 0);
+    let text = |number| format!("got {}\n{}", word(stream), if number == 9 { "rare" } else { "" });
+    let names = points_of_log((0..30).map(text)).names_of(&[points::Kind::Line]);
+    assert_eq!(names, ["the line `got *`", "the line `rare`"]);
+}
+
+#[test]
+fn a_random_word_is_learned_across_runs_and_chunks_and_from_stored_results() {
+    let stream = &mut RandomStream::new(1, "chunks", 0);
+    let mut known = Moments::default();
+    let mut chunks = Vec::new();
+    for _ in 0..5 {
+        let mut chunk = points_of_log((0..6).map(|_| format!("got {}", word(stream))));
+        let mut resumed: Moments = serde_json::from_value(serde_json::json!(known)).unwrap();
+        survey::join_random_names(&mut chunk, &resumed);
+        resumed.merge(&chunk);
+        known.merge(&chunk);
+        assert_eq!(known, resumed);
+        chunks.push(Moments { tour_cost: 1, ..chunk });
+    }
+
+    assert_eq!(known.all.len(), 1);
+    assert_eq!(known.all["the line `got *`"].visits, 30);
+    assert_eq!(chunks[4].names_of(&[points::Kind::Line]), ["the line `got *`"]);
+    // The last of these four chunks joins the lines of the others.
+    let reach = Reach::of(&Vec::from_iter(&chunks[..4]));
+    assert_eq!((reach.other_moments, reach.new_in_last_quarter), (1, Some(1)));
 }

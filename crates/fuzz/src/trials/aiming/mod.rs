@@ -240,8 +240,7 @@ impl Aiming {
         )
     }
 
-    /// Takes the next discovery run of this lane. The runs of one round share a seed, and therefore a cluster
-    /// checkpoint.
+    /// Takes the next discovery run of this lane. The runs of one round share a cluster checkpoint.
     fn discovery(&mut self, field: &Field<'_>) -> Planned {
         let mut number = field.lane.index;
         while field.known.tours.contains(&number) || !self.learned.tours.insert(number) {
@@ -252,8 +251,13 @@ impl Aiming {
         let discovery = Discovery::ALL[usize::try_from(number % kinds).expect("there are few kinds")];
 
         let round = (number / kinds).saturating_mul(field.shard.count).saturating_add(field.shard.index);
+        let mut seed = starts::seed_of_round(round, field);
+        if discovery == Discovery::Operations {
+            seed = starts::with_deletions(seed, field);
+        }
+
         let trial = Trial { discovery: Some(discovery), ..Trial::default() };
-        Planned { seed: starts::seed_of_round(round, field), trial, moment: None, shared_cost: 0 }
+        Planned { seed, trial, moment: None, shared_cost: 0 }
     }
 }
 

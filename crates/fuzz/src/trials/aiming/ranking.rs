@@ -1,7 +1,8 @@
 //! Chooses which action to try at which injection point. The pair with the lowest rank comes first.
 //!
-//! Most groups take the *basic* pairs: a crash at each promise, and then a crash and an error at each site.
-//! The other groups keep a server with hundreds of sites from getting nothing else.
+//! Most groups take the *basic* pairs: a crash at each promise, and then a crash and an error at each site,
+//! and a kill at each completion of an operation. The other groups keep a server with hundreds of sites from
+//! getting nothing else.
 //!
 //! The rank is a sum of the weights below. Their order sets the priorities, and their exact values are
 //! judgements. Each doubling of an injection point's visits also adds 1, because random faults seldom hit
@@ -95,16 +96,21 @@ impl<'a> Pair<'a> {
         match (self.point.kind, self.action) {
             (Kind::Site, Action::Crash) => !self.point.has_crash,
             (Kind::Site, Action::Error) => !self.point.has_error,
-            (Kind::Promise, Action::Crash) => true,
+            (Kind::Promise, Action::Crash) | (Kind::Completion, Action::Kill) => true,
             _ => false,
         }
     }
 
-    /// Returns how many tries do not count. A broken promise shows only if the right node wins the next
-    /// election, so its crash is due again whenever the number of discovery runs that reached it doubles.
+    /// Returns whether its harm shows only by chance: a broken promise if the right node wins the next
+    /// election, and an unfinished operation after the right calls.
+    const fn needs_luck(&self) -> bool {
+        matches!(self.point.kind, Kind::Promise | Kind::Completion)
+    }
+
+    /// Returns how many tries do not count. A basic pair that needs luck is due again whenever the number of
+    /// discovery runs that reached it doubles.
     fn free_tries(&self) -> u64 {
-        let is_promise = self.point.kind == Kind::Promise && self.is_basic();
-        if is_promise { self.point.visits.max(1).ilog2().into() } else { 0 }
+        if self.needs_luck() && self.is_basic() { self.point.visits.max(1).ilog2().into() } else { 0 }
     }
 
     fn rank(&self, field: &Field<'_>, wants_basic: bool) -> u64 {
@@ -119,7 +125,7 @@ impl<'a> Pair<'a> {
             (FOR_OTHER_LANE, (hash % field.lane.count != field.lane.index).into()),
             (FOR_OTHER_SHARD, ((hash >> 32) % field.shard.count != field.shard.index).into()),
             (FOR_LATER, (self.is_basic() != wants_basic).into()),
-            (FOR_BASIC_SITE, (self.is_basic() && self.point.kind == Kind::Site).into()),
+            (FOR_BASIC_SITE, (self.is_basic() && self.point.kind != Kind::Promise).into()),
             (FOR_RANDOM_PARENT, self.sightings().all(|it| it.parent.discovery.is_none()).into()),
             (FOR_EACH_TRY_AT_POINT, tries_at_point),
             (1, self.point.visits.clamp(1, VISITS_MAX).ilog2().into()),
@@ -177,7 +183,7 @@ fn with_one_parent<'a>(
 ) -> Vec<(&'a Pair<'a>, &'a Sighting)> {
     let Some(best) = pairs.first() else { return Vec::new() };
     let mut ways = Vec::from_iter(best.sightings());
-    if best.point.kind == Kind::Promise && best.tries > 0 {
+    if best.needs_luck() && best.tries > 0 {
         ways.reverse();
     } else {
         sort_by_key(&mut ways, |sighting| (sighting.parent.discovery.is_none(), sighting.cost));
@@ -254,6 +260,18 @@ mod tests {
             promise.tries = [("crash".into(), tries)].into();
             assert_eq!(groups_with(&all, "frequent", &Action::Crash) > 40, is_due);
             assert_eq!(groups_with(&all, "rare", &Action::Crash) == 0, is_due);
+        }
+    }
+
+    #[test]
+    fn the_completion_of_an_operation_gets_its_kill_with_the_rare_sites_and_again_later() {
+        let mut all = two_sites();
+        for (visits, tries, is_due) in [(1, 0, true), (1, 1, false), (2, 1, true)] {
+            let completion = all.all.get_mut("rare").unwrap();
+            completion.kind = Kind::Completion;
+            completion.visits = visits;
+            completion.tries = [("kill".into(), tries)].into();
+            assert_eq!(groups_with(&all, "rare", &Action::Kill) > 40, is_due);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Chooses the seeds of discovery runs. The first rounds try each value of each setting on a cheap cluster.
 
 use super::Field;
-use crate::servers::value_of;
+use crate::servers::dealer::Dealer;
 use crate::servers::victims::Victims;
 use crate::stream_for;
 use seaworthy_scenario::{Scenario, Seed};
@@ -27,8 +27,8 @@ pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
     };
 
     let other_values = |seed| {
-        let start_seed = field.node.abilities().start_seed(seed);
-        settings.iter().filter(|it| *value_of(it, start_seed) != it.values[round % it.values.len()]).count()
+        let dealer = Dealer { seed, abilities: field.node.abilities() };
+        settings.iter().filter(|it| *dealer.value_of(it) != it.values[round % it.values.len()]).count()
     };
     let seeds = core::iter::repeat_with(|| stream.bits()).take(SEEDS);
     let mut candidates = Vec::from_iter(seeds.map(|seed| (other_values(seed), seed)));
@@ -43,6 +43,21 @@ pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
     Seed(candidates[..CANDIDATES].iter().min_by_key(flaws).expect("there are candidates").1)
 }
 
+/// Returns a seed with the same cluster checkpoint whose clients delete keys, if there is one. Many
+/// operations reclaim space, and have little to do otherwise.
+pub(super) fn with_deletions(seed: Seed, field: &Field<'_>) -> Seed {
+    let abilities = field.node.abilities();
+    let block = (0..abilities.seeds_per_block()).map(|run| abilities.seed_in_block(seed.0, run));
+    let with_flaws = |other| {
+        let scenario = (field.draw)(other);
+        let workload = scenario.workload.as_ref().filter(|workload| workload.mix.delete > 0)?;
+        Some((u64::from(workload.keys) != KEYS, costly_parts(&scenario), other))
+    };
+
+    let same_start = block.filter(|other| abilities.start_seed(*other) == abilities.start_seed(seed.0));
+    same_start.filter_map(with_flaws).min().map_or(seed, |(.., other)| Seed(other))
+}
+
 /// Counts the options that lengthen each trial, or its liveness check.
 fn costly_parts(scenario: &Scenario) -> usize {
     let work = scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
@@ -53,6 +68,7 @@ fn costly_parts(scenario: &Scenario) -> usize {
         work.permission > 0,
         work.value_size > 0,
         work.watches > 2,
+        work.purge > sim_core::Span::ZERO,
     ];
     parts.into_iter().filter(|is_on| *is_on).count()
 }

@@ -6,10 +6,11 @@
 
 use super::shapes::masked;
 use super::{BEFORE_PATH, Survey, Visit};
-use crate::trials::discovery::Phase;
+use crate::trials::discovery::{Discovery, Phase};
 use crate::trials::points::Kind;
 use core::ops::Range;
 use seaworthy_checker::record::{ClientNote, FileAction, ProgramNote, Record, Request};
+use seaworthy_scenario::SiteAction;
 use sim_core::Fault;
 use sim_core::order::sort_by_key;
 
@@ -34,7 +35,11 @@ impl Survey<'_> {
         for phase in phases {
             let records = self.index_of_step(phase.steps.start)..self.index_of_step(phase.steps.end);
             if let Some(node) = phase.node {
-                self.add_part(phase, &phase.name, &self.part(node, records.clone()));
+                let part = self.part(node, records.clone());
+                self.add_part(phase, &phase.name, &part);
+                if self.trial.discovery == Some(Discovery::Operations) {
+                    self.find_completion(phase, &part);
+                }
                 self.find_call(phase, node, records);
                 continue;
             }
@@ -88,6 +93,22 @@ impl Survey<'_> {
                 kind,
                 Visit { index: *index, node: *node, is_at_file: true },
             );
+        }
+    }
+
+    /// Finds the file operations that may complete an operation, however many come before them.
+    fn find_completion(&mut self, phase: &Phase, Part { node, all, .. }: &Part) {
+        let actions =
+            [(SiteAction::Sync, "sync"), (SiteAction::Rename, "rename"), (SiteAction::Remove, "removal")];
+        for (action, noun) in actions {
+            let has_action = |index: &&usize| match ProgramNote::of(&self.run.records[**index].1) {
+                Some((_, ProgramNote::File(operation))) => SiteAction::of(&operation.action) == action,
+                _ => false,
+            };
+            if let Some(index) = all.iter().rfind(has_action) {
+                let visit = Visit { index: *index, node: *node, is_at_file: true };
+                self.add(format!("the last {noun} of {}", phase.name), Kind::Completion, visit);
+            }
         }
     }
 
