@@ -75,8 +75,10 @@ impl Summary {
         runs.node = report::node(scenario).to_string();
         let about_node = outcome.caveats.iter().filter(|caveat| caveat.kind().is_about_node());
         runs.unchecked = about_node.map(ToString::to_string).collect();
-        runs.activity.merge(&run.activity);
-        runs.trials += u64::from(scenario.attachments.get::<Trial>().is_some());
+        let is_trial = scenario.attachments.get::<Trial>().is_some();
+        let activity = run.activity.clone();
+        runs.activity.merge(&if is_trial { activity.into_calm() } else { activity });
+        runs.trials += u64::from(is_trial);
 
         if is_unserved(outcome) {
             let caveat = run.untested.first().map(|what| format!(": {what}")).unwrap_or_default();

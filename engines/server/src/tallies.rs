@@ -16,6 +16,8 @@ struct Tally {
     successes: u64,
     failures: u64,
     last_error: String,
+    /// Whether each of them ended before the first fault.
+    is_calm: bool,
 }
 
 impl Tally {
@@ -29,8 +31,9 @@ impl Tally {
         }
     }
 
-    const fn counts(&self) -> CallCounts {
-        CallCounts { runs: 1, called: self.successes + self.failures, answered: self.successes }
+    fn counts(&self) -> CallCounts {
+        let called = self.successes + self.failures;
+        CallCounts { runs: 1, calm_runs: self.is_calm.into(), called, answered: self.successes }
     }
 }
 
@@ -44,9 +47,11 @@ pub(crate) struct Tallies {
 }
 
 impl Tallies {
-    /// Counts a call of one of the scenario's clients.
-    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>) {
-        self.clients.get_or_default(job.name().into()).count(error);
+    /// Counts a call of one of the scenario's clients. It `is_calm` if the run has had no fault so far.
+    pub(crate) fn count(&mut self, job: &Job, error: Option<&str>, is_calm: bool) {
+        let tally = self.clients.get_or_default(job.name().into());
+        tally.count(error);
+        tally.is_calm = is_calm;
     }
 
     /// Counts a call by the admin client, unless it only probes the cluster or reads it back.
@@ -70,7 +75,7 @@ impl Tallies {
     pub(crate) fn caveats(&self) -> Vec<Caveat> {
         let has_success = self.clients.values().any(|tally| tally.successes > 0);
         let mut caveats = Vec::new();
-        for (name, Tally { successes, failures, last_error }) in &self.clients {
+        for (name, Tally { successes, failures, last_error, .. }) in &self.clients {
             if !has_success || (*successes == 0 && *failures >= FAILURES_MIN) {
                 caveats.push(unserved(&format!("no call of the client's `{name}` succeeded"), last_error));
             }

@@ -154,12 +154,18 @@ impl Tally {
     /// Adds the next run. `is_live` says whether its scenario ends with a liveness check.
     pub fn add(&mut self, outcome: &Outcome, is_live: bool) {
         self.add_with(outcome, is_live, &Caveats::of(outcome));
+        if let Some(server) = &outcome.happened.server {
+            self.activity.merge(&server.activity);
+        }
     }
 
     /// Does the same for the run of a trial.
     #[doc(hidden)]
     pub fn add_trial(&mut self, outcome: &Outcome, is_live: bool, trial: &Trial) {
         self.add_with(outcome, is_live, &Caveats::of(outcome).in_trial(&trial.to_string()));
+        if let Some(server) = &outcome.happened.server {
+            self.activity.merge(&server.activity.clone().into_calm());
+        }
     }
 
     fn add_with(&mut self, outcome: &Outcome, is_live: bool, caveats: &Caveats) {
@@ -185,9 +191,6 @@ impl Tally {
         self.client_answers += happened.answers;
         self.add_caveats(caveats);
         self.situations.add(&happened.situations);
-        if let Some(server) = &happened.server {
-            self.activity.merge(&server.activity);
-        }
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);

@@ -21,7 +21,7 @@ pub(crate) use worker::append;
 
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
-use crate::state::{Standing, command_log, knowledge, note_success, state};
+use crate::state::{Past, Standing, command_log, knowledge, note_success, state};
 use crate::task::{ClientOutput, Job, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
@@ -415,7 +415,8 @@ impl Caller {
         if reply.error().is_none() {
             state(fx).note_service();
         }
-        knowledge(fx).tallies.count(&job, reply.error());
+        let is_calm = state(fx).past == Past::Calm;
+        knowledge(fx).tallies.count(&job, reply.error(), is_calm);
     }
 
     /// Returns whether a node leads, if this output of the program answers that question.

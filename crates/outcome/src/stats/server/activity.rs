@@ -50,15 +50,23 @@ pub struct Activity {
 pub struct CallCounts {
     /// The number of runs that have called it.
     pub runs: u64,
+    /// How many of those runs were trials, or called it only before their first fault.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub calm_runs: u64,
     /// The number of calls.
     pub called: u64,
     /// How many of them the server has served.
     pub answered: u64,
 }
 
+const fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
 impl CallCounts {
     const fn add(&mut self, next: Self) {
         self.runs = self.runs.saturating_add(next.runs);
+        self.calm_runs = self.calm_runs.saturating_add(next.calm_runs);
         self.called = self.called.saturating_add(next.called);
         self.answered = self.answered.saturating_add(next.answered);
     }
@@ -89,6 +97,16 @@ impl Activity {
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.runs == 0
+    }
+
+    /// Returns the same runs, counted as calm. A trial has too few faults to test an operation.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn into_calm(mut self) -> Self {
+        for counts in self.calls.values_mut().chain(self.administration.values_mut()) {
+            counts.calm_runs = counts.runs;
+        }
+        self
     }
 
     /// Adds other runs.
@@ -132,9 +150,8 @@ impl Activity {
             && self.assertions.is_plausible(self.runs)
             && self.faults_by_role.values().flat_map(BTreeMap::values).all(|count| *count <= self.runs)
             && counts.all(|count| *count <= self.runs)
-            && self
-                .operations()
-                .all(|(_, counts)| counts.runs <= self.runs && counts.answered <= counts.called)
+            && self.operations().all(|(_, it)| it.runs <= self.runs && it.calm_runs <= it.runs)
+            && self.operations().all(|(_, it)| it.answered <= it.called)
     }
 
     fn operations(&self) -> impl Iterator<Item = (&String, &CallCounts)> {
@@ -217,6 +234,12 @@ impl Activity {
 
         let uncalled = self.operations().filter(|(_, counts)| counts.called == 0);
         let uncalled = set_of(uncalled.map(|(name, _)| name.as_str()));
+        let calm = self.operations().filter(|(_, counts)| counts.runs > 0 && counts.calm_runs == counts.runs);
+        let mut calm = set_of(calm.map(|(name, _)| name.as_str()));
+        if self.faults.is_empty() {
+            // The line about the faults says it all.
+            calm.clear();
+        }
         let (met, missed): (Vec<_>, Vec<_>) = self.all_faults().into_iter().partition(|(_, runs)| *runs > 0);
         let met = Vec::from_iter(met.iter().map(|(name, runs)| format!("{name} {runs}")));
 
@@ -226,6 +249,7 @@ impl Activity {
             ("calls answered", self.calls_in_words().unwrap_or_default()),
             ("other operations answered", answered(&self.administration)),
             ("offered, but never called", Vec::from_iter(uncalled).join(", ")),
+            ("never called under faults, trials aside", Vec::from_iter(calm).join(", ")),
             ("not offered by the client", self.not_offered.join(", ")),
             ("cluster sizes", sizes.join(", ")),
             ("runs with each fault", met.join(", ")),
@@ -247,11 +271,28 @@ mod tests {
     #[test]
     fn an_operation_that_never_works_gets_a_warning_although_most_calls_do() {
         let warning = |called, answered| {
-            let get = CallCounts { runs: 1, called: 99, answered: 99 };
-            let calls = [("Get".into(), get), ("Range".into(), CallCounts { runs: 1, called, answered })];
+            let get = CallCounts { runs: 1, calm_runs: 0, called: 99, answered: 99 };
+            let calls = [("Get".into(), get), ("Range".into(), CallCounts { called, answered, ..get })];
             Activity { calls: calls.into(), ..Activity::default() }.warning()
         };
         assert!(warning(20, 0).unwrap().contains("no call of Range was answered"));
         assert_eq!((warning(20, 1), warning(3, 0)), (None, None));
+    }
+
+    #[test]
+    fn a_trial_does_not_hide_that_no_run_called_an_operation_under_faults() {
+        let run = |name: &str| Activity {
+            runs: 1,
+            faults: [("kill".into(), 1)].into(),
+            calls: [(name.into(), CallCounts { runs: 1, calm_runs: 0, called: 9, answered: 9 })].into(),
+            ..Activity::default()
+        };
+        let mut sum = run("Get");
+        sum.merge(&run("Get").into_calm());
+        sum.merge(&run("Lease").into_calm());
+        assert_eq!(sum.lines()[1], "never called under faults, trials aside: Lease");
+
+        sum.merge(&run("Lease"));
+        assert!(sum.lines()[1].starts_with("runs with each fault"));
     }
 }

@@ -134,6 +134,7 @@ impl ServerObserver {
         let met = DISK_FAULTS.into_iter().zip(disk_faults).filter(|(_, count)| **count > 0);
         self.kinds.extend(met.filter_map(|(name, _)| Kind::of_disk_fault(name)));
 
+        let calls = if self.kinds.is_empty() { calls.into_calm() } else { calls };
         let settings = scenario.program.settings.iter().map(|(name, value)| format!("{name}={value}"));
         let activity = Activity {
             runs: 1,

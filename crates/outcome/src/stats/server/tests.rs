@@ -108,7 +108,7 @@ fn a_sum_warns_when_fewer_than_half_of_its_calls_were_answered() {
     let run = |called, answered| Activity {
         runs: 1,
         calls: [
-            ("Put".into(), CallCounts { runs: 1, called, answered }),
+            ("Put".into(), CallCounts { runs: 1, calm_runs: 0, called, answered }),
             ("Get".into(), CallCounts::default()),
         ]
         .into(),
