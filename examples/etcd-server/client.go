@@ -31,7 +31,7 @@ func init() {
 		Connect: connect, Close: func(c *etcd.Client) { c.Close() }, Setup: setup,
 		Put: put, Get: get, CompareAndSwap: swap, Delete: erase, ValueMax: 1 << 20,
 		Range: current, RangeAt: readRange, Transact: transact,
-		Lease: grant, Renew: renew, Revoke: revoke, Permit: permit, Access: access,
+		Lease: grant, Renew: renew, Revoke: revoke, Detaches: true, Permit: permit, Access: access,
 		Watch: watch, WatchFrom: watchFrom, Consecutive: true,
 		State: state, Leader: leads, Join: join, Remove: remove,
 		Administer: map[string]func(context.Context, *etcd.Client) error{

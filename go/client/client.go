@@ -85,6 +85,9 @@ type Client[C any] struct {
 	Ordered bool
 	// Cumulative says that Acknowledge also removes all earlier messages of the queue.
 	Cumulative bool
+	// Detaches says that a new lease on a key replaces its value, and detaches the key from its earlier lease.
+	// The workload then gives some keys one lease after another.
+	Detaches bool
 	// Deduplicates says that the server executes a write only once, and repeats its answer, if it gets it again with the same
 	// [WriteID]. The simulator then repeats some writes whose outcome is unknown.
 	Deduplicates bool

@@ -66,7 +66,7 @@ func readPairs(r *wire.Reader) (pairs []Pair) {
 func (c *Client[C]) describe() {
 	promises := namesOfSet(map[string]bool{
 		"StaleReads": c.StaleReads, "Consecutive": c.Consecutive, "Redelivers": c.Redelivers, "Deduplicates": c.Deduplicates,
-		"Ordered": c.Ordered, "Cumulative": c.Cumulative,
+		"Ordered": c.Ordered, "Cumulative": c.Cumulative, "Detaches": c.Detaches,
 	})
 	administration := slices.Sorted(maps.Keys(c.Administer))
 	set := append(c.operations(), promises...)

@@ -185,6 +185,9 @@ func (c *Client[C]) describe() {
 	if c.Cumulative {
 		description["cumulative"] = true
 	}
+	if c.Detaches {
+		description["detaches"] = true
+	}
 	if len(c.Settings) > 0 {
 		description["settings"] = c.Settings
 	}

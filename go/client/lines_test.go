@@ -229,10 +229,10 @@ func TestAClientGetsSettingsAndKeepsOutputs(t *testing.T) {
 	})
 }
 
-func TestAQueueDeclaresCumulativeAcknowledgements(t *testing.T) {
-	converse(t, Client[int]{Connect: connect, Cumulative: true}, [][]string{{
+func TestAClientDeclaresCumulativeAcknowledgementsAndDetachedKeys(t *testing.T) {
+	converse(t, Client[int]{Connect: connect, Cumulative: true, Detaches: true}, [][]string{{
 		`{"operation":"hello","protocol":1}`,
-		`{"administer":null,"consecutive":false,"cumulative":true,"deduplicates":false,"operations":[],` +
+		`{"administer":null,"consecutive":false,"cumulative":true,"deduplicates":false,"detaches":true,"operations":[],` +
 			`"protocol":1,"redelivers":false,"stale_reads":false,"value_max":0}`,
 	}})
 }

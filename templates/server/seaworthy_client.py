@@ -175,6 +175,7 @@ def serve(
     redelivers: bool = False,
     ordered: bool = False,
     cumulative: bool = False,
+    detaches: bool = False,
     deduplicates: bool = False,
     value_max: int = 0,
     settings: list[str] | None = None,
@@ -186,6 +187,7 @@ def serve(
     for each `write_id()`. With `value_max`, some runs write values of up to that many bytes.
     For a queue, `redelivers` says that a removed message may come again, and `ordered` that first deliveries are in order.
     `cumulative` says that an acknowledgement also removes all earlier messages.
+    `detaches` says that a new lease on a key replaces its value, and detaches the key from its earlier lease.
     `settings` names those that the client reads with `setting`.
     """
     # Whatever else the program prints goes to its log, and cannot get into a message.
@@ -209,6 +211,7 @@ def serve(
         "value_max": value_max,
         **({"ordered": True} if ordered else {}),
         **({"cumulative": True} if cumulative else {}),
+        **({"detaches": True} if detaches else {}),
         **({"settings": settings} if settings else {}),
     })
     _thread.start_new_thread(_watchdog.run, ())

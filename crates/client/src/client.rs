@@ -41,6 +41,7 @@ impl<C: 'static> Client<C> {
             redelivers: false,
             is_ordered: false,
             is_cumulative: false,
+            detaches: false,
             deduplicates: false,
             value_max: 0,
             settings: Vec::new(),
@@ -77,6 +78,14 @@ impl<C: 'static> Client<C> {
     /// Says whether an acknowledgement also removes all earlier messages of the queue.
     pub fn cumulative(mut self, is_cumulative: bool) -> Self {
         self.offer.is_cumulative = is_cumulative;
+        self
+    }
+
+    /// Says whether a new lease on a key replaces its value, and detaches the key from its earlier lease.
+    ///
+    /// The workload then gives some keys one lease after another.
+    pub fn detaches(mut self, detaches: bool) -> Self {
+        self.offer.detaches = detaches;
         self
     }
 

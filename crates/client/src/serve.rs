@@ -83,6 +83,7 @@ pub(crate) struct Offer<C> {
     pub(crate) redelivers: bool,
     pub(crate) is_ordered: bool,
     pub(crate) is_cumulative: bool,
+    pub(crate) detaches: bool,
     pub(crate) deduplicates: bool,
     pub(crate) value_max: usize,
     pub(crate) settings: Vec<String>,
@@ -161,6 +162,9 @@ impl<C> Offer<C> {
         }
         if self.is_cumulative {
             message = message.with("cumulative", true);
+        }
+        if self.detaches {
+            message = message.with("detaches", true);
         }
         if !self.settings.is_empty() {
             message = message.with("settings", &self.settings);

@@ -70,6 +70,8 @@ pub struct ClientDescription {
     pub is_ordered: bool,
     /// Whether an acknowledgement also removes all earlier messages of a queue.
     pub is_cumulative: bool,
+    /// Whether a new lease on a key detaches that key from its earlier lease.
+    pub detaches: bool,
     /// Whether the server executes a write only once if it gets it again with the same identifier.
     pub deduplicates: bool,
     /// The most bytes in a value. 0 if it takes only short ones.

@@ -66,6 +66,8 @@ pub(crate) struct Knowledge {
 
     /// The keys that the scenario's clients have tried to write, with their names.
     pub(crate) keys: BTreeMap<u64, Option<Box<str>>>,
+    /// The keys of the workload that a purge has yet to delete.
+    pub(crate) unpurged: BTreeSet<u64>,
     /// The queries that they have asked, as JSON.
     pub(crate) queries: SmallSet<Box<str>>,
     /// The positions of the log at which clients know an entry.
@@ -97,6 +99,12 @@ impl Knowledge {
         let key = bytes(&format!("{LEASE_PREFIX}{}", self.leases.len()));
         self.leases.push(key.clone());
         key
+    }
+
+    /// Notes that a key gets a further lease, which makes it the newest.
+    pub(crate) fn reuse_lease_key(&mut self, key: &Bytes) {
+        self.leases.retain(|other| other != key);
+        self.leases.push(key.clone());
     }
 
     /// Notes what the admin client must read back after this call.

@@ -267,4 +267,4 @@ class Etcd:
         self.http.close()
 
 
-serve(Etcd, consecutive=True, value_max=1 << 20)
+serve(Etcd, consecutive=True, detaches=True, value_max=1 << 20)

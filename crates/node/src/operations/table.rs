@@ -158,7 +158,8 @@ operations! {
 
     /// Writes a key that expires after its lifetime, and returns a name for the lease. The lifetime is a
     /// whole number of seconds. Seaworthy reads the key with `Get` to see when it expires, so the client must
-    /// not declare `StaleReads`. `Renew` and `Revoke` are optional.
+    /// not declare `StaleReads`. `Renew` and `Revoke` are optional. A key gets a second lease only if the
+    /// client declares `Detaches`.
     Lease = "lease"(Key, Value, Lifetime) in Keys {
         returns: Returns::Text("lease"),
         work: Some(Work { key: "lease", in_check: 4 }),

@@ -78,7 +78,8 @@ pub enum Request {
     },
     /// Runs a transaction.
     Transaction(Box<Transaction>),
-    /// Acts on a key that expires. Only one request writes such a key.
+    /// Acts on a key that expires, and on its latest lease. Only grants write such a key. A further grant
+    /// begins only if the outcomes of all earlier grants and revocations of the key are known.
     Lease {
         /// The key.
         key: Bytes,

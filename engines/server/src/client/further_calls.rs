@@ -1,6 +1,9 @@
 //! Draws the calls that only servers support: ranges, transactions, leases and permissions.
 //!
 //! Transactions and leases have keys of their own. Ranges read those, and the keys of the workload.
+//!
+//! If the client declares `Detaches`, a key may get one lease after another. Only its owner writes it, and
+//! never after a grant or a revocation with an unknown outcome, which could still hit the newer value.
 
 use crate::server::ConnectedServer;
 use crate::state::knowledge;
@@ -39,6 +42,8 @@ pub(super) struct FurtherCalls {
     last_seen: SmallMap<Bytes, Bytes>,
     /// The key of the lease that it holds, and the server's name for that lease.
     lease: Option<(Bytes, Bytes)>,
+    /// The key of its last grant or revocation, unless the outcome of that call is unknown.
+    reusable_key: Option<Bytes>,
 }
 
 /// One operation of one client, for which draws are made.
@@ -61,6 +66,12 @@ impl Turn<'_> {
     /// Returns the value that only this operation writes.
     fn value(&self) -> Bytes {
         bytes(&format!("{}.{};", self.client, self.operation))
+    }
+
+    /// Returns whether the client gives its key one lease after another, as a lock or a service registry
+    /// does. Client 0 never does, so that some keys are left to expire.
+    const fn reuses_keys(&self) -> bool {
+        self.server.detaches && self.client > 0
     }
 
     /// Draws a kind of call, or `None` for one of the workload's `mix`.
@@ -150,6 +161,7 @@ impl FurtherCalls {
 
     /// Draws what to do with the client's lease, or begins a new one. It leaves some leases to expire.
     /// A client with an odd number keeps its lease while it can, so that some leases outlast a fault.
+    /// Any other that uses its key again often does so instead of a renewal, and checks that its key exists.
     fn on_lease(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
         let leases = &knowledge(fx).leases;
         let recent = leases[leases.len().saturating_sub(RECENT_LEASES)..].to_vec();
@@ -157,8 +169,12 @@ impl FurtherCalls {
 
         let offers = |operation| turn.server.offer.offers(operation);
         let keeps = !turn.client.is_multiple_of(2);
+        let rewrites = turn.reuses_keys() && !keeps;
+        let read = |key| Job::Lease { key, action: LeaseAction::Read, lease: Bytes::default() };
         match (turn.draw(FIRST, 12, fx), self.lease.clone(), other) {
-            (0..4, _, Some(key)) => Job::Lease { key, action: LeaseAction::Read, lease: Bytes::default() },
+            (0..4, Some((key, _)), _) if rewrites => read(key),
+            (0..4, _, Some(key)) => read(key),
+            (4..7, ..) if rewrites => self.grant(turn, fx),
             (drawn @ 4.., Some((key, lease)), _)
                 if (keeps || drawn < 10) && offers(ClientOperation::Renew) =>
             {
@@ -168,19 +184,31 @@ impl FurtherCalls {
                 self.lease = None;
                 Job::Lease { key, action: LeaseAction::Revoke, lease }
             }
-            _ => {
-                self.lease = None;
-                let key = knowledge(fx).new_lease_key();
-
-                let action =
-                    LeaseAction::Grant { value: turn.value(), lifetime: turn.server.lease_lifetime() };
-                Job::Lease { key, action, lease: Bytes::default() }
-            }
+            _ => self.grant(turn, fx),
         }
+    }
+
+    /// Begins a new lease, on the client's last key or on a new one.
+    fn grant(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
+        self.lease = None;
+        let key = match &self.reusable_key {
+            Some(key) if turn.reuses_keys() => {
+                knowledge(fx).reuse_lease_key(key);
+                key.clone()
+            }
+            _ => knowledge(fx).new_lease_key(),
+        };
+
+        let action = LeaseAction::Grant { value: turn.value(), lifetime: turn.server.lease_lifetime() };
+        Job::Lease { key, action, lease: Bytes::default() }
     }
 
     /// Remembers the result of a call.
     pub(super) fn learn(&mut self, job: &Job, reply: &Reply) {
+        if let Job::Lease { key, action: LeaseAction::Grant { .. } | LeaseAction::Revoke, .. } = job {
+            self.reusable_key = (!matches!(reply, Reply::Unknown(_))).then(|| key.clone());
+        }
+
         let Reply::Served(served) = reply else { return };
         match job {
             Job::Transact(transaction) => {

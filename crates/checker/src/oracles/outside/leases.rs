@@ -3,6 +3,8 @@
 //! The lifetime counts from the *beginning* of the last grant or renewal that succeeded, because the server
 //! cannot have begun earlier. A server that counts whole seconds may end a lease up to [`ROUNDING`] early.
 //!
+//! A further grant on a key replaces its lease, so the end of the earlier lease must not remove the key.
+//!
 //! A stale read of the key looks like a breach of this rule. So a violation that rests on a read waits for
 //! the end of the history, and is dropped if the run fails for a stale read.
 //!
@@ -14,7 +16,7 @@
 
 use crate::oracles::Check;
 use crate::record::wording::holding;
-use crate::record::{Answer, Bytes, LeaseAction};
+use crate::record::{Answer, Bytes, LeaseAction, StreamEntry};
 use crate::violation::{Facts, Sighting, duration};
 use core::hash::{Hash, Hasher};
 use sim_core::small_map::SmallMap;
@@ -25,14 +27,24 @@ const ROUNDING: Span = Span::from_secs(1);
 /// A lease gets a warning if it lasts this many lifetimes in a calm cluster.
 const LIFETIMES_MAX: u64 = 2;
 
+/// A call that takes longer may have waited for an election.
+const SLOW_CALL: Span = Span::from_secs(1);
+
 /// The name of a read in a violation.
 const READ: &str = "a read";
 
 /// The leases that were granted.
 #[derive(Clone, Debug, Default, Hash)]
 pub(super) struct Leases {
+    /// The latest lease of each key, once its grant has succeeded.
     by_key: SmallMap<Bytes, Lease>,
-    /// The last sign that the leader may change: a crash, or a call with an unknown outcome.
+    /// The latest grant on each key that had a lease before.
+    rewrites: SmallMap<Bytes, Rewrite>,
+    /// Whether a renewal has found a lease ended within its lifetime.
+    is_wrongly_denied: bool,
+    /// The lifetime of a lease that has lasted far too long.
+    overdue: Option<Span>,
+    /// The last sign that the leader may change: a crash, or a call that is slow or has an unknown outcome.
     pub(super) disturbed: Option<VirtualTime>,
     /// Whether a read has found a wrong value, or a wrong absence.
     pub(super) is_broken: bool,
@@ -54,6 +66,13 @@ impl Hash for HeldBack {
 }
 
 #[derive(Clone, Debug, Hash)]
+struct Rewrite {
+    value: Bytes,
+    /// Its revision, if a watch has shown it.
+    position: Option<u64>,
+}
+
+#[derive(Clone, Debug, Hash)]
 struct Lease {
     value: Bytes,
     lifetime: Span,
@@ -63,9 +82,6 @@ struct Lease {
     renewal: Sighting,
     /// The last time at which a grant or a renewal began or ended, with any result.
     extended: VirtualTime,
-    /// Whether a renewal has found it ended within its lifetime.
-    is_wrongly_denied: bool,
-    is_overdue: bool,
     /// When the first revocation began.
     revoked: Option<VirtualTime>,
     /// The first sign that the key is gone, if that came before any revocation.
@@ -79,7 +95,20 @@ impl Leases {
         match (action, self.by_key.get_mut(key)) {
             (LeaseAction::Revoke, Some(lease)) => lease.revoked = lease.revoked.or(Some(at)),
             (LeaseAction::Renew, Some(lease)) => lease.extended = at,
+            (LeaseAction::Grant { value, .. }, lease)
+                if lease.is_some() || self.rewrites.contains_key(key) =>
+            {
+                self.by_key.remove(key);
+                self.rewrites.insert(key.clone(), Rewrite { value: value.clone(), position: None });
+            }
             _ => {}
+        }
+    }
+
+    /// Notes the end of any call.
+    pub(super) fn note_call(&mut self, began: VirtualTime, ended: VirtualTime, is_unknown: bool) {
+        if is_unknown || began.after(SLOW_CALL) < ended {
+            self.disturbed = Some(ended);
         }
     }
 
@@ -133,17 +162,20 @@ impl Leases {
                 lease.check_alive(key, lease.renewal.clone())?;
             }
             (LeaseAction::Renew, Answer::Expired) => {
-                lease.is_wrongly_denied |= lease.revoked.is_none() && lease.must_last_until(stamp.at);
+                self.is_wrongly_denied |= lease.revoked.is_none() && lease.must_last_until(stamp.at);
             }
             (LeaseAction::Revoke, Answer::Done) => lease.remove(stamp, seen(stamp.at, "a revocation")),
             (LeaseAction::Read, Answer::Found(found)) => match found.value_of(key) {
                 None => lease.remove(stamp, seen(stamp.at, READ)),
                 Some(value) if *value == lease.value => {
                     let since = self.disturbed.map_or(lease.extended, |at| at.max(lease.extended));
-                    lease.is_overdue |=
-                        since.after(lease.lifetime.times(LIFETIMES_MAX)).after(ROUNDING) < call.at;
+                    if since.after(lease.lifetime.times(LIFETIMES_MAX)).after(ROUNDING) < call.at {
+                        self.overdue = Some(lease.lifetime);
+                    }
                     lease.check_alive(key, seen(stamp.at, READ))?;
                 }
+                // The model of the store tells an earlier value from an invented one.
+                Some(_) if self.rewrites.contains_key(key) => {}
                 other => {
                     let read = seen(stamp.at, &holding(key, other, false));
                     self.is_broken = true;
@@ -168,23 +200,31 @@ impl Leases {
     /// Describes the answers that are suspicious, but that a correct server can give too.
     pub(super) fn caveats(&self) -> Vec<String> {
         let mut caveats = Vec::new();
-        if self.by_key.values().any(|lease| lease.is_wrongly_denied) {
+        if self.is_wrongly_denied {
             caveats
                 .push("the client's `Renew` reported that a lease had ended while it had to be alive".into());
         }
-        if let Some(lease) = self.by_key.values().find(|lease| lease.is_overdue) {
+        if let Some(lifetime) = self.overdue {
             caveats.push(format!(
                 "a lease of {} lasted more than {LIFETIMES_MAX} times as long without a renewal; that is \
                  wrong unless the leader has changed meanwhile",
-                duration(lease.lifetime)
+                duration(lifetime)
             ));
         }
         caveats
     }
 
-    /// Returns whether this key has a lease.
-    pub(super) fn has(&self, key: &Bytes) -> bool {
-        self.by_key.contains_key(key)
+    /// Notes an event of a watch, and returns whether it ends the latest lease of its key. A watch may lag,
+    /// so a deletion that is not known to follow a further grant may belong to an earlier lease.
+    pub(super) fn is_ended_by(&mut self, event: &StreamEntry) -> bool {
+        let mut is_of_latest = self.by_key.contains_key(&event.key);
+        if let Some(rewrite) = self.rewrites.get_mut(&event.key) {
+            if event.value.as_ref() == Some(&rewrite.value) {
+                rewrite.position = Some(event.position);
+            }
+            is_of_latest &= rewrite.position.is_some_and(|position| position < event.position);
+        }
+        is_of_latest && event.value.is_none()
     }
 
     /// Checks the deletion of a key that a watch shows.
@@ -203,8 +243,6 @@ impl Lease {
             granted: granted.number,
             renewal,
             extended: granted.at,
-            is_wrongly_denied: false,
-            is_overdue: false,
             revoked: None,
             expiry: None,
             removal: None,

@@ -297,9 +297,9 @@ impl Outside {
         match back.outcome {
             Outcome::Refused => self.withdraw(stamp, Stream::Keys, &call, false, violations),
             Outcome::Mismatch(_) => self.withdraw(stamp, Stream::Keys, &call, true, violations),
-            Outcome::Unknown => self.leases.disturbed = Some(stamp.at),
             _ => {}
         }
+        self.leases.note_call(call.began, stamp.at, back.outcome == Outcome::Unknown);
         self.store.end_call(stamp, &sighting, back);
 
         let written = match (call.purpose, &back.outcome) {
@@ -359,9 +359,9 @@ impl Outside {
             Answer::Found(found) if transaction.is_some_and(|own| !own.commits(found)) => {
                 self.withdraw(stamp, stream, &call, true, violations);
             }
-            Answer::Unknown => self.leases.disturbed = Some(stamp.at),
             _ => {}
         }
+        self.leases.note_call(call.began, stamp.at, *answer == Answer::Unknown);
         self.store.end_request(stamp, &call.sighting(stamp.at, 0), transaction, answer);
 
         let check = match (&call.purpose, answer) {
@@ -446,7 +446,7 @@ impl Outside {
         let check = self.state_of(watch.stream).watched(stamp, &mut watch, entry);
         self.report(watch.stream, check, stamp, violations);
 
-        if entry.value.is_none() && self.leases.has(&entry.key) {
+        if self.leases.is_ended_by(entry) {
             let deletion = watch.sighting(stamp, entry.position, "a watch".into());
             let check = self.leases.deleted(stamp, &entry.key, deletion);
             report_as(Property::LeaseConsistency, check, stamp, violations);

@@ -115,6 +115,7 @@ pub(super) fn read_description(frame: &Value<'_>) -> Option<ClientDescription> {
         redelivers: has("Redelivers"),
         is_ordered: has("Ordered"),
         is_cumulative: has("Cumulative"),
+        detaches: has("Detaches"),
         deduplicates: has("Deduplicates"),
         value_max: value_max.number(),
     })

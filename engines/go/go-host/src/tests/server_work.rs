@@ -108,6 +108,7 @@ fn operations_that_do_not_fit_together_are_refused() {
         ("Put Get Enqueue Dequeue", "has a queue, so it cannot"),
         ("Put Get Ordered", "only a queue"),
         ("Enqueue Dequeue Cumulative", "also needs `Acknowledge`"),
+        ("Put Get Detaches", "also needs `Lease`"),
         ("Publish Read Range", "for keys and for a log"),
     ];
     for (fields, reason) in cases {

@@ -58,6 +58,7 @@ pub(super) fn description(mut fields: Fields) -> Result<ClientDescription, LineE
         redelivers: fields.optional("redelivers")?.unwrap_or(false),
         is_ordered: fields.optional("ordered")?.unwrap_or(false),
         is_cumulative: fields.optional("cumulative")?.unwrap_or(false),
+        detaches: fields.optional("detaches")?.unwrap_or(false),
         deduplicates: fields.optional("deduplicates")?.unwrap_or(false),
         value_max: fields.optional("value_max")?.unwrap_or(0),
     };

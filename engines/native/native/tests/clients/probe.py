@@ -124,4 +124,4 @@ class Probe:
         expect(False, "sorted", 21)
 
 
-serve(Probe, stale_reads=True, ordered=True, cumulative=True, deduplicates=True, value_max=500, settings=["mode"])
+serve(Probe, stale_reads=True, ordered=True, cumulative=True, detaches=True, deduplicates=True, value_max=500, settings=["mode"])

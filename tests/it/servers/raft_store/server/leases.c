@@ -3,7 +3,7 @@
 #include "server.h"
 
 typedef struct {
-    const char *key;
+    const char *key;  // NULL once a later lease has taken the key.
     long lifetime;
     long deadline;
     long version;  // It rises with each renewal, which cancels an expiry that was already proposed.
@@ -29,6 +29,9 @@ static void grant(const Json *task, Buffer *result) {
         .lifetime = json_number(task, "lifetime_ms"),
         .is_alive = true,
     };
+    for (long index = 0; index < lease_count && !bug.old_lease_keeps_key; index++) {
+        if (equal(leases[index].key, lease.key)) leases[index].key = NULL;
+    }
     extend(&lease);
     history_write(lease.key, json_text(task, "value"));
     buffer_print(result, OK ",\"lease\":\"%ld\"", lease_count);
@@ -53,7 +56,7 @@ static void end(const Json *task, Buffer *result) {
     Lease *lease = live_lease(task);
     if (lease && (is_operation(task, "revoke") || lease->version == json_number(task, "version"))) {
         lease->is_alive = false;
-        history_write(lease->key, NULL);
+        if (lease->key) history_write(lease->key, NULL);
     }
     buffer_print(result, OK);
 }

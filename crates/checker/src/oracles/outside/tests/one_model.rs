@@ -55,6 +55,15 @@ fn a_watch_has_the_grant_and_the_end_of_a_lease() {
 }
 
 #[test]
+fn a_late_watch_may_show_the_end_of_an_earlier_lease_only_before_the_next_grant() {
+    let grant = |value| LeaseAction::Grant { value: bytes(value), lifetime: Span::from_secs(5) };
+    let run =
+        leased(1, Answer::Done).on_lease(grant("x"), Answer::Refused).on_lease(grant("m"), Answer::Done);
+    assert_eq!(run.after_watch(&[FIRST, GRANT, EXPIRY, (4, "lease0", "m")]), "");
+    assert_eq!(run.after_watch(&[FIRST, GRANT, (3, "lease0", "m"), (4, "lease0", "")]), "lease_ended_early");
+}
+
+#[test]
 fn a_watch_has_the_expiry_that_another_watch_has() {
     let run = leased(1, Answer::Done).puts("b", 5);
     assert_eq!(run.after_watch(&[FIRST, GRANT, LAST]), "");

@@ -93,6 +93,20 @@ fn the_key_of_a_lease_has_its_value() {
 }
 
 #[test]
+fn a_further_lease_keeps_its_key_for_its_own_lifetime() {
+    let grant = LeaseAction::Grant { value: bytes("b"), lifetime: Span::from_secs(5) };
+    let again = |answer, then| lease(&[(4_000, 4_500, grant.clone(), answer), then]);
+    assert_eq!(again(Answer::Done, read(7_000, 8_000, false)), "");
+    assert_eq!(again(Answer::Unknown, read(7_000, 7_999, false)), "");
+    assert_eq!(again(Answer::Done, read(7_000, 7_999, false)), "lease_ended_early");
+
+    let newer = Answer::Found(Found { pairs: vec![(bytes("lease0"), bytes("b"))], revision: None });
+    assert_eq!(again(Answer::Unknown, (5_000, 5_100, LeaseAction::Read, newer)), "");
+    assert_eq!(again(Answer::Unknown, read(5_000, 5_100, true)), "");
+    assert_eq!(again(Answer::Done, read(5_000, 5_100, true)), "not_linearizable stale_read");
+}
+
+#[test]
 fn a_lease_that_has_ended_stays_away() {
     let revoked = |answer| lease(&[(3_000, 3_100, LeaseAction::Revoke, answer), read(3_200, 3_300, true)]);
     assert_eq!([Answer::Unknown, Answer::Done].map(revoked), ["", "lease_came_back"]);

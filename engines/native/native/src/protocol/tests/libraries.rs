@@ -88,6 +88,7 @@ fn check_probe(command: &mut Command) {
         redelivers: false,
         is_ordered: true,
         is_cumulative: true,
+        detaches: true,
         deduplicates: true,
         value_max: 500,
     };

@@ -166,6 +166,7 @@ fn a_description_has_all_that_a_client_offers() {
         redelivers: true,
         is_ordered: false,
         is_cumulative: false,
+        detaches: false,
         deduplicates: true,
         value_max: 100,
     };

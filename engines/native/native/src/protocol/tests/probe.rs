@@ -83,6 +83,7 @@ fn with_further_operations(client: Client<u64>) -> Client<u64> {
         .acknowledge(async |_, _| Ok(()))
         .ordered(true)
         .cumulative(true)
+        .detaches(true)
         .watch_from(async |_, position, watcher| {
             watcher.progress(position - 1);
             watcher.report(position, "k", None);
