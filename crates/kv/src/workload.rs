@@ -185,6 +185,14 @@ pub struct ServerWork {
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 1_048_576))]
     pub value_size: u32,
+    /// The longest time for which a slow consumer holds a message before it acknowledges. All clients but
+    /// the first then hold a third of their messages. Half of the other messages stay unacknowledged.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub hold: Span,
+    /// The length of alternating periods. In every second one, the calls of `mix` delete all their keys or
+    /// empty the queue, and write no value.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub purge: Span,
 }
 
 impl ServerWork {
@@ -291,12 +299,14 @@ impl Workload {
         wrong_if(least > most, &["think"], &|| {
             format!("the range is reversed, {least} to {most}: expected the shorter duration first")
         });
-        let spans: [(Span, &'static [_]); 5] = [
+        let spans: [(Span, &'static [_]); 7] = [
             (least.max(most), &["think"]),
             (self.timeout, &["timeout"]),
             (self.give_up, &["give_up"]),
             (self.start, &["start"]),
             (self.server.watch_pause, &["server", "watch_pause"]),
+            (self.server.hold, &["server", "hold"]),
+            (self.server.purge, &["server", "purge"]),
         ];
         for (span, path) in spans {
             wrong_if(span > SPAN_MAX, path, &|| format!("{span} is too long: expected at most {SPAN_MAX}"));

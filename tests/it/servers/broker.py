@@ -47,6 +47,8 @@ def answer(connection, verb, message=b""):
         messages.append(message)
         if MODE != "forgets_put":
             store(b"+" + message)
+    elif MODE == "ignores_late_ack" and time.monotonic() > held[message][1] + 1:
+        pass
     elif MODE == "ignores_ack":
         del held[message]
         messages.remove(message)

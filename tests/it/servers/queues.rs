@@ -111,6 +111,19 @@ fn a_workload_keeps_a_backlog_and_finds_its_loss_twice_in_the_same_way() {
     assert_eq!(run(), run());
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_slow_consumer_acknowledges_late() {
+    needs!(native_engine, system_python);
+    let slow = WORKLOAD.replace("40,", r#"400, "server": { "hold": "3s" },"#).replace(r#""1s""#, r#""15s""#);
+    broker("prompt", "ignores_late_ack", WORKLOAD).ends("run story.json --seed 1", 0, &["PASS"]);
+    broker("slow", "correct", &slow).ends("run story.json --seed 1", 0, &["PASS"]);
+
+    let project = broker("late", "ignores_late_ack", &slow);
+    let run = || project.ends("run story.json --seed 1", 1, &["again after its removal", "--digest"]);
+    assert_eq!(run(), run());
+}
+
 /// Returns a project whose broker has cumulative acknowledgements, and whose client declares that.
 fn cumulative(mode: &str, fields: &str) -> Project {
     let project = broker(&format!("all-{mode}"), &format!("all_{mode}"), fields);

@@ -107,6 +107,8 @@ fn limits_are_inclusive_and_values_beyond_them_are_reported() {
             watch_pause: hundred_days,
             retries: 10,
             value_size: 1 << 20,
+            hold: hundred_days,
+            purge: hundred_days,
         },
     };
     for workload in [Workload::default(), least, most] {

@@ -21,11 +21,11 @@ use crate::executor::Executor;
 use crate::observers::Cluster;
 use crate::observers::caller::Records;
 use crate::setup::clients::binds_an_answering_node;
-use seaworthy_kv::Workload;
+use seaworthy_kv::{ServerWork, Workload};
 use seaworthy_node::Implementation;
 use seaworthy_scenario::{Scenario, Seed, Step};
-use sim_core::ProcessId;
 use sim_core::small_map::SmallSet;
+use sim_core::{ProcessId, Span};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
 /// All that decides a start.
@@ -171,7 +171,7 @@ impl Start {
         scenario.end = end;
         scenario.workload = scenario.workload.map(|Workload { clients, server, .. }| Workload {
             clients,
-            server,
+            server: ServerWork { hold: Span::ZERO, purge: Span::ZERO, ..server },
             ..Workload::default()
         });
 

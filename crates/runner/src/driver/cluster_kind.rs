@@ -44,7 +44,8 @@ pub trait ClusterKind: Send + Sync {
     fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt>;
 
     /// Returns where the result of that is kept for other runs, unless the next run must make its own start.
-    /// A kept start must depend only on `clients` and `server` of the workload.
+    /// Of the workload, a kept start must depend only on `clients`, and on `server` but not its `hold` and
+    /// `purge`.
     fn kept_starts(&self) -> Option<&KeptStarts> {
         None
     }

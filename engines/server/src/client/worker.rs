@@ -13,7 +13,7 @@ use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
 use seaworthy_kv::{Decision, Key, LastSeen, Purpose, ServerWork, Value, Workload, choose};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, KeyedDraws, call};
-use sim_core::{ProcessId, Span};
+use sim_core::{ProcessId, Span, VirtualTime};
 
 /// The purposes of draws. The lower numbers are those of [`Purpose`].
 const THINK: u32 = 32;
@@ -24,12 +24,21 @@ const IS_LARGE: u32 = 36;
 const SIZE: u32 = 37;
 const IS_AHEAD: u32 = 38;
 const IS_ABANDONED: u32 = 39;
+const IS_HELD: u32 = 46;
+const HOLD: u32 = 47;
 
 /// A client leaves one of this many messages unacknowledged.
 const ABANDON_ONE_IN: u64 = 8;
 
+/// The same among slow consumers. Only an unacknowledged message shows that a late acknowledgement has
+/// removed too much.
+const SLOW_ABANDON_ONE_IN: u64 = 2;
+
 /// The same with cumulative acknowledgements, which then stop until that message comes again.
 const CUMULATIVE_ABANDON_ONE_IN: u64 = 16;
+
+/// A slow consumer holds one of this many messages. It handles the others at once.
+const HOLD_ONE_IN: u64 = 3;
 
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
@@ -58,7 +67,10 @@ pub(super) struct Worker {
     begun: u64,
     /// Chooses among the members.
     turn: usize,
-    has_started: bool,
+    /// When it first started.
+    started: Option<VirtualTime>,
+    /// Whether it is working on its last message, which it will then acknowledge.
+    is_holding: bool,
     pub(super) is_running: bool,
     /// When its next operation begins.
     pub(super) due: u64,
@@ -74,21 +86,23 @@ impl Worker {
             further: FurtherCalls::default(),
             begun: 0,
             turn: id.into(),
-            has_started: false,
+            started: None,
+            is_holding: false,
             is_running: false,
             due: 0,
         }
     }
 
     pub(super) fn start(&mut self, now: u64, server: &ConnectedServer, fx: Fx<'_, '_>) {
-        if !self.has_started {
+        if self.started.is_none() {
             self.workload = offered(knowledge(fx).workload.clone().unwrap_or_default(), server);
         }
         if !self.is_running {
-            let delay = if self.has_started { 0 } else { self.workload.start.nanos() };
-            self.due = now.saturating_add(delay + self.pause(fx));
+            let delay = if self.started.is_some() { 0 } else { self.workload.start.nanos() };
+            // A slow consumer may still hold its message.
+            self.due = self.due.max(now.saturating_add(delay + self.pause(fx)));
         }
-        self.has_started = true;
+        self.started.get_or_insert(fx.now());
         self.is_running = true;
     }
 
@@ -138,8 +152,14 @@ impl Worker {
 
     /// Draws whether it acknowledges a message.
     fn acknowledges(&self, message: &Bytes, server: &ConnectedServer, fx: Fx<'_, '_>) -> bool {
-        let one_in = if server.is_cumulative { CUMULATIVE_ABANDON_ONE_IN } else { ABANDON_ONE_IN };
-        if fx.draw(IS_ABANDONED, self.begun, one_in) == 0 {
+        let one_in = if server.is_cumulative {
+            CUMULATIVE_ABANDON_ONE_IN
+        } else if self.workload.server.hold > Span::ZERO {
+            SLOW_ABANDON_ONE_IN
+        } else {
+            ABANDON_ONE_IN
+        };
+        if !self.is_holding && fx.draw(IS_ABANDONED, self.begun, one_in) == 0 {
             knowledge(fx).backlog.abandon(message);
             return false;
         }
@@ -154,12 +174,30 @@ impl Worker {
         if server.offer.is_log() {
             call.key = self.position_to_read(server, fx);
         }
+        if self.is_purging(fx.now()) {
+            purge(&mut call, server, fx);
+        }
         if let Action::Put(value) | Action::Cas(_, value) = &mut call.action
             && let Some(size) = self.large_size(fx)
         {
             *value = large_values::short_form(value, size);
         }
         job_of(call, server)
+    }
+
+    fn is_purging(&self, now: VirtualTime) -> bool {
+        let elapsed = now.nanos() - self.started.unwrap_or(now).nanos();
+        elapsed.checked_div(self.workload.server.purge.nanos()).is_some_and(|period| period % 2 == 1)
+    }
+
+    /// Draws how long it holds the message of a dequeue, in nanoseconds. Client 0 keeps the queue moving.
+    fn draw_hold(&self, job: &Job, reply: &Reply, fx: Fx<'_, '_>) -> u64 {
+        let has_message =
+            matches!((job, reply), (Job::Dequeue { .. }, Reply::Served(served)) if served.value().is_some());
+        if !has_message || self.id == 0 || fx.draw(IS_HELD, self.begun, HOLD_ONE_IN) != 0 {
+            return 0;
+        }
+        fx.draw(HOLD, self.begun, self.workload.server.hold.nanos() + 1)
     }
 
     /// Draws whether a value is large, and its size. A third of those have the largest size.
@@ -197,12 +235,22 @@ impl Worker {
             Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
         };
         self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);
-        self.due = now.saturating_add(self.pause(fx).max(pause_min));
+        let hold = self.draw_hold(job, reply, fx);
+        self.is_holding = hold > 0;
+        self.due = now.saturating_add(self.pause(fx).max(pause_min) + hold);
 
         let time = fx.now();
         knowledge(fx).backlog.end(job, reply, time);
         self.further.learn(job, reply);
         let Job::Key(call) = job else { return };
+        let may_leave_value = match call.action {
+            Action::Delete => reply.error().is_some(),
+            _ => !job.is_read(),
+        };
+        if may_leave_value && self.workload.server.purge > Span::ZERO {
+            knowledge(fx).unpurged.insert(call.key);
+        }
+
         let seen = match (records::returned(call, reply).outcome, &call.action) {
             (Outcome::Read(value) | Outcome::Mismatch(value), _) => value,
             (Outcome::Done, Action::Put(value) | Action::Cas(_, value)) => Some(value.clone()),
@@ -211,6 +259,19 @@ impl Worker {
         };
         let key = Key(call.key.try_into().expect("the workload has drawn the key"));
         self.last_seen.set(key, seen.map(|Bytes(bytes)| Value::new(&bytes)));
+    }
+}
+
+/// Turns a call into one that removes a message, or a key that may still exist. Once all keys are gone, reads
+/// go on, and writes delete absent keys, so that the server still logs, compacts and takes snapshots.
+fn purge(call: &mut Call, server: &ConnectedServer, fx: Fx<'_, '_>) {
+    if server.offer.is_queue() {
+        call.action = Action::Get;
+    } else if let Some(key) = knowledge(fx).unpurged.pop_first() {
+        call.key = key;
+        call.action = Action::Delete;
+    } else if call.action != Action::Get {
+        call.action = Action::Delete;
     }
 }
 

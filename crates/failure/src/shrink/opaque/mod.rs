@@ -237,6 +237,8 @@ impl Search<'_> {
         }
         try_removal(&|work| work.value_size = 0);
         try_removal(&|work| work.retries = 0);
+        try_removal(&|work| work.hold = Span::ZERO);
+        try_removal(&|work| work.purge = Span::ZERO);
         try_removal(&|work| work.watch_pause = Span::ZERO);
         try_removal(&|work| work.watches = 0);
     }
