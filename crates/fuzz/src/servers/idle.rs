@@ -5,8 +5,6 @@
 
 use super::Drawing;
 use crate::shares::Percent;
-use crate::stream_for;
-use seaworthy_node::Abilities;
 use seaworthy_scenario::Step;
 use sim_core::Span;
 
@@ -34,20 +32,14 @@ enum IdleOptions {
 }
 
 impl IdleOptions {
-    /// Draws the options for all checkpoints of a block together, so that even sixteen runs cover each kind.
     /// Half of the checkpoints get the cheapest kind.
-    fn of(start_seed: u64, abilities: Abilities) -> Self {
-        let in_block = start_seed % abilities.seeds_per_block();
-        let mut kinds = [Self::Nothing, Self::IdleTime, Self::Threads, Self::Threads];
-        stream_for(start_seed - in_block, "thrift").shuffle(&mut kinds);
-        kinds[usize::try_from(in_block / abilities.seeds_per_start()).expect("a block has four starts")]
-    }
+    const CARDS: [Self; 4] = [Self::Nothing, Self::IdleTime, Self::Threads, Self::Threads];
 }
 
 impl Drawing<'_> {
     /// Draws the options with which the servers save calls.
-    pub(super) fn idle_options(&mut self, start_seed: u64, abilities: Abilities) {
-        let idle_options = IdleOptions::of(start_seed, abilities);
+    pub(super) fn idle_options(&mut self) {
+        let idle_options = self.dealer.deal_to_start("thrift", IdleOptions::CARDS);
         let interval = self.of_timeout(POLL_INTERVAL).min(POLL_INTERVAL_MAX);
 
         let program = &mut self.scenario.program;

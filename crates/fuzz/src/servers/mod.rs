@@ -5,12 +5,13 @@
 //! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model.
 //!
 //! If the engine uses cluster checkpoints, the start seed decides everything that a checkpoint depends on:
-//! the size, the settings, the version, the environment and the workload. The runs from one checkpoint differ
-//! only in their steps, their seeds and the pace of their clients. The Go engine uses no checkpoints, because
-//! bootstrap is a small part of its runs.
+//! the size, the settings, the version, the environment and the further kinds of call. The runs from one
+//! checkpoint differ in their steps, their seeds, and the mix, pace and habits of their clients. The Go
+//! engine uses no checkpoints, because bootstrap is a small part of its runs.
 
 mod bootstrap;
 mod callers;
+pub(crate) mod dealer;
 mod faults;
 mod idle;
 mod operations;
@@ -27,8 +28,9 @@ use crate::shares::Percent;
 use crate::stream_for;
 use crate::timeline::Timeline;
 use core::ops::RangeInclusive;
+use dealer::Dealer;
 use faults::Fault;
-use seaworthy_node::{Declaration, ServerOffer, Setting};
+use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{Keep, Nodes, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
 use victims::{Victims, one_of};
@@ -40,6 +42,7 @@ const FINAL_KILL_ONE_IN: u64 = 5;
 struct Drawing<'a> {
     server: &'a ServerOffer,
     victims: Victims,
+    dealer: Dealer,
     stream: RandomStream,
     scenario: Scenario,
     timeline: Timeline,
@@ -49,6 +52,8 @@ struct Drawing<'a> {
     horizon: Span,
     /// How many times further apart the faults are than in a usual run.
     stretch: u64,
+    /// When the next faults end, if they have no choice.
+    fixed_end: Option<Span>,
     /// The node that the next faults hit, if they have no choice.
     only: Option<Target>,
     /// When the last sequence of faults ends.
@@ -73,14 +78,15 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 
+    let dealer = Dealer { seed, abilities: node.abilities() };
     for setting in node.settings() {
-        scenario.program.settings.insert(setting.name.clone(), value_of(setting, start_seed).clone());
+        scenario.program.settings.insert(setting.name.clone(), dealer.value_of(setting).clone());
     }
 
     let wants_upgrade = node.previous().is_some() && !stream_for(start_seed, "versions").one_in(4);
     scenario.program.while_forming = bootstrap::is_drawn(start_seed, nodes, server);
 
-    let mut drawing = Drawing::new(server, stream, scenario);
+    let mut drawing = Drawing::new(server, dealer, stream, scenario);
     if wants_upgrade
         && let Some(current) = seaworthy_node::find(&node.label())
         && let Some(previous) = current.previous()
@@ -89,15 +95,16 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
 
     if node.abilities().shares_starts {
-        drawing.idle_options(start_seed, node.abilities());
+        drawing.idle_options();
     }
 
     let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));
     drawing.environment();
-    drawing.workload();
+    let work = drawing.server_work();
     if let Some(stream) = of_steps {
         drawing.stream = stream;
     }
+    drawing.workload(work);
 
     let back = drawing.absence(&mut stream_for(start_seed, "absence"));
     let steps = drawing.steps(back);
@@ -106,23 +113,20 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     scenario
 }
 
-/// Draws the value of a setting from a start seed.
-pub(crate) fn value_of(setting: &Setting, start_seed: u64) -> &String {
-    stream_for(start_seed, &format!("setting {}", setting.name)).pick(&setting.values)
-}
-
 impl<'a> Drawing<'a> {
     /// Begins a run, and draws its kinds of fault.
-    fn new(server: &'a ServerOffer, stream: RandomStream, scenario: Scenario) -> Self {
+    fn new(server: &'a ServerOffer, dealer: Dealer, stream: RandomStream, scenario: Scenario) -> Self {
         let mut drawing = Self {
             server,
             victims: Victims::of(&scenario, server),
             faults: Vec::new(),
+            dealer,
             stream,
             scenario,
             timeline: Timeline::default(),
             horizon: Span::ZERO,
             stretch: 1,
+            fixed_end: None,
             only: None,
             sequence_end: Span::ZERO,
             damaged: Vec::new(),
@@ -135,11 +139,13 @@ impl<'a> Drawing<'a> {
     /// `back`, when a node returns from its absence.
     fn steps(&mut self, back: Span) -> Vec<Step> {
         self.length();
-        let back = if back == Span::ZERO { self.opening() } else { back };
+        let outage_end = if back == Span::ZERO { self.outage() } else { Span::ZERO };
+        let back = if back.max(outage_end) == Span::ZERO { self.opening() } else { back };
         self.horizon = self.horizon.max(back.plus(self.of_timeout(Percent(200))));
+        self.habits();
 
         // A run in which no call is served has nothing to lose, so the clients get a head start.
-        let first = self.share_of_timeout(Percent(40)..=Percent(80)).times(self.stretch);
+        let first = self.share_of_timeout(Percent(40)..=Percent(80)).times(self.stretch).plus(outage_end);
         // Stalls would starve a busy run, and multiply the cost of a long one.
         if self.stretch == 1 {
             self.stalls(first);
@@ -149,6 +155,7 @@ impl<'a> Drawing<'a> {
         self.add_faults(first.max(back));
         self.lulls(first.max(back));
         self.rests(first.max(back));
+        self.await_expiry();
 
         let bootstrap = if self.scenario.program.while_forming { self.bootstrap() } else { Vec::new() };
         let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);

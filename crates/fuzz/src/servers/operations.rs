@@ -4,9 +4,22 @@ use super::Drawing;
 use super::steps::{administer, plain_operations};
 use super::victims::one_of;
 use crate::shares::Percent;
+use crate::stream_for;
 use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{RestartWith, Step, Target, Version};
 use sim_core::Span;
+
+/// Which administrative operations a run repeats.
+#[derive(Clone, Copy)]
+enum Administration {
+    None,
+    One,
+    All,
+}
+
+impl Administration {
+    const CARDS: [Self; 4] = [Self::None, Self::None, Self::One, Self::All];
+}
 
 impl Drawing<'_> {
     /// Begins with the previous version, and upgrades all nodes or some, one after the other. No node goes
@@ -41,17 +54,26 @@ impl Drawing<'_> {
     /// Repeats one administrative operation or all, in half of the runs. Crashes interrupt some of them.
     pub(super) fn administration(&mut self, first: Span) {
         let mut names = plain_operations(self.server);
-        if names.is_empty() || self.stream.coin() {
+        if names.is_empty() {
             return;
         }
-        if !self.stream.one_in(3) {
-            names = vec![*self.stream.pick(&names)];
+        self.stream.shuffle(&mut names);
+        match self.dealer.deal_to_run("administration", Administration::CARDS) {
+            Administration::None => return,
+            Administration::One => names.truncate(1),
+            Administration::All => {}
+        }
+
+        let mut times = self.times(first, Percent(150));
+        while times.len() < names.len() {
+            times.push(self.stream.span(first, self.horizon.max(first)));
         }
 
         let crash = self.faults.iter().copied().find(|kind| kind.is_crash());
-        for at in self.times(first, Percent(150)) {
+        for (round, at) in times.into_iter().enumerate() {
             let mut node = one_of(&self.victims.all, &mut self.stream);
-            let name = *self.stream.pick(&names);
+            // Each operation comes once, and then they come in any order.
+            let name = names.get(round).copied().unwrap_or_else(|| *self.stream.pick(&names));
             let able = self.victims.of_operation(name);
             if !able.contains(&node) {
                 node = one_of(&able, &mut self.stream);
@@ -67,11 +89,19 @@ impl Drawing<'_> {
         }
     }
 
+    /// Returns whether the run replaces a voter. One of the first four runs from a start does, and one in
+    /// eight of the later ones.
+    pub(super) fn has_replacement(&self) -> bool {
+        let can_remove = self.victims.has_minority() && self.server.administers(ServerOffer::REMOVE);
+        can_remove
+            && self.dealer.deal_to_run("replacement", [true, false, false, false])
+            && (self.dealer.is_early() || stream_for(self.dealer.seed, "late replacement").coin())
+    }
+
     /// Removes a voter and lets it join again, in some runs. In half of those, one fault begins just before
     /// each change, and one hits that node just after it.
     pub(super) fn replacement(&mut self, first: Span) {
-        let can_remove = self.victims.has_minority() && self.server.administers(ServerOffer::REMOVE);
-        if !can_remove || self.has_damage() || !self.stream.one_in(6) {
+        if !self.has_replacement() {
             return;
         }
 

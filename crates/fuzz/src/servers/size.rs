@@ -49,7 +49,7 @@ impl Length {
     /// The shares in percent. Busy and long runs are rare because of their cost, which short runs partly
     /// offset.
     const WEIGHTS: [(Self, u32); 4] =
-        [(Self::Short, 26), (Self::Usual, 65), (Self::Busy, 4), (Self::Long, 5)];
+        [(Self::Short, 26), (Self::Usual, 66), (Self::Busy, 4), (Self::Long, 4)];
 }
 
 /// Draws one of these numbers of nodes.

@@ -242,6 +242,89 @@ fn some_leaders_stall_for_longer_than_a_lease_and_some_watches_fall_behind() {
     assert!(stalls > 5 && slow_watches > 5, "{stalls}, {slow_watches}");
 }
 
+/// Returns a server with cluster checkpoints, whose client has these operations and everything else.
+pub(crate) fn linux_server(operations: &[ClientOperation]) -> Declaration {
+    let mut program = program(operations, &["compact", "defragment", "join", "remove", "transfer"]);
+    program.shares_starts = true;
+    program
+        .settings
+        .push(Setting { name: "size".into(), values: ["s", "m", "l", "xl"].map(String::from).into() });
+    let server = program.server.as_mut().unwrap();
+    server.sizes = vec![3];
+    server.deduplicates = true;
+    server.value_max = 1 << 20;
+    Declaration::new("server", "1").with_program(program)
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_first_sixteen_runs_of_each_block_have_each_operation_and_each_value_of_a_setting() {
+    use ClientOperation::*;
+    let node = linux_server(&[Put, Get, Delete, Range, RangeAt, Transact, Lease, Permit, WatchFrom]);
+    let words = "range range_at transaction lease permission watches retries value_size compact defragment \
+                 join remove transfer lazy always s m l xl";
+
+    for block in drawn(&node).chunks_exact(64) {
+        let first = &block[..16];
+        let workloads = Vec::from_iter(first.iter().map(|it| it.workload.clone().unwrap()));
+        assert!(workloads.iter().any(|it| it.mix.cas > 0) && workloads.iter().any(|it| it.mix.delete > 0));
+        assert_eq!(workloads.iter().filter(|it| it.server.lease > 0).count(), 4);
+
+        let texts = texts(first);
+        for word in words.split_whitespace() {
+            assert!(count(&texts, word) > 0, "{word} in the block of {:?}", first[0].seed);
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_few_runs_have_patient_clients_and_a_fault_that_can_outlast_their_patience() {
+    let node = linux_server(&[ClientOperation::Put, ClientOperation::Get]);
+    let mut patient = drawn(&node);
+    patient.retain(|it| it.workload.as_ref().unwrap().give_up >= Span::from_secs(30));
+    assert!((10..80).contains(&patient.len()), "{}", patient.len());
+
+    let longest_pause = |scenario: &Scenario| {
+        let paused = scenario.steps.iter().skip_while(|step| step.verb() != "pause");
+        paused.take_while(|step| step.verb() != "resume").fold(Span::ZERO, |sum, step| match step {
+            Step::Sleep(Sleep::For(span)) => sum.plus(*span),
+            _ => sum,
+        })
+    };
+    assert!(patient.iter().any(|it| longest_pause(it) > Span::from_secs(30)));
+    patient.iter().for_each(assert_valid);
+}
+
+#[test]
+#[ignore = "slow"]
+fn some_clients_hold_messages_or_delete_everything_if_they_can() {
+    use ClientOperation::{Acknowledge, Delete, Dequeue, Enqueue, Get, Put};
+    let habits = |operations: &[ClientOperation]| {
+        let works = drawn(&linux_server(operations)).into_iter().map(|it| it.workload.unwrap().server);
+        let works = Vec::from_iter(works);
+        let holds = works.iter().filter(|it| it.hold > Span::ZERO).count();
+        (holds, (50..150).contains(&works.iter().filter(|it| it.purge > Span::ZERO).count()))
+    };
+    assert_eq!(habits(&[Enqueue, Dequeue, Acknowledge]), (500, true));
+    assert_eq!(habits(&[Put, Get, Delete]), (0, true));
+    assert_eq!(habits(&[Put, Get]), (0, false));
+}
+
+#[test]
+#[ignore = "slow"]
+fn some_runs_with_leases_go_on_without_faults_until_a_lease_has_expired() {
+    let mut scenarios =
+        drawn(&linux_server(&[ClientOperation::Put, ClientOperation::Get, ClientOperation::Lease]));
+    scenarios.retain(|it| duration::of_steps(it) < Span::from_secs(10));
+    scenarios.retain(
+        |it| matches!(it.steps.last(), Some(Step::Sleep(Sleep::For(calm))) if *calm > Span::from_secs(4)),
+    );
+    assert!(
+        scenarios.len() > 20 && scenarios.iter().all(|it| it.workload.as_ref().unwrap().server.lease > 0)
+    );
+}
+
 /// Counts the runs in which steps with these verbs follow each other at one instant.
 fn count_with_sequence(sequence: &[&str]) -> usize {
     let is_meant = |steps: &[Step]| steps.iter().map(Step::verb).eq(sequence.iter().copied());

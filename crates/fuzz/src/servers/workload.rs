@@ -11,15 +11,34 @@ use sim_core::Span;
 /// hide, but leave fewer calls to check.
 const BURSTS_ONE_IN: u64 = 6;
 
+/// In one of this many runs, the clients delete everything. That also removes the evidence of a lost write.
+const PURGE_ONE_IN: u64 = 10;
+
+/// In one of this many runs with leases, the clients keep working after the faults. Most runs are shorter
+/// than a lease, so that only an idle cluster would see one expire.
+const EXPIRY_ONE_IN: u64 = 3;
+
+/// A time that outlasts a lease, in longest election timeouts and at least. A lease lasts two of those
+/// timeouts, rounded up to seconds, and at least 3 s.
+const BEYOND_LEASE_TIMEOUTS: u64 = 3;
+const BEYOND_LEASE_MIN: Span = Span::from_secs(5);
+
+/// The share of the starts that have a kind of work.
+#[derive(Clone, Copy)]
+enum Share {
+    Quarter,
+    Third,
+    Half,
+}
+
 impl Drawing<'_> {
-    pub(super) fn workload(&mut self) {
+    pub(super) fn workload(&mut self, server: ServerWork) {
         // A stale read shows on few keys. A lost write shows on many, where no later write hides it.
         let (keys, get) = *self.stream.pick(&[(3, 8), (20, 4), (200, 1)]);
-        let cas = *self.stream.pick(&[0, 2]);
-        let delete = *self.stream.pick(&[0, 0, 2]);
+        let cas = self.dealer.deal_to_run("cas", [0, 0, 2, 2]);
+        let delete = self.dealer.deal_to_run("delete", [0, 0, 0, 2]);
         let give_up = self.one_share_of_timeout(&[50, 100, 100, 300].map(Percent));
 
-        let server = self.server_work();
         self.scenario.workload = Some(Workload {
             clients: u16::try_from(self.victims.voters.len().clamp(3, 5)).expect("that is a small number"),
             // The clients work until the steps end.
@@ -32,6 +51,35 @@ impl Drawing<'_> {
             server,
             ..Workload::default()
         });
+    }
+
+    /// Draws whether consumers are slow, and whether the clients delete everything.
+    pub(super) fn habits(&mut self) {
+        let is_slow = self.dealer.deal_to_run("hold", [false, false, true, true]);
+        // With two periods, the run ends without data.
+        let period = Span::from_nanos(self.horizon.nanos() / self.stream.between(2, 5));
+        let can_purge = self.server.offers(ClientOperation::Delete) || self.server.is_queue();
+
+        let Some(workload) = &mut self.scenario.workload else { return };
+        if is_slow && self.server.offers(ClientOperation::Acknowledge) {
+            workload.server.hold = self.horizon;
+        }
+        if can_purge && self.stream.one_in(PURGE_ONE_IN) {
+            workload.server.purge = period;
+        }
+    }
+
+    /// Returns a time that outlasts a lease.
+    pub(super) fn beyond_lease(&self) -> Span {
+        self.scenario.raft.election_timeout.1.times(BEYOND_LEASE_TIMEOUTS).max(BEYOND_LEASE_MIN)
+    }
+
+    /// Lengthens some runs with leases, whose faults are drawn, until leases expire under load.
+    pub(super) fn await_expiry(&mut self) {
+        let has_leases = self.scenario.workload.as_ref().is_some_and(|workload| workload.server.lease > 0);
+        if has_leases && self.stretch == 1 && self.stream.one_in(EXPIRY_ONE_IN) {
+            self.horizon = self.horizon.plus(self.beyond_lease());
+        }
     }
 
     /// Stops the clients again and again, in some runs. Faults then hit an idle cluster, where no next write
@@ -52,25 +100,36 @@ impl Drawing<'_> {
         self.timeline.at(end, Step::StartClients(ClientSet::default()));
     }
 
-    /// Draws each further kind of work that the client offers, in some of the runs. Each takes calls from the
-    /// others, and so a run has few kinds.
-    fn server_work(&mut self) -> ServerWork {
-        let Self { server, stream, .. } = self;
-        let mut draw = |is_offered: bool, one_in: u64, amounts: &[u32]| {
+    /// Draws each further kind of work that the client offers. At least one start of each block gets it. Each
+    /// kind takes calls from the others, and so a run has few kinds.
+    pub(super) fn server_work(&mut self) -> ServerWork {
+        use ClientOperation::{Lease, Permit, Range, RangeAt, Transact, WatchFrom};
+        let Self { server, dealer, stream, .. } = self;
+        let mut draw = |name: &str, is_offered: bool, share: Share, amounts: &[u32]| {
             let amount = *stream.pick(amounts);
-            if stream.one_in(one_in) && is_offered { amount } else { 0 }
+            let has_second = match share {
+                Share::Quarter => false,
+                Share::Third => stream.one_in(3),
+                Share::Half => true,
+            };
+            if is_offered {
+                dealer.deal_to_start(name, [amount, amount * u32::from(has_second), 0, 0])
+            } else {
+                0
+            }
         };
 
         let mut work = ServerWork {
-            range: draw(server.offers(ClientOperation::Range), 3, &[1, 3]),
-            range_at: draw(server.offers(ClientOperation::RangeAt), 3, &[1, 3]),
-            transaction: draw(server.offers(ClientOperation::Transact), 3, &[3, 10]),
-            lease: draw(server.offers(ClientOperation::Lease), 4, &[4, 12]),
-            permission: draw(server.offers(ClientOperation::Permit), 5, &[3, 8]),
-            watches: draw(server.offers(ClientOperation::WatchFrom), 2, &[1, 2, 2, 6]),
-            watch_pause: Span::ZERO,
-            retries: draw(server.deduplicates, 2, &[1, 3]),
-            value_size: draw(server.value_max > 0, 4, &[5_000, 70_000, 300_000]).min(server.value_max),
+            range: draw("range", server.offers(Range), Share::Third, &[1, 3]),
+            range_at: draw("range_at", server.offers(RangeAt), Share::Third, &[1, 3]),
+            transaction: draw("transaction", server.offers(Transact), Share::Third, &[3, 10]),
+            lease: draw("lease", server.offers(Lease), Share::Quarter, &[4, 12]),
+            permission: draw("permission", server.offers(Permit), Share::Quarter, &[3, 8]),
+            watches: draw("watches", server.offers(WatchFrom), Share::Half, &[1, 2, 2, 6]),
+            retries: draw("retries", server.deduplicates, Share::Half, &[1, 3]),
+            value_size: draw("value_size", server.value_max > 0, Share::Quarter, &[5_000, 70_000, 300_000])
+                .min(server.value_max),
+            ..ServerWork::default()
         };
         if work.watches > 1 && self.stream.coin() {
             work.watch_pause = self.one_share_of_timeout(&[2, 10, 50].map(Percent));

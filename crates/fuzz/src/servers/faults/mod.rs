@@ -8,7 +8,7 @@
 //! | `recovery.rs` | crashes while a node starts, catches up or votes |
 //! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
 //! | `clocks.rs` | jumps and drift |
-//! | `openings.rs` | a leader that stalls for longer than a lease; a watch that falls behind |
+//! | `openings.rs` | a long outage; a leader that stalls for longer than a lease; a watch that falls behind |
 
 mod clocks;
 mod damage;
@@ -22,7 +22,6 @@ mod recovery;
 use super::Drawing;
 use crate::shares::{Percent, weighted};
 use core::ops::RangeInclusive;
-use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{If, Predicate, SingleLeader, Step, Target};
 use sim_core::Span;
 use sim_core::order::sort;
@@ -94,7 +93,7 @@ impl Drawing<'_> {
     /// Draws the kinds of fault of the run.
     pub(super) fn draw_kinds(&mut self) -> Vec<Fault> {
         // Other faults would keep the cluster from confining the damage, which waives most checks.
-        if self.can_have(Fault::Damage) && self.stream.one_in(DAMAGE_ONE_IN) {
+        if self.can_have(Fault::Damage) && !self.has_replacement() && self.stream.one_in(DAMAGE_ONE_IN) {
             return vec![Fault::Damage];
         }
 
@@ -162,6 +161,10 @@ impl Drawing<'_> {
 
     /// Draws the end of a fault that usually has this length. In a long run, half of them grow with it.
     fn end_of(&mut self, at: Span, usual: RangeInclusive<Percent>) -> Span {
+        if let Some(end) = self.fixed_end {
+            return end;
+        }
+
         let long = if self.stream.one_in(LONG_ONE_IN) { LONG_FACTOR } else { 1 };
         let stretch = if self.stream.coin() { self.stretch } else { 1 };
         let end = at.plus(self.share_of_timeout(usual).times(long * stretch));
@@ -169,7 +172,7 @@ impl Drawing<'_> {
     }
 
     fn knows_leader(&self) -> bool {
-        self.victims.voters.len() > 1 && self.server.offers(ClientOperation::Leader)
+        self.victims.voters.len() > 1 && self.server.names_leader()
     }
 
     /// Draws one node, or the leader if the client can name it.

@@ -1,12 +1,37 @@
-//! Long faults with which some runs begin, if their clients have leases or watch large values.
+//! Long faults with which some runs begin.
 //!
-//! The usual faults are too short to outlast a lease, or to fill the buffers between a server and a watch.
+//! The usual faults are too short to outlast a server's own timeouts or a lease, or to fill the buffers
+//! between a server and a watch.
 
+use super::Fault;
 use crate::servers::Drawing;
 use crate::shares::Percent;
 use seaworthy_node::ClientOperation;
 use seaworthy_scenario::{Client, Nodes, Step, Target};
 use sim_core::Span;
+
+/// How long the clients wait for an answer in a run with an outage. Many client libraries wait this long.
+const PATIENCE: Span = Span::from_secs(30);
+
+/// The seconds of an outage. They pass timeouts of 5, 10 and 15 s, and the last also that of the clients.
+const OUTAGE_SECONDS: [u64; 3] = [8, 17, 33];
+
+/// At most one in this many runs has an outage.
+const OUTAGE_ONE_IN: u64 = 12;
+
+/// Heartbeats make an outage cost more the shorter the election timeout is. So outages are rare enough that
+/// [`PATIENCE`] in each adds at most this share of that timeout to the mean run.
+const OUTAGE_BUDGET: Percent = Percent(500);
+
+/// The faults of an outage. Pauses and partitions weigh most, because they leave calls without an answer.
+const OUTAGE_WEIGHTS: [(Fault, u32); 6] = [
+    (Fault::Pause, 5),
+    (Fault::Partition, 5),
+    (Fault::PausedClient, 1),
+    (Fault::SlowDisk, 1),
+    (Fault::Kill, 1),
+    (Fault::PowerLoss, 1),
+];
 
 /// One in this many runs with leases begins with a stalled leader. The stall uses up time in which the other
 /// faults would meet those leases.
@@ -15,13 +40,6 @@ const STALL_ONE_IN: u64 = 3;
 /// One in this many runs with large values begins with a slow watch, which costs as much as a busy run.
 const SLOW_WATCH_ONE_IN: u64 = 4;
 
-/// The length of the stall, in longest election timeouts. It must outlast a lease, which lasts two of them,
-/// rounded up to seconds.
-const STALL_TIMEOUTS: u64 = 3;
-
-/// The shortest stall. A lease lasts at least 3 s.
-const STALL_MIN: Span = Span::from_secs(5);
-
 /// A few values of this size fill a connection.
 const LARGE_VALUE: u32 = 64 << 10;
 
@@ -29,7 +47,37 @@ const LARGE_VALUE: u32 = 64 << 10;
 const SLOW_WATCH_CALLS: u64 = 1_200;
 
 impl Drawing<'_> {
-    /// Adds an opening to some runs. Returns when the other faults may begin.
+    /// Begins a few runs with one long fault, through which the clients wait for their answers. Returns when
+    /// the rest of the run begins.
+    pub(in crate::servers) fn outage(&mut self) -> Span {
+        let one_in = OUTAGE_ONE_IN.max(PATIENCE.nanos() / self.of_timeout(OUTAGE_BUDGET).nanos());
+        if self.stretch > 1 || self.has_damage() || !self.stream.one_in(one_in) {
+            return Span::ZERO;
+        }
+        if let Some(workload) = &mut self.scenario.workload {
+            workload.give_up = workload.give_up.max(PATIENCE);
+            workload.timeout = workload.give_up;
+        }
+
+        // The clients begin calls only near both ends of the fault, because the others would mostly add cost.
+        let begin = self.share_of_timeout(Percent(100)..=Percent(200));
+        let rest = begin.plus(self.of_timeout(Percent(200)));
+        let back = rest.max(begin.plus(Span::from_secs(*self.stream.pick(&OUTAGE_SECONDS))));
+        let end = back.plus(self.share_of_timeout(Percent(0)..=Percent(100)));
+        self.lull(rest, back);
+
+        let kind = self.draw_kind(OUTAGE_WEIGHTS);
+        self.fixed_end = Some(end);
+        self.add_fault(begin, kind);
+        self.fixed_end = None;
+
+        // The recovery gets the time of an election before the next fault.
+        let recovered = end.plus(self.scenario.raft.election_timeout.1);
+        self.horizon = self.horizon.plus(recovered);
+        recovered
+    }
+
+    /// Adds another opening to some runs. Returns when the other faults may begin.
     pub(in crate::servers) fn opening(&mut self) -> Span {
         if self.stretch > 1 || self.has_damage() {
             return Span::ZERO;
@@ -50,7 +98,7 @@ impl Drawing<'_> {
     /// Stops the leader or its disk, until a lease can only be alive if another node has renewed it.
     fn stall_leader(&mut self) -> Span {
         let begin = self.share_of_timeout(Percent(150)..=Percent(250));
-        let end = begin.plus(self.scenario.raft.election_timeout.1.times(STALL_TIMEOUTS).max(STALL_MIN));
+        let end = begin.plus(self.beyond_lease());
 
         let leader = Nodes { nodes: Target::Leader };
         let all = Nodes { nodes: Target::All };
