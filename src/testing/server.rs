@@ -8,7 +8,7 @@ use super::environment;
 use super::files::CallTypes;
 use super::service::{self, Service, ServiceModel};
 use crate::WarningKind;
-use crate::node::{ClientOperation, Implementation};
+use crate::node::{ClientOperation, Difference, Implementation};
 use crate::text::{escaped, file, toml_string};
 use core::any::type_name_of_val;
 use core::fmt::Display;
@@ -296,6 +296,18 @@ impl Server {
     pub fn fail_on(self, kinds: impl IntoIterator<Item = WarningKind>) -> Self {
         let names = Vec::from_iter(kinds.into_iter().map(|kind| toml_string(kind.name())));
         self.with("fail_on", format!("[{}]", names.join(", ")))
+    }
+
+    /// Checks Raft's inner properties on the events that the server prints after `prefix`. `tells` names
+    /// their kinds, such as `role`, `append` and `commit`. `docs/server-events.md` explains them.
+    pub fn events(self, prefix: &str, tells: &[&str], differences: &[Difference]) -> Self {
+        let tells = Vec::from_iter(tells.iter().map(|kind| toml_string(kind))).join(", ");
+        let differences = Vec::from_iter(differences.iter().map(|it| toml_string(it.name()))).join(", ");
+        let prefix = toml_string(prefix);
+        self.with(
+            "events",
+            format!("{{ prefix = {prefix}, tells = [{tells}], differences = [{differences}] }}"),
+        )
     }
 
     fn with_files(self) -> Self {

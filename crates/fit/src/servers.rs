@@ -28,7 +28,7 @@ pub(crate) fn against_step(step: &Step, offer: &ServerOffer) -> Option<&'static 
     let targets = step.named_targets();
     let is_inner =
         |it: &Target| matches!(it, Target::LeaderOfTerm(_) | Target::Candidates | Target::Learners);
-    let lacks_leader = step.needs_leader() && !offer.offers(ClientOperation::Leader);
+    let lacks_leader = step.needs_leader() && !offer.names_leader();
     own.or_else(|| targets.iter().any(is_inner).then_some(INSIDE))
         .or_else(|| lacks_leader.then_some("has no `Leader` in its client"))
 }

@@ -24,6 +24,8 @@ pub struct ServerOffer {
     pub value_max: u32,
     /// The settings and bugs that change nothing in a cluster of any of the `sizes`.
     pub idle_choices: Vec<IdleChoice>,
+    /// Whether its nodes print their Raft events, and so their roles.
+    pub prints_events: bool,
 }
 
 /// A setting or a bug that does not change how any node of a server starts.
@@ -75,6 +77,12 @@ impl ServerOffer {
 
     /// The key by which a `call` step names a queue.
     pub const QUEUE: &str = "queue";
+
+    /// Returns whether a step can name the leader, from events or by asking the client.
+    #[must_use]
+    pub fn names_leader(&self) -> bool {
+        self.prints_events || self.offers(ClientOperation::Leader)
+    }
 
     /// Returns whether the client has an operation.
     #[must_use]

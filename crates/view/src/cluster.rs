@@ -257,7 +257,7 @@ impl Cluster {
 
     /// Returns the opaque nodes that have said that they lead.
     pub(crate) fn claimants(&self) -> Vec<ProcessId> {
-        if self.reader.shows_protocol() {
+        if self.reader.shows_roles() {
             return Vec::new();
         }
         let nodes = (0..=u16::MAX).map(ProcessId).zip(&self.nodes);
@@ -288,7 +288,9 @@ impl Cluster {
             self.voters.apply(client, note);
         }
         for observation in observed_in(record) {
-            if let Observation::Claim { node, leads } = observation {
+            if let Observation::Claim { node, leads } = observation
+                && !self.reader.shows_roles()
+            {
                 self.set_claim(*node, *leads);
             }
         }
@@ -313,7 +315,7 @@ impl Cluster {
             Record::Paused { .. } => node.paused = true,
             Record::Resumed { .. } => {
                 node.paused = false;
-                if !self.reader.shows_protocol() {
+                if !self.reader.shows_roles() {
                     node.role = None;
                 }
             }

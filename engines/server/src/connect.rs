@@ -85,6 +85,7 @@ enum OfferError {
     QueueAndOthers,
     OrderedWithoutQueue,
     CumulativeWithoutAcknowledge,
+    DetachesWithoutLease,
     AlsoHook(String),
     UnknownSetting(String),
 }
@@ -127,6 +128,7 @@ impl fmt::Display for OfferError {
             Self::CumulativeWithoutAcknowledge => {
                 f.write_str("declares `Cumulative`, so it also needs `Acknowledge`")
             }
+            Self::DetachesWithoutLease => f.write_str("declares `Detaches`, so it also needs `Lease`"),
 
             Self::AlsoHook(name) => {
                 write!(f, "has `{name}`, which is also a hook under `operator`: remove one of them")
@@ -182,6 +184,7 @@ pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Imp
         is_consecutive,
         redelivers,
         is_cumulative: client.is_cumulative,
+        detaches: client.detaches,
         invariants,
         client_settings: settings,
         setup_limit: engine.setup_limit(),
@@ -238,6 +241,7 @@ fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer,
         deduplicates: client.deduplicates,
         value_max: client.value_max.try_into().unwrap_or(u32::MAX),
         idle_choices: idle_choices(server, client)?,
+        prints_events: server.events.is_some(),
     })
 }
 
@@ -328,6 +332,9 @@ fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
     if client.is_cumulative && !has(Acknowledge) {
         return Err(OfferError::CumulativeWithoutAcknowledge);
     }
+    if client.detaches && !has(Lease) {
+        return Err(OfferError::DetachesWithoutLease);
+    }
     if client.redelivers && !has_log && !has_queue {
         return Err(OfferError::RedeliversWithoutLog);
     }
@@ -352,7 +359,10 @@ fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription)
             recognised.push(phrase.to_string());
         }
     }
-    Recognition::opaque(recognised)
+    match &server.events {
+        Some(lines) => Recognition::with_events(recognised, lines.declared.clone()),
+        None => Recognition::opaque(recognised),
+    }
 }
 
 /// Returns a key that a step names, and that belongs to the workload's transactions or leases.

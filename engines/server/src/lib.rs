@@ -35,7 +35,7 @@
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
 //! | `state.rs` | the phase of the cluster, and the state of each node |
 //! | `verdict/` | what an exit, a crash or an outage means for the run |
-//! | `node/`, `captures.rs` | how a node starts and ends; what an export sees of its commands |
+//! | `node/`, `captures.rs` | how a node starts, prints events and ends; what an export sees of its commands |
 //! | `commands.rs`, `duties.rs` | hooks and their outputs; which hooks a node runs |
 //! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
 //! | `knowledge.rs` | what the clients of a run have called and seen: keys, positions and watches |
@@ -103,12 +103,17 @@ pub use duties::{CommandEnd, CommandStart, Duties};
 pub use engine::{ClientDescription, Engine, NoDescription};
 pub use layout::{Identity, Layout, Roster};
 pub use machine::{Machine, MachineHost, stalls};
-pub use node::{NodeProcessKind, ProcessEnd, ServerNode};
+pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
+#[doc(hidden)]
+pub use seaworthy_checker::{
+    external::{EventKind, Header},
+    record::DeclaredEvents,
+};
 #[doc(hidden)]
 pub use seaworthy_program::coverage;
 pub use seaworthy_runner::WarningKind;
-pub use server::{CommandLauncher, Launch, LaunchError, Launcher, Operator, Placement, Server};
+pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{
     BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand, ServerError, ServerTable,
     SettingValue, Template, Templates,

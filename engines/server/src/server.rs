@@ -3,6 +3,7 @@
 use crate::commands::{CommandRule, NamedTexts, Occasion};
 use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
+use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, IdleChoice, ServerOffer, Setting, TimeoutRange};
 use seaworthy_runner::WarningKind;
@@ -33,6 +34,8 @@ pub struct Server {
     pub start_interval: Span,
     /// The kinds of warning that fail a run.
     pub fail_on: Vec<WarningKind>,
+    /// How its nodes print their Raft events, if they do.
+    pub events: Option<EventLines>,
     /// The roles of its nodes.
     pub roster: Roster,
     /// Returns what a node starts with. An error ends the run without a verdict.
@@ -65,6 +68,15 @@ impl Server {
         let series = self.rules().filter(|rule| rule.occasion == *occasion);
         series.fold(Span::ZERO, |sum, rule| sum.plus(rule.timeout.times(2)))
     }
+}
+
+/// The key `events` of a server configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EventLines {
+    /// The text that comes before the JSON of each event.
+    pub prefix: String,
+    /// What the events are.
+    pub declared: DeclaredEvents,
 }
 
 /// The commands that run on the nodes of a server.
@@ -185,6 +197,8 @@ pub(crate) struct ConnectedServer {
     pub(crate) redelivers: bool,
     /// Whether an acknowledgement also removes all earlier messages.
     pub(crate) is_cumulative: bool,
+    /// Whether a new lease on a key detaches that key from its earlier lease.
+    pub(crate) detaches: bool,
     /// The names of the client's invariants.
     pub(crate) invariants: Vec<String>,
     /// The names of the settings that the client reads.
@@ -213,10 +227,13 @@ impl ConnectedServer {
             }
         }
 
+        let can_purge = self.offer.offers(ClientOperation::Delete) || self.offer.is_queue();
         ServerWork {
             watches: if self.offer.offers(ClientOperation::WatchFrom) { work.watches } else { 0 },
             retries: if self.offer.deduplicates { work.retries } else { 0 },
             value_size: work.value_size.min(self.offer.value_max),
+            hold: if self.offer.offers(ClientOperation::Acknowledge) { work.hold } else { Span::ZERO },
+            purge: if can_purge { work.purge } else { Span::ZERO },
             ..work
         }
     }
@@ -228,6 +245,8 @@ impl ConnectedServer {
             ("watches", offered.watches < work.watches),
             ("retries", offered.retries < work.retries),
             ("value_size", offered.value_size < work.value_size),
+            ("hold", offered.hold < work.hold),
+            ("purge", offered.purge < work.purge),
         ];
 
         let weights = offered.weights_mut().into_iter().zip(work.weights_mut());

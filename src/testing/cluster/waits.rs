@@ -2,7 +2,6 @@
 
 use super::Cluster;
 use crate::execute::Recorder;
-use crate::node::ClientOperation;
 use crate::scenario::{Sleep, Step};
 use crate::testing::View;
 use sim_core::Span;
@@ -77,7 +76,7 @@ impl<M> Cluster<M> {
 
     #[track_caller]
     fn can_ask_who_leads(&self) -> bool {
-        self.recorder().evaluator().server().is_some_and(|offer| offer.offers(ClientOperation::Leader))
+        self.recorder().evaluator().server().is_some_and(|offer| offer.names_leader())
     }
 
     /// Asks servers whether they lead, which takes virtual time. Does nothing for other nodes.

@@ -174,8 +174,11 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     let properties = vec![Property::DurableVote];
     let mut outcome = Outcome { caveats: vec![Caveat::new(facts.clone(), &properties)], ..play(&scenario) };
     if let CaveatFacts::NotChecked { because } = facts {
-        outcome.recognition =
-            Some(Recognition { recognised: Vec::new(), unchecked: vec![(properties, because)] });
+        outcome.recognition = Some(Recognition {
+            recognised: Vec::new(),
+            unchecked: vec![(properties, because)],
+            events: None,
+        });
     } else {
         // The page takes what is not checked from the records.
         assert!(report::about(&scenario, &outcome, String::new(), None).caveats.concat().contains(words));

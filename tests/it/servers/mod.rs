@@ -7,12 +7,14 @@ mod commands;
 mod configurations;
 mod coverage;
 mod crashes;
+mod events;
 mod exec;
 mod export;
 mod faults;
 mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;
+mod habits;
 mod hooks;
 mod hosts;
 mod images;

@@ -6,7 +6,6 @@
 //! docs/formats.md, and [`import`] converts logs into it.
 
 mod ahead;
-mod converter;
 #[cfg(test)]
 mod tests;
 mod undeclared;

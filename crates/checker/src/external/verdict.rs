@@ -4,13 +4,11 @@
 //! records, which the judge checks as it checks those of a simulation. A violation names the line of the
 //! event that caused it.
 
-use crate::cluster_state::Differences;
 use crate::external::ahead::Lookahead;
-use crate::external::converter::Converter;
 use crate::external::{
-    Checked, Event, EventError, EventKind, EventReader, Events, Header, How, Leaders, What, inert_name,
+    Checked, Event, EventError, EventReader, Events, Header, How, Leaders, What, inert_name,
 };
-use crate::oracles::Judge;
+use crate::oracles::Converter;
 use crate::record::{MessageFacts, Note};
 use crate::violation::Violation;
 use seaworthy_import::events::coverage;
@@ -112,33 +110,6 @@ pub(super) fn check(
     if header.counts_nodes() { run() } else { sim_core::with_names(names, run) }
 }
 
-/// Returns a judge that checks what a file with this header can show.
-fn judge_for(header: &Header) -> Judge {
-    let mut judge = Judge::new(header.count());
-    for property in Judge::SAFETY {
-        if coverage::why_unchecked(property, header).is_some() {
-            judge.disable(property);
-        }
-    }
-
-    if !header.records(EventKind::Vote) {
-        judge.count_no_votes();
-    }
-    if !header.records(EventKind::Commit) {
-        judge.expect_inferred_commits();
-    }
-    if header.records(EventKind::Config) {
-        judge.use_default_voters();
-    }
-    judge.expect_split_writes();
-
-    judge.allow(Differences::of(|difference| header.differs(difference)));
-    if !header.strict {
-        judge.be_lenient();
-    }
-    judge
-}
-
 fn check_named(
     header: &Header,
     events: impl Iterator<Item = Result<(u64, Event), EventError>>,
@@ -147,7 +118,7 @@ fn check_named(
     mut broke: impl FnMut(u64, u64),
 ) -> Result<Judged, EventError> {
     let mut leaders = Leaders::default();
-    let mut converter = Converter::new(header, judge_for(header), (&mut leaders, watcher));
+    let mut converter = Converter::new(header.clone().into(), (&mut leaders, watcher));
     let mut ahead = Lookahead::new(events);
     ahead.fill(1);
     converter.begin(ahead.waiting().next().map_or(VirtualTime::ZERO, |event| event.at));
@@ -212,7 +183,7 @@ fn find_disks<O: Observer<MessageFacts, Note>>(
     header: &Header,
     event: &Event,
     ahead: &mut Lookahead<impl Iterator<Item = Result<(u64, Event), EventError>>>,
-    converter: &mut Converter<'_, O>,
+    converter: &mut Converter<O>,
 ) {
     let What::Boot(found) = &event.what else { return };
     if converter.knows_disk(event.node) {

@@ -86,6 +86,7 @@ pub mod testing;
 mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
+pub(crate) use judge::Converter;
 pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
 pub use seaworthy_record::raft::{MessageLimits, SendLimits};

@@ -251,6 +251,10 @@ mistakes! {
          to join, set `start_interval`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
+    WrongEvents "wrong_events"
+        "Print each kind in `tells` whenever it happens, or remove it there. Write each line at once and \
+         without a buffer, before any other node can learn of the change. If your Raft differs from the \
+         paper, declare that in `differences`.";
     FailingOperation "failing_operation"
         "Fix that operation in the client file, or remove it. A key or a position without a value is no \
          error: return no value, which in Go is an empty string. `State` must return one. `Watch` must keep \

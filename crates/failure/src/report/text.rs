@@ -130,6 +130,10 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     lines.extend(violation.hindrance().map(|hindrance| format!("  {}", hindrance.excuse())));
     lines.extend(location(scenario, violation).map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
+    if property.is_inner() && outcome.recognition.as_ref().is_some_and(|it| it.events.is_some()) {
+        lines
+            .push("  this trusts the events that the server prints: a late or wrong one can cause it".into());
+    }
     if violation.death_kind() == Some(DeathKind::InvalidAction) && !abilities(scenario).has_inferred_records {
         lines.push("  this is a mistake in the adapter: `seaworthy check-node` says what to change".into());
     }

@@ -48,6 +48,7 @@ impl Fake {
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::from_millis(1),
             fail_on: Vec::new(),
+            events: None,
             roster: Default::default(),
             operator: None,
             launch: Arc::new(|_| Ok(Launch::default())),

@@ -78,6 +78,35 @@ pub enum What {
 }
 
 impl What {
+    /// Reads an event that a node of a server has printed. The simulator knows its time and its node.
+    ///
+    /// # Errors
+    ///
+    /// What is wrong with the text.
+    #[doc(hidden)]
+    pub fn of_server(text: &str, node: ProcessId, header: &Header) -> Result<Self, String> {
+        let read = || {
+            let mut fields = Fields::parse(text, 0)?;
+            fields.ignore(["at", "node", "line"]);
+            let kind = kind(&mut fields, header, "the key `events`")?;
+            remaining(fields, kind, node, header)
+        };
+        read().map_err(|error| error.message)
+    }
+
+    /// Returns whether the event has a state; `None` if its kind has none.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn has_state(&self) -> Option<bool> {
+        match self {
+            Self::Apply { state, .. }
+            | Self::Snapshot(Covered { state, .. })
+            | Self::Install(Covered { state, .. })
+            | Self::Boot(FoundOnDisk { snapshot: Some(Covered { state, .. }), .. }) => Some(state.is_some()),
+            _ => None,
+        }
+    }
+
     /// Returns the kind of event.
     #[must_use]
     pub const fn kind(&self) -> EventKind {
@@ -122,12 +151,7 @@ impl Event {
     /// Reads a line of a file with this header.
     pub(super) fn read(text: &str, number: u64, header: &Header) -> Result<Self, EventError> {
         let mut fields = Fields::parse(text, number)?;
-        let kind = fields.word("event", EventKind::list, EventKind::named)?;
-        if !header.records(kind) {
-            let message = format!("found \"{}\", which the header does not list in `tells`", kind.name());
-            return Err(fields.wrong("event", message));
-        }
-
+        let kind = kind(&mut fields, header, "the header")?;
         let at = time(&mut fields, header)?;
         let node = match node(&mut fields, "node", header)? {
             Some(node) => node,
@@ -136,15 +160,7 @@ impl Event {
         };
         let line = fields.number_if_any("line", 1)?;
 
-        let what = what(&mut fields, kind, header)?;
-        if let What::Send { to: other, .. } | What::Receive { from: other, .. } = what
-            && other == node
-        {
-            return Err(fields.wrong("node", "a node sends nothing to itself"));
-        }
-
-        fields.finish()?;
-        Ok(Self { at, node, line, what })
+        Ok(Self { at, node, line, what: remaining(fields, kind, node, header)? })
     }
 
     /// Returns the event as a line of a file with this header. Times are rounded down to the header's unit.
@@ -165,6 +181,34 @@ impl Event {
         }
         Value::Object(line)
     }
+}
+
+/// Reads the kind of an event. `declarer` is what has the list `tells`.
+fn kind(fields: &mut Fields<'_>, header: &Header, declarer: &str) -> Result<EventKind, EventError> {
+    let kind = fields.word("event", EventKind::list, EventKind::named)?;
+    if !header.records(kind) {
+        let message = format!("found \"{}\", which {declarer} does not list in `tells`", kind.name());
+        return Err(fields.wrong("event", message));
+    }
+    Ok(kind)
+}
+
+/// Reads the fields of one kind of event, and refuses all others.
+fn remaining(
+    mut fields: Fields<'_>,
+    kind: EventKind,
+    node: ProcessId,
+    header: &Header,
+) -> Result<What, EventError> {
+    let what = what(&mut fields, kind, header)?;
+    if let What::Send { to: other, .. } | What::Receive { from: other, .. } = what
+        && other == node
+    {
+        return Err(fields.wrong("node", "a node sends nothing to itself"));
+    }
+
+    fields.finish()?;
+    Ok(what)
 }
 
 fn time(fields: &mut Fields<'_>, header: &Header) -> Result<VirtualTime, EventError> {

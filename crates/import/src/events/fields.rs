@@ -57,6 +57,11 @@ impl<'a> Fields<'a> {
         Some(self.list.swap_remove(index).value).filter(|field| field.value != Json::Null)
     }
 
+    /// Drops these fields, whatever they hold.
+    pub(super) fn ignore(&mut self, names: [&str; 3]) {
+        self.list.retain(|field| !names.contains(&&*field.name));
+    }
+
     /// Reads an optional field with `convert`, which returns `None` for a value that is not `what`.
     fn optional<T>(
         &mut self,

@@ -3,6 +3,7 @@
 use crate::events::fields::Fields;
 use crate::events::{EventError, EventKind, inert_name};
 use seaworthy_record::raft::Difference;
+use seaworthy_record::record::DeclaredEvents;
 use seaworthy_text::short;
 use serde_json::{Map, Value, json};
 use sim_core::ProcessId;
@@ -103,6 +104,17 @@ impl Header {
             }
         }
         Ok(Self { nodes, tells: kinds, by_name, ..Self::default() })
+    }
+
+    /// Creates the header for the events of a server with 1 to 1,024 nodes. Their numbers are their names.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn of_server(declared: &DeclaredEvents, nodes: u16) -> Self {
+        let names = (0..nodes).map(|node| node.to_string().into()).collect();
+        let mut header = Self::new(names, BTreeSet::new()).expect("a cluster has that many nodes");
+        header.tells.extend(&declared.tells);
+        header.differences.extend(&declared.differences);
+        header
     }
 
     /// Returns the number of nodes.

@@ -1,7 +1,7 @@
 //! Reads an events file line by line, within limits.
 
 use crate::events::fields::column_of;
-use crate::events::{Covered, Event, EventError, FoundOnDisk, Header, What};
+use crate::events::{Event, EventError, Header};
 use sim_core::VirtualTime;
 use std::io::{BufRead, ErrorKind, Read};
 
@@ -157,7 +157,7 @@ impl<R: BufRead> EventReader<R> {
             }
             self.last = Some((line, event.at));
 
-            if let Some(has) = has_state(&event.what) {
+            if let Some(has) = event.what.has_state() {
                 // States can be compared only if all events have them, or none.
                 let (first, had) = *self.has_state.get_or_insert((line, has));
                 if had != has {
@@ -217,16 +217,5 @@ impl Events {
             list.push((line, event));
         }
         Ok(Self { header: reader.header, list })
-    }
-}
-
-/// Returns whether an event has a state; `None` if its kind has none.
-fn has_state(what: &What) -> Option<bool> {
-    match what {
-        What::Apply { state, .. }
-        | What::Snapshot(Covered { state, .. })
-        | What::Install(Covered { state, .. })
-        | What::Boot(FoundOnDisk { snapshot: Some(Covered { state, .. }), .. }) => Some(state.is_some()),
-        _ => None,
     }
 }

@@ -334,7 +334,8 @@ impl Declaration {
     /// Returns what the checks can know about the node, if its records are inferred.
     #[must_use]
     pub fn recognition(&self) -> Option<&Recognition> {
-        static EMPTY: Recognition = Recognition { recognised: Vec::new(), unchecked: Vec::new() };
+        static EMPTY: Recognition =
+            Recognition { recognised: Vec::new(), unchecked: Vec::new(), events: None };
         let declared = self.program.as_ref().map_or(&EMPTY, |program| &program.recognition);
         self.abilities.has_inferred_records.then_some(declared)
     }

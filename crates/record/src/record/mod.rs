@@ -17,6 +17,7 @@ mod note;
 mod outside;
 mod program;
 mod responses;
+mod server_events;
 mod step_result;
 pub mod timers;
 pub mod wording;
@@ -35,6 +36,7 @@ pub use program::{
     StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
 };
 pub use responses::{Response, ResponseTracker};
+pub use server_events::DeclaredEvents;
 pub use sim_core::DeathKind;
 pub use step_result::{StepRefusal, StepResult};
 

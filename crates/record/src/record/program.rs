@@ -1,7 +1,7 @@
 //! The records of a node that is a whole program, with its own threads and storage.
 
 use crate::raft::Hash64;
-use crate::record::{Assertion, AssertionKind, ClientNote};
+use crate::record::{Assertion, AssertionKind, ClientNote, DeclaredEvents};
 use crate::violation::{BrokenRule, Property};
 pub use seaworthy_program::{
     FileAction, FileOperation, Frame, Lookup, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
@@ -71,6 +71,8 @@ pub enum ProgramNote {
         /// The text that identifies it.
         message: Box<str>,
     },
+    /// A server printed one of its Raft events, with this JSON. It is not part of the log.
+    Event(Box<str>),
 }
 
 /// What the system calls of a program show. Only reports use it: it is in no digest and decides no verdict.
@@ -106,11 +108,17 @@ pub struct Recognition {
     pub recognised: Vec<String>,
     /// The properties that are not checked, each group with its reason.
     pub unchecked: Vec<(Vec<Property>, String)>,
+    /// The Raft events that a server prints, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub events: Option<DeclaredEvents>,
 }
 
 impl Recognition {
     /// What is not checked in a server that only its clients see.
     pub const OPAQUE: &str = "Raft's inner properties were not checked: only clients see the servers";
+
+    /// Why a server that prints events has unchecked properties. Traces store it.
+    const WITHOUT_EVENTS: &str = "the events of the servers do not show them";
 
     /// The phrase for a client that declares stale reads. Traces store it, so it must not change.
     pub const STALE_READS: &str = "stale reads, so only those at the end are checked";
@@ -145,6 +153,9 @@ impl Recognition {
         if properties.contains(&Property::ElectionSafety) {
             return Self::OPAQUE.to_string();
         }
+        if because == Self::WITHOUT_EVENTS {
+            return DeclaredEvents::CAVEAT.to_string();
+        }
         let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
         format!("not checked, because {because}: {}", names.join(", "))
     }
@@ -153,14 +164,26 @@ impl Recognition {
     #[must_use]
     pub fn opaque(recognised: Vec<String>) -> Self {
         let inner = Property::ALL.iter().copied().filter(|property| property.is_inner()).collect();
-        Self { recognised, unchecked: vec![(inner, "only clients see the servers".to_string())] }
+        Self {
+            recognised,
+            unchecked: vec![(inner, "only clients see the servers".to_string())],
+            events: None,
+        }
     }
 
-    /// Returns whether only clients see the program, so that not even its elections are checked.
+    /// Describes a server that also prints these events.
+    #[must_use]
+    pub fn with_events(recognised: Vec<String>, events: DeclaredEvents) -> Self {
+        let hidden = Property::ALL.iter().copied().filter(|it| it.is_inner() && !events.show(*it)).collect();
+        Self { recognised, unchecked: vec![(hidden, Self::WITHOUT_EVENTS.to_string())], events: Some(events) }
+    }
+
+    /// Returns whether the program is a server, whose messages and files mean nothing to the checks.
     #[inline]
     #[must_use]
     pub fn is_opaque(&self) -> bool {
-        self.unchecked.iter().any(|(properties, _)| properties.contains(&Property::ElectionSafety))
+        self.events.is_some()
+            || self.unchecked.iter().any(|(properties, _)| properties.contains(&Property::ElectionSafety))
     }
 }
 
@@ -175,6 +198,10 @@ impl Encode for ProgramNote {
             Self::Printed(text) => {
                 digest.word(2);
                 digest.text_without_addresses(text);
+            }
+            Self::Event(text) => {
+                digest.word(28);
+                digest.text(text);
             }
 
             Self::Stalled(stall) => digest.pair(3, stall.span.nanos()),

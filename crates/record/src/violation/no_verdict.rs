@@ -29,6 +29,7 @@ impl Hindrance {
                 "the search has set this limit, so it does not count as a server failure; to let the trial \
                  run longer, replay it without its `+limit:N` and `--digest`"
             }
+            Self::Events => "the checks need every event, so this does not count as a server failure",
             Self::Table => {
                 "this points to a mistake in the server configuration, so it does not count as a server \
                  failure"
@@ -42,6 +43,7 @@ impl Hindrance {
             Self::Client(_) => format!("the client ended: {what}"),
             Self::Replay | Self::TrialLimit => what.to_string(),
             Self::Table => format!("the server configuration does not work on {node}: {what}"),
+            Self::Events => format!("cannot check the events of {node}: {what}"),
         }
     }
 
@@ -55,6 +57,7 @@ impl Hindrance {
             Self::Client(_) => format!("client: {}", without_numbers(reason)),
             Self::Replay => "replay".to_string(),
             Self::TrialLimit => "trial_limit".to_string(),
+            Self::Events => format!("events: {}", without_numbers(reason)),
             Self::Table => format!("{TABLE}: {}", with_names_of_calls(reason)),
         };
 

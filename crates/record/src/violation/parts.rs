@@ -354,4 +354,6 @@ pub enum Hindrance {
     Table,
     /// A trial has used up the events that its search allows it.
     TrialLimit,
+    /// A Raft event of a server is invalid or missing.
+    Events,
 }

@@ -112,6 +112,7 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
         (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
         (_, None) => "the client ended".into(),
         (Hindrance::Table, Some(node)) => format!("the server configuration does not work on node {node}"),
+        (Hindrance::Events, Some(node)) => format!("cannot check the events of node {node}"),
         (_, Some(node)) => format!("cannot simulate node {node}"),
     };
     let seed = outcome.seed;

@@ -15,7 +15,7 @@ use crate::records::output;
 use crate::selection::{Class, Weight, is_stall};
 use crate::words::Words;
 use crate::words::phrase::Phrase;
-use seaworthy_checker::record::{ClientNote, Directive, Note, ProgramNote, Record, StepResult};
+use seaworthy_checker::record::{ClientNote, Directive, Note, ProgramNote, Record, Role, StepResult};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_text::time;
 use sim_core::order::{set_of, sort_by_key};
@@ -26,6 +26,9 @@ use std::collections::BTreeSet;
 
 /// The most calls that are all listed.
 const CALLS_MAX: usize = 12;
+
+/// The most Raft events that are decisive.
+const EVENTS_MAX: usize = 5;
 
 pub(super) struct ThroughClients;
 
@@ -152,9 +155,18 @@ fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
     // Of the crashes after a write, the first one can lose it.
     last.extend(first);
     found.extend(last.into_values());
+    found.extend(last_events(run, violation));
     found.extend((!has_waited).then_some(violation.record));
     found.retain(|record| (run.dropped().number + 1..=violation.record).contains(record));
     found
+}
+
+/// Returns the Raft events that lead to a violation of Raft's rules: the last ones of its node.
+fn last_events(run: Records<'_>, violation: &Violation) -> impl Iterator<Item = u64> {
+    let node = violation.node.filter(|_| violation.property.is_inner());
+    let is_own = move |record: &Record| matches!(ProgramNote::of(record), Some((printer, ProgramNote::Event(_))) if Some(printer) == node);
+    let own = run.up_to(violation.record).iter().rev().filter(move |(_, record)| is_own(record));
+    own.take(EVENTS_MAX).map(|(stamp, _)| stamp.number)
 }
 
 /// Describes the records up to `last`. Unless `is_verbose`, most calls and stalls show only if they are
@@ -193,6 +205,10 @@ fn sentences(run: Records<'_>, last: u64, is_verbose: bool) -> (Words, Vec<Sente
             (_, Some(ProgramNote::Client(_))) => add(plain(), false, Weight::Medium),
             (_, Some(ProgramNote::Assertion(assertion))) if is_verbose || assertion.is_broken() => {
                 add(plain(), true, Weight::Medium)
+            }
+            (_, Some(ProgramNote::Event(_))) => add(plain(), false, Weight::Medium),
+            (Record::Noted { note: Note::Role { role, .. }, .. }, _) => {
+                add(plain(), *role == Role::Leader, Weight::Medium)
             }
             (_, Some(ProgramNote::FileFailed(_))) => add(plain(), true, Weight::Medium),
             (_, Some(ProgramNote::Printed(_) | ProgramNote::File(_))) if is_verbose => {

@@ -16,8 +16,8 @@ function drawLanes(first, last) {
 function roleLabels(state) {
   const name = standing(state);
   const [word, letter] = [roleName(name), LETTERS[name]];
-  if (isOpaque && name === "leader") return ["leader when last asked", word, letter];
-  if (name === "down" || name === "absent" || isOpaque) return [word, letter];
+  if (!showsRoles && name === "leader") return ["leader when last asked", word, letter];
+  if (name === "down" || name === "absent" || !showsRoles) return [word, letter];
   return [`${word}, term ${state.term}`, `${letter}, term ${state.term}`, `${letter}${state.term}`, letter];
 }
 

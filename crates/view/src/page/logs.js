@@ -115,7 +115,7 @@ function fieldsOf(node) {
   const since = of("membersIndex") > 0 ? ` (index ${of("membersIndex")})` : "";
   const snapshot = of("snapshot") > 0 ? `index ${of("snapshot")} (term ${of("snapshotTerm")})` : "";
   const fields = [
-    [isOpaque ? "state" : "role", roleName(standingOf(node)), "standing", "role"],
+    [showsRoles ? "role" : "state", roleName(standingOf(node)), "standing", "role"],
     ...["term", "vote", "commit", "applied"].map(inMemory),
     ["snapshot", snapshot, "snapshot", "snapshotTerm"],
     ["configuration", `${texts[of("members")] ?? ""}${since}`, "members", "membersIndex"],
@@ -123,7 +123,8 @@ function fieldsOf(node) {
     ["links", reachName(of("reach")), "reach"],
     ["disk", showsDisks ? disk.filter(Boolean).join(", ") : "", "diskTerm", "diskVote", "diskSnapshot", "disk"],
   ];
-  return fields.filter(([key]) => !isOpaque || ["state", "restarts", "links"].includes(key));
+  const ofServers = [...(showsRoles ? ["role", "term"] : ["state"]), "restarts", "links"];
+  return fields.filter(([key]) => !isOpaque || ofServers.includes(key));
 }
 
 function drawFields(shown, changed) {

@@ -126,7 +126,7 @@ function goTo(record, since = record) {
 function standing(state) {
   const word = STANDINGS[Math.max(state.standing, 0)];
   const role = ROLES[Math.max(state.role, 0)];
-  return word === "up" && (!isOpaque || role === "leader") ? role : word;
+  return word === "up" && (showsRoles || role === "leader") ? role : word;
 }
 
 const standingOf = (node) => standing({ standing: field(node, "standing"), role: field(node, "role") });

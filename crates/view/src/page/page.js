@@ -157,7 +157,7 @@ function addControls() {
   for (let message = 0; message < messageCount; message++) there.add(group(message));
   const explain = (name, text) => byId("undrawn").before(element("span", {}, element("i", { class: name }), text));
   const claims = stretches.flat().some((state) => standing(state) === "leader") ? ["leader"] : [];
-  const standings = isOpaque ? [...claims, "up", "down"] : ["leader", "candidate", "follower", "down"];
+  const standings = showsRoles ? ["leader", "candidate", "follower", "down"] : [...claims, "up", "down"];
   for (const name of standings) explain(`swatch ${name}`, name);
   for (const [name, text] of GROUPS.filter(([name]) => there.has(name))) {
     tick("kinds", text, (isOn) => put(filter.groups, name, isOn));

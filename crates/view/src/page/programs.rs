@@ -14,6 +14,7 @@ pub(super) struct Program {
     recognition: Vec<String>,
     shows_disks: bool,
     is_opaque: bool,
+    shows_roles: bool,
     /// Five per stall: its first record, its last or -1, 1 if it explains the violation, label, frames.
     stalls: Vec<i64>,
 }
@@ -35,6 +36,13 @@ impl Program {
             ]
         };
         let stalls = stalls::all(run.lines).into_iter().flat_map(row).collect();
-        Some(Self { recognition, shows_disks: run.shows_disks(), is_opaque: run.is_opaque(), stalls })
+        let shows_roles = run.reader().shows_roles();
+        Some(Self {
+            recognition,
+            shows_disks: run.shows_disks(),
+            is_opaque: run.is_opaque(),
+            shows_roles,
+            stalls,
+        })
     }
 }

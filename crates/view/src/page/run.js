@@ -8,6 +8,7 @@ const shortForm = (text) => texts[shortForms.get(text) ?? text];
 const count = data.records.length / 4;
 /** Whether only clients see the nodes, so that they have no roles, terms or logs. */
 const isOpaque = data.program?.is_opaque ?? false;
+const showsRoles = data.program?.shows_roles ?? true;
 
 const KINDS = [
   "booted",

@@ -13,7 +13,7 @@ pub use exchanges::redirects;
 use crate::program::clipped;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
-use seaworthy_checker::record::{LogLine, Note, Outcome, Recognition, Record, Return, Role};
+use seaworthy_checker::record::{DeclaredEvents, LogLine, Note, Outcome, Recognition, Record, Return, Role};
 use seaworthy_text::escaped;
 use sim_core::Stamp;
 
@@ -25,7 +25,12 @@ pub(crate) trait Reader: Debug + Sync + RefUnwindSafe {
     /// Returns the term to show for a node, given the one in its records.
     fn term(&self, recorded: u64) -> Option<u64>;
 
-    /// Returns whether the records show who leads, and what the messages between nodes mean.
+    /// Returns whether the records have each change of a role, and not only what clients were told.
+    fn shows_roles(&self) -> bool {
+        self.role(Role::Follower).is_some()
+    }
+
+    /// Returns whether the records show what the messages between nodes mean.
     fn shows_protocol(&self) -> bool;
 
     /// Returns what the letters of running nodes mean.
@@ -62,7 +67,11 @@ pub(crate) struct CallCounts {
 
 /// Returns the reader for a run, given what was recognised in its nodes if they are programs.
 pub(crate) fn of(recognition: Option<&Recognition>) -> &'static dyn Reader {
-    if recognition.is_some_and(Recognition::is_opaque) { &ThroughClients } else { &FromInside }
+    match recognition.filter(|program| program.is_opaque()) {
+        Some(Recognition { events: Some(_), .. }) => &ThroughClients { has_events: true },
+        Some(_) => &ThroughClients { has_events: false },
+        None => &FromInside,
+    }
 }
 
 /// Returns a line about what was recognised in a program, and one for each reason to skip checks.
@@ -72,7 +81,7 @@ pub fn recognition(program: &Recognition) -> Vec<String> {
         return vec![caveat.to_string()];
     }
 
-    let Recognition { recognised, unchecked } = program;
+    let Recognition { recognised, unchecked, .. } = program;
     let unchecked = unchecked.iter().map(|(properties, why)| Recognition::sentence(properties, why));
     let lines = [format!("recognised: {}", recognised.join("; "))].into_iter().chain(unchecked);
     lines.map(|line| escaped(&line)).collect()
@@ -142,15 +151,18 @@ impl Reader for FromInside {
 }
 
 #[derive(Debug)]
-struct ThroughClients;
+struct ThroughClients {
+    /// Whether the servers print their Raft events.
+    has_events: bool,
+}
 
 impl Reader for ThroughClients {
     fn role(&self, recorded: Role) -> Option<Role> {
-        (recorded == Role::Leader).then_some(recorded)
+        (self.has_events || recorded == Role::Leader).then_some(recorded)
     }
 
-    fn term(&self, _: u64) -> Option<u64> {
-        None
+    fn term(&self, recorded: u64) -> Option<u64> {
+        self.has_events.then_some(recorded)
     }
 
     fn shows_protocol(&self) -> bool {
@@ -158,11 +170,11 @@ impl Reader for ThroughClients {
     }
 
     fn legend(&self) -> &'static str {
-        "U up, L leader when last asked"
+        if self.has_events { FromInside.legend() } else { "U up, L leader when last asked" }
     }
 
     fn caveat(&self) -> Option<&'static str> {
-        Some(Recognition::OPAQUE)
+        Some(if self.has_events { DeclaredEvents::CAVEAT } else { Recognition::OPAQUE })
     }
 
     fn missing_logs(&self) -> Option<&'static str> {

@@ -73,8 +73,8 @@ pub(crate) enum Class {
     Receipt,
     /// A write without a term and entries. The next record says what it holds.
     EmptyWrite,
-    /// A report that only adds to others: the base of a recovered log, the wait for a session, or an
-    /// assertion that is not broken.
+    /// A report that only adds to others: the base of a recovered log, the wait for a session, an
+    /// assertion that is not broken, or a Raft event as a server has printed it.
     Circumstance,
     /// A report that has no other class.
     Report,
@@ -221,7 +221,7 @@ impl Class {
             ProgramNote::FileFailed(_) => Self::FileFailure,
             ProgramNote::Stack(_) => Self::Stack,
             ProgramNote::Assertion(assertion) if assertion.is_broken() => Self::Report,
-            ProgramNote::Assertion(_) => Self::Circumstance,
+            ProgramNote::Assertion(_) | ProgramNote::Event(_) => Self::Circumstance,
             ProgramNote::Kept
             | ProgramNote::Threads(_)
             | ProgramNote::Origin(_)

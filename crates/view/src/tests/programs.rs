@@ -33,7 +33,7 @@ impl Trace {
     /// Starts three programs in which these properties are not checked.
     pub(super) fn of_programs_without(properties: Vec<Property>) -> Self {
         let unchecked = vec![(properties, "it does not say".to_string())];
-        let program = Some(Recognition { recognised: vec!["votes in Ask".into()], unchecked });
+        let program = Some(Recognition { recognised: vec!["votes in Ask".into()], unchecked, events: None });
         let mut trace = Self::new(3);
         let rules = Directive::Rules(vec![NodeRules { program, ..NodeRules::default() }; 3]);
         trace.push(Record::Declared { note: rules.into() }).boot_all();

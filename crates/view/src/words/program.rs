@@ -16,6 +16,7 @@ impl Words {
                 None => return format!("prints {}", quoted(&clipped(line), self.ascii)),
             },
             ProgramNote::Client(note) => return clients::in_words(note, self.ascii),
+            ProgramNote::Event(text) => format!("reports {}", clipped(text)),
             ProgramNote::Exited(message) => format!("ends: {}", clipped(message)),
             ProgramNote::Broke(broken) => format!("breaks the rule `{}`", broken.0.rule_id()),
             ProgramNote::Assertion(assertion) => assertion_in_words(assertion),

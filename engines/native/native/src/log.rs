@@ -3,6 +3,7 @@
 use crate::deaths::LastPanic;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_runner::adapter::program::{Fx, note_cut_log};
+use seaworthy_server::take_event;
 use sim_core::record::Capture;
 
 /// The most bytes of a line.
@@ -24,18 +25,22 @@ pub(crate) struct Log {
 impl Log {
     /// Adds a line. `now` is on the clock of the machine.
     pub(crate) fn add(&mut self, line: &[u8], now: u64, fx: Fx<'_, '_>) {
+        let line = &without_colours(line)[..];
+        if fx.is_capturing() {
+            fx.capture(Capture::Line(fx.id(), line));
+        }
+        if take_event(&String::from_utf8_lossy(line), fx) {
+            return;
+        }
+
         let text = text(line);
         self.last_panic.read(&text, now);
         if !text.trim().is_empty() {
             self.last = Some(text.as_str().into());
         }
 
-        if fx.is_capturing() {
-            fx.capture(Capture::Line(fx.id(), &without_colours(line)));
-        }
-
         self.count += 1;
-        if self.count > LINES_MAX || (line.len() > LINE_MAX && without_colours(line).len() > LINE_MAX) {
+        if self.count > LINES_MAX || line.len() > LINE_MAX {
             note_cut_log(fx);
         }
         if self.count <= LINES_MAX {
@@ -58,7 +63,6 @@ impl Log {
 }
 
 fn text(line: &[u8]) -> String {
-    let line = &without_colours(line)[..];
     if line.len() > LINE_MAX {
         return format!("{}…", String::from_utf8_lossy(&line[..LINE_MAX]).trim_end_matches('\u{fffd}'));
     }
@@ -91,7 +95,8 @@ fn after_colour(bytes: &[u8]) -> Option<&[u8]> {
 mod tests {
     #[test]
     fn a_line_loses_its_colours_and_no_other_bytes() {
-        assert_eq!(super::text(b"\x1b[2m12:00\x1b[0m \x1b[1;33mWARN\x1b[m slow\r"), "12:00 WARN slow");
-        assert_eq!(super::text(b"[1m \x1b[2J \x1b[3"), "[1m \x1b[2J \x1b[3");
+        let text = |line: &[u8]| super::text(&super::without_colours(line));
+        assert_eq!(text(b"\x1b[2m12:00\x1b[0m \x1b[1;33mWARN\x1b[m slow\r"), "12:00 WARN slow");
+        assert_eq!(text(b"[1m \x1b[2J \x1b[3"), "[1m \x1b[2J \x1b[3");
     }
 }

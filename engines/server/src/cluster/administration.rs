@@ -7,7 +7,7 @@ use super::admin_client::{ask_last, assign, operate, reachable, state};
 use super::damage;
 use crate::state::Standing;
 use crate::task::{Job, Reply, Task};
-use seaworthy_checker::record::StepRefusal;
+use seaworthy_checker::record::{Directive, StepRefusal};
 use seaworthy_node::ServerOffer;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
@@ -103,6 +103,7 @@ fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Resu
         cluster.node(process).standing = Standing::Spare;
         driver.inject(&Fault::Crash { process })?;
         driver.inject(&Fault::WipeDisk { process })?;
+        driver.direct(Directive::Replaced { node: process });
     }
     // The cluster relies on nothing that the node has stored.
     damage::prepare_join(driver, process);

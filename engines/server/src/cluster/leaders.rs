@@ -1,5 +1,5 @@
 //! Asks servers whether they lead, when a step needs to know. It asks no more often than that, because each
-//! poll changes the run.
+//! poll changes the run. A server that prints its Raft events is never asked.
 //!
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
@@ -13,7 +13,7 @@ use sim_core::{Span, VirtualTime};
 
 /// Finds the leaders among the reachable voters. All steps of one instant share an answer.
 pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    if Some(driver.sim.now()) == state(driver).leaders.polled_at {
+    if server.offer.prints_events || Some(driver.sim.now()) == state(driver).leaders.polled_at {
         return Ok(());
     }
 

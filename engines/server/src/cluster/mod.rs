@@ -1,7 +1,7 @@
 //! A cluster that is seen through its clients: what the runner's steps and checks mean for servers.
 //!
-//! This module knows only the answers that clients received. It acts only through the admin client
-//! (`admin_client.rs`) or through faults.
+//! This module knows only the answers that clients received, and the roles that servers print. It acts only
+//! through the admin client (`admin_client.rs`) or through faults.
 
 mod admin_client;
 mod administration;
@@ -20,6 +20,7 @@ use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{ClusterState, Past, Standing};
 use admin_client::{knowledge, layout, reachable, state, state_in, supervise};
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
@@ -28,6 +29,7 @@ use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
+use sim_core::order::sort_by_key;
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -43,12 +45,19 @@ impl ThroughClients {
     pub(crate) const fn new(server: Arc<ConnectedServer>, engine: Arc<dyn Engine>) -> Self {
         Self { server, engine }
     }
-}
 
-/// Returns the nodes that are up, and have said in the last poll that they lead. The latest comes first.
-fn leaders(sim: &Cluster<'_>) -> Vec<ProcessId> {
-    let claimants = state_in(sim).into_iter().flat_map(|cluster| &cluster.leaders.claimants);
-    claimants.copied().filter(|node| sim.is_up(*node)).collect()
+    /// Returns the nodes that are up, and lead by their events or by the last poll. The latest comes first.
+    fn leaders(&self, sim: &Cluster<'_>) -> Vec<ProcessId> {
+        if self.server.offer.prints_events {
+            let recorded = sim.observer().judge.cluster();
+            let mut leaders = Vec::from_iter(recorded.those(NodeState::leads));
+            sort_by_key(&mut leaders, |node| u64::MAX - recorded.nodes[node.index()].term);
+            return leaders;
+        }
+
+        let claimants = state_in(sim).into_iter().flat_map(|cluster| &cluster.leaders.claimants);
+        claimants.copied().filter(|node| sim.is_up(*node)).collect()
+    }
 }
 
 /// Returns whether a target has only numbers and roles.
@@ -93,12 +102,6 @@ impl ClusterKind for ThroughClients {
     }
 
     fn start(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        let work = driver.scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
-        let lacking = self.server.not_offered(work).join(", ");
-        if !lacking.is_empty() {
-            let what = format!("the client offers less than `workload.server` asks for: {lacking}");
-            driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, what));
-        }
         start::start(driver, &self.server)
     }
 
@@ -108,6 +111,13 @@ impl ClusterKind for ThroughClients {
     }
 
     fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
+        let work = driver.scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
+        let lacking = self.server.not_offered(work).join(", ");
+        if !lacking.is_empty() {
+            let what = format!("the client offers less than `workload.server` asks for: {lacking}");
+            driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, what));
+        }
+
         if health::begins_healthy(&driver.scenario, &self.server) && driver.scenario.down.is_empty() {
             state(driver).past = Past::Calm;
             state(driver).knowledge.served.note_calm();
@@ -116,15 +126,15 @@ impl ClusterKind for ThroughClients {
     }
 
     fn leads(&self, sim: &Cluster<'_>, node: ProcessId) -> bool {
-        leaders(sim).contains(&node)
+        self.leaders(sim).contains(&node)
     }
 
     fn leader(&self, sim: &Cluster<'_>) -> Option<ProcessId> {
-        leaders(sim).first().copied()
+        self.leaders(sim).first().copied()
     }
 
     fn drop_replaced_leaders(&self, sim: &Cluster<'_>, nodes: &mut Vec<ProcessId>) {
-        let latest = leaders(sim).into_iter().find(|node| nodes.contains(node));
+        let latest = self.leaders(sim).into_iter().find(|node| nodes.contains(node));
         *nodes = Vec::from_iter(latest);
     }
 

@@ -14,10 +14,11 @@ use super::health::begins_healthy;
 use super::outage::rule_on;
 use super::service::{Outage, Service, wait_limit};
 use crate::commands::{Obstacle, Occasion, OpenSetup};
+use crate::node::has_any_event;
 use crate::server::ConnectedServer;
 use crate::state::{NodeState, Past, Phase, Standing};
 use crate::verdict::{Exemption, Incident, Ruling};
-use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_checker::violation::{Facts, Hindrance, Violation};
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
 use sim_core::order::sort_by_key;
@@ -67,6 +68,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         await_first_write(driver, server, starting.clone(), must_serve)?;
 
         if must_serve {
+            require_events(driver, server, starting[0])?;
             let within = wait_limit(driver, server);
             Service::new(driver, server, starting, within).require_after_start()?;
         }
@@ -75,6 +77,18 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         start_invariants(driver, &server.invariants);
     }
     driver.check()
+}
+
+/// Withholds the verdict if a cluster has served without the events that its configuration declares.
+fn require_events(driver: &mut Driver<'_>, server: &ConnectedServer, node: ProcessId) -> Result<(), Halt> {
+    let Some(lines) = &server.server.events else { return Ok(()) };
+    if !state(driver).has_served() || has_any_event(driver.sim.notebook()) {
+        return Ok(());
+    }
+
+    let what = format!("no node has printed a line with the prefix {:?}", lines.prefix);
+    let facts = Facts::NoVerdict { hindrance: Hindrance::Events, what };
+    Err(Halt::Failed(Violation::of(facts, driver.now(), Some(node)).into()))
 }
 
 /// Records the hooks and the client settings before any process starts.

@@ -1,8 +1,11 @@
 //! How a node of a server starts. `ends.rs` has what happens when one of its processes ends.
 
 mod ends;
+mod events;
 
 pub use ends::{NodeProcessKind, ProcessEnd};
+pub(crate) use events::has_any_event;
+pub use events::{note_dropped_lines, take_event};
 
 use crate::commands::{CommandRule, Obstacle};
 use crate::layout::{Identity, Layout};
@@ -100,6 +103,8 @@ impl ServerNode {
         fx.set_tree_limit(launch.disk.unwrap_or(Tree::DEFAULT_LIMIT));
         fx.write_back_after(Self::WRITE_BACK);
         Files::<MachineHost>::report_crash(fx);
+        let voters = self.layout.voters(&self.initial_members);
+        events::begin(self.server.server.events.as_ref(), self.node_count(), voters, fx);
         if !is_new_disk {
             own_state(fx).restarted_at = Some(fx.now());
         }

@@ -14,7 +14,7 @@ pub use templates::Templates;
 pub use value::SettingValue;
 
 use crate::layout::Roster;
-use crate::server::{Operator, Server};
+use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{NodeRole, Setting, TimeoutRange};
@@ -68,6 +68,8 @@ pub struct ServerTable {
     pub start_interval: Span,
     /// The kinds of warning that fail a run, in order.
     pub fail_on: Vec<WarningKind>,
+    /// How its nodes print their Raft events, if they do.
+    pub events: Option<EventLines>,
     /// The most bytes on the disk of a node, in place of the default.
     pub disk: Option<u64>,
     /// The host name of each node, in place of the default.
@@ -139,6 +141,9 @@ impl ServerTable {
         if !self.fail_on.is_empty() {
             essence = json!([essence, { "fail_on": self.fail_on }]);
         }
+        if let Some(EventLines { prefix, declared }) = &self.events {
+            essence = json!([essence, { "events": [prefix, declared] }]);
+        }
         essence.to_string()
     }
 
@@ -157,6 +162,7 @@ impl ServerTable {
             timing: self.timing(),
             start_interval: self.start_interval,
             fail_on: self.fail_on.clone(),
+            events: self.events.clone(),
             roster: self.roster(),
             operator: self.operator(templates.clone()),
             launch: Arc::new(move |placement| templates.launch(placement)),

@@ -1,5 +1,6 @@
 //! Reads the `[node.NAME]` table of a server.
 
+mod events;
 mod files;
 mod native;
 mod roles;
@@ -15,7 +16,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of a server configuration. Only `go` also belongs to other nodes.
-const KEYS: [&str; 30] = [
+const KEYS: [&str; 31] = [
     "go",
     "server",
     "program",
@@ -38,6 +39,7 @@ const KEYS: [&str; 30] = [
     "disk",
     "panics",
     "fail_on",
+    "events",
     "root",
     "working_directory",
     "user",
@@ -172,6 +174,7 @@ fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), Span
     server.disk = keys.get("disk").map(limit).transpose()?;
     server.start_interval = Span::from_nanos(keys.get("start_interval").map_or(Ok(0), interval_ns)?);
     server.fail_on = keys.get("fail_on").map(warning_kinds).transpose()?.unwrap_or_default();
+    server.events = keys.get("events").map(events::read).transpose()?;
     Ok(())
 }
 

@@ -112,6 +112,9 @@ impl Judge {
         }
 
         self.follow_outside(before, directive);
+        if self.outside.is_some() {
+            self.follow_server_events(directive);
+        }
         // Last, because a recovery needs the old history to say what it has lost.
         self.linearizability.follow(directive);
     }

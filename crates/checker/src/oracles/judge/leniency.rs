@@ -46,6 +46,13 @@ impl Judge {
         }
     }
 
+    /// Removes the entries of a node from `first` on, in memory and on disk. No oracle sees that.
+    pub(crate) fn cut_log(&mut self, process: ProcessId, first: u64) {
+        let node = &mut self.cluster.nodes[process.index()];
+        node.log.truncate_from(first);
+        node.durable.log.truncate_from(first);
+    }
+
     /// Returns whether the log of a node holds a no-op or a configuration at `index`.
     pub(crate) fn lacks_command(&self, process: ProcessId, index: u64) -> bool {
         let Some(node) = self.cluster.node(process) else { return false };

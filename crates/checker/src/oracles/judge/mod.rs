@@ -15,6 +15,8 @@ use crate::violation::{Facts, Property, Violation};
 use data_loss::Losses;
 pub use data_loss::LostEntry;
 use directives::Findings;
+pub(crate) use events::Converter;
+use events::ServerEvents;
 use oracles::Oracles;
 use recovery::Recoveries;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
@@ -34,6 +36,8 @@ pub struct Judge {
     linearizability: Linearizability,
     /// The server checks, if the nodes are opaque.
     outside: Option<Box<Outside>>,
+    /// The checks of the Raft events that those nodes print, if they print any.
+    server_events: Option<Box<ServerEvents>>,
     losses: Losses,
     recoveries: Recoveries,
     /// When the first node stopped on an invalid snapshot, if `snapshot_consistency` was still checked.
@@ -53,6 +57,7 @@ macro_rules! show {
 
 mod data_loss;
 mod directives;
+mod events;
 mod leniency;
 mod observe;
 mod oracles;
@@ -80,6 +85,7 @@ impl Judge {
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
             outside: None,
+            server_events: None,
             losses: Losses::default(),
             recoveries: Recoveries::default(),
             invalid_snapshot: None,
@@ -135,7 +141,9 @@ impl Judge {
     /// Returns how often each property of [`Judge::SAFETY`] was checked while it was not waived.
     /// With 0, the run says nothing about it.
     pub fn counts(&self) -> impl Iterator<Item = (Property, u64)> {
-        Self::SAFETY.into_iter().map(|property| (property, self.violations.count(property)))
+        Self::SAFETY
+            .into_iter()
+            .map(|property| (property, self.judge_of(property).violations.count(property)))
     }
 
     /// Returns what clients called and got back.
@@ -212,6 +220,9 @@ impl Judge {
     fn note_rare(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note) {
         if let Some(outside) = self.outside.as_deref_mut() {
             outside.note(stamp, process, note, &mut self.violations);
+            if self.note_of_server(stamp, process, note) {
+                return;
+            }
         }
 
         match note {

@@ -42,6 +42,7 @@ impl Judge {
                     outside.crashed(stamp, *process);
                     outside.died(stamp, *process, report, &mut self.violations);
                 }
+                self.crash_of_server(stamp, *process);
                 self.note_stop(*process);
                 show!(self, stamp, record, Panicked);
                 self.cluster.apply(stamp, record);
@@ -57,6 +58,7 @@ impl Judge {
                 if let Some(outside) = self.outside.as_deref_mut() {
                     outside.crashed(stamp, *process);
                 }
+                self.crash_of_server(stamp, *process);
                 self.note_stop(*process);
                 self.cluster.apply(stamp, record);
                 show!(self, stamp, record, AfterCrash);

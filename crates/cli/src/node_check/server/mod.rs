@@ -1,5 +1,6 @@
 //! The steps for a server. They find mistakes in its configuration and its client, and inject no faults.
 
+mod events;
 mod transcript;
 
 use super::advice::{Interface, Mistake};
@@ -10,7 +11,8 @@ use seaworthy_checker::violation::{Property, RuleId, Violation};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{ClientOperation, Declaration, IdleChoice, ServerOffer};
-use seaworthy_runner::{Limits, Run, Unavailable, adapt_written};
+use seaworthy_runner::internals::require_verdict;
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{NODES_MAX, Scenario};
 use seaworthy_text::escaped;
 use serde_json::json;
@@ -35,6 +37,9 @@ const OPERATIONS: &str = "OPERATIONS";
 
 /// The step for a client that names the leader.
 const LEADER: &str = "leader";
+
+/// The step for a server that prints its Raft events.
+const EVENTS: &str = "events";
 
 /// The step that runs once for each value of each setting, besides the default.
 const SETTINGS: &str = "settings";
@@ -71,6 +76,9 @@ pub(super) const STEPS: &[Step] = &[
     Step::new("restart", "after SIGTERM every node starts again, and no write is lost", Mistake::NoRestart)
         .with(WRITES)
         .run(RESTART),
+    Step::new(EVENTS, "the nodes print each kind of event that they declare", Mistake::WrongEvents)
+        .with(WRITES)
+        .run(RESTART),
     Step::new(SETTINGS, "the cluster works with each value of each setting", Mistake::BadSetting)
         .with(WRITES)
         .run(RESTART),
@@ -83,6 +91,7 @@ pub(super) fn steps(node: &Declaration) -> impl Iterator<Item = &'static Step> {
     STEPS.iter().filter(move |step| match step.name {
         SETTINGS => has_values || idle_report(step, node).is_some(),
         BUGS => idle_report(step, node).is_some(),
+        EVENTS => node.server().is_some_and(|offer| offer.prints_events),
         _ => true,
     })
 }
@@ -143,7 +152,7 @@ pub(super) fn take(
     if let Some(report) = idle_report(step, node) {
         return Ok(Verdict::Failed(report));
     }
-    if step.name == LEADER && !offer.offers(ClientOperation::Leader) {
+    if step.name == LEADER && !offer.names_leader() {
         return Ok(Verdict::Skipped("the client has no `Leader`".into()));
     }
     if step.fields.contains("workload") && !offer.stores_values() {
@@ -192,9 +201,14 @@ impl Attempt<'_> {
         let mut scenario = Scenario::parse(step.name, &self.text()).expect("the steps are valid");
         adapt_written(&mut scenario, node);
         let mut records: Vec<(Stamp, Record)> = Vec::new();
-        let result = Run::unchecked(&scenario).observer(&mut records).run();
+        let outcome = Run::unchecked(&scenario).observer(&mut records).run_for_report()?;
         let transcript = Transcript::new(records.iter().map(|(_, record)| record), &scenario);
+        if let Some(violation) = outcome.violation().filter(|it| events::have_caused(it)) {
+            let log = transcript.log(violation.node);
+            return Ok(self.failed(Mistake::WrongEvents, violation.what.clone(), log, replay));
+        }
 
+        let result = require_verdict(&scenario, &outcome).map(|()| outcome);
         let outcome = match (result, transcript.first_death()) {
             (Ok(outcome), _) => outcome,
             // This death has no verdict in a search, because the server configuration may be the cause.
@@ -234,11 +248,26 @@ impl Attempt<'_> {
                 (Mistake::FailingOperation, what)
             }
             (Some(violation), _) => (mistake(step, violation), violation.what.clone()),
+            (None, _) if step.name == EVENTS => return Ok(self.check_kinds(&outcome, &records, replay)),
             (None, _) => return Ok(Verdict::without_mistake(outcome)),
         };
 
         let suspect = violation.and_then(|violation| violation.node).filter(|node| node.0 < scenario.nodes);
         Ok(self.failed(mistake, what, transcript.log(suspect), replay))
+    }
+
+    /// Names the declared kinds of event that a run lacks.
+    fn check_kinds(&self, outcome: &Outcome, records: &[(Stamp, Record)], replay: &Replay) -> Verdict {
+        let declared = outcome.recognition.as_ref().and_then(|it| it.events.as_ref());
+        let missing = declared.map(|it| events::missing(it, self.nodes, records)).unwrap_or_default();
+        let what = format!("no node has printed {}", events::names(&missing));
+        if missing.is_empty() {
+            Verdict::Passed(Vec::new())
+        } else if missing.iter().copied().all(events::is_rare) {
+            Verdict::Skipped(format!("{what}, which a short run without faults need not have"))
+        } else {
+            self.failed(Mistake::WrongEvents, what, Vec::new(), replay)
+        }
     }
 
     /// Returns the command that draws the run.

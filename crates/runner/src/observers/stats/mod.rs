@@ -292,6 +292,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                     ProgramNote::Kept
                     | ProgramNote::Rewound { .. }
                     | ProgramNote::Printed(_)
+                    | ProgramNote::Event(_)
                     | ProgramNote::Origin(_)
                     | ProgramNote::Assertion(_)
                     | ProgramNote::AssertionDeclared { .. }

@@ -184,7 +184,7 @@ fn recognition(methods: &[Method], shows: Visibility, lacks_commands: bool) -> R
         unchecked.retain(|(properties, _)| !properties.is_empty());
         unchecked.push((needing.to_vec(), "the program does not replicate commands yet".to_string()));
     }
-    Recognition { recognised, unchecked }
+    Recognition { recognised, unchecked, events: None }
 }
 
 /// Returns the properties that the calls of a program say too little about, with the reasons.

@@ -5,7 +5,7 @@ use crate::frames::ToProgram;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_program::{Death, DeathKind, Frame, Input, Output, StallKind};
 use seaworthy_runner::adapter::program::{Fx, die, note_cut_log};
-use seaworthy_server::stalls;
+use seaworthy_server::{note_dropped_lines, stalls, take_event};
 
 /// The most steps per event. The simulator answers some frames at once, so a program could ask for ever.
 const STEPS_MAX: u32 = 100_000;
@@ -51,6 +51,8 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
     let mut outputs = Vec::new();
     let result = role.program().step(&mut outputs, fx);
 
+    // `LogCut` follows a line that was shortened, or else stands for lines that were dropped.
+    let mut is_shortened = false;
     for output in outputs {
         match output {
             // It has crashed at a write.
@@ -58,8 +60,18 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
             Output::Frame(frame) => role.on_frame(&frame, fx),
             Output::At(frame) => role.program().machine.files.at = frame,
             Output::Origin(frames) => role.on_origin(frames),
-            Output::Line(line) => fx.note(ProgramNote::Printed(line.into()).into()),
-            Output::LogCut => note_cut_log(fx),
+            Output::Line(line) => {
+                is_shortened = line.ends_with('…');
+                if !take_event(&line, fx) {
+                    fx.note(ProgramNote::Printed(line.into()).into());
+                }
+            }
+            Output::LogCut => {
+                note_cut_log(fx);
+                if !core::mem::take(&mut is_shortened) {
+                    note_dropped_lines(fx);
+                }
+            }
             Output::Stalled { id, stall } => {
                 let program = role.program();
                 let until = program.machine.now().saturating_add(stall.span.nanos());

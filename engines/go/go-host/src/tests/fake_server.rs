@@ -104,6 +104,7 @@ impl Fake {
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
             fail_on: self.fail_on.clone(),
+            events: None,
             roster: self.roster.clone(),
             operator: None,
             launch: Arc::new(move |placement| {

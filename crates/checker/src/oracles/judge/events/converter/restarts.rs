@@ -2,13 +2,13 @@
 
 use super::Converter;
 use crate::cluster_state::DiskState;
-use crate::external::{EventKind, FoundOnDisk};
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use seaworthy_import::events::initial_state::{facts_of, initial, unknown_log};
+use seaworthy_import::events::{EventKind, FoundOnDisk};
 use sim_core::{Observer, ProcessId, VirtualTime};
 use std::sync::Arc;
 
-impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
+impl<O: Observer<MessageFacts, Note>> Converter<O> {
     pub(super) fn forget(&mut self, node: ProcessId) {
         let snapshot = self.node(node).snapshot.clone();
         let tracker = &mut self.trackers[node.index()];
@@ -18,14 +18,14 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         tracker.replaced = None;
     }
 
-    pub(super) fn crash(&mut self, at: VirtualTime, node: ProcessId) {
+    pub(crate) fn crash(&mut self, at: VirtualTime, node: ProcessId) {
         let lost = self.trackers[node.index()].pending.len();
         self.forget(node);
         let writes_lost = u32::try_from(lost).unwrap_or(u32::MAX);
         self.emit(at, &Record::Crashed { process: node, writes_lost, synced_lost: 0, operation: None });
     }
 
-    pub(super) fn boot(
+    pub(crate) fn boot(
         &mut self,
         at: VirtualTime,
         node: ProcessId,
@@ -86,10 +86,21 @@ impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
         let begins_so =
             |voters: &Vec<ProcessId>| !self.header.records(EventKind::Config) || voters.contains(&node);
         if life == 1 && self.header.voters.as_ref().is_some_and(begins_so) {
-            let members = Box::new(initial(self.header));
+            let members = Box::new(initial(&self.header));
             self.note(at, node, Note::Members { index: 0, members });
         }
         Ok(())
+    }
+
+    /// Takes the term from the disk of a node that is down, because its crash may have lost any term.
+    pub(crate) fn forget_term(&mut self, node: ProcessId) {
+        let disk = DiskState { term: 0, vote: None, ..self.node(node).durable.clone() };
+        self.judge.begin_with(node, disk);
+    }
+
+    /// Removes the entries of a node from `first` on, which it turns out to have lost in its last crash.
+    pub(crate) fn cut_log(&mut self, node: ProcessId, first: u64) {
+        self.judge.cut_log(node, first);
     }
 
     /// A state machine that survives a restart acts as a snapshot of the applied entries. The log stays.

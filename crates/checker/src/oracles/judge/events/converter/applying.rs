@@ -2,13 +2,13 @@
 
 use super::{Converter, begins_in_the_middle};
 use crate::cluster_state::Difference;
-use crate::external::{EventKind, What};
 use crate::inference::Evidence;
 use crate::record::{MessageFacts, Note};
 use seaworthy_import::events::initial_state::hash;
+use seaworthy_import::events::{EventKind, What};
 use sim_core::{Observer, ProcessId, VirtualTime};
 
-impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
+impl<O: Observer<MessageFacts, Note>> Converter<O> {
     pub(super) fn apply(&mut self, at: VirtualTime, node: ProcessId, what: &What) -> Result<(), String> {
         let What::Apply { index, term, command, state, effect } = what else { return Ok(()) };
         self.skip_unseen_entries(node, index.saturating_sub(1));

@@ -13,14 +13,14 @@ mod applying;
 mod batches;
 mod restarts;
 
-use crate::cluster_state::{DiskState, LogState, NodeState};
-use crate::external::{Covered, Event, EventKind, FoundOnDisk, Header, What, inert_name};
+use crate::cluster_state::{Differences, DiskState, LogState, NodeState};
 use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
 use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, facts_of, hash};
 use seaworthy_import::events::message_matching::{MessageMatcher, Received};
+use seaworthy_import::events::{Covered, Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };
@@ -28,8 +28,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 /// Converts events into records, and shows them to the judge and to `watcher`.
-pub(super) struct Converter<'a, O> {
-    header: &'a Header,
+#[derive(Clone, Debug)]
+pub(crate) struct Converter<O> {
+    header: Arc<Header>,
     rules: Rules,
     judge: Judge,
     watcher: O,
@@ -81,6 +82,33 @@ fn begins_in_the_middle(index: u64) -> String {
     )
 }
 
+/// Returns a judge that checks what a file with this header can show.
+fn judge_for(header: &Header) -> Judge {
+    let mut judge = Judge::new(header.count());
+    for property in Judge::SAFETY {
+        if coverage::why_unchecked(property, header).is_some() {
+            judge.disable(property);
+        }
+    }
+
+    if !header.records(EventKind::Vote) {
+        judge.count_no_votes();
+    }
+    if !header.records(EventKind::Commit) {
+        judge.expect_inferred_commits();
+    }
+    if header.records(EventKind::Config) {
+        judge.use_default_voters();
+    }
+    judge.expect_split_writes();
+
+    judge.allow(Differences::of(|difference| header.differs(difference)));
+    if !header.strict {
+        judge.be_lenient();
+    }
+    judge
+}
+
 /// Returns the rules for the reports that a file leaves out.
 fn rules(header: &Header) -> Rules {
     Rules {
@@ -92,12 +120,11 @@ fn rules(header: &Header) -> Rules {
     }
 }
 
-impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
-    pub(super) fn new(header: &'a Header, judge: Judge, watcher: O) -> Self {
+impl<O: Observer<MessageFacts, Note>> Converter<O> {
+    pub(crate) fn new(header: Arc<Header>, watcher: O) -> Self {
         Self {
-            header,
-            rules: rules(header),
-            judge,
+            rules: rules(&header),
+            judge: judge_for(&header),
             watcher,
             mail: MessageMatcher::default(),
             prefixes: Prefixes::new(),
@@ -106,11 +133,12 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
             trackers: vec![NodeTracker::default(); header.nodes.len()],
             digest: Digest::new(),
             last: Stamp { number: 0, at: VirtualTime::ZERO },
+            header,
         }
     }
 
     /// Boots all nodes, if the file does not record boots.
-    pub(super) fn begin(&mut self, at: VirtualTime) {
+    pub(crate) fn begin(&mut self, at: VirtualTime) {
         if !self.header.records(EventKind::Boot) {
             for node in ProcessId::all(self.header.count()) {
                 self.trackers[node.index()].knows_disk = true;
@@ -120,12 +148,12 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     /// Returns whether it is known what a node began with.
-    pub(super) fn knows_disk(&self, node: ProcessId) -> bool {
+    pub(crate) fn knows_disk(&self, node: ProcessId) -> bool {
         self.trackers[node.index()].knows_disk
     }
 
     /// Sets the disk that a node has before its first event.
-    pub(super) fn begin_with(&mut self, node: ProcessId, disk: DiskState) {
+    pub(crate) fn begin_with(&mut self, node: ProcessId, disk: DiskState) {
         let tracker = &mut self.trackers[node.index()];
         tracker.knows_disk = true;
         tracker.begins_with = disk.log.base() + 1..disk.log.last_index() + 1;
@@ -133,7 +161,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     /// Sets the disks of several nodes.
-    pub(super) fn begin_with_all(&mut self, initial: InitialDisks) {
+    pub(crate) fn begin_with_all(&mut self, initial: InitialDisks) {
         for (key, hash) in initial.prefixes {
             self.prefixes.entry(key).or_insert(hash);
         }
@@ -153,32 +181,32 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     /// Returns the hashes of logs that are known so far.
-    pub(super) const fn prefixes(&self) -> &Prefixes {
+    pub(crate) const fn prefixes(&self) -> &Prefixes {
         &self.prefixes
     }
 
     /// Returns the logs of the nodes that have booted.
-    pub(super) fn logs(&self) -> BTreeMap<ProcessId, LogState> {
+    pub(crate) fn logs(&self) -> BTreeMap<ProcessId, LogState> {
         let nodes = ProcessId::all(self.header.count()).filter(|node| self.knows_disk(*node));
         let log = |state: &NodeState| if state.up { state.log.clone() } else { state.durable.log.clone() };
         nodes.map(|node| (node, log(self.node(node)))).collect()
     }
 
-    pub(super) const fn judge(&self) -> &Judge {
+    pub(crate) const fn judge(&self) -> &Judge {
         &self.judge
     }
 
     /// Returns the number and time of the last record.
-    pub(super) const fn last(&self) -> Stamp {
+    pub(crate) const fn last(&self) -> Stamp {
         self.last
     }
 
-    pub(super) const fn digest(&self) -> u64 {
+    pub(crate) const fn digest(&self) -> u64 {
         self.digest.value()
     }
 
     /// Returns how often nodes restarted without reporting what they found.
-    pub(super) fn silent_boots(&self) -> u64 {
+    pub(crate) fn silent_boots(&self) -> u64 {
         self.trackers.iter().map(|tracker| tracker.silent_boots).sum()
     }
 
@@ -201,7 +229,7 @@ impl<'a, O: Observer<MessageFacts, Note>> Converter<'a, O> {
     }
 
     /// Converts an event, or explains why it cannot have happened.
-    pub(super) fn convert(&mut self, event: &Event) -> Result<(), String> {
+    pub(crate) fn convert(&mut self, event: &Event) -> Result<(), String> {
         let Event { at, node, ref what, .. } = *event;
         let needs_life = !matches!(what, What::Boot(_) | What::Isolate | What::Reconnect | What::Mark { .. });
         if needs_life && !self.node(node).up {

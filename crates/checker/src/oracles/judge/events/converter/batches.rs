@@ -19,7 +19,7 @@ pub(super) struct Replaced {
     stored: u64,
 }
 
-impl<O: Observer<MessageFacts, Note>> Converter<'_, O> {
+impl<O: Observer<MessageFacts, Note>> Converter<O> {
     /// Records the vote or the leadership that a late message shows, in a term that its sender has left.
     pub(super) fn before_send(
         &mut self,

@@ -1,0 +1,73 @@
+//! Picks the Raft events out of the lines that a node prints. The judge checks their records.
+
+use super::blame_table;
+use crate::server::EventLines;
+use seaworthy_checker::external::{FoundOnDisk, Header, What};
+use seaworthy_checker::record::{Members, Note, ProgramNote};
+use seaworthy_runner::adapter::program::{Fx, Notebook, page};
+use sim_core::ProcessId;
+use sim_core::small_map::SmallMap;
+use std::sync::Arc;
+
+/// The nodes of a run that print events, as of their last start.
+#[derive(Clone, Default)]
+struct Printers {
+    by_node: SmallMap<ProcessId, Arc<Printer>>,
+    has_printed: bool,
+}
+
+struct Printer {
+    prefix: String,
+    header: Header,
+}
+
+/// Prepares the start of a node. `voters` are those of the initial members.
+pub(super) fn begin(lines: Option<&EventLines>, nodes: u16, voters: Vec<ProcessId>, fx: Fx<'_, '_>) {
+    let node = fx.id();
+    let printers = &mut page::<Printers>(fx).by_node;
+    let Some(EventLines { prefix, declared }) = lines else {
+        printers.remove(&node);
+        return;
+    };
+
+    let printer = Printer { prefix: prefix.clone(), header: Header::of_server(declared, nodes) };
+    if printers.insert(node, Arc::new(printer)).is_none() {
+        fx.note(Note::Members { index: 0, members: Box::new(Members { voters, ..Members::default() }) });
+    }
+}
+
+/// Returns whether any node of a run has printed an event.
+pub(crate) fn has_any_event(notebook: Option<&Notebook>) -> bool {
+    notebook.and_then(Notebook::page::<Printers>).is_some_and(|printers| printers.has_printed)
+}
+
+fn printer(fx: Fx<'_, '_>) -> Option<Arc<Printer>> {
+    let process = fx.id();
+    fx.notebook::<Notebook>().page::<Printers>()?.by_node.get(&process).cloned()
+}
+
+/// Records a printed line if it is an event, and returns whether it is one.
+pub fn take_event(line: &str, fx: Fx<'_, '_>) -> bool {
+    let Some(printer) = printer(fx) else { return false };
+    // A logger may put a time before the prefix.
+    let Some((_, text)) = line.split_once(printer.prefix.as_str()) else { return false };
+    page::<Printers>(fx).has_printed = true;
+    fx.note(ProgramNote::Event(text.trim().into()).into());
+
+    // Steps and views read roles and terms from the same records as for any other node.
+    match What::of_server(text, fx.id(), &printer.header) {
+        Ok(What::Role { role, term }) => fx.note(Note::Role { role, term }),
+        Ok(What::Term { term } | What::Boot(FoundOnDisk { hard: Some((term, _)), .. })) => {
+            fx.note(Note::Term { term });
+        }
+        _ => {}
+    }
+    true
+}
+
+/// Ends the run without a verdict if the process prints events, because the engine has dropped some lines.
+pub fn note_dropped_lines(fx: Fx<'_, '_>) {
+    if printer(fx).is_some() {
+        blame_table("it prints more lines at once than Seaworthy keeps, so events may be missing", fx);
+    }
+}
