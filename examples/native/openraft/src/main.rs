@@ -1,5 +1,5 @@
 //! A replicated store of keys and locks: openraft on multi-threaded tokio, with HTTP as its transport and
-//! redb as its database. It is an ordinary server, and knows nothing of the simulator.
+//! redb as its database. It is an ordinary server, except that it can print its Raft events.
 //!
 //! The members are fixed. One port serves clients ([`api`]) and other nodes ([`peers`]), without
 //! authentication.
@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use storage::StateMachine;
+use storage::{Events, StateMachine};
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use types::Types;
@@ -45,6 +45,9 @@ struct Options {
     /// The number of log entries between two snapshots
     #[arg(long, default_value_t = 5000, value_parser = clap::value_parser!(u64).range(1..))]
     snapshot_every: u64,
+    /// Prints Raft's events, for tests
+    #[arg(long)]
+    events: bool,
     /// Switches on a bug, for tests
     #[arg(long)]
     bug: Option<Bug>,
@@ -56,8 +59,10 @@ async fn main() -> Result<()> {
     tracing_subscriber::fmt().with_max_level(tracing::Level::WARN).with_writer(std::io::stderr).init();
     let mut terminate = signal(SignalKind::terminate())?;
 
-    let (log, state_machine) =
-        storage::open(&options.data, options.bug).context("cannot open the databases")?;
+    let events = Events { id: options.id, is_on: options.events };
+    let (mut log, state_machine) =
+        storage::open(&options.data, events, options.bug).context("cannot open the databases")?;
+    log.report_boot().await?;
     let config = Arc::new(config(&options).validate()?);
     let raft = Raft::new(options.id, config, peers::Network::new(), log, state_machine.clone()).await?;
     initialize(&raft, &options.members).await?;
