@@ -81,7 +81,8 @@ pub(super) fn attach(capsule: &mut Capsule, test: &Scenario) {
 
 /// Says whether a run is the one that the capsule in a file has recorded. If not, offers its stored files.
 pub(super) fn say_which_run(capsule: &Capsule, file: Option<&Path>, outcome: &Outcome) {
-    let offer = file.filter(|_| !capsule.has_run(outcome)).and_then(|file| stored_files_line(file, Ok(())));
+    let offer =
+        if capsule.has_run(outcome) { None } else { file.and_then(|file| stored_files_line(file, Ok(()))) };
     for line in capsule.comparison(outcome).iter().chain(&offer) {
         environment::print(line);
     }

@@ -14,7 +14,7 @@ use std::path::Path;
 /// If that file or one of its copies is missing, damaged or too large, or this system cannot run programs.
 pub fn load_stored(path: &Path) -> Result<Loaded, ServerError> {
     let text = file::read_text(path, STORED_LIST_MAX).map_err(invalid)?;
-    let target = path.canonicalize().ok().filter(|_| path.is_symlink());
+    let target = if path.is_symlink() { path.canonicalize().ok() } else { None };
     let folder = target.as_deref().unwrap_or(path).with_file_name(STORED_COPIES);
 
     match Vec::from_iter(text.trim().splitn(3, '\n'))[..] {

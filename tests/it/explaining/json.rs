@@ -8,7 +8,9 @@ const CAPSULE: &str = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
 fn document(arguments: &str) -> Value {
     let json = printed(root(), &format!("{arguments} --format json"), 0);
     assert_eq!(json, printed(root(), &format!("{arguments} --format json"), 0));
-    serde_json::from_str(&json).expect("it is JSON")
+    // `explain` says on standard error that it has the recorded run.
+    let (json, _) = json.split_once("this is the recorded run").unwrap_or((&json, ""));
+    serde_json::from_str(json).expect("it is JSON")
 }
 
 #[test]

@@ -202,7 +202,8 @@ fn the_newest_capsule_and_its_seed_are_explained_alike_on_one_screen_with_the_fi
 
     let (code, printed, errors) = call("explain --width 80");
     let lines: Vec<&str> = printed.lines().collect();
-    assert!(code == 0 && errors.is_empty() && lines.len() <= 60, "{printed}{errors}");
+    assert_eq!(errors, "this is the recorded run: it has the digest of the capsule\n");
+    assert!(code == 0 && lines.len() <= 60, "{printed}");
     assert!(lines[0].starts_with("capsule: .seaworthy/commit_legality-"), "{printed}");
     let (next, rest) = lines.split_last().unwrap();
     assert!(rest.iter().all(|line| line.chars().count() <= 80) && next.starts_with("next: "), "{printed}");

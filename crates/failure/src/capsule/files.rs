@@ -97,7 +97,7 @@ impl Capsule {
             None => "warning: this is not the recorded run, and it does not fail",
         };
 
-        let version = self.version_note().filter(|_| !is_same);
+        let version = if is_same { None } else { self.version_note() };
         let mut changes = Vec::from_iter(version.into_iter().chain(self.binary_note(outcome)));
         if changes.is_empty() && !is_same && !self.files.is_empty() {
             changes.push(

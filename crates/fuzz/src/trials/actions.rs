@@ -206,6 +206,7 @@ impl Injection {
                 work_if_bootstrapped(script, Percent(30));
                 script.add(Step::FreeDisk(one(node)));
             }
+
             Action::Stall => outage(script),
             Action::CutOff => {
                 script.cut_off(node);
@@ -223,6 +224,7 @@ impl Injection {
                 script.wait(Percent(30));
             }
         }
+
         if script.scenario.steps[self.place.step..].contains(&Step::HoldWrites(one(node))) {
             script.add(Step::ReleaseWrites(one(node)));
         }

@@ -163,8 +163,11 @@ fn decisive(run: Records<'_>, violation: &Violation) -> BTreeSet<u64> {
 
 /// Returns the Raft events that lead to a violation of Raft's rules: the last ones of its node.
 fn last_events(run: Records<'_>, violation: &Violation) -> impl Iterator<Item = u64> {
-    let node = violation.node.filter(|_| violation.property.is_inner());
-    let is_own = move |record: &Record| matches!(ProgramNote::of(record), Some((printer, ProgramNote::Event(_))) if Some(printer) == node);
+    let node = if violation.property.is_inner() { violation.node } else { None };
+    let is_own = move |record: &Record| match ProgramNote::of(record) {
+        Some((printer, ProgramNote::Event(_))) => Some(printer) == node,
+        _ => false,
+    };
     let own = run.up_to(violation.record).iter().rev().filter(move |(_, record)| is_own(record));
     own.take(EVENTS_MAX).map(|(stamp, _)| stamp.number)
 }

@@ -161,7 +161,8 @@ impl Traceable for Kernel {
         let stored = self.setup.library.stored.as_ref();
         let copies = stored.map(|stored| stored.copies_by_name(&mapped)).unwrap_or_default();
         let folders = if stored.is_some() { Vec::new() } else { self.library_folders(&mapped) };
-        let image = self.setup.root.as_ref().filter(|_| stored.is_none()).map(|root| root.real.clone());
+        let image =
+            if stored.is_some() { None } else { self.setup.root.as_ref().map(|root| root.real.clone()) };
 
         let threads = self.threads_in(task).map(|(id, thread)| stopped_thread(*id, thread)).collect();
         let code = space.regions.iter().filter(|it| it.is_fixed_code()).map(|it| it.range.clone()).collect();

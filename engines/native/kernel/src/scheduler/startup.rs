@@ -73,7 +73,7 @@ impl Current<'_> {
         let Some(startup) = &mut thread.startup else { return };
         startup.stops += 1;
 
-        let call = Call::of(&thread.context.registers).filter(|_| stop == Stop::Call);
+        let call = if stop == Stop::Call { Call::of(&thread.context.registers) } else { None };
         if startup.stops > STOPS_MAX || call.is_some_and(|call| !is_private(call.number)) {
             thread.end_startup();
         }

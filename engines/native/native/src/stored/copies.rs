@@ -57,7 +57,7 @@ impl Original<'_> {
         Ok(())
     }
 
-    /// Makes a copy that nobody can execute, and that stays private if the original is.
+    /// Makes a copy that is not executable, and that stays private if the original is.
     fn copy(&self, library: &Library, copy: &Path) -> io::Result<()> {
         let temporary = copy.with_extension(format!("{}.tmp", std::process::id()));
         let mode = if self.status.is_public { 0o644 } else { 0o600 };

@@ -76,8 +76,11 @@ impl Judge {
     }
 
     fn check_event(&mut self, stamp: Stamp, node: ProcessId, text: &str) {
-        let is_node = self.cluster.node(node).is_some();
-        let Some(checks) = self.running_checks().filter(|_| is_node) else { return };
+        // A trace may name any process.
+        if self.cluster.node(node).is_none() {
+            return;
+        }
+        let Some(checks) = self.running_checks() else { return };
         match checks.take(stamp.at, node, text) {
             Ok(()) => self.take_over_violations(stamp),
             Err(Obstacle::Unknown(because)) => self.end_server_events(&because),
