@@ -4,7 +4,7 @@ use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_scenario::{Operation, Pin, Predicate, Step, Target};
 use serde_json::Value;
 
-const INSIDE: &str = "shows no terms, logs or messages of its Raft";
+const INSIDE: &str = "shows no terms, logs or messages of its Raft to a step";
 
 /// Returns why a server cannot do a step.
 pub(crate) fn against_step(step: &Step, offer: &ServerOffer) -> Option<&'static str> {

@@ -186,7 +186,7 @@ pub struct ServerWork {
     #[schemars(range(max = 1_048_576))]
     pub value_size: u32,
     /// The longest time for which a slow consumer holds a message before it acknowledges. All clients but
-    /// the first then hold a third of their messages. Half of the other messages stay unacknowledged.
+    /// the first then hold a third of their messages. Some of the other messages stay unacknowledged.
     #[serde(skip_serializing_if = "is_zero")]
     pub hold: Span,
     /// The length of alternating periods. In every second one, the calls of `mix` delete all their keys or

@@ -58,7 +58,7 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
     let three = Project::with_events("three", "prints_three_events", "");
     for project in [&all, &three] {
         for case in ["crash_in_election", "power"] {
-            let output = project.ends(&format!("run {case}.json --seeds 0..3"), 0, &["trusting the events"]);
+            let output = project.ends(&format!("run {case}.json --seeds 0..3"), 0, &["they do not show"]);
             assert!(!output.contains("waived"), "{output}");
         }
     }

@@ -1,5 +1,6 @@
 //! The records of a node that is a whole program, with its own threads and storage.
 
+use crate::Reports;
 use crate::raft::Hash64;
 use crate::record::{Assertion, AssertionKind, ClientNote, DeclaredEvents};
 use crate::violation::{BrokenRule, Property};
@@ -154,7 +155,10 @@ impl Recognition {
             return Self::OPAQUE.to_string();
         }
         if because == Self::WITHOUT_EVENTS {
-            return DeclaredEvents::CAVEAT.to_string();
+            let needs_events = |it: &&Property| it.lacks(Reports::default()).is_some();
+            let names = Vec::from_iter(properties.iter().filter(needs_events).map(|it| it.name()));
+            let rest = if names.is_empty() { "" } else { "; they do not show " };
+            return format!("{}{rest}{}", DeclaredEvents::CAVEAT, names.join(", "));
         }
         let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
         format!("not checked, because {because}: {}", names.join(", "))

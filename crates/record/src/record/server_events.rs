@@ -21,7 +21,7 @@ impl DeclaredEvents {
 
     /// What every report says about the checks of such a server.
     pub const CAVEAT: &str =
-        "Raft's inner properties were checked by trusting the events that the servers print";
+        "Raft's inner properties were checked only as far as the servers' events show them";
 
     /// Returns whether the nodes print this kind.
     #[must_use]

@@ -99,8 +99,9 @@ impl Worker {
         }
         if !self.is_running {
             let delay = if self.started.is_some() { 0 } else { self.workload.start.nanos() };
+            let due = now.saturating_add(delay + self.pause(fx));
             // A slow consumer may still hold its message.
-            self.due = self.due.max(now.saturating_add(delay + self.pause(fx)));
+            self.due = if self.is_holding { self.due.max(due) } else { due };
         }
         self.started.get_or_insert(fx.now());
         self.is_running = true;

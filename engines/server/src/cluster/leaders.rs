@@ -1,19 +1,27 @@
 //! Asks servers whether they lead, when a step needs to know. It asks no more often than that, because each
-//! poll changes the run. A server that prints its Raft events is never asked.
+//! poll changes the run. Servers that print their Raft events need no poll.
 //!
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
 use super::admin_client::{layout, poll, reachable, state, supervise};
+use crate::node::has_silent_node;
 use crate::server::ConnectedServer;
 use crate::task::Reply;
-use seaworthy_runner::Evaluator;
+use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
+use seaworthy_runner::{Cluster, Evaluator};
 use sim_core::{Span, VirtualTime};
+
+/// Returns whether the events name the leaders. If some node prints none, a client that can ask does better.
+pub(super) fn come_from_events(sim: &Cluster<'_>, server: &ConnectedServer) -> bool {
+    let must_ask = has_silent_node(sim.notebook()) && server.offer.offers(ClientOperation::Leader);
+    server.offer.prints_events && !must_ask
+}
 
 /// Finds the leaders among the reachable voters. All steps of one instant share an answer.
 pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
-    if server.offer.prints_events || Some(driver.sim.now()) == state(driver).leaders.polled_at {
+    if come_from_events(&driver.sim, server) || Some(driver.sim.now()) == state(driver).leaders.polled_at {
         return Ok(());
     }
 

@@ -48,7 +48,7 @@ impl ThroughClients {
 
     /// Returns the nodes that are up, and lead by their events or by the last poll. The latest comes first.
     fn leaders(&self, sim: &Cluster<'_>) -> Vec<ProcessId> {
-        if self.server.offer.prints_events {
+        if leaders::come_from_events(sim, &self.server) {
             let recorded = sim.observer().judge.cluster();
             let mut leaders = Vec::from_iter(recorded.those(NodeState::leads));
             sort_by_key(&mut leaders, |node| u64::MAX - recorded.nodes[node.index()].term);

@@ -14,7 +14,7 @@ use super::health::begins_healthy;
 use super::outage::rule_on;
 use super::service::{Outage, Service, wait_limit};
 use crate::commands::{Obstacle, Occasion, OpenSetup};
-use crate::node::has_any_event;
+use crate::node::{has_any_event, has_silent_node};
 use crate::server::ConnectedServer;
 use crate::state::{NodeState, Past, Phase, Standing};
 use crate::verdict::{Exemption, Incident, Ruling};
@@ -82,7 +82,8 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
 /// Withholds the verdict if a cluster has served without the events that its configuration declares.
 fn require_events(driver: &mut Driver<'_>, server: &ConnectedServer, node: ProcessId) -> Result<(), Halt> {
     let Some(lines) = &server.server.events else { return Ok(()) };
-    if !state(driver).has_served() || has_any_event(driver.sim.notebook()) {
+    let notebook = driver.sim.notebook();
+    if has_any_event(notebook) || has_silent_node(notebook) || !state(driver).has_served() {
         return Ok(());
     }
 

@@ -6,13 +6,15 @@ use seaworthy_checker::external::{FoundOnDisk, Header, What};
 use seaworthy_checker::record::{Members, Note, ProgramNote};
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use sim_core::ProcessId;
-use sim_core::small_map::SmallMap;
+use sim_core::small_map::{SmallMap, SmallSet};
 use std::sync::Arc;
 
 /// The nodes of a run that print events, as of their last start.
 #[derive(Clone, Default)]
 struct Printers {
     by_node: SmallMap<ProcessId, Arc<Printer>>,
+    /// The nodes that last started with a version that prints none.
+    silent: SmallSet<ProcessId>,
     has_printed: bool,
 }
 
@@ -24,14 +26,16 @@ struct Printer {
 /// Prepares the start of a node. `voters` are those of the initial members.
 pub(super) fn begin(lines: Option<&EventLines>, nodes: u16, voters: Vec<ProcessId>, fx: Fx<'_, '_>) {
     let node = fx.id();
-    let printers = &mut page::<Printers>(fx).by_node;
+    let Printers { by_node, silent, .. } = page(fx);
     let Some(EventLines { prefix, declared }) = lines else {
-        printers.remove(&node);
+        by_node.remove(&node);
+        silent.insert(node);
         return;
     };
+    silent.remove(&node);
 
     let printer = Printer { prefix: prefix.clone(), header: Header::of_server(declared, nodes) };
-    if printers.insert(node, Arc::new(printer)).is_none() {
+    if by_node.insert(node, Arc::new(printer)).is_none() {
         fx.note(Note::Members { index: 0, members: Box::new(Members { voters, ..Members::default() }) });
     }
 }
@@ -39,6 +43,11 @@ pub(super) fn begin(lines: Option<&EventLines>, nodes: u16, voters: Vec<ProcessI
 /// Returns whether any node of a run has printed an event.
 pub(crate) fn has_any_event(notebook: Option<&Notebook>) -> bool {
     notebook.and_then(Notebook::page::<Printers>).is_some_and(|printers| printers.has_printed)
+}
+
+/// Returns whether a node of a run has a version that prints no events.
+pub(crate) fn has_silent_node(notebook: Option<&Notebook>) -> bool {
+    notebook.and_then(Notebook::page::<Printers>).is_some_and(|printers| !printers.silent.is_empty())
 }
 
 fn printer(fx: Fx<'_, '_>) -> Option<Arc<Printer>> {

@@ -4,7 +4,7 @@ mod ends;
 mod events;
 
 pub use ends::{NodeProcessKind, ProcessEnd};
-pub(crate) use events::has_any_event;
+pub(crate) use events::{has_any_event, has_silent_node};
 pub use events::{note_dropped_lines, take_event};
 
 use crate::commands::{CommandRule, Obstacle};

@@ -38,6 +38,8 @@ const READ: &str = "a read";
 pub(super) struct Leases {
     /// The latest lease of each key, once its grant has succeeded.
     by_key: SmallMap<Bytes, Lease>,
+    /// The earlier leases of each key. Each counts as revoked when the next grant began.
+    replaced: SmallMap<Bytes, Vec<Lease>>,
     /// The latest grant on each key that had a lease before.
     rewrites: SmallMap<Bytes, Rewrite>,
     /// Whether a renewal has found a lease ended within its lifetime.
@@ -98,7 +100,10 @@ impl Leases {
             (LeaseAction::Grant { value, .. }, lease)
                 if lease.is_some() || self.rewrites.contains_key(key) =>
             {
-                self.by_key.remove(key);
+                if let Some(lease) = self.by_key.remove(key) {
+                    let revoked = lease.revoked.or(Some(at));
+                    self.replaced.get_or_default(key.clone()).push(Lease { revoked, ..lease });
+                }
                 self.rewrites.insert(key.clone(), Rewrite { value: value.clone(), position: None });
             }
             _ => {}
@@ -189,11 +194,10 @@ impl Leases {
 
     /// Checks a `range` of any time that has not found the key.
     pub(super) fn check_absence(&self, key: &Bytes, range: Sighting) -> Check {
-        match self.by_key.get(key) {
-            Some(lease) if lease.granted < range.record && lease.revoked.is_none_or(|at| range.at < at) => {
-                Lease { expiry: Some(range), ..lease.clone() }.check_lifetime(key)
-            }
-            _ => Ok(()),
+        let mut leases = self.replaced.get(key).into_iter().flatten().chain(self.by_key.get(key));
+        match leases.find(|it| it.granted < range.record && it.revoked.is_none_or(|at| range.at < at)) {
+            Some(lease) => Lease { expiry: Some(range), ..lease.clone() }.check_lifetime(key),
+            None => Ok(()),
         }
     }
 

@@ -239,7 +239,7 @@ impl<'a> Report<'a> {
         self.write_last_operations(out);
         out.section("The run in short", SECTION_MAX);
         if *scenario.origin == Origin::Shrunk {
-            out.paragraph("This run was shrunk from a longer one, so the failure probably needs each fault.");
+            out.paragraph("This run was shrunk from a longer one, so the failure probably needs each step.");
         }
         // The reader has no scenario file in which to look up a step.
         let (idle, others): (Vec<_>, Vec<_>) =

@@ -144,11 +144,20 @@ impl PrintedEvents {
     fn require_earlier_events(&self, event: &Event) -> Result<(), String> {
         let state = &self.judge().cluster().nodes[event.node.index()];
         let next = state.log.last_index() + 1;
+        let may_have_snapshot = state.up && !state.leads() && !self.header.records(EventKind::Install);
         match event.what {
             What::Append { index, .. } if state.up && index > next => Err(format!(
                 "`index`: found {index}, where {next} is next: print an `append` for each entry, and an \
                  `install` for each snapshot from another node"
             )),
+            What::Commit { index }
+                if index >= next && may_have_snapshot && self.seen.contains(&EventKind::Append) =>
+            {
+                Err(format!(
+                    "`index`: found {index}, but the log ends before it: print an `install` for each snapshot \
+                 from another node"
+                ))
+            }
             What::Commit { index: 1.. } if !self.header.differs(Difference::Bootstraps) => {
                 let before_commit = Reports::of(&[EventKind::Role, EventKind::Append, EventKind::Persist]);
                 let mut due = self.header.tells.iter().filter(|kind| before_commit.contains(**kind));
@@ -210,6 +219,13 @@ mod tests {
     fn a_leader_that_has_lost_a_committed_entry_is_found_at_its_commit() {
         let steps = "1 crash, 1 leader 2, 1 append 1 2, 2 append 1 2, 1 commit 1";
         assert_eq!(after_two_entries(steps), Some(vec![Property::CommitLegality]));
+    }
+
+    #[test]
+    fn a_follower_that_commits_beyond_its_log_may_have_received_a_snapshot() {
+        let found = check(&format!("{TWO_ENTRIES}, 2 commit 1"));
+        assert!(matches!(found, Err(Obstacle::Mistake(why)) if why.contains("print an `install`")));
+        assert_eq!(after_two_entries("0 commit 3"), Some(vec![Property::CommitLegality]));
     }
 
     #[test]
