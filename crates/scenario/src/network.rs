@@ -63,6 +63,7 @@ impl NetworkOptions {
 #[must_use]
 pub fn link_in_words(quality: &LinkQuality) -> String {
     let LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth } = *quality;
+    let latency = latency.to_string().replace("..", " to ");
     let parts = [
         Some(format!("latency {latency}, {loss} lost")),
         (corrupt != Ratio::ZERO).then(|| format!("{corrupt} corrupted")),

@@ -43,7 +43,7 @@ fn a_vote_that_is_not_synced_fails_only_with_events_and_replays() {
     let texts = ["FAIL durability", finding, TRUSTS, "F2 L2", "node 1 becomes leader in term 2"];
     let first = project.ends("run crash_in_election.json --trace trace", 1, &texts);
     assert_eq!(project.ends("run crash_in_election.json --trace trace", 1, &[]), first);
-    project.ends("show trace", 0, &[finding]);
+    project.ends("show trace", 0, &["FAIL durability", "F2 L2"]);
 
     let texts = [r#"node 0 reports {"event":"persist"}"#, "node 2 becomes leader in term 1", "INFO leads"];
     let explanation = project.ends("explain crash_in_election.json", 0, &texts);

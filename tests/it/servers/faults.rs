@@ -141,8 +141,9 @@ fn damage_waives_if_it_hits_a_majority_or_wipes_the_first_node() {
     needs!(native_engine);
     let project = Project::new("unconfined", THREE_NODES);
     let lose = r#"{ "kill": 0 }, { "lose_file": { "nodes": 0, "file": "log" } }, { "restart": 0 }"#;
-    write_steps_for_three(&project, &format!("{PUT}, {lose}"));
-    passes_twice(&project, &["waived, because the", "of node 0"]);
+    // The time decides whether the file is removed, which empties the disk, or only shortened.
+    write_steps_for_three(&project, &format!(r#"{PUT}, {{ "sleep": "1ms" }}, {lose}"#));
+    passes_twice(&project, &["waived, because the disk of node 0 was wiped"]);
 
     write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": [1, 2] }, { "restart": [1, 2] }"#);
     project.ends(RUN, 0, &["waived", "the disk of node 1 was wiped"]);

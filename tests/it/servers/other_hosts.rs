@@ -205,17 +205,24 @@ fn a_stored_server_brings_its_injected_bugs() {
 #[ignore = "slow"]
 fn both_versions_of_an_upgrade_are_stored() {
     needs!(native_engine);
-    let found = Found::new("upgrade", "--no-shrink");
-    let file = found.project.path().join("seaworthy.toml");
-    let text = fs::read_to_string(&file).unwrap() + "[node.old]\nlike = 'store'\nprogram = './store'\n";
+    let project = Project::new("hosts-upgrade", "");
+    project.compile(include_str!("store.c"), "-o old");
+    let file = project.path().join("seaworthy.toml");
+    let text = fs::read_to_string(&file).unwrap() + "[node.old]\nlike = 'store'\nprogram = './old'\n";
     fs::write(&file, text).unwrap();
-    found.project.ends(&format!("shrink {} --previous old --store-files", found.capsule), 0, &[]);
+    project.write_scenario(
+        r#""steps": [{ "sleep": "1ms" }, { "restart_with": { "nodes": 0, "version": "previous" } },
+        { "call": { "get": { "key": "a" }, "expect": { "value": "1" } } }]"#,
+    );
+    let search = "fuzz story.json --seed 1 --runs 1 --no-shrink --node store --previous old --store-files";
+    let output = project.ends(search, 1, &[]);
+    let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
 
-    fs::remove_file(file).unwrap();
-    found.project.write_scenario(r#""steps": [{ "restart_with": { "nodes": 0, "version": "previous" } }]"#);
-    let output =
-        found.project.ends(&format!("run story.json --use-files {} --view full", found.list()), 0, &[]);
-    assert!(!output.contains("skipped"), "{output}");
+    for name in ["seaworthy.toml", "store", "old"] {
+        fs::remove_file(project.path().join(name)).unwrap();
+    }
+    let replay = format!("replay {capsule} --use-files {}", capsule.replace(".json", ".files"));
+    project.ends(&replay, 1, &["this is the recorded run"]);
 }
 
 #[test]

@@ -103,8 +103,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
 fn a_search_goes_on_after_a_failure_and_says_what_sets_its_runs_apart() {
     needs!(native_engine);
     let project = Project::new("kinds", WITH_SETTING);
-    // Few starts draw the setting, and enough passes must lack its value.
-    let search = "fuzz --seeds 128..160 --no-capsule";
+    let search = "fuzz --seeds 0..32 --no-capsule";
     let all = project.json(&format!("{search} --max-fail 32"));
     assert_eq!(all["runs_done"], 32);
     assert!(all["failed"].as_u64() > Some(2), "{all}");
@@ -136,10 +135,7 @@ fn the_overview_has_the_worst_kind_first_also_after_a_merge() {
     };
 
     let rows = overview("fuzz story.json --seeds 0..8 --max-fail 8 --results all");
-    assert!(
-        rows[0].starts_with("  possible data loss: ") && rows[1].starts_with("  failed check: "),
-        "{rows:?}"
-    );
+    assert!(rows[0].starts_with("  lost data: ") && rows[1].starts_with("  failed check: "), "{rows:?}");
     assert!(rows[0].contains("power loss; harsh disk: may be needed; .seaworthy/"), "{rows:?}");
     assert!(rows[1].contains("faults before shrinking: none; harsh disk: not needed"), "{rows:?}");
     assert_eq!(overview("merge all --scenario story.json"), rows);

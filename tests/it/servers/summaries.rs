@@ -48,7 +48,9 @@ impl Project {
     /// Returns the texts of the decisive events in the newest capsule.
     fn decisive_events(&self) -> String {
         let output = self.ends("explain --quick --format json", 0, &[]);
-        let explained: Value = serde_json::from_str(&output).expect("it prints JSON");
+        // Standard error follows that line.
+        let json = output.lines().next().unwrap_or_default();
+        let explained: Value = serde_json::from_str(json).expect("it prints JSON");
         let events = explained["events"].as_array().expect("it has events");
         events.iter().filter(|it| it["is_decisive"] == true).map(|it| it["text"].to_string()).collect()
     }

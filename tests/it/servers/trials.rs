@@ -66,7 +66,7 @@ pub(super) fn results(project: &Project, file: &str) -> CampaignResults {
 fn a_trial_finds_what_the_random_runs_miss_and_its_line_replays_it() {
     needs!(native_engine);
     let project = with_lock_file("aimed");
-    let search = "fuzz --seed 2 --runs 4 --max-fail 1";
+    let search = "fuzz --seed 3 --runs 4 --max-fail 1";
     project.ends(&format!("{search} --no-trials"), 0, &["PASS 4 runs on"]);
 
     let output = project.ends(
@@ -156,7 +156,7 @@ fn a_trial_that_is_damaged_or_does_not_fit_is_refused() {
 fn neither_jobs_nor_resuming_change_the_trials() {
     needs!(native_engine);
     let project = with_lock_file("same-trials");
-    let search = "fuzz --seed 2 --max-fail 999 --no-capsule --results";
+    let search = "fuzz --seed 3 --max-fail 999 --no-capsule --results";
     let output = project.ends(&format!("{search} one --runs 24 --jobs 1"), 1, &[]);
     let whole = results(&project, "one");
     assert!(whole.chunks().all(|chunk| chunk.trial_count() > 0));
@@ -168,7 +168,7 @@ fn neither_jobs_nor_resuming_change_the_trials() {
 
     // The first command ends within the runs of a chunk, and the second within its trials.
     project.ends(&format!("{search} many --runs 2"), 0, &[]);
-    project.ends("fuzz --seed 2 --max-fail 1 --no-capsule --results many --runs 24", 1, &[]);
+    project.ends("fuzz --seed 3 --max-fail 1 --no-capsule --results many --runs 24", 1, &[]);
     let begun = results(&project, "many");
     let last = begun.chunks().next_back().unwrap();
     assert!(last.trial_count() > 0 && !begun.has(last.number));

@@ -84,11 +84,11 @@ fn a_new_build_does_not_look_like_a_fix() {
     project.ends(&replay, 1, &["reproduced: the digest is the same"]);
 
     let changed = "(the capsule has another build of /opt/start)";
-    build(&project, r#"-DSYNC="off" -DDELAY=2"#);
+    build(&project, r#"-DSYNC="off" -DDELAY=2000"#);
     let again = project.ends(&replay, 1, &["still there, in nearby run 1", changed]);
     crate::inspection_lines::assert_lines_work(project.path(), &again, 1, "linearizability");
 
-    build(&project, r#"-DSYNC="on" -DDELAY=2"#);
+    build(&project, r#"-DSYNC="on" -DDELAY=2000"#);
     project.ends(&format!("regress {capsule} --nearby 2"), 0, &["not found in 2 nearby runs", changed]);
 }
 

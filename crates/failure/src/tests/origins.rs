@@ -37,7 +37,8 @@ fn a_nearby_run_and_its_capsule_do_not_take_the_name_of_a_trial() {
 fn only_the_limit_in_the_name_of_a_trial_withholds_the_verdict() {
     Fake::register("limited");
     let mut scenario = scenario("limited", IDLE);
-    let events = run(&scenario, 1).stats.events / 2;
+    // The limit must fall into the `sleep`. Each later wait ends with its first event, and so never fails.
+    let events = run(&scenario, 1).stats.events / 4;
     scenario.events_max = Some(events);
     let name = format!("restart+limit:{events}");
 

@@ -77,14 +77,10 @@ pub(crate) fn of(recognition: Option<&Recognition>) -> &'static dyn Reader {
 /// Returns a line about what was recognised in a program, and one for each reason to skip checks.
 #[must_use]
 pub fn recognition(program: &Recognition) -> Vec<String> {
-    if let Some(caveat) = of(Some(program)).caveat() {
-        return vec![caveat.to_string()];
-    }
-
     let Recognition { recognised, unchecked, .. } = program;
+    let first = (!program.is_opaque()).then(|| format!("recognised: {}", recognised.join("; ")));
     let unchecked = unchecked.iter().map(|(properties, why)| Recognition::sentence(properties, why));
-    let lines = [format!("recognised: {}", recognised.join("; "))].into_iter().chain(unchecked);
-    lines.map(|line| escaped(&line)).collect()
+    first.into_iter().chain(unchecked).map(|line| escaped(&line)).collect()
 }
 
 #[derive(Debug)]

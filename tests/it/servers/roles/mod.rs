@@ -252,11 +252,10 @@ fn the_search_spares_a_role_and_shrinking_names_the_others() {
     needs!(native_engine);
     let project = project("search", "suffers_faults = false");
     project.ends("fuzz --seed 1 --runs 4", 0, &["role master: kill 0, power loss 0", "role front: kill"]);
-    project.ends(
-        "fuzz --seed 1 --runs 20 --no-trials --max-fail 1 --mutation no_sync",
-        1,
-        &["master on node 0; front on node 1", "(role front)"],
-    );
+    let search = "fuzz --seed 1 --runs 20 --no-trials --max-fail 1 --mutation no_sync";
+    let output = project.ends(search, 1, &["master on node 0; front on node 1", "front)"]);
+    let capsule = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
+    assert!(std::fs::read_to_string(project.path().join(capsule)).unwrap().contains("\"role front\""));
 }
 
 #[test]

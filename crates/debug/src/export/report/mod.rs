@@ -18,7 +18,7 @@ use markdown::{Markdown, SECTION_MAX, code, lines_of};
 use seaworthy_checker::record::Record;
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::report::{Conditions, below_verdict, finding, remarks, title};
+use seaworthy_failure::report::{Conditions, below_verdict, clipped, finding, remarks, title};
 use seaworthy_failure::words::full_seed_of;
 use seaworthy_runner::{CaveatKind, Verdict};
 use seaworthy_scenario::Origin;
@@ -217,9 +217,15 @@ impl<'a> Report<'a> {
 
     fn write_finding(&self, out: &mut Markdown) {
         let Recording { scenario, outcome, .. } = self.recording;
+        // The reader has no scenario file in which to look up a step.
+        let (idle, others): (Vec<_>, Vec<_>) =
+            below_verdict(scenario, outcome).into_iter().partition(|line| line.kind == CaveatKind::IdleStep);
+
         if let Some(violation) = self.violation {
             out.section("What went wrong", SECTION_MAX);
-            let lines = [lines_of(&self.explanation.finding), remarks(scenario, outcome, violation)].concat();
+            let mut remarks = remarks(scenario, outcome, violation);
+            remarks.retain(|line| idle.iter().all(|step| clipped(&step.sentence) != *line));
+            let lines = [lines_of(&self.explanation.finding), remarks].concat();
             let introduction =
                 "The test reports the following. What it says about a cause is a hint, not a proof.";
             out.short_block(introduction, &lines, SECTION_MAX / 2);
@@ -241,9 +247,6 @@ impl<'a> Report<'a> {
         if *scenario.origin == Origin::Shrunk {
             out.paragraph("This run was shrunk from a longer one, so the failure probably needs each step.");
         }
-        // The reader has no scenario file in which to look up a step.
-        let (idle, others): (Vec<_>, Vec<_>) =
-            below_verdict(scenario, outcome).into_iter().partition(|line| line.kind == CaveatKind::IdleStep);
         if !idle.is_empty() {
             out.paragraph(
                 "At least one step had no effect, so rely on the timeline and not on the test's name.",

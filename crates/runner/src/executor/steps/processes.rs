@@ -103,18 +103,19 @@ impl Executor<'_> {
         operation: OperationRef,
         when: sim_core::CrashPoint,
     ) -> Result<(), Halt> {
+        let role = self.driver.scenario.role_note(&[process]);
         match operation {
             OperationRef::Number(operation) => {
                 self.driver.annotate(
                     mark_kind(step),
-                    format_args!("{verb} node {process} at its storage operation {operation}"),
+                    format_args!("{verb} node {process}{role} at its storage operation {operation}"),
                 );
                 self.driver.inject(&Fault::CrashAt { process, operation, when })?;
             }
             OperationRef::Coming(coming) => {
                 self.driver.annotate(
                     mark_kind(step),
-                    format_args!("{verb} node {process} at its storage operation {coming} from now"),
+                    format_args!("{verb} node {process}{role} at its storage operation {coming} from now"),
                 );
                 self.driver.inject(&Fault::CrashAtComing { process, coming, when })?;
             }

@@ -15,6 +15,11 @@ use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What};
 use sim_core::{ProcessId, VirtualTime};
 use std::sync::Arc;
 
+/// The kinds that some node prints before the first commit, if they are declared.
+const BEFORE_COMMIT: Reports = Reports::of(&[EventKind::Role, EventKind::Append, EventKind::Persist]);
+
+const INSTALL: &str = "an `install` for each snapshot from another node";
+
 /// Why the events of a run cannot be checked any further.
 pub(super) enum Obstacle {
     /// An event is invalid or missing, as this sentence says.
@@ -144,27 +149,20 @@ impl PrintedEvents {
     fn require_earlier_events(&self, event: &Event) -> Result<(), String> {
         let state = &self.judge().cluster().nodes[event.node.index()];
         let next = state.log.last_index() + 1;
+        let is_due = |kind: &&EventKind| BEFORE_COMMIT.contains(**kind) && !self.seen.contains(kind);
+        let unseen = self.header.tells.iter().find(is_due);
+        let bootstraps = self.header.differs(Difference::Bootstraps);
         let may_have_snapshot = state.up && !state.leads() && !self.header.records(EventKind::Install);
-        match event.what {
-            What::Append { index, .. } if state.up && index > next => Err(format!(
-                "`index`: found {index}, where {next} is next: print an `append` for each entry, and an \
-                 `install` for each snapshot from another node"
+
+        match (&event.what, unseen) {
+            (&What::Append { index, .. }, _) if state.up && index > next => Err(format!(
+                "`index`: found {index}, where {next} is next: print each `append`, and {INSTALL}"
             )),
-            What::Commit { index }
-                if index >= next && may_have_snapshot && self.seen.contains(&EventKind::Append) =>
-            {
-                Err(format!(
-                    "`index`: found {index}, but the log ends before it: print an `install` for each snapshot \
-                 from another node"
-                ))
+            (What::Commit { index: 1.. }, Some(kind)) if !bootstraps => {
+                Err(format!("no node has printed `{}` before this commit", kind.name()))
             }
-            What::Commit { index: 1.. } if !self.header.differs(Difference::Bootstraps) => {
-                let before_commit = Reports::of(&[EventKind::Role, EventKind::Append, EventKind::Persist]);
-                let mut due = self.header.tells.iter().filter(|kind| before_commit.contains(**kind));
-                match due.find(|kind| !self.seen.contains(kind)) {
-                    Some(kind) => Err(format!("no node has printed `{}` before this commit", kind.name())),
-                    None => Ok(()),
-                }
+            (&What::Commit { index }, _) if index >= next && may_have_snapshot => {
+                Err(format!("`index`: found {index}, but the log ends before it: print {INSTALL}"))
             }
             _ => Ok(()),
         }
