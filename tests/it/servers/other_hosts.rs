@@ -208,7 +208,8 @@ fn both_versions_of_an_upgrade_are_stored() {
     let project = Project::new("hosts-upgrade", "");
     project.compile(include_str!("store.c"), "-o old");
     let file = project.path().join("seaworthy.toml");
-    let text = fs::read_to_string(&file).unwrap() + "[node.old]\nlike = 'store'\nprogram = './old'\n";
+    let text = fs::read_to_string(&file).unwrap()
+        + "[node.old]\nlike = 'store'\nprogram = './old'\nfolders = ['store']\n";
     fs::write(&file, text).unwrap();
     project.write_scenario(
         r#""steps": [{ "sleep": "1ms" }, { "restart_with": { "nodes": 0, "version": "previous" } },
