@@ -74,6 +74,23 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
 
 #[test]
 #[ignore = "slow"]
+fn the_client_names_the_leader_of_a_previous_version_without_events() {
+    needs!(native_engine);
+    let project = Project::with_events("previous", "prints_three_events", "");
+    let file = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let old =
+        file.replace("[node.store]", "[node.old]\nversion = 'old'").replace(", 'prints_three_events'", "");
+    let (old, _) = old.split_once("events =").unwrap();
+    project.write("seaworthy.toml", &format!("{file}{old}"));
+
+    let steps =
+        r#"{ "restart_with": { "nodes": "all", "version": "previous" } }, { "until": "single_leader" }"#;
+    project.write("old.json", &format!(r#"{{ "name": "old", "nodes": 3, "steps": [{steps}] }}"#));
+    project.ends("run old.json --node store --previous old", 0, &[" leads"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn check_node_names_the_events_that_never_appear() {
     needs!(native_engine);
     Project::with_events("checked", "prints_events", ALL).ends("check-node", 0, &["PASS events"]);
@@ -112,11 +129,16 @@ fn a_malformed_or_missing_event_leaves_no_verdict() {
         (r#">> {"event":"append","index":1,"term":1}"#, "`command`: missing"),
         (r#">> {"event":"append","index":2,"term":1,"command":""}"#, "found 2, where 1 is next"),
         (r#">> {"event":"commit","index":1}"#, "no node has printed `append`"),
+        ("INFO got >> from a peer", "expected a JSON object after the prefix; its last line: from a peer"),
         (r#">> {"event":"persist"}"#, "does not list in `tells`"),
     ];
     for (line, message) in cases {
         let project = Project::printing("malformed", &[LEADS, line], "prefix = '>>'");
         project.ends("run story.json", 3, &["NO VERDICT", message]);
+
+        // The records have no logs, so no clue may describe one.
+        let explanation = project.ends("explain story.json", 0, &[message]);
+        assert!(!explanation.contains("had applied"), "{explanation}");
     }
 }
 

@@ -277,6 +277,8 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let played = if needs_run { Some(play.play(context, output)?) } else { None };
 
     let next = match exit {
+        // `regress` refuses stored files.
+        _ if args.node.use_files.is_some() => None,
         // That shrinks the run that still fails.
         Exit::Violation if search.is_some() => Some("regress"),
         Exit::Violation => None,

@@ -254,7 +254,7 @@ mistakes! {
     WrongEvents "wrong_events"
         "Print each kind in `tells` whenever it happens, or remove it there. Write each line at once and \
          without a buffer, before any other node can learn of the change. If your Raft differs from the \
-         paper, declare that in `differences`.";
+         paper, declare that in `differences`. No other line may contain the `prefix`.";
     FailingOperation "failing_operation"
         "Fix that operation in the client file, or remove it. A key or a position without a value is no \
          error: return no value, which in Go is an empty string. `State` must return one. `Watch` must keep \

@@ -21,7 +21,8 @@ pub fn log_lines(outcome: &Outcome, nodes: u16) -> Vec<String> {
         return Vec::new();
     };
     let suspect = match finding.hindrance() {
-        None => return Vec::new(),
+        // The finding quotes the event, which is not part of a log.
+        None | Some(Hindrance::Events) => return Vec::new(),
         Some(Hindrance::Client(client)) => Some(client),
         Some(_) => finding.node,
     };

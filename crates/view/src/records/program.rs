@@ -28,7 +28,7 @@ impl<'a> Records<'a> {
         })
     }
 
-    /// Returns whether only clients see the nodes, so that no record has a role, a term or a log.
+    /// Returns whether the nodes are servers, so that no record has a log or a message of Raft.
     #[must_use]
     pub fn is_opaque(self) -> bool {
         self.recognition().is_some_and(Recognition::is_opaque)
@@ -54,7 +54,8 @@ impl<'a> Records<'a> {
 
     fn checks(self, property: Property) -> bool {
         let mut unchecked = self.recognition().into_iter().flat_map(|it| &it.unchecked);
-        !unchecked.any(|(properties, _)| properties.contains(&property))
+        // The events of a server are checked, but only their roles and terms become records.
+        !self.is_opaque() && !unchecked.any(|(properties, _)| properties.contains(&property))
     }
 
     /// Returns the stack of the goroutine that ended its program, if that is the violation.

@@ -14,7 +14,10 @@ pub(super) fn read(value: &Value<'_>) -> Result<EventLines, SpannedError> {
         prefix.ok_or_else(|| (value.span(), format!("`events` has no `prefix`: expected {EXAMPLE}")))?;
     let Text { span, text: prefix } = string(prefix)?;
     if prefix.trim().is_empty() || prefix.contains(['\n', '\r']) {
-        return Err((span, "expected a text that only the lines with events contain".into()));
+        return Err((
+            span,
+            "expected a visible text on one line, which only the lines with events contain".into(),
+        ));
     }
 
     let mut declared = DeclaredEvents { tells: DeclaredEvents::USUAL.into(), differences: Vec::new() };

@@ -204,8 +204,7 @@ impl Attempt<'_> {
         let outcome = Run::unchecked(&scenario).observer(&mut records).run_for_report()?;
         let transcript = Transcript::new(records.iter().map(|(_, record)| record), &scenario);
         if let Some(violation) = outcome.violation().filter(|it| events::have_caused(it)) {
-            let log = transcript.log(violation.node);
-            return Ok(self.failed(Mistake::WrongEvents, violation.what.clone(), log, replay));
+            return Ok(self.failed(Mistake::WrongEvents, violation.what.clone(), Vec::new(), replay));
         }
 
         let result = require_verdict(&scenario, &outcome).map(|()| outcome);

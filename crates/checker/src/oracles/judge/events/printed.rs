@@ -81,6 +81,9 @@ impl PrintedEvents {
 
     /// Takes the text that a node has printed after the prefix.
     pub(super) fn take(&mut self, at: VirtualTime, node: ProcessId, text: &str) -> Result<(), Obstacle> {
+        if !text.starts_with('{') {
+            return Err(Obstacle::Mistake("expected a JSON object after the prefix".into()));
+        }
         let what = What::of_server(text, node, &self.header).map_err(Obstacle::Mistake)?;
         let kind = what.kind();
         if !self.seen.contains(&kind) {
