@@ -16,7 +16,7 @@ impl Project {
     }
 
     fn add_events(&self, fields: &str) {
-        let file = std::fs::read_to_string(self.0.join("seaworthy.toml")).unwrap();
+        let file = std::fs::read_to_string(self.0.join("seaworthy.toml")).expect("the project has its file");
         self.write("seaworthy.toml", &format!("{file}events = {{ prefix = 'EVENT ', {fields} }}\n"));
     }
 

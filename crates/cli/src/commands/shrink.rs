@@ -52,7 +52,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
         if path.is_file() && args.store_files {
             let stored = capsules::written(capsule::store_files(&capsule.scenario, path), output);
-            if let Some(files) = stored.and(capsule::stored_files(path)) {
+            if let Some(files) = stored.and_then(|_| capsule::stored_files(path)) {
                 output.info(&format!("stored files, which may hold secrets: {}", shown(&files)));
             }
         }

@@ -103,7 +103,7 @@ impl Worker {
             // A slow consumer may still hold its message.
             self.due = if self.is_holding { self.due.max(due) } else { due };
         }
-        self.started.get_or_insert(fx.now());
+        self.started.get_or_insert_with(|| fx.now());
         self.is_running = true;
     }
 
