@@ -36,7 +36,7 @@ impl Words {
                 format!("had compacted its log up to index {base}")
             }
             // It may have won long before its first call.
-            Note::Role { role: Role::Leader, term } if !self.shows_disks => {
+            Note::Role { role: Role::Leader, term } if !self.shows_disks && self.reader.shows_protocol() => {
                 format!("acts as leader in term {term}")
             }
             // The term of a program can go back.
