@@ -251,7 +251,7 @@ impl Report<'_> {
         }
         if let Some(record) = ready {
             out.paragraph(&format!(
-                "The calls before `#{record}`, with which the test waits for the cluster, are left out."
+                "Before `#{record}`, the test waits for the cluster. Those calls appear only if they matter."
             ));
         }
         let introduction = format!(
