@@ -293,6 +293,12 @@ fn a_few_runs_have_patient_clients_and_a_fault_that_can_outlast_their_patience()
         })
     };
     assert!(patient.iter().any(|it| longest_pause(it) > Span::from_secs(30)));
+
+    let pauses_all = |scenario: &&Scenario| {
+        let all = Target::nodes(0..scenario.nodes);
+        scenario.steps.iter().any(|step| matches!(step, Step::Pause(paused) if paused.nodes == all))
+    };
+    assert!(patient.iter().filter(pauses_all).count() > patient.len() / 4);
     patient.iter().for_each(assert_valid);
 }
 
@@ -309,6 +315,21 @@ fn some_clients_hold_messages_or_delete_everything_if_they_can() {
     assert_eq!(habits(&[Enqueue, Dequeue, Acknowledge]), (500, true));
     assert_eq!(habits(&[Put, Get, Delete]), (0, true));
     assert_eq!(habits(&[Put, Get]), (0, false));
+}
+
+#[test]
+#[ignore = "slow"]
+fn many_runs_with_slow_consumers_begin_with_a_paused_leader() {
+    use ClientOperation::{Acknowledge, Dequeue, Enqueue, Leader};
+    let pauses_leader = |scenario: &Scenario| {
+        let first = scenario.steps.iter().find(|step| matches!(step, Step::If(_)));
+        matches!(first, Some(Step::If(it)) if it.then == [Step::Pause(Nodes { nodes: Target::Leader })])
+    };
+    let mut scenarios = drawn(&linux_server(&[Enqueue, Dequeue, Acknowledge, Leader]));
+    scenarios.retain(pauses_leader);
+
+    let slow = scenarios.iter().filter(|it| it.workload.as_ref().unwrap().server.hold > Span::ZERO).count();
+    assert!(slow > 100 && slow > scenarios.len() * 3 / 4, "{slow} of {}", scenarios.len());
 }
 
 #[test]

@@ -53,15 +53,21 @@ impl Drawing<'_> {
         });
     }
 
+    /// Returns whether consumers hold some messages before they acknowledge them.
+    pub(super) fn has_slow_consumers(&self) -> bool {
+        self.server.offers(ClientOperation::Acknowledge)
+            && self.dealer.deal_to_run("hold", [false, false, true, true])
+    }
+
     /// Draws whether consumers are slow, and whether the clients delete everything.
     pub(super) fn habits(&mut self) {
-        let is_slow = self.dealer.deal_to_run("hold", [false, false, true, true]);
+        let is_slow = self.has_slow_consumers();
         // With two periods, the run ends without data.
         let period = Span::from_nanos(self.horizon.nanos() / self.stream.between(2, 5));
         let can_purge = self.server.offers(ClientOperation::Delete) || self.server.is_queue();
 
         let Some(workload) = &mut self.scenario.workload else { return };
-        if is_slow && self.server.offers(ClientOperation::Acknowledge) {
+        if is_slow {
             workload.server.hold = self.horizon;
         }
         if can_purge && self.stream.one_in(PURGE_ONE_IN) {

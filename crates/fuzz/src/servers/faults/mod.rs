@@ -8,7 +8,7 @@
 //! | `recovery.rs` | crashes while a node starts, catches up or votes |
 //! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
 //! | `clocks.rs` | jumps and drift |
-//! | `openings.rs` | a long outage; a leader that stalls for longer than a lease; a watch that falls behind |
+//! | `openings.rs` | a long outage; a leader that stalls during a lease or a held message; a slow watch |
 
 mod clocks;
 mod damage;

@@ -1,9 +1,9 @@
-//! Long faults with which some runs begin.
+//! Faults with which some runs begin, each for a habit of the clients.
 //!
 //! The usual faults are too short to outlast a server's own timeouts or a lease, or to fill the buffers
-//! between a server and a watch.
+//! between a server and a watch. They also follow each other too soon for a consumer that holds a message.
 
-use super::Fault;
+use super::{Fault, group};
 use crate::servers::Drawing;
 use crate::shares::Percent;
 use seaworthy_node::ClientOperation;
@@ -23,7 +23,8 @@ const OUTAGE_ONE_IN: u64 = 12;
 /// [`PATIENCE`] in each adds at most this share of that timeout to the mean run.
 const OUTAGE_BUDGET: Percent = Percent(500);
 
-/// The faults of an outage. Pauses and partitions weigh most, because they leave calls without an answer.
+/// The faults of those outages that do not pause all voters. Pauses and partitions weigh most, because they
+/// leave calls without an answer.
 const OUTAGE_WEIGHTS: [(Fault, u32); 6] = [
     (Fault::Pause, 5),
     (Fault::Partition, 5),
@@ -66,15 +67,26 @@ impl Drawing<'_> {
         let end = back.plus(self.share_of_timeout(Percent(0)..=Percent(100)));
         self.lull(rest, back);
 
-        let kind = self.draw_kind(OUTAGE_WEIGHTS);
-        self.fixed_end = Some(end);
-        self.add_fault(begin, kind);
-        self.fixed_end = None;
+        if self.stream.coin() {
+            self.pause_voters(begin, end);
+        } else {
+            let kind = self.draw_kind(OUTAGE_WEIGHTS);
+            self.fixed_end = Some(end);
+            self.add_fault(begin, kind);
+            self.fixed_end = None;
+        }
 
         // The recovery gets the time of an election before the next fault.
         let recovered = end.plus(self.scenario.raft.election_timeout.1);
         self.horizon = self.horizon.plus(recovered);
         recovered
+    }
+
+    /// Leaves every call without an answer, which a fault of one node rarely does. Paused nodes cost nothing.
+    fn pause_voters(&mut self, begin: Span, end: Span) {
+        let voters = Nodes { nodes: group(&self.victims.voters) };
+        self.timeline.at(begin, Step::Pause(voters.clone()));
+        self.timeline.at(end, Step::Resume(voters));
     }
 
     /// Adds another opening to some runs. Returns when the other faults may begin.
@@ -90,9 +102,24 @@ impl Drawing<'_> {
             self.stall_leader()
         } else if watches_much && self.stream.one_in(SLOW_WATCH_ONE_IN) {
             self.let_watch_fall_behind()
+        } else if self.has_slow_consumers() && self.knows_leader() && self.stream.coin() {
+            self.change_leader()
         } else {
             Span::ZERO
         }
+    }
+
+    /// Pauses the leader until another one serves, so that slow consumers hold messages across an election.
+    fn change_leader(&mut self) -> Span {
+        let begin = self.share_of_timeout(Percent(100)..=Percent(200));
+        let end = begin.plus(self.scenario.raft.election_timeout.1.times(2));
+        self.add(begin, &Target::Leader, Step::Pause(Nodes { nodes: Target::Leader }));
+        self.timeline.at(end, Step::Resume(Nodes { nodes: Target::All }));
+
+        // Further faults would return the held messages, or close the connections that hold them.
+        let calm_end = end.plus(self.horizon);
+        self.horizon = calm_end;
+        calm_end
     }
 
     /// Stops the leader or its disk, until a lease can only be alive if another node has renewed it.
