@@ -63,15 +63,26 @@ pub fn take_event(line: &str, fx: Fx<'_, '_>) -> bool {
     page::<Printers>(fx).has_printed = true;
     fx.note(ProgramNote::Event(text.trim().into()).into());
 
-    // Steps and views read roles and terms from the same records as for any other node.
-    match What::of_server(text, fx.id(), &printer.header) {
+    if may_change_role_or_term(text) {
+        note_role_or_term(text, &printer.header, fx);
+    }
+    true
+}
+
+/// Returns false for most other events, so that only the judge parses those. `append` has one `"term"`.
+fn may_change_role_or_term(text: &str) -> bool {
+    text.contains("\"role\"") || text.contains("\"boot\"") || text.matches("\"term\"").count() > 1
+}
+
+/// Gives steps and views the same records of roles and terms as for any other node.
+fn note_role_or_term(text: &str, header: &Header, fx: Fx<'_, '_>) {
+    match What::of_server(text, fx.id(), header) {
         Ok(What::Role { role, term }) => fx.note(Note::Role { role, term }),
         Ok(What::Term { term } | What::Boot(FoundOnDisk { hard: Some((term, _)), .. })) => {
             fx.note(Note::Term { term });
         }
         _ => {}
     }
-    true
 }
 
 /// Ends the run without a verdict if the process prints events, because the engine has dropped some lines.
