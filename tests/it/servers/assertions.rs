@@ -212,3 +212,23 @@ fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
     child.wait().unwrap();
     assert!(kinds() > found);
 }
+
+#[test]
+fn a_disk_error_does_not_excuse_a_strict_assertion() {
+    needs!(native_engine);
+    let strict = r#"echo '{"antithesis_assert":{"assert_type":"always","message":"kept","strict":true,' \
+        '"hit":true,"must_hit":true,"condition":false}}' >/dev/assertions"#;
+    let script = format!("echo a >/data/other\n(sleep 5; echo a >>/data/other || {strict}) &");
+    let steps = r#"{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "6s" }"#;
+    asserting("strict", &script, steps).ends(RUN, 1, &["failed the assertion `kept`"]);
+}
+
+#[test]
+fn the_ledger_keeps_what_a_server_wrote_before_a_power_loss() {
+    needs!(native_engine);
+    let script = r#"echo "$1," >>/dev/ledger
+        [ $1 = True ] && say always true true false "$(tr -d '\n' </dev/ledger) $(ls /dev | grep -c ledger)""#;
+    let project = asserting("ledger", script, r#"{ "crash": 0 }, { "restart": 0 }"#);
+    let output = project.ends(RUN, 1, &["failed the assertion `False,True, 0`"]);
+    assert_eq!(output, project.ends(RUN, 1, &[]));
+}

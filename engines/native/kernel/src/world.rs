@@ -42,6 +42,11 @@ pub trait World {
     /// end with the first death of the kind `Unsupported`.
     fn repeat(&mut self, _waits: BusyWaits) {}
 
+    /// Returns the bytes of `/dev/ledger`, if this machine may use them.
+    fn ledger(&mut self) -> Option<&mut Vec<u8>> {
+        None
+    }
+
     /// Takes note of something that has happened on the machine.
     fn report(&mut self, report: Report<'_>);
 

@@ -31,6 +31,10 @@ pub(crate) struct Seen {
     pub(crate) crashes: Vec<(Death, u8)>,
 }
 
+/// The run state extension that holds what the servers have written to `/dev/ledger`.
+#[derive(Clone, Default)]
+struct Ledger(Vec<u8>);
+
 /// The world of a kernel during one step.
 pub(crate) struct ProcessWorld<'a, 'w> {
     machine: &'a mut Machine,
@@ -131,6 +135,15 @@ impl World for ProcessWorld<'_, '_> {
             let _unseen = tracing::suspend();
             call_log::suspend(|| repeater(&|notebook| *notebook.page_mut() = waits.clone()));
         }
+    }
+
+    fn ledger(&mut self) -> Option<&mut Vec<u8>> {
+        let is_server = self.assertions.is_some() && self.command.is_none();
+        if !is_server {
+            return None;
+        }
+        self.note_activity();
+        Some(&mut page::<Ledger>(self.fx).0)
     }
 
     fn report(&mut self, report: Report<'_>) {

@@ -152,9 +152,15 @@ impl ServerNode {
     }
 
     /// Returns whether a failed assertion of the server is excused, and warns of it if so.
-    pub fn excuses_assertion<T>(message: &str, machine: &Machine<T>, fx: Fx<'_, '_>) -> bool {
+    pub fn excuses_assertion<T>(
+        message: &str,
+        is_strict: bool,
+        machine: &Machine<T>,
+        fx: Fx<'_, '_>,
+    ) -> bool {
         let status = Self::status_of_machine(machine, fx);
-        let Ruling::Warn(kind) = rule(Incident::FailedAssertion, state(fx).phase, &status) else {
+        let incident = if is_strict { Incident::FailedStrictAssertion } else { Incident::FailedAssertion };
+        let Ruling::Warn(kind) = rule(incident, state(fx).phase, &status) else {
             return false;
         };
 

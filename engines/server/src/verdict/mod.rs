@@ -29,6 +29,8 @@ pub(crate) enum Incident {
     SurvivedPanic,
     /// An assertion of the server's Antithesis SDK is false.
     FailedAssertion,
+    /// An assertion is false that the server must also keep after a disk error.
+    FailedStrictAssertion,
     /// A `before` command failed.
     FailedPreparation,
     /// A process needs more than the simulator offers.
@@ -142,13 +144,15 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         Exit | Panic | BusError | SurvivedPanic | FailedAssertion | FailedPreparation if has_disk_fault => {
             Warn(WarningKind::AfterDiskFault)
         }
-        Crash if has(Damaged) => Warn(WarningKind::AfterDiskFault),
+        Crash | FailedStrictAssertion if has(Damaged) => Warn(WarningKind::AfterDiskFault),
 
         SurvivedPanic => Warn(WarningKind::SurvivedPanic),
         FailedPreparation => Inconclusive(FailedCommand),
         Exit if !has_served => Inconclusive(FalseStart),
         Panic | BusError | Crash if !has_served => inconclusive_or(&[NoMajority], Defer),
-        Exit | Panic | BusError | Crash | FailedAssertion => inconclusive_or(&[UnsupportedCall], Fail),
+        Exit | Panic | BusError | Crash | FailedAssertion | FailedStrictAssertion => {
+            inconclusive_or(&[UnsupportedCall], Fail)
+        }
 
         IgnoredSigterm if has(ActiveFault) => Warn(WarningKind::SlowShutdown),
         // It may stay up to keep the data that it could not save.

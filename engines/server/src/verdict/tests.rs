@@ -20,13 +20,14 @@ const CRASHES: &[Incident] = &[Panic, BusError, Crash];
 const ON_PURPOSE: &[Incident] = &[Exit, Panic, BusError, SurvivedPanic, FailedAssertion, FailedPreparation];
 const OUTAGES: &[Incident] = &[Outage, BrokenPromise];
 
-const INCIDENTS: [Incident; 12] = [
+const INCIDENTS: [Incident; 13] = [
     Exit,
     Panic,
     BusError,
     Crash,
     SurvivedPanic,
     FailedAssertion,
+    FailedStrictAssertion,
     FailedPreparation,
     Limit,
     IgnoredSigterm,
@@ -77,10 +78,12 @@ const ROWS: &[Row] = &[
     ("After bootstrap, a node exits while joining, or after a `remove` that may have taken effect.",
         &[Exit], LATE, AnyOf(&[NotMember]), Expected),
 
-    ("After a disk error or low space, a process exits, panics, aborts, gets SIGBUS or fails an assertion.",
+    ("After a disk error or low space, a process exits, panics, aborts, gets SIGBUS or fails an ordinary \
+        assertion.",
         ON_PURPOSE, ALWAYS, AnyOf(&[DiskError, LowSpace]), Warn(AfterDiskFault)),
     ("After damage to the node's files, a process exits, panics, crashes or fails an assertion.",
-        &[Exit, Panic, BusError, Crash, SurvivedPanic, FailedAssertion, FailedPreparation],
+        &[Exit, Panic, BusError, Crash, SurvivedPanic, FailedAssertion, FailedStrictAssertion,
+            FailedPreparation],
         ALWAYS, AnyOf(&[Damaged]), Warn(AfterDiskFault)),
 
     ("A thread panics, and its process keeps running.",
@@ -94,10 +97,10 @@ const ROWS: &[Row] = &[
     ("A process crashes during bootstrap.",
         CRASHES, EARLY, Nothing, Defer),
     ("After an unsupported system call, the same node exits, crashes or fails an assertion.",
-        &[Exit, Panic, BusError, Crash, FailedAssertion],
+        &[Exit, Panic, BusError, Crash, FailedAssertion, FailedStrictAssertion],
         ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
     ("A node exits, a process crashes or an assertion fails.",
-        &[Exit, Panic, BusError, Crash, FailedAssertion], ALWAYS, Nothing, Fail),
+        &[Exit, Panic, BusError, Crash, FailedAssertion, FailedStrictAssertion], ALWAYS, Nothing, Fail),
 
     ("A node ignores SIGTERM while a fault is active or no majority is up. It is killed after 30 s or more.",
         &[IgnoredSigterm], ALWAYS, AnyOf(&[ActiveFault]), Warn(SlowShutdown)),

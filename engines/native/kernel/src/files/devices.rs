@@ -114,6 +114,7 @@ impl Current<'_> {
             Source::Device(Device::Assertions) => {
                 self.world.report(Report::Asserted { process: self.process.0, bytes });
             }
+            Source::Device(Device::Ledger) => self.write_ledger(bytes)?,
             _ => {
                 if let Some(thread) = fixed.named_thread() {
                     self.rename_thread(thread, bytes)?;

@@ -30,6 +30,7 @@
 //! | `open.rs`, `status.rs`, `names.rs` | opening; `stat` and listings; changes of names and attributes |
 //! | `transfers.rs`, `reads.rs`, `aio.rs` | reads, writes and syncs; the same with Linux AIO |
 //! | `devices.rs` | writes to devices; the ways to `/dev/assertions` |
+//! | `ledger.rs` | `/dev/ledger`, which all servers share |
 //! | `permissions.rs`, `events.rs`, `splice.rs` | the checks of modes; events for `inotify`; `splice` |
 //! | `locks.rs`, `mappings.rs` | `flock` and `fcntl`; `mmap` |
 //! | `special.rs`, `system_v/` | `mknod` and `memfd_create`; shared memory and semaphores of System V |
@@ -39,6 +40,7 @@ mod devices;
 mod disk;
 mod events;
 mod generated;
+mod ledger;
 mod live;
 mod locks;
 mod mappings;

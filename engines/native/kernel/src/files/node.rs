@@ -128,8 +128,9 @@ pub(super) enum Device {
     Full = 7,
     Random = 8,
     UnlimitedRandom = 9,
-    /// Linux has no such device.
+    /// Linux has neither of these devices.
     Assertions = 13,
+    Ledger = 14,
 }
 
 /// A directory about a task.

@@ -201,6 +201,11 @@ impl Current<'_> {
             let file = self.add_file(Node::Fixed(Fixed::assertions()));
             return self.install_file(file, flags);
         }
+        if let Some(ledger) = Fixed::ledger_at(&path) {
+            let file = self.add_file(Node::Fixed(ledger));
+            return self.install_file(file, flags);
+        }
+
         let found = self.find(argument.directory, &path, !must_create && flags & libc::O_NOFOLLOW == 0)?;
         fail_if(creates && path.ends_with(b"/"), Errno::EISDIR)?;
 

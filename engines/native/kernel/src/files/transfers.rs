@@ -240,7 +240,7 @@ impl Current<'_> {
                 let start = offset.unwrap_or(position);
                 let live = self.read_live(from.file, start, count);
                 let bytes = live.map_or_else(|| self.read_source(&fixed.source, start, count), Ok)?;
-                if offset.is_none() && fixed.source.kind() == FileKind::Regular {
+                if offset.is_none() && fixed.has_position() {
                     self.open_file(from.file).position += bytes.len() as u64;
                 }
                 Ok(bytes)
@@ -252,7 +252,6 @@ impl Current<'_> {
         fail_if(source.kind() == FileKind::Directory, Errno::EISDIR)?;
         let start = offset.min(source.size());
         let length = size(count.min(source.size() - start));
-
         Ok(match source {
             Source::Real(real) if length > 0 => {
                 let mut bytes = vec![0; length];
@@ -265,6 +264,7 @@ impl Current<'_> {
             Source::Memory(space) => self.read_memory_file(*space, offset, count)?,
             Source::Device(Device::Zero | Device::Full) => vec![0; size(count)],
             Source::Device(Device::Random | Device::UnlimitedRandom) => self.random_bytes(count),
+            Source::Device(Device::Ledger) => self.read_ledger(size(offset), size(count))?,
             _ => Vec::new(),
         })
     }

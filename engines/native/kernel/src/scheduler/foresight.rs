@@ -15,7 +15,7 @@ use seaworthy_trap::{SharedClock, Stop};
 /// The most turns for which we follow the thread.
 const TURNS_MAX: usize = 256;
 
-/// The world of the copy. It ends the look at the first use of the disk or the network.
+/// The world of the copy. It ends the look at the first use of the disk, the network or the ledger.
 struct Preview<'a> {
     real: &'a dyn World,
     stalls: Stalls,
@@ -44,6 +44,11 @@ impl World for Preview<'_> {
 
     fn stalls(&mut self) -> &mut Stalls {
         &mut self.stalls
+    }
+
+    fn ledger(&mut self) -> Option<&mut Vec<u8>> {
+        self.has_ended = true;
+        None
     }
 
     fn report(&mut self, report: Report<'_>) {

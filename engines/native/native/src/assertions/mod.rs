@@ -4,8 +4,9 @@
 //! `reader.rs` finds the assertions in its bytes. The checker decides from their records whether the run
 //! fails.
 //!
-//! A failed assertion is treated like a panic. After a disk fault on the node, it causes only a warning.
-//! After an unsupported system call that the node did not work around, the run has no verdict.
+//! A failed assertion is treated like a panic. After a disk fault on the node, it causes only a warning,
+//! unless it is strict. After an unsupported system call that the node did not work around, the run has no
+//! verdict.
 
 mod reader;
 #[cfg(test)]
@@ -54,9 +55,16 @@ impl Assertions {
     /// Takes bytes that a process has written to the device.
     pub(crate) fn add(&mut self, process: i32, bytes: &[u8], machine: &Machine, fx: Fx<'_, '_>) {
         for event in self.reader.read(process, bytes) {
+            let is_strict = matches!(event, Event::ReachedStrict(_));
             match event {
-                Event::Reached(assertion) if assertion.is_broken() => self.add_broken(assertion, machine, fx),
-                Event::Reached(assertion) => self.record(ProgramNote::Assertion(assertion), fx),
+                Event::Reached(assertion) | Event::ReachedStrict(assertion) if assertion.is_broken() => {
+                    let is_excused =
+                        ServerNode::excuses_assertion(&assertion.message, is_strict, machine, fx);
+                    self.add_broken(assertion, is_excused, fx);
+                }
+                Event::Reached(assertion) | Event::ReachedStrict(assertion) => {
+                    self.record(ProgramNote::Assertion(assertion), fx);
+                }
                 Event::Declared { kind, message } => {
                     self.record(ProgramNote::AssertionDeclared { kind, message }, fx);
                 }
@@ -88,8 +96,7 @@ impl Assertions {
         fx.note(note.into());
     }
 
-    fn add_broken(&mut self, assertion: Assertion, machine: &Machine, fx: Fx<'_, '_>) {
-        let is_excused = ServerNode::excuses_assertion(&assertion.message, machine, fx);
+    fn add_broken(&mut self, assertion: Assertion, is_excused: bool, fx: Fx<'_, '_>) {
         if !is_excused && self.violation.is_none() {
             self.violation = Some(assertion.message.clone());
             return fx.note(ProgramNote::Assertion(assertion).into());

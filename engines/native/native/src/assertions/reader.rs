@@ -29,8 +29,13 @@ const ABOUT_BUILD: &str = "Go application under test compiled with CGO enabled";
 /// What an object says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Event {
-    Declared { kind: AssertionKind, message: Box<str> },
+    Declared {
+        kind: AssertionKind,
+        message: Box<str>,
+    },
     Reached(Assertion),
+    /// An assertion that must also hold after a disk error is reached.
+    ReachedStrict(Assertion),
     Unreadable,
 }
 
@@ -147,7 +152,8 @@ impl Object {
         let location = one_line(fields.location.map(Location::text).unwrap_or_default().as_bytes(), TEXT_MAX);
         let is_empty = matches!(self.details.as_slice(), b"null" | b"{}");
         let details = if is_empty { Box::default() } else { one_line(&self.details, DETAILS_MAX) };
-        Some(Event::Reached(Assertion { kind, message, holds, location, details, is_excused: false }))
+        let assertion = Assertion { kind, message, holds, location, details, is_excused: false };
+        Some(if fields.strict { Event::ReachedStrict(assertion) } else { Event::Reached(assertion) })
     }
 }
 
@@ -174,6 +180,9 @@ struct Fields {
     hit: bool,
     must_hit: bool,
     location: Option<Location>,
+    /// Our own field, which no SDK writes.
+    #[serde(default)]
+    strict: bool,
 }
 
 #[derive(Clone, Copy, Deserialize)]
