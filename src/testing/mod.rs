@@ -41,6 +41,8 @@ mod folder;
 pub(crate) mod inspection;
 pub(crate) mod machine;
 mod notice;
+#[cfg(feature = "servers")]
+mod own_test;
 pub(crate) mod replay;
 mod replicas;
 #[cfg(feature = "servers")]

@@ -6,11 +6,11 @@
 use super::builder::Builder;
 use super::environment;
 use super::files::CallTypes;
+use super::own_test::{self, OwnTest};
 use super::service::{self, Service, ServiceModel};
 use crate::WarningKind;
 use crate::node::{ClientOperation, Difference, Implementation};
 use crate::text::{escaped, file, toml_string};
-use core::any::type_name_of_val;
 use core::fmt::Display;
 use core::panic::Location;
 use seaworthy_server::BuiltClient;
@@ -23,11 +23,6 @@ use std::sync::{Mutex, PoisonError};
 
 /// The servers that this program has loaded. Loading reads and hashes whole binaries, so tests share it.
 static LOADED: Mutex<BTreeMap<Server, Implementation>> = Mutex::new(BTreeMap::new());
-
-/// The words that need `r#` as a name in some edition.
-const KEYWORDS: &str = "abstract as async await become box break const continue do dyn else enum extern \
-    false final fn for gen if impl in let loop macro match mod move mut override priv pub ref return static \
-    struct trait true try type typeof unsafe unsized use virtual where while yield";
 
 /// A Linux program that runs unchanged on each node, with its threads, storage and transport. It needs Linux
 /// on x86-64.
@@ -123,6 +118,25 @@ impl Server {
         Self { project: Some(file.as_ref().into()), ..Self::named(name) }
     }
 
+    /// Describes a server that is a test of this test program, as [a client](Self::client) can be.
+    /// Reports call it by the name of the test program's crate.
+    ///
+    /// Each node runs only that test, and gets these templates as its last arguments. The test must return
+    /// at once if it runs among the other tests, without those arguments.
+    ///
+    /// # Panics
+    ///
+    /// If `test` is a closure or a pointer, which has no name.
+    #[track_caller]
+    pub fn from_test<R>(test: impl Fn() -> R, templates: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let test = OwnTest::of(&test, "server");
+        let BuiltClient { program, mut arguments } =
+            own_test::command(&test.name).unwrap_or_else(|error| panic!("{error}"));
+        // The harness takes them for the names of further tests, which do not exist.
+        arguments.extend(templates.into_iter().map(|template| template.as_ref().to_string()));
+        Self::named(&node_name(&test.program)).program(program).arguments(arguments)
+    }
+
     pub(super) fn named(name: &str) -> Self {
         Self {
             name: name.into(),
@@ -159,13 +173,7 @@ impl Server {
     /// If `test` is a closure or a pointer, which has no name.
     #[track_caller]
     pub fn client<R>(self, test: impl Fn() -> R) -> Self {
-        // Only some compilers keep `r#` here.
-        let path = type_name_of_val(&test).replace("r#", "");
-        let is_function = path.chars().all(|c| c.is_alphanumeric() || "_:".contains(c));
-        match path.split_once("::") {
-            Some((_, name)) if is_function => Self { client: Some(name.into()), ..self },
-            _ => panic!("the client is `{path}`: expected the name of a function with `#[test]`"),
-        }
+        Self { client: Some(OwnTest::of(&test, "client").name), ..self }
     }
 
     /// Sets the arguments of the program.
@@ -343,7 +351,7 @@ impl Server {
         if self.project.is_none() && self.client.is_none() {
             return Err("the server has no client: add `.client(TEST)`".into());
         }
-        let client = self.client.as_deref().map(this_program).transpose()?;
+        let client = self.client.as_deref().map(own_test::command).transpose()?;
 
         let project = self.project.as_deref().map(read_project).transpose()?;
         let file = project.as_ref().map(|(name, text)| Source { name, text });
@@ -408,27 +416,6 @@ fn stored(path: &Path) -> Result<Implementation, String> {
     let node = load_stored(path).map_err(|error| format!("{what}: {error}"))?.node;
     environment::warn(&format!("running the stored server and client of {what}, not those of this build"));
     Ok(node)
-}
-
-/// Returns the command with which this test program runs only one of its tests.
-fn this_program(test: &str) -> Result<BuiltClient, String> {
-    let program =
-        std::env::current_exe().map_err(|error| format!("cannot find the test program: {error}"))?;
-    let mut arguments = vec![test.to_string(), with_raw_names(test)];
-    arguments.dedup();
-
-    let options = ["--exact", "--include-ignored", "--nocapture", "--test-threads=1", "--quiet"];
-    arguments.extend(options.map(String::from));
-    Ok(BuiltClient { program, arguments })
-}
-
-/// Returns the path of a test with `r#` before each keyword, as the harness writes it.
-fn with_raw_names(path: &str) -> String {
-    let spelled = |name: &str| {
-        let is_keyword = KEYWORDS.split(' ').any(|keyword| keyword == name);
-        if is_keyword { format!("r#{name}") } else { name.to_string() }
-    };
-    Vec::from_iter(path.split("::").map(spelled)).join("::")
 }
 
 /// Returns a valid name for the node whose program is in this file.
