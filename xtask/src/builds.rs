@@ -25,6 +25,9 @@ pub(crate) const GO: &[&str] = &["seaworthy-go", "seaworthy-go-engine"];
 /// The directory of the store on openraft, which is a workspace of its own.
 pub(crate) const OPENRAFT_STORE: &str = "examples/native/openraft";
 
+/// The same for the crate that tests stores on openraft.
+pub(crate) const FOR_OPENRAFT: &str = "integrations/openraft";
+
 /// The same for the server that embeds hiqlite.
 pub(crate) const HIQLITE_STORE: &str = "examples/native/hiqlite";
 

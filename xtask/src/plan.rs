@@ -89,6 +89,8 @@ static TASKS: &[Task] = &[
         .with_native_runs(),
     task("openraft-store", When::Night, native::openraft_store, "that example's lints, tests and bugs")
         .with_native_runs(),
+    task("for-openraft", When::Night, native::for_openraft, "the crate that tests stores on openraft")
+        .with_native_runs(),
     task("rust-client", When::Night, native::rust_client, "what `init --server` writes in Rust")
         .with_native_runs(),
     task("stores", When::Night, native::stores, "SQLite, RocksDB and redb keep what they commit")

@@ -21,6 +21,7 @@ fn code_in_the_guides_is_tested() {
         ("docs/testing-your-code.md", here.join("\n"), 5),
         ("docs/test-reference.md", here.join("\n"), 1),
         ("docs/server-tests.md", of_example.join("\n") + &read("templates/server/test.rs"), 3),
+        ("docs/applications.md", read("integrations/openraft/tests/stores/guide.rs"), 4),
         ("docs/your-raft.md", small.map(read).join("\n"), 3),
     ] {
         let lines = programs.split_inclusive('\n');

@@ -7,8 +7,8 @@ use anyhow::{Result, ensure};
 use std::process::Command;
 
 /// The directories of all Cargo workspaces.
-const WORKSPACES: [&str; 5] =
-    [".", "benches/peers", builds::HIQLITE_STORE, builds::OPENRAFT_STORE, "tests/fuzz"];
+const WORKSPACES: [&str; 6] =
+    [".", "benches/peers", builds::FOR_OPENRAFT, builds::HIQLITE_STORE, builds::OPENRAFT_STORE, "tests/fuzz"];
 
 /// The client and the test that `init` writes for a server. They belong to no package here, so the task
 /// `rust-client` lints them.

@@ -71,6 +71,23 @@ fn shows_its_bug(job: &Job, scenario: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Lints and tests the crate for applications on openraft.
+pub(crate) fn for_openraft(job: &Job) -> Result<()> {
+    if !is_supported(job) {
+        return Ok(());
+    }
+    let cargo = |arguments: &str| {
+        let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::FOR_OPENRAFT);
+        builds::cargo_in(job, "for-openraft", &format!("{arguments} {options}"))
+    };
+
+    for features in ["--all-features", "--features v0_9", "--features v0_10"] {
+        lints::deny_warnings(job, cargo(&format!("clippy {features}")))?;
+    }
+    let cases = job.size.pick([1, 20, 500]).to_string();
+    job.run(cargo("test --all-features").env("PROPTEST_CASES", cases).env("PROPTEST_RNG_SEED", "1")).map(drop)
+}
+
 /// Returns whether this system runs native servers. If not, notes that the task is skipped.
 fn is_supported(job: &Job) -> bool {
     let is_supported = cfg!(all(target_os = "linux", target_arch = "x86_64"));

@@ -1,0 +1,104 @@
+//! Describes the cluster of a test to Seaworthy.
+
+use crate::monitor::events;
+use crate::node::launch::{self, HEARTBEAT_MS, SILENCE_MS};
+use crate::stores::TestNode;
+use seaworthy::node::Difference;
+use seaworthy::prelude::{Server, ServiceModel, millis};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::cmp::Ordering;
+use std::fmt::{self, Debug};
+use std::marker::PhantomData;
+
+/// RocksDB reserves more than Seaworthy's default for its first log.
+const DISK_MIB: u64 = 1_024;
+
+/// Returns the server that runs this test on each node. Use it in place of `cluster` to add a model, or to
+/// change the server configuration: `Cluster::builder().server(server(node)).service::<Model>()`.
+///
+/// # Panics
+///
+/// If `node` is not the name of a function with `#[test]`, or if that test panics.
+#[track_caller]
+pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
+    // A mistake in that test shows here, and not as a node that cannot start.
+    _ = node();
+
+    let [min, max] = SILENCE_MS.map(millis);
+    Server::from_test(node, [launch::TEMPLATE])
+        .client(node)
+        .settings([("snapshot_every", [8, 25]), ("entries_kept", [2, 0])])
+        .heartbeat(millis(HEARTBEAT_MS))
+        .election_timeout(min, max)
+        .disk_mib(DISK_MIB)
+        .events(events::PREFIX, &events::KINDS, &[Difference::InheritedCommitIndex])
+}
+
+/// Takes the place of a model for requests of the type `D`. It allows any answer.
+pub struct NoModel<D>(PhantomData<fn(D)>);
+
+/// The JSON of an answer that no model checks. **It equals any other**, so compare the value inside.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct UncheckedAnswer(pub Value);
+
+impl PartialEq for UncheckedAnswer {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<D: Debug + Serialize + DeserializeOwned + 'static> ServiceModel for NoModel<D> {
+    type Command = D;
+    type Query = Value;
+    type Answer = UncheckedAnswer;
+
+    fn apply(&mut self, _: &D) -> UncheckedAnswer {
+        UncheckedAnswer(Value::Null)
+    }
+
+    fn query(&self, _: &Value) -> UncheckedAnswer {
+        UncheckedAnswer(Value::Null)
+    }
+}
+
+// Derived traits would demand the same of `D`.
+impl<D> Default for NoModel<D> {
+    fn default() -> Self {
+        Self(PhantomData)
+    }
+}
+
+impl<D> Clone for NoModel<D> {
+    fn clone(&self) -> Self {
+        Self::default()
+    }
+}
+
+impl<D> Debug for NoModel<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("NoModel")
+    }
+}
+
+impl<D> PartialEq for NoModel<D> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<D> Eq for NoModel<D> {}
+
+impl<D> PartialOrd for NoModel<D> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl<D> Ord for NoModel<D> {
+    fn cmp(&self, _: &Self) -> Ordering {
+        Ordering::Equal
+    }
+}

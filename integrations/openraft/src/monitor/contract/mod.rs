@@ -1,0 +1,230 @@
+//! What openraft's documentation lets a node's stores hold, given the calls that they have had.
+//!
+//! A change that has begun may survive a crash. Only these must: a saved vote, flushed entries, and either a
+//! snapshot or the state that it covers. So a crash may undo a truncation or a purge, as long as the log
+//! has no hole and is one that the node once had.
+
+use crate::facts::{Configuration, Entry, LogId, Position, Sample, StoredLog, next_index};
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The beginning or the end of a call to the stores.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) enum Step {
+    /// The node has a new disk.
+    Emptied,
+    /// The node has started, and has found these entries after this purge point.
+    Reopened {
+        purged: Option<LogId>,
+        entries: Vec<LogId>,
+    },
+    Voting(Sample),
+    Voted,
+    Appending(Vec<(LogId, Sample)>),
+    Flushed(Vec<LogId>),
+    /// The entries from this index on are being removed.
+    Truncating(u64),
+    Purging(LogId),
+    /// The state machine is moving to these entries, which have these memberships.
+    Applying(Vec<LogId>, Vec<Configuration>),
+    /// Each has the last entry of a snapshot, and the files that have changed during the call.
+    Built(LogId, String),
+    Installed(LogId, String),
+}
+
+/// A broken rule of the contract.
+#[derive(Debug)]
+pub(super) struct Breach {
+    /// The method of openraft's trait, and what it promises.
+    pub(super) rule: &'static str,
+    pub(super) details: String,
+}
+
+const VOTE: &str = "RaftLogStorage::save_vote: the last saved vote survives a restart";
+const FLUSHED: &str = "RaftLogStorage::append: a flushed entry survives a restart";
+const UNCHANGED: &str = "RaftLogStorage::append: an entry is read as it was appended";
+const NO_HOLE: &str = "RaftLogStorage::append: the log has no hole";
+const TRUNCATED: &str =
+    "RaftLogStorage::truncate (or truncate_after): a removed entry never follows a newer one";
+const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is one that openraft has asked for";
+const PURGED: &str = "RaftLogStorage::purge: the log begins right after the purge point";
+const LAST: &str =
+    "RaftLogStorage::get_log_state: the last log id is the last entry, or else the purge point";
+const BUILT: &str = "RaftSnapshotBuilder::build_snapshot: the snapshot or a later state survives a restart";
+const INSTALLED: &str =
+    "RaftStateMachine::install_snapshot: the snapshot or a later state survives a restart";
+
+pub(super) const APPLIED_STATE: &str =
+    "RaftStateMachine::applied_state: it names an applied entry and its membership";
+pub(super) const CURRENT_SNAPSHOT: &str =
+    "RaftStateMachine::get_current_snapshot: it names an applied entry and its membership";
+pub(super) const NEW_SNAPSHOT: &str =
+    "RaftSnapshotBuilder::build_snapshot: it names an applied entry and its membership";
+
+/// The calls that the stores of one node have had.
+#[derive(Debug, Default)]
+pub(super) struct Contract {
+    saved_vote: Option<Sample>,
+    /// The votes that were begun since.
+    begun_votes: Vec<Sample>,
+
+    /// The log as openraft sees it, and its purge point.
+    log: BTreeMap<u64, LogId>,
+    purged: Option<LogId>,
+    /// The part of that log which is flushed.
+    flushed: BTreeMap<u64, LogId>,
+    /// Each entry that was ever appended, with the entry before it.
+    appended: BTreeMap<LogId, (Sample, Option<LogId>)>,
+    purge_points: BTreeSet<LogId>,
+
+    /// The entries that the state machine may have reached, and the memberships among them.
+    applied: BTreeSet<LogId>,
+    configurations: BTreeMap<u64, Configuration>,
+    /// The latest snapshot, with the rule that protects it, and its files.
+    snapshot: Option<(LogId, &'static str, String)>,
+}
+
+fn require(holds: bool, rule: &'static str, details: impl FnOnce() -> String) -> Result<(), Breach> {
+    if holds { Ok(()) } else { Err(Breach { rule, details: details() }) }
+}
+
+fn named(id: Option<LogId>) -> String {
+    id.map_or_else(|| "no entry".into(), |id| id.to_string())
+}
+
+impl Contract {
+    pub(super) fn take(&mut self, step: Step) {
+        match step {
+            Step::Emptied => *self = Self::default(),
+            Step::Reopened { purged, entries } => {
+                self.purged = purged;
+                self.log = entries.into_iter().map(|id| (id.index, id)).collect();
+            }
+
+            Step::Voting(vote) => self.begun_votes.push(vote),
+            Step::Voted => self.saved_vote = std::mem::take(&mut self.begun_votes).pop(),
+
+            Step::Appending(entries) => entries.into_iter().for_each(|(id, sample)| self.append(id, sample)),
+            Step::Flushed(ids) => {
+                let kept = ids.into_iter().filter(|id| self.log.get(&id.index) == Some(id));
+                self.flushed.extend(kept.map(|id| (id.index, id)));
+            }
+            Step::Truncating(from) => self.keep_entries(|index| index < from),
+            Step::Purging(last) => {
+                self.purged = Some(last);
+                self.purge_points.insert(last);
+                self.keep_entries(|index| index > last.index);
+            }
+
+            Step::Applying(ids, configurations) => {
+                self.applied.extend(ids);
+                self.configurations.extend(configurations.into_iter().map(|it| (it.index, it)));
+            }
+            Step::Built(last, files) => self.add_snapshot(last, BUILT, files),
+            Step::Installed(last, files) => self.add_snapshot(last, INSTALLED, files),
+        }
+    }
+
+    fn append(&mut self, id: LogId, sample: Sample) {
+        let previous = self.log.range(..id.index).next_back().map(|(_, id)| *id).or(self.purged);
+        self.appended.insert(id, (sample, previous));
+        self.log.insert(id.index, id);
+    }
+
+    /// Keeps the first call that has stored the latest snapshot. A later one may find nothing to write.
+    fn add_snapshot(&mut self, last: LogId, rule: &'static str, files: String) {
+        if self.snapshot.as_ref().is_none_or(|(latest, ..)| *latest < last) {
+            self.snapshot = Some((last, rule, files));
+        }
+    }
+
+    fn keep_entries(&mut self, keeps: impl Fn(u64) -> bool) {
+        self.log.retain(|index, _| keeps(*index));
+        self.flushed.retain(|index, _| keeps(*index));
+    }
+
+    /// Checks what the log store holds after a restart.
+    pub(super) fn check_log(&self, found: &StoredLog) -> Result<(), Breach> {
+        self.check_vote(found.vote.as_ref().map(|vote| &vote.sample))?;
+        require(found.purged.is_none_or(|id| self.purge_points.contains(&id)), PURGE_POINT, || {
+            format!(
+                "the store has purged up to {}, but openraft to {}",
+                named(found.purged),
+                named(self.purged)
+            )
+        })?;
+
+        let mut previous = found.purged;
+        for entry in &found.entries {
+            self.check_entry(entry, previous, previous == found.purged)?;
+            previous = Some(entry.id);
+        }
+
+        let ids = BTreeSet::from_iter(found.entries.iter().map(|entry| entry.id));
+        if let Some(lost) = self.flushed.values().find(|id| !ids.contains(id)) {
+            let details = format!("{lost} was flushed, but is missing; the log ends at {}", named(previous));
+            return Err(Breach { rule: FLUSHED, details });
+        }
+        require(found.last == previous, LAST, || {
+            format!("the last log id names {}, but the log ends at {}", named(found.last), named(previous))
+        })
+    }
+
+    fn check_vote(&self, found: Option<&Sample>) -> Result<(), Breach> {
+        let was_begun = found.is_some_and(|vote| self.begun_votes.contains(vote));
+        require(was_begun || found == self.saved_vote.as_ref(), VOTE, || {
+            let text = |vote: Option<&Sample>| vote.map_or_else(|| "no vote".into(), |it| it.text.clone());
+            format!("the store had saved {}, but has {}", text(self.saved_vote.as_ref()), text(found))
+        })
+    }
+
+    fn check_entry(&self, entry: &Entry, previous: Option<LogId>, is_first: bool) -> Result<(), Breach> {
+        let Entry { id, sample, .. } = entry;
+        if id.index != next_index(previous) {
+            let (rule, before) = if is_first { (PURGED, "the purge point, ") } else { (NO_HOLE, "") };
+            return Err(Breach { rule, details: format!("{id} follows {before}{}", named(previous)) });
+        }
+
+        let Some((appended, followed)) = self.appended.get(id) else {
+            return Err(Breach { rule: UNCHANGED, details: format!("{id} was never appended") });
+        };
+        require(appended == sample, UNCHANGED, || {
+            format!("{id} was appended as {}, but is read as {}", appended.text, sample.text)
+        })?;
+        require(*followed == previous, TRUNCATED, || {
+            format!("{id} was appended after {}, but follows {}", named(*followed), named(previous))
+        })
+    }
+
+    /// Checks that a state machine or a snapshot names a state that the node had. It breaks `rule` otherwise.
+    pub(super) fn check_position(&self, found: &Position, rule: &'static str) -> Result<(), Breach> {
+        require(found.last.is_none_or(|id| self.applied.contains(&id)), rule, || {
+            format!("it names {}, which was never applied", named(found.last))
+        })?;
+
+        // The documentation allows a later membership.
+        let due = self.configurations.range(..next_index(found.last)).next_back().map(|(_, it)| it);
+        let is_recent = found.configuration.as_ref().map(|it| it.index) >= due.map(|it| it.index);
+        let is_known =
+            found.configuration.as_ref().is_none_or(|it| self.configurations.get(&it.index) == Some(it));
+        require(is_recent && is_known, rule, || {
+            format!(
+                "at {}, the membership is {due:?}, but it names {:?}",
+                named(found.last),
+                found.configuration
+            )
+        })
+    }
+
+    /// Checks the entry from which the state machine goes on after a restart.
+    pub(super) fn check_recovery(&self, recovered: Option<LogId>) -> Result<(), Breach> {
+        let Some((last, rule, files)) = &self.snapshot else { return Ok(()) };
+        require(next_index(recovered) > last.index, rule, || {
+            let recovered = named(recovered);
+            format!("a snapshot up to {last} changed {files}, but the state machine is back at {recovered}")
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

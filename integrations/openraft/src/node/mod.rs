@@ -1,0 +1,219 @@
+//! Runs one node in the simulator: opens the stores, starts Raft on them, and answers requests.
+//!
+//! The node exits at the first error or panic, as a supervised server would. Seaworthy expects that after a
+//! disk fault, and otherwise fails the run.
+
+pub(crate) mod launch;
+pub(crate) mod machine;
+
+use crate::facts::{Names, to_value};
+use crate::monitor::Monitor;
+use crate::monitor::files::DIRECTORY;
+use crate::snapshots::Codec;
+use crate::wire::{Connection, Failure, Json, PORT, Reply, Request, encode};
+use crate::{LocalFuture, Result};
+use launch::Launch;
+use machine::{Readers, SharedMachine};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
+use std::fmt::Display;
+use std::fs::{self, File};
+use std::net::Ipv4Addr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::{io, panic, process};
+use tokio::net::TcpListener;
+
+/// The types of an application. The module of each version of openraft implements this.
+pub trait Application: Sized + 'static {
+    /// Its type configuration.
+    type Config;
+    /// Its log store.
+    type Log;
+    /// Its state machine.
+    type Machine: Send + 'static;
+    /// The id of a node.
+    type NodeId: Clone + Ord + Send + Sync + Serialize + DeserializeOwned;
+    /// The description of a node.
+    type Node: Clone + Send + Sync;
+    /// The data of a snapshot.
+    type SnapshotData: Send + 'static;
+}
+
+/// What differs between the versions of openraft.
+pub(crate) trait Version: Application {
+    type Raft: Replica<Self>;
+
+    /// Returns a description that suits any node, if the type has one.
+    fn usual_node() -> Option<Self::Node>;
+
+    /// Returns whether snapshots can travel without a [`Codec`].
+    fn sends_without_codec() -> bool;
+
+    /// Checks the stores, and starts Raft on them.
+    async fn start(log: Self::Log, context: Arc<Context<Self>>) -> Self::Raft;
+}
+
+/// A running Raft.
+pub(crate) trait Replica<A: Application>: Send + Sync + 'static {
+    /// Returns the node that it takes for the leader.
+    fn leader(&self) -> Option<A::NodeId>;
+
+    /// Returns the number of entries that it has applied.
+    fn progress(&self) -> u64;
+
+    /// Waits until the state machine has all entries that were committed before the call.
+    fn read_barrier(&self) -> impl Future<Output = Result<(), Failure>> + Send;
+
+    /// Passes a request to openraft.
+    fn handle(
+        &self,
+        request: Request,
+        bytes: Vec<u8>,
+        context: &Context<A>,
+    ) -> impl Future<Output = Reply> + Send;
+
+    /// Waits until Raft stops, and returns why.
+    async fn stopped(&self) -> String;
+}
+
+type Open<Stores> = Box<dyn FnOnce(PathBuf) -> LocalFuture<'static, Result<Stores>>>;
+type Member<A> = (<A as Application>::NodeId, <A as Application>::Node);
+
+/// What the test supplies.
+pub(crate) struct Setup<A: Application> {
+    pub(crate) open: Open<(A::Log, A::Machine)>,
+    pub(crate) member: Box<dyn Fn(u64) -> Member<A>>,
+    pub(crate) codec: Option<Codec<A::SnapshotData>>,
+    pub(crate) readers: Readers<A::Machine>,
+}
+
+/// What the tasks of a node share.
+pub(crate) struct Context<A: Application> {
+    pub(crate) launch: Launch,
+    /// All nodes by their numbers, whether they are members or not.
+    pub(crate) nodes: Vec<Member<A>>,
+    pub(crate) codec: Option<Codec<A::SnapshotData>>,
+    pub(crate) machine: SharedMachine<A::Machine>,
+    pub(crate) monitor: Monitor,
+}
+
+impl<A: Application> Context<A> {
+    pub(crate) fn own(&self) -> &Member<A> {
+        &self.nodes[self.launch.number]
+    }
+
+    /// Returns the members with which this node initialises Raft. All initial members write the same entry.
+    pub(crate) fn initial_members(&self) -> Option<BTreeMap<A::NodeId, A::Node>> {
+        Some(self.launch.initial_members()?.into_iter().map(|number| self.nodes[number].clone()).collect())
+    }
+
+    pub(crate) fn ip_of(&self, id: &A::NodeId) -> Ipv4Addr {
+        self.launch.ips[self.nodes.iter().position(|(other, _)| other == id).expect("only our nodes join")]
+    }
+}
+
+/// Returns the value of a result, or ends the process with a line that names the failed `call`.
+pub(crate) fn or_stop<T>(call: &str, result: Result<T, impl Display>) -> T {
+    result.unwrap_or_else(|error| {
+        eprintln!("fatal error: {call} failed: {error}");
+        process::exit(1)
+    })
+}
+
+/// Runs the node until the process ends.
+pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
+    let print_panic = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        print_panic(panic);
+        process::exit(101);
+    }));
+
+    // Stores may call `block_in_place`, which needs this kind of runtime.
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
+    or_stop("Raft", Err(reason))
+}
+
+/// Returns why Raft has stopped.
+async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String {
+    let nodes = Vec::from_iter((0..launch.ips.len() as u64).map(setup.member));
+    let names = Names(nodes.iter().map(|(id, _)| to_value(id)).collect());
+    let monitor = Monitor::open(launch.number, names, !launch.restart);
+
+    or_stop("creating the directory", create_directory());
+    let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);
+    let (machine, readers) = SharedMachine::new(machine, setup.readers);
+    let context = Arc::new(Context::<A> { launch, nodes, codec: setup.codec, machine, monitor });
+
+    let serve = async {
+        let raft = Arc::new(A::start(log, Arc::clone(&context)).await);
+        let listener = or_stop("listening", TcpListener::bind((Ipv4Addr::UNSPECIFIED, PORT)).await);
+        tokio::spawn(accept(listener, Arc::clone(&raft), Arc::clone(&context)));
+        raft.stopped().await
+    };
+    tokio::select! {
+        reason = serve => reason,
+        () = readers => unreachable!("the context keeps the readers running"),
+    }
+}
+
+/// Creates the directory of the stores, so that no crash can lose it.
+fn create_directory() -> io::Result<()> {
+    fs::create_dir_all(DIRECTORY)?;
+    File::open("/")?.sync_all()
+}
+
+async fn accept<A: Version>(listener: TcpListener, raft: Arc<A::Raft>, context: Arc<Context<A>>) {
+    loop {
+        if let Ok(connection) = listener.accept().await.and_then(|(stream, _)| Connection::new(stream)) {
+            tokio::spawn(answer_all(connection, Arc::clone(&raft), Arc::clone(&context)));
+        }
+    }
+}
+
+async fn answer_all<A: Version>(
+    mut connection: Connection,
+    raft: Arc<A::Raft>,
+    context: Arc<Context<A>>,
+) -> io::Result<()> {
+    loop {
+        let (request, bytes) = connection.receive().await?;
+        let reply = answer(request, bytes, &*raft, &context).await;
+        connection.send(&reply, &[]).await?;
+    }
+}
+
+async fn answer<A: Version>(request: Request, bytes: Vec<u8>, raft: &A::Raft, context: &Context<A>) -> Reply {
+    use Request::{Join, Ping, Progress, Query, Remove, Write};
+    if let Write(_) | Query(_) | Ping | Join(_) | Remove(_) = request {
+        // Only this refusal is certain. openraft 0.9 gives the same error for an entry that may yet commit.
+        let leader = raft.leader();
+        if leader.as_ref() != Some(&context.own().0) {
+            return Err(Failure::NotLeader(leader.map(|id| context.ip_of(&id))));
+        }
+    }
+
+    match request {
+        Query(query) => {
+            raft.read_barrier().await?;
+            let answer = context.machine.read(Some(query)).await;
+            Ok(RawValue::from_string(answer).expect("that is JSON"))
+        }
+        Ping => raft.read_barrier().await.map(done),
+        Progress => Ok(encode(&raft.progress())),
+        other => raft.handle(other, bytes, context).await,
+    }
+}
+
+/// Returns the reply to a request that has no answer.
+pub(crate) fn done<T>(_: T) -> Json {
+    encode(&())
+}
+
+/// Returns the reply with one of openraft's results.
+pub(crate) fn reply(result: Result<impl Serialize, impl Display>) -> Reply {
+    result.map(|value| encode(&value)).map_err(Failure::unknown)
+}

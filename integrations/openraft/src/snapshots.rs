@@ -1,0 +1,37 @@
+//! Converts the application's snapshot data to bytes and back, so that a node can send it.
+
+use crate::{BoxFuture, Result};
+use std::any::{Any, TypeId};
+use std::io::Cursor;
+
+type Convert<From, To> = Box<dyn Fn(From) -> BoxFuture<'static, Result<To>> + Send + Sync>;
+
+pub(crate) struct Codec<Data> {
+    pub(crate) to_bytes: Convert<Data, Vec<u8>>,
+    pub(crate) from_bytes: Convert<Vec<u8>, Data>,
+}
+
+impl<Data: Send + 'static> Codec<Data> {
+    /// Returns the codec for data that are bytes already.
+    pub(crate) fn usual() -> Option<Self> {
+        Self::for_type(Cursor::into_inner, Cursor::new)
+            .or_else(|| Self::for_type(|bytes| bytes, |bytes| bytes))
+    }
+
+    /// Returns a codec with these functions, if `Data` is `T`.
+    fn for_type<T: 'static>(to_bytes: fn(T) -> Vec<u8>, from_bytes: fn(Vec<u8>) -> T) -> Option<Self> {
+        is::<Data, T>().then(|| Self {
+            to_bytes: Box::new(move |data| Box::pin(std::future::ready(Ok(to_bytes(cast(data)))))),
+            from_bytes: Box::new(move |bytes| Box::pin(std::future::ready(Ok(cast(from_bytes(bytes)))))),
+        })
+    }
+}
+
+pub(crate) fn is<One: 'static, Other: 'static>() -> bool {
+    TypeId::of::<One>() == TypeId::of::<Other>()
+}
+
+/// Gives a value another name of its type.
+pub(crate) fn cast<From: 'static, To: 'static>(value: From) -> To {
+    *(Box::new(value) as Box<dyn Any>).downcast().expect("the caller has compared the types")
+}

@@ -1,0 +1,138 @@
+//! What a test says about the stores of its application.
+
+use crate::facts::to_json;
+use crate::node::machine::{Reader, Readers};
+use crate::node::{self, Application, Setup, Version};
+use crate::snapshots::Codec;
+use crate::wire::decode;
+use crate::{LocalFuture, Result, client};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::json;
+use std::any::type_name;
+use std::marker::PhantomData;
+use std::path::Path;
+use std::process::{ExitCode, Termination};
+use std::rc::Rc;
+
+/// The log store and the state machine of an application. The function `stores` creates it.
+#[must_use = "end the test with `serve`"]
+pub struct Stores<A: Application> {
+    setup: Setup<A>,
+}
+
+/// The result of the test that each node runs. `C` is the application's type configuration.
+pub struct TestNode<C>(PhantomData<fn() -> C>);
+
+impl<C> Termination for TestNode<C> {
+    fn report(self) -> ExitCode {
+        ExitCode::SUCCESS
+    }
+}
+
+#[expect(private_bounds, reason = "only this crate connects a version of openraft")]
+impl<A: Version> Stores<A> {
+    pub(crate) fn new(open: impl AsyncFnOnce(&Path) -> Result<(A::Log, A::Machine)> + 'static) -> Self {
+        let setup = Setup {
+            open: Box::new(|directory| Box::pin(async move { open(&directory).await })),
+            member: Box::new(usual_member::<A>),
+            codec: Codec::usual(),
+            readers: Readers { state: None, query: None },
+        };
+        Self { setup }
+    }
+
+    /// Sets a function that returns all data of the state machine.
+    ///
+    /// The result is compared with that of the other replicas after each `apply`, each installed snapshot and
+    /// each restart. Without it, a wrong state shows only in a later answer.
+    pub fn state<State: Serialize>(
+        mut self,
+        read: impl AsyncFn(&mut A::Machine) -> Result<State> + 'static,
+    ) -> Self {
+        self.setup.readers.state = Some(reader(async move |machine, ()| read(machine).await));
+        self
+    }
+
+    /// Sets a function that answers the queries of a model. It runs on the leader, after a read barrier.
+    pub fn query<Query: DeserializeOwned + 'static, Answer: Serialize>(
+        mut self,
+        read: impl AsyncFn(&mut A::Machine, Query) -> Result<Answer> + 'static,
+    ) -> Self {
+        self.setup.readers.query = Some(reader(read));
+        self
+    }
+
+    /// Sets the id and the description of each node, by its number from 0. The ids must ascend.
+    ///
+    /// By default, the ids are numbers or strings that count from 1. The transport ignores addresses.
+    pub fn members(mut self, member: impl Fn(u64) -> (A::NodeId, A::Node) + 'static) -> Self {
+        self.setup.member = Box::new(member);
+        self
+    }
+
+    /// Sets the functions that turn snapshot data into bytes on the sender, and back on the receiver.
+    ///
+    /// `Cursor<Vec<u8>>` and `Vec<u8>` need none, nor does `tokio::fs::File` with openraft 0.9.
+    pub fn snapshots<Bytes, Data>(
+        mut self,
+        to_bytes: impl Fn(A::SnapshotData) -> Bytes + Send + Sync + 'static,
+        from_bytes: impl Fn(Vec<u8>) -> Data + Send + Sync + 'static,
+    ) -> Self
+    where
+        Bytes: Future<Output = Result<Vec<u8>>> + Send + 'static,
+        Data: Future<Output = Result<A::SnapshotData>> + Send + 'static,
+    {
+        self.setup.codec = Some(Codec {
+            to_bytes: Box::new(move |data| Box::pin(to_bytes(data))),
+            from_bytes: Box::new(move |bytes| Box::pin(from_bytes(bytes))),
+        });
+        self
+    }
+
+    /// Runs a node or a client until the process ends, if the simulator has started this test. Among the
+    /// other tests, it only checks that nothing is missing.
+    ///
+    /// # Panics
+    ///
+    /// If the types of the application need [`Self::members`] or [`Self::snapshots`].
+    #[track_caller]
+    pub fn serve(self) -> TestNode<A::Config> {
+        let setup = self.setup;
+        assert!(
+            setup.codec.is_some() || A::sends_without_codec(),
+            "the test cannot send a `{}`: add `.snapshots(TO_BYTES, FROM_BYTES)`",
+            type_name::<A::SnapshotData>()
+        );
+        let ids = [0, 1, 2].map(|number| (setup.member)(number).0);
+        assert!(ids.is_sorted_by(|one, next| one < next), "the ids of `members` must ascend");
+
+        if let Some(launch) = node::launch::Launch::of_this_process() {
+            node::run(setup, launch);
+        }
+        if std::env::var_os("SEAWORTHY_CLIENT").is_some_and(|value| value == "1") {
+            client::serve(setup.readers.query.is_some());
+        }
+        TestNode(PhantomData)
+    }
+}
+
+/// Erases the types of a function that reads the state machine.
+fn reader<M: 'static, Query: DeserializeOwned + 'static, Answer: Serialize>(
+    read: impl AsyncFn(&mut M, Query) -> Result<Answer> + 'static,
+) -> Reader<M> {
+    let read = Rc::new(read);
+    Box::new(move |machine, query| -> LocalFuture<'_, _> {
+        let read = Rc::clone(&read);
+        Box::pin(async move { Ok(to_json(&read(machine, decode(&query)).await?)) })
+    })
+}
+
+fn usual_member<A: Version>(number: u64) -> (A::NodeId, A::Node) {
+    let ids = [json!(number + 1), json!((number + 1).to_string())];
+    let id = ids.into_iter().find_map(|id| serde_json::from_value(id).ok());
+    id.zip(A::usual_node()).unwrap_or_else(|| {
+        let (id, node) = (type_name::<A::NodeId>(), type_name::<A::Node>());
+        panic!("the test cannot make up a `{id}` and a `{node}`: add `.members(|number| (ID, NODE))`")
+    })
+}

@@ -1,0 +1,41 @@
+//! The bugs that a test can switch on in the stores. Each has a scenario of the same name.
+
+use seaworthy_for_openraft::seaworthy::prelude::Server;
+use serde::Deserialize;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Bug {
+    VoteNotSynced,
+    AppendNotSynced,
+    SyncErrorIgnored,
+    PurgesTooFar,
+    SnapshotNameNotSynced,
+    InstallKeepsKeys,
+    AnswerIsRandom,
+    /// All replicas give the same wrong answer, so only a model can tell.
+    AnswerIsNewValue,
+}
+
+/// The name of each bug, and texts that its report must have.
+pub(crate) const REPORTS: [(&str, &[&str]); 8] = [
+    ("vote_not_synced", &["RaftLogStorage::save_vote", "/data/log", "wal.rs"]),
+    ("append_not_synced", &["RaftLogStorage::append: a flushed entry", "/data/log", "wal.rs"]),
+    ("sync_error_ignored", &["RaftLogStorage::append: a flushed entry"]),
+    ("purges_too_far", &["RaftLogStorage::purge"]),
+    ("snapshot_name_not_synced", &["RaftSnapshotBuilder::build_snapshot", "/data/snapshot", "map.rs"]),
+    ("install_keeps_keys", &["RaftStateMachine::install_snapshot"]),
+    ("answer_is_random", &["RaftStateMachine::apply: all replicas give the same answer"]),
+    ("answer_is_new_value", &["linearizability"]),
+];
+
+/// Lets `Builder::bug` choose the bug of this server's nodes.
+pub(crate) fn with_bugs(server: Server) -> Server {
+    let chosen = "{% for name in bugs if bugs[name] %}{{ name }}{% endfor %}";
+    server.bugs(REPORTS.map(|(name, _)| (name, "A bug of the stores."))).environment([("STORE_BUG", chosen)])
+}
+
+/// Returns the bug of this node.
+pub(crate) fn chosen() -> Option<Bug> {
+    serde_json::from_value(std::env::var("STORE_BUG").ok()?.into()).ok()
+}

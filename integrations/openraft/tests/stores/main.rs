@@ -1,0 +1,91 @@
+//! Runs small stores on both versions of openraft. To see a search fail: `BUG=vote_not_synced cargo test`.
+
+#![allow(clippy::unwrap_used, reason = "the stores are part of the tests")]
+
+mod bugs;
+mod guide;
+mod map;
+mod mistakes;
+mod v0_10;
+mod v0_9;
+mod wal;
+
+/// Adds the tests of one kind of node.
+macro_rules! tests_of {
+    ($name:ident, $version:ident, $types:ty, $stores:expr) => {
+        mod $name {
+            use crate::map::{Map, keys, requests};
+            use crate::$version::*;
+            use seaworthy_for_openraft::$version::*;
+
+            #[test]
+            fn node() -> TestNode<$types> {
+                $stores
+                    .state(async |machine| Ok(machine.map.clone()))
+                    .query(async |machine, key: u8| Ok(machine.map.query(&key)))
+                    .serve()
+            }
+
+            fn cluster() -> Builder<Service<Map>> {
+                Cluster::builder().server(crate::bugs::with_bugs(server(node))).service()
+            }
+
+            #[test]
+            fn the_scenarios_pass() {
+                cluster().check_folder("tests/scenarios");
+            }
+
+            #[test]
+            fn each_bug_fails_its_scenario_twice_in_the_same_way() {
+                crate::each_bug_fails(&cluster());
+            }
+
+            proptest! {
+                #![proptest_config(cases(30))]
+
+                #[test]
+                fn random_runs_pass(
+                    scenario in cluster().bug_from_env("BUG").search().commands(requests()).queries(keys())
+                ) {
+                    check(&scenario)?;
+                }
+            }
+        }
+    };
+}
+
+/// Describes stores on openraft 0.10, whose snapshot data are not bytes.
+macro_rules! with_json_snapshots {
+    ($types:ty) => {
+        stores(async |directory| Ok(open_stores::<$types>(directory)?)).snapshots(
+            async |map| Ok(serde_json::to_vec(&map)?),
+            async |bytes| Ok(serde_json::from_slice(&bytes)?),
+        )
+    };
+}
+
+tests_of!(on_0_9, v0_9, Types, stores(async |directory| Ok(open_stores(directory)?)));
+tests_of!(on_0_10, v0_10, Types, with_json_snapshots!(Types));
+tests_of!(with_one_leader_in_a_term, v0_10, StandardTypes, with_json_snapshots!(StandardTypes));
+
+use seaworthy_for_openraft::seaworthy::prelude::{Builder, Service};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+/// Returns the message with which a test panics.
+fn failure_of<T>(test: impl FnOnce() -> T) -> String {
+    let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test passes") };
+    panic
+        .downcast_ref::<String>()
+        .cloned()
+        .unwrap_or_else(|| panic.downcast_ref::<&str>().unwrap().to_string())
+}
+
+fn each_bug_fails(cluster: &Builder<Service<map::Map>>) {
+    for (bug, texts) in bugs::REPORTS {
+        let run =
+            || cluster.clone().bug(bug).shrink(false).check_folder(format!("tests/scenarios/{bug}.json"));
+        let report = failure_of(run);
+        assert!(texts.iter().all(|text| report.contains(text)), "{bug}: {report}");
+        assert_eq!(report, failure_of(run));
+    }
+}

@@ -1,0 +1,122 @@
+//! A map in memory with a snapshot in a file, for any version of openraft. It comes with its model.
+
+use crate::bugs::{self, Bug};
+use seaworthy_for_openraft::seaworthy::prelude::*;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::hash::{BuildHasher, RandomState};
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::{fmt, mem};
+
+/// Sets or removes a key. The answer is the value that it had.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Request(pub(crate) u8, pub(crate) Option<u8>);
+
+pub(crate) type Answer = Option<u8>;
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{self:?}")
+    }
+}
+
+pub(crate) fn keys() -> impl Strategy<Value = u8> {
+    0..6_u8
+}
+
+pub(crate) fn requests() -> impl Strategy<Value = Request> {
+    (keys(), prop::option::of(any::<u8>())).prop_map(|(key, value)| Request(key, value))
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Map(BTreeMap<u8, u8>);
+
+impl ServiceModel for Map {
+    type Command = Request;
+    type Query = u8;
+    type Answer = Answer;
+
+    fn apply(&mut self, Request(key, value): &Request) -> Answer {
+        match value {
+            Some(value) => self.0.insert(*key, *value),
+            None => self.0.remove(key),
+        }
+    }
+
+    fn query(&self, key: &u8) -> Answer {
+        self.0.get(key).copied()
+    }
+}
+
+/// The state machine. `Meta` is that of a snapshot, and says how far the map has come.
+#[derive(Clone)]
+pub(crate) struct Machine<Meta> {
+    pub(crate) meta: Meta,
+    pub(crate) map: Map,
+    directory: PathBuf,
+    /// The saved snapshot, with the number of its entries.
+    saved: Arc<Mutex<Option<(u64, Meta, Map)>>>,
+    bug: Option<Bug>,
+}
+
+impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
+    /// Opens an empty state machine with its saved snapshot.
+    pub(crate) fn open(directory: &Path) -> io::Result<Self> {
+        let saved = match fs::read(directory.join("snapshot")) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            bytes => serde_json::from_slice(&bytes?)?,
+        };
+        let saved = Arc::new(Mutex::new(saved));
+        Ok(Self {
+            meta: Meta::default(),
+            map: Map::default(),
+            directory: directory.into(),
+            saved,
+            bug: bugs::chosen(),
+        })
+    }
+
+    pub(crate) fn execute(&mut self, request: &Request) -> Answer {
+        let answer = self.map.apply(request);
+        match self.bug {
+            Some(Bug::AnswerIsRandom) => answer.map(|it| it ^ RandomState::new().hash_one(it) as u8),
+            Some(Bug::AnswerIsNewValue) => request.1,
+            _ => answer,
+        }
+    }
+
+    pub(crate) fn snapshot(&self) -> Option<(Meta, Map)> {
+        self.saved.lock().unwrap().clone().map(|(_, meta, map)| (meta, map))
+    }
+
+    pub(crate) fn replace(&mut self, meta: Meta, map: Map) {
+        self.meta = meta;
+        let old = mem::replace(&mut self.map, map);
+        if self.bug == Some(Bug::InstallKeepsKeys) {
+            self.map.0 = old.0.into_iter().chain(mem::take(&mut self.map.0)).collect();
+        }
+    }
+
+    /// Saves the state after `count` entries as the snapshot, unless there is a later one.
+    pub(crate) fn save(&self, count: u64) -> io::Result<()> {
+        let mut saved = self.saved.lock().unwrap();
+        if saved.as_ref().is_some_and(|(newest, ..)| *newest >= count) {
+            return Ok(());
+        }
+        *saved = Some((count, self.meta.clone(), self.map.clone()));
+
+        let mut file = File::create(self.directory.join("next"))?;
+        file.write_all(&serde_json::to_vec(&*saved)?)?;
+        file.sync_all()?;
+        fs::rename(self.directory.join("next"), self.directory.join("snapshot"))?;
+        if self.bug == Some(Bug::SnapshotNameNotSynced) {
+            Ok(())
+        } else {
+            File::open(&self.directory)?.sync_all()
+        }
+    }
+}

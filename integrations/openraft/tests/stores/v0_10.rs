@@ -1,0 +1,135 @@
+//! The stores with the traits of openraft 0.10, for any leader id. The log flushes in the background, and a
+//! snapshot's data are the map.
+
+use crate::map::{self, Answer, Map, Request};
+use crate::wal::Wal;
+use futures_util::{Stream, TryStreamExt};
+use openraft::impls::{Entry, leader_id_std};
+use openraft::storage::{EntryResponder, IOFlushed, RaftLogStorage, RaftStateMachine, Snapshot};
+use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf};
+use openraft::{
+    EntryPayload, LogIdOptionExt, LogState, RaftLogReader, RaftSnapshotBuilder, StoredMembership,
+};
+use openraft_0_10 as openraft;
+use std::io::Result;
+use std::ops::RangeBounds;
+use std::path::Path;
+
+openraft::declare_raft_types!(pub(crate) Types: D = Request, R = Answer);
+
+openraft::declare_raft_types!(
+    /// Allows one leader in a term, and has other node ids.
+    pub(crate) StandardTypes: D = Request, R = Answer, NodeId = String, LeaderId = leader_id_std::LeaderId<u64, String>
+);
+
+pub(crate) type Machine<C> = map::Machine<SnapshotMetaOf<C>>;
+
+pub(crate) fn open_stores<C: openraft::RaftTypeConfig>(directory: &Path) -> Result<(Wal, Machine<C>)> {
+    Ok((Wal::open(directory)?, Machine::<C>::open(directory)?))
+}
+
+impl<C: openraft::RaftTypeConfig> RaftLogReader<C> for Wal {
+    async fn try_get_log_entries<R: RangeBounds<u64>>(&mut self, range: R) -> Result<Vec<C::Entry>> {
+        Ok(self.entries(range))
+    }
+
+    async fn read_vote(&mut self) -> Result<Option<C::Vote>> {
+        Ok(self.vote())
+    }
+}
+
+impl<C: openraft::RaftTypeConfig> RaftLogStorage<C> for Wal {
+    type LogReader = Self;
+
+    async fn get_log_reader(&mut self) -> Self {
+        self.clone()
+    }
+
+    async fn get_log_state(&mut self) -> Result<LogState<C>> {
+        let (last_purged_log_id, last_log_id) = self.ends();
+        Ok(LogState { last_purged_log_id, last_log_id })
+    }
+
+    async fn save_vote(&mut self, vote: &C::Vote) -> Result<()> {
+        Self::save_vote(self, vote)
+    }
+
+    async fn append<I: IntoIterator<Item = C::Entry>>(
+        &mut self,
+        entries: I,
+        done: IOFlushed<C>,
+    ) -> Result<()> {
+        Self::append(self, entries)?;
+        let log = self.clone();
+        tokio::spawn(async move { done.io_completed(log.flush()) });
+        Ok(())
+    }
+
+    async fn truncate_after(&mut self, last_kept: Option<LogIdOf<C>>) -> Result<()> {
+        self.truncate(last_kept.next_index())?;
+        // openraft cannot start if a snapshot is installed over entries that have come back.
+        self.flush()
+    }
+
+    async fn purge(&mut self, last: LogIdOf<C>) -> Result<()> {
+        Self::purge(self, last.index, &last)
+    }
+}
+
+macro_rules! state_machine {
+    ($types:ty) => {
+        impl RaftSnapshotBuilder<$types> for Machine<$types> {
+            type SnapshotData = Map;
+
+            async fn build_snapshot(&mut self) -> Result<SnapshotOf<$types, Map>> {
+                self.save(self.meta.last_log_id.next_index())?;
+                Ok(Snapshot { meta: self.meta.clone(), snapshot: self.map.clone() })
+            }
+        }
+
+        impl RaftStateMachine<$types> for Machine<$types> {
+            type SnapshotData = Map;
+            type SnapshotBuilder = Self;
+
+            async fn applied_state(
+                &mut self,
+            ) -> Result<(Option<LogIdOf<$types>>, StoredMembershipOf<$types>)> {
+                Ok((self.meta.last_log_id, self.meta.last_membership.clone()))
+            }
+
+            async fn apply<Entries>(&mut self, mut entries: Entries) -> Result<()>
+            where
+                Entries: Stream<Item = Result<EntryResponder<$types>>> + Unpin,
+            {
+                while let Some((Entry { log_id, payload }, responder)) = entries.try_next().await? {
+                    self.meta.last_log_id = Some(log_id);
+                    let answer =
+                        if let EntryPayload::Normal(it) = &payload { self.execute(it) } else { None };
+                    if let EntryPayload::Membership(members) = payload {
+                        self.meta.last_membership = StoredMembership::new(Some(log_id), members);
+                    }
+                    if let Some(responder) = responder {
+                        responder.send(answer);
+                    }
+                }
+                Ok(())
+            }
+
+            async fn get_snapshot_builder(&mut self) -> Self {
+                self.clone()
+            }
+
+            async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<$types>, map: Map) -> Result<()> {
+                self.replace(meta.clone(), map);
+                self.save(meta.last_log_id.next_index())
+            }
+
+            async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<$types, Map>>> {
+                Ok(self.snapshot().map(|(meta, snapshot)| Snapshot { meta, snapshot }))
+            }
+        }
+    };
+}
+
+state_machine!(Types);
+state_machine!(StandardTypes);
