@@ -29,7 +29,7 @@ pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
     let [min, max] = SILENCE_MS.map(millis);
     Server::from_test(node, [launch::TEMPLATE])
         .client(node)
-        .settings([("snapshot_every", [8, 25]), ("entries_kept", [2, 0])])
+        .settings([("snapshot_every", [8, 25]), ("entries_kept", [2, 0]), ("threads", [1, 2])])
         .heartbeat(millis(HEARTBEAT_MS))
         .election_timeout(min, max)
         .disk_mib(DISK_MIB)

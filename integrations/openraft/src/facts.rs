@@ -119,7 +119,7 @@ pub(crate) struct Configuration {
 }
 
 /// How far a state machine or a snapshot has come.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Position {
     pub(crate) last: Option<LogId>,
     pub(crate) configuration: Option<Configuration>,

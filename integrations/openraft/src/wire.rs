@@ -34,7 +34,7 @@ pub(crate) fn decode<T: DeserializeOwned>(json: &RawValue) -> T {
 pub(crate) enum Request {
     AppendEntries(Json),
     Vote(Json),
-    /// Has the sender's vote and the snapshot's metadata.
+    /// Contains the sender's vote and the snapshot's metadata.
     InstallSnapshot(Json),
 
     Write(Json),
@@ -43,14 +43,14 @@ pub(crate) enum Request {
     /// Asks how many entries the node has applied.
     Progress,
     BuildSnapshot,
-    /// Each has the number of a node.
+    /// Each contains the number of a node.
     Join(usize),
     Remove(usize),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) enum Failure {
-    /// The request has had no effect. This has the address of the leader, if the node knows one.
+    /// The request has had no effect. This contains the address of the leader, if the node knows one.
     NotLeader(Option<Ipv4Addr>),
     Unknown(String),
 }

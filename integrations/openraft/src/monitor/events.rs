@@ -22,6 +22,13 @@ fn print(event: &Value) {
     _ = std::io::stderr().write_all(format!("{PREFIX}{event}\n").as_bytes());
 }
 
+fn print_append(id: LogId, hash: u64) {
+    let command = format!("{hash:x}");
+    print(
+        &json!({ "event": "append", "index": id.index + 1, "term": term(id.leadership), "command": command }),
+    );
+}
+
 /// What a node has reported since its start.
 pub(super) struct Events {
     node: usize,
@@ -39,17 +46,22 @@ impl Events {
     }
 
     /// Reports what a node has found. `recovered` is where its state machine goes on.
-    pub(super) fn start(&mut self, log: &StoredLog, recovered: &Position) {
+    ///
+    /// Seaworthy assumes that a node has kept its log, until the first `append` after a restart. So the
+    /// `corrections` repeat entries, by their ids and hashes, to show what the crash has undone.
+    pub(super) fn start(&mut self, log: &StoredLog, recovered: &Position, corrections: &[(LogId, u64)]) {
         self.end = next_index(log.last);
         let in_log = log.entries.iter().filter_map(|entry| entry.configuration.clone());
         self.configurations = recovered.configuration.clone().into_iter().chain(in_log).map(keyed).collect();
 
         // openraft is about to purge a log that ends before the state machine.
-        self.incoming.clone_from(&recovered.configuration);
-        match recovered.last {
-            Some(last) if last.index >= self.end => self.purge(last),
-            _ => self.print_configuration(),
+        if let Some(last) = recovered.last.filter(|last| last.index >= self.end) {
+            self.install(last, recovered.configuration.clone());
         }
+        for (id, hash) in corrections {
+            print_append(*id, *hash);
+        }
+        self.print_configuration();
     }
 
     pub(super) fn vote(&self, vote: &Vote) {
@@ -63,10 +75,7 @@ impl Events {
 
     pub(super) fn append(&mut self, Entry { id, sample, configuration }: &Entry) {
         self.end = id.index + 1;
-        let command = format!("{:x}", sample.hash);
-        print(
-            &json!({ "event": "append", "index": self.end, "term": term(id.leadership), "command": command }),
-        );
+        print_append(*id, sample.hash);
 
         if let Some(configuration) = configuration {
             self.configurations.insert(id.index, configuration.clone());
@@ -92,12 +101,16 @@ impl Events {
     /// Reports a purge if it goes beyond the log, which a snapshot then replaces.
     pub(super) fn purge(&mut self, last: LogId) {
         if last.index >= self.end {
-            self.end = last.index + 1;
-            print(&json!({ "event": "install", "index": self.end, "term": term(last.leadership) }));
-
-            self.configurations = self.incoming.take().into_iter().map(keyed).collect();
+            let configuration = self.incoming.take();
+            self.install(last, configuration);
             self.print_configuration();
         }
+    }
+
+    fn install(&mut self, last: LogId, configuration: Option<Configuration>) {
+        self.end = last.index + 1;
+        self.configurations = configuration.into_iter().map(keyed).collect();
+        print(&json!({ "event": "install", "index": self.end, "term": term(last.leadership) }));
     }
 
     pub(super) fn commit(&self, last: Option<LogId>) {

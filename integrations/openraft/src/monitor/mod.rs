@@ -102,13 +102,20 @@ impl Monitor {
             contract.check_log(log)?;
             contract.check_position(machine, contract::APPLIED_STATE)?;
             contract.check_position(snapshot, contract::CURRENT_SNAPSHOT)?;
-            contract.check_recovery(recovered.last)
+            contract.check_recovery(recovered.last, log.last)
         };
         report(checks(&records.contract));
 
+        let is_log_behind = next_index(recovered.last) > next_index(log.last);
+        let corrections = if is_log_behind {
+            records.contract.corrections(&[], recovered.last)
+        } else {
+            records.contract.corrections(&log.entries, log.last)
+        };
+        records.events.start(log, recovered, &corrections);
+
         let entries = log.entries.iter().map(|entry| entry.id).collect();
         records.add(Step::Reopened { purged: log.purged, entries });
-        records.events.start(log, recovered);
     }
 
     /// Reports the role with which the node goes on after a restart.
@@ -127,13 +134,11 @@ impl Monitor {
     }
 
     /// Returns the ids for [`Self::flushed`].
-    pub(crate) fn appending(&self, entries: Vec<Entry>) -> Vec<LogId> {
+    pub(crate) fn appending(&self, entries: &[Entry]) -> Vec<LogId> {
         let mut records = self.records();
+        records.add(Step::Appending(entries.iter().map(|entry| (entry.id, entry.sample.clone())).collect()));
         entries.iter().for_each(|entry| records.events.append(entry));
-
-        let ids = entries.iter().map(|entry| entry.id).collect();
-        records.add(Step::Appending(entries.into_iter().map(|entry| (entry.id, entry.sample)).collect()));
-        ids
+        entries.iter().map(|entry| entry.id).collect()
     }
 
     pub(crate) fn flushed(&self, ids: Vec<LogId>) {

@@ -19,8 +19,9 @@ const PREFIX: &str = "seaworthy_openraft=";
 
 /// The argument of a node.
 pub(crate) const TEMPLATE: &str = "seaworthy_openraft={{ {\
-    'number': index, 'ips': ips, 'hosts': hosts, 'members': members, 'joining': joining, 'restart': restart, \
-    'snapshot_every': settings.snapshot_every, 'entries_kept': settings.entries_kept} | tojson }}";
+    'number': index, 'ips': ips, 'hosts': hosts, 'members': members, 'joining': joining, \
+    'snapshot_every': settings.snapshot_every, 'entries_kept': settings.entries_kept, \
+    'threads': settings.threads} | tojson }}";
 
 /// The variables of that template, which the server reference explains.
 #[derive(Deserialize)]
@@ -30,11 +31,12 @@ pub(crate) struct Launch {
     hosts: Vec<String>,
     members: Vec<String>,
     joining: bool,
-    pub(crate) restart: bool,
     /// The number of entries between two snapshots.
     pub(crate) snapshot_every: u64,
     /// The number of entries that a purge keeps although a snapshot covers them.
     pub(crate) entries_kept: u64,
+    /// The number of tokio's workers. A second one lets blocking calls overlap, but slows a run down.
+    pub(crate) threads: usize,
 }
 
 impl Launch {

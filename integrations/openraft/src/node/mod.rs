@@ -25,6 +25,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::{io, panic, process};
 use tokio::net::TcpListener;
+use tokio::sync::Mutex;
 
 /// The types of an application. The module of each version of openraft implements this.
 pub trait Application: Sized + 'static {
@@ -98,6 +99,8 @@ pub(crate) struct Context<A: Application> {
     pub(crate) codec: Option<Codec<A::SnapshotData>>,
     pub(crate) machine: SharedMachine<A::Machine>,
     pub(crate) monitor: Monitor,
+    /// Lets the node receive one snapshot at a time, because a store may have only one file for that.
+    receiving: Mutex<()>,
 }
 
 impl<A: Application> Context<A> {
@@ -105,7 +108,7 @@ impl<A: Application> Context<A> {
         &self.nodes[self.launch.number]
     }
 
-    /// Returns the members with which this node initialises Raft. All initial members write the same entry.
+    /// Returns the members with which this node initialises Raft. All initial members name the same ones.
     pub(crate) fn initial_members(&self) -> Option<BTreeMap<A::NodeId, A::Node>> {
         Some(self.launch.initial_members()?.into_iter().map(|number| self.nodes[number].clone()).collect())
     }
@@ -132,7 +135,8 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
     }));
 
     // Stores may call `block_in_place`, which needs this kind of runtime.
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(launch.threads).enable_all().build();
     let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
     or_stop("Raft", Err(reason))
 }
@@ -141,12 +145,14 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
 async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String {
     let nodes = Vec::from_iter((0..launch.ips.len() as u64).map(setup.member));
     let names = Names(nodes.iter().map(|(id, _)| to_value(id)).collect());
-    let monitor = Monitor::open(launch.number, names, !launch.restart);
+    let has_new_disk = !or_stop("looking for the directory", fs::exists(DIRECTORY));
+    let monitor = Monitor::open(launch.number, names, has_new_disk);
 
     or_stop("creating the directory", create_directory());
     let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);
     let (machine, readers) = SharedMachine::new(machine, setup.readers);
-    let context = Arc::new(Context::<A> { launch, nodes, codec: setup.codec, machine, monitor });
+    let receiving = Mutex::new(());
+    let context = Arc::new(Context::<A> { launch, nodes, codec: setup.codec, machine, monitor, receiving });
 
     let serve = async {
         let raft = Arc::new(A::start(log, Arc::clone(&context)).await);
@@ -187,7 +193,7 @@ async fn answer_all<A: Version>(
 }
 
 async fn answer<A: Version>(request: Request, bytes: Vec<u8>, raft: &A::Raft, context: &Context<A>) -> Reply {
-    use Request::{Join, Ping, Progress, Query, Remove, Write};
+    use Request::{InstallSnapshot, Join, Ping, Progress, Query, Remove, Write};
     if let Write(_) | Query(_) | Ping | Join(_) | Remove(_) = request {
         // Only this refusal is certain. openraft 0.9 gives the same error for an entry that may yet commit.
         let leader = raft.leader();
@@ -204,6 +210,10 @@ async fn answer<A: Version>(request: Request, bytes: Vec<u8>, raft: &A::Raft, co
         }
         Ping => raft.read_barrier().await.map(done),
         Progress => Ok(encode(&raft.progress())),
+        InstallSnapshot(_) => {
+            let _only_one = context.receiving.lock().await;
+            raft.handle(request, bytes, context).await
+        }
         other => raft.handle(other, bytes, context).await,
     }
 }

@@ -69,7 +69,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
     {
         let context = self.context.clone();
         let entries = Vec::from_iter(entries);
-        let ids = context.monitor.appending(facts::entries::<C>(&context.monitor.names, &entries));
+        let ids = context.monitor.appending(&facts::entries::<C>(&context.monitor.names, &entries));
 
         let (sender, flushed) = C::oneshot();
         tokio::spawn(async move {

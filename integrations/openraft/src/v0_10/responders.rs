@@ -45,6 +45,7 @@ impl<C: SupportedConfig> Responders<C> {
     pub(super) async fn create(&mut self, take: impl FnOnce(C::R) + Send + 'static) -> ApplyResponder<C> {
         let raft = self.raft.clone();
         tokio::spawn(async move {
+            // The write fails if the state machine drops the responder.
             if let Ok(response) = raft.write_blank().await {
                 take(response.data);
             }

@@ -25,6 +25,8 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
         let [purged, last] =
             [state.last_purged_log_id, state.last_log_id].map(|id| Some(facts::log_id(names, &id?)));
 
+        // openraft 0.9 finishes a purge that has stored its point, but has not removed the entries.
+        let last = last.max(purged);
         let range = next_index(purged)..next_index(last);
         let entries =
             if range.is_empty() { Ok(Vec::new()) } else { self.log.try_get_log_entries(range).await };
@@ -89,7 +91,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
     {
         let monitor = &self.context.monitor;
         let entries = Vec::from_iter(entries);
-        let ids = monitor.appending(facts::entries::<C>(&monitor.names, &entries));
+        let ids = monitor.appending(&facts::entries::<C>(&monitor.names, &entries));
 
         // openraft 0.9 itself waits for the flush before its next call.
         or_stop("RaftLogStorage::append", self.log.blocking_append(entries).await);

@@ -99,7 +99,7 @@ async fn to_bytes<Data: 'static>(data: Data, codec: Option<&Codec<Data>>) -> cra
     Ok(bytes)
 }
 
-/// Restores snapshot data. A file is left as openraft's own transport leaves it, with its position at the end.
+/// Restores snapshot data. Without a codec, they go to the file that the state machine offers.
 pub(super) async fn from_bytes<C: SupportedConfig>(
     bytes: Vec<u8>,
     codec: Option<&Codec<C::SnapshotData>>,
@@ -111,6 +111,7 @@ pub(super) async fn from_bytes<C: SupportedConfig>(
 
     let mut file: File = cast(*raft.begin_receiving_snapshot().await?);
     file.write_all(&bytes).await?;
-    file.shutdown().await?;
+    file.flush().await?;
+    file.rewind().await?;
     Ok(cast(file))
 }

@@ -66,9 +66,7 @@ impl<C: openraft::RaftTypeConfig> RaftLogStorage<C> for Wal {
     }
 
     async fn truncate_after(&mut self, last_kept: Option<LogIdOf<C>>) -> Result<()> {
-        self.truncate(last_kept.next_index())?;
-        // openraft cannot start if a snapshot is installed over entries that have come back.
-        self.flush()
+        self.truncate(last_kept.next_index())
     }
 
     async fn purge(&mut self, last: LogIdOf<C>) -> Result<()> {

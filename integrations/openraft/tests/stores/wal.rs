@@ -133,11 +133,12 @@ impl Wal {
         }
     }
 
-    /// Does not sync, which openraft allows. Nor does `purge`.
     pub(crate) fn truncate(&self, from: u64) -> io::Result<()> {
-        self.write(Change::Truncate(from))
+        self.write(Change::Truncate(from))?;
+        self.flush()
     }
 
+    /// Does not sync, which openraft allows.
     pub(crate) fn purge(&self, index: u64, id: &impl Serialize) -> io::Result<()> {
         let index = index + u64::from(self.bug == Some(Bug::PurgesTooFar));
         self.write(Change::Purge(index, json(id)))

@@ -3,6 +3,9 @@
 //! A change that has begun may survive a crash. Only these must: a saved vote, flushed entries, and either a
 //! snapshot or the state that it covers. So a crash may undo a truncation or a purge, as long as the log
 //! has no hole and is one that the node once had.
+//!
+//! One rule goes beyond the documentation: openraft cannot recover if removed entries come back behind a
+//! state machine that has applied their successors.
 
 use crate::facts::{Configuration, Entry, LogId, Position, Sample, StoredLog, next_index};
 use serde::{Deserialize, Serialize};
@@ -27,7 +30,7 @@ pub(super) enum Step {
     Purging(LogId),
     /// The state machine is moving to these entries, which have these memberships.
     Applying(Vec<LogId>, Vec<Configuration>),
-    /// Each has the last entry of a snapshot, and the files that have changed during the call.
+    /// Each contains the last entry of a snapshot, and the files that have changed during the call.
     Built(LogId, String),
     Installed(LogId, String),
 }
@@ -46,7 +49,9 @@ const UNCHANGED: &str = "RaftLogStorage::append: an entry is read as it was appe
 const NO_HOLE: &str = "RaftLogStorage::append: the log has no hole";
 const TRUNCATED: &str =
     "RaftLogStorage::truncate (or truncate_after): a removed entry never follows a newer one";
-const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is one that openraft has asked for";
+const OVERTAKEN: &str =
+    "RaftLogStorage::truncate (or truncate_after): it is durable before the state machine passes it";
+const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is an entry that openraft has purged";
 const PURGED: &str = "RaftLogStorage::purge: the log begins right after the purge point";
 const LAST: &str =
     "RaftLogStorage::get_log_state: the last log id is the last entry, or else the purge point";
@@ -146,7 +151,7 @@ impl Contract {
     /// Checks what the log store holds after a restart.
     pub(super) fn check_log(&self, found: &StoredLog) -> Result<(), Breach> {
         self.check_vote(found.vote.as_ref().map(|vote| &vote.sample))?;
-        require(found.purged.is_none_or(|id| self.purge_points.contains(&id)), PURGE_POINT, || {
+        require(found.purged.is_none_or(|id| self.was_purged(id)), PURGE_POINT, || {
             format!(
                 "the store has purged up to {}, but openraft to {}",
                 named(found.purged),
@@ -168,6 +173,12 @@ impl Contract {
         require(found.last == previous, LAST, || {
             format!("the last log id names {}, but the log ends at {}", named(found.last), named(previous))
         })
+    }
+
+    /// A store may move its purge point in steps.
+    fn was_purged(&self, id: LogId) -> bool {
+        let is_covered = self.purge_points.last().is_some_and(|last| id.index < last.index);
+        self.purge_points.contains(&id) || (is_covered && self.appended.contains_key(&id))
     }
 
     fn check_vote(&self, found: Option<&Sample>) -> Result<(), Breach> {
@@ -216,13 +227,33 @@ impl Contract {
         })
     }
 
-    /// Checks the entry from which the state machine goes on after a restart.
-    pub(super) fn check_recovery(&self, recovered: Option<LogId>) -> Result<(), Breach> {
+    /// Checks the entry from which the state machine goes on after a restart, and the `last` one of the log.
+    pub(super) fn check_recovery(&self, recovered: Option<LogId>, last: Option<LogId>) -> Result<(), Breach> {
+        if let Some((applied, last)) = recovered.zip(last) {
+            require(last.index < applied.index || last.leadership >= applied.leadership, OVERTAKEN, || {
+                format!("the state machine is at {applied}, but the log ends at the older {last}")
+            })?;
+        }
+
         let Some((last, rule, files)) = &self.snapshot else { return Ok(()) };
         require(next_index(recovered) > last.index, rule, || {
             let recovered = named(recovered);
             format!("a snapshot up to {last} changed {files}, but the state machine is back at {recovered}")
         })
+    }
+
+    /// Returns the entries that turn the log from before a restart into the one that was found, if each
+    /// replaces all from its index on. `end` is the last entry that the node has now.
+    pub(super) fn corrections(&self, found: &[Entry], end: Option<LogId>) -> Vec<(LogId, u64)> {
+        let is_unchanged =
+            |id: &LogId| id.index < next_index(self.purged) || self.log.get(&id.index) == Some(id);
+        let mut ids = Vec::from_iter(found.iter().map(|entry| entry.id).skip_while(is_unchanged));
+        if ids.is_empty() && self.log.range(next_index(end)..).next().is_some() {
+            ids.extend(end);
+        }
+
+        let hash = |id: &LogId| self.appended.get(id).map_or(0, |(sample, _)| sample.hash);
+        ids.iter().map(|id| (*id, hash(id))).collect()
     }
 }
 

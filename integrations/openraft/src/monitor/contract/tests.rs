@@ -92,6 +92,7 @@ fn a_purge_may_be_undone_but_not_in_part() {
     let contract = after_three([Step::Purging(id(11))]);
     let check = |purged, ids: &[u64]| broken(contract.check_log(&log(purged, ids)));
     assert_eq!(check(None, &[10, 11, 12]), None);
+    assert_eq!(check(Some(10), &[11, 12]), None);
     assert_eq!(check(Some(11), &[12]), None);
     assert_eq!(check(None, &[12]), Some(PURGED));
     assert_eq!(check(Some(11), &[]), Some(FLUSHED));
@@ -122,10 +123,10 @@ fn a_new_disk_has_promised_nothing() {
 #[test]
 fn a_state_machine_may_fall_back_to_its_latest_snapshot() {
     let contract = after([Step::Installed(id(15), String::new()), Step::Built(id(13), String::new())]);
-    let check = |last: Option<u64>| broken(contract.check_recovery(last.map(id)));
+    let check = |last: Option<u64>| broken(contract.check_recovery(last.map(id), None));
     assert_eq!([Some(15), Some(16)].map(check), [None; 2]);
     assert_eq!([None, Some(14)].map(check), [Some(INSTALLED); 2]);
-    assert_eq!(broken(after([Step::Built(id(13), String::new())]).check_recovery(None)), Some(BUILT));
+    assert_eq!(broken(after([Step::Built(id(13), String::new())]).check_recovery(None, None)), Some(BUILT));
 }
 
 #[test]
@@ -138,4 +139,23 @@ fn a_position_has_an_applied_entry_and_its_membership_or_a_later_one() {
     };
     assert!(check(11, Some(0)) && check(11, Some(2)) && check(12, Some(2)));
     assert!(!check(12, Some(0)) && !check(11, None) && !check(11, Some(1)) && !check(13, Some(2)));
+}
+
+#[test]
+fn removed_entries_must_not_come_back_behind_the_state_machine() {
+    let check = |last| broken(Contract::default().check_recovery(Some(id(27)), Some(id(last))));
+    assert_eq!([16, 27, 39].map(check), [None; 3]);
+    assert_eq!([17, 19].map(check), [Some(OVERTAKEN); 2]);
+}
+
+#[test]
+fn corrections_show_what_a_crash_has_undone() {
+    let contract = after_three([Step::Truncating(2), appending(&[22, 23])]);
+    let corrected = |ids: &[u64]| {
+        let found = log(None, ids);
+        Vec::from_iter(contract.corrections(&found.entries, found.last).into_iter().map(|(id, _)| id))
+    };
+    assert_eq!(corrected(&[10, 11, 22, 23]), []);
+    assert_eq!(corrected(&[10, 11, 22]), [id(22)]);
+    assert_eq!(corrected(&[10, 11, 12]), [id(12)]);
 }
