@@ -4,7 +4,7 @@ use crate::monitor::events;
 use crate::node::launch::{self, HEARTBEAT_MS, SILENCE_MS};
 use crate::stores::TestNode;
 use seaworthy::node::Difference;
-use seaworthy::prelude::{Server, ServiceModel, millis};
+use seaworthy::prelude::{Server, ServerRole, ServiceModel, millis};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -26,9 +26,11 @@ pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
     // A mistake in that test shows here, and not as a node that cannot start.
     _ = node();
 
+    let role = ServerRole::new().count([3]).votes(true).serves_clients(true).may_exit(true);
     let [min, max] = SILENCE_MS.map(millis);
     Server::from_test(node, [launch::TEMPLATE])
         .client(node)
+        .role("node", role)
         .settings([("snapshot_every", [8, 25]), ("entries_kept", [2, 0]), ("threads", [1, 2])])
         .heartbeat(millis(HEARTBEAT_MS))
         .election_timeout(min, max)

@@ -132,7 +132,8 @@ fn usual_member<A: Version>(number: u64) -> (A::NodeId, A::Node) {
     let ids = [json!(number + 1), json!((number + 1).to_string())];
     let id = ids.into_iter().find_map(|id| serde_json::from_value(id).ok());
     id.zip(A::usual_node()).unwrap_or_else(|| {
-        let (id, node) = (type_name::<A::NodeId>(), type_name::<A::Node>());
+        let id = type_name::<A::NodeId>();
+        let node = type_name::<A::Node>();
         panic!("the test cannot make up a `{id}` and a `{node}`: add `.members(|number| (ID, NODE))`")
     })
 }

@@ -45,17 +45,23 @@ impl Events {
         Self { node, end: 0, configurations: BTreeMap::new(), incoming: None }
     }
 
-    /// Reports what a node has found. `recovered` is where its state machine goes on.
+    /// Reports what a node has found. `recovered` is where its state machine goes on, and `replacement` is
+    /// the end of a snapshot that replaces its log.
     ///
     /// Seaworthy assumes that a node has kept its log, until the first `append` after a restart. So the
     /// `corrections` repeat entries, by their ids and hashes, to show what the crash has undone.
-    pub(super) fn start(&mut self, log: &StoredLog, recovered: &Position, corrections: &[(LogId, u64)]) {
+    pub(super) fn start(
+        &mut self,
+        log: &StoredLog,
+        recovered: &Position,
+        replacement: Option<LogId>,
+        corrections: &[(LogId, u64)],
+    ) {
         self.end = next_index(log.last);
         let in_log = log.entries.iter().filter_map(|entry| entry.configuration.clone());
         self.configurations = recovered.configuration.clone().into_iter().chain(in_log).map(keyed).collect();
 
-        // openraft is about to purge a log that ends before the state machine.
-        if let Some(last) = recovered.last.filter(|last| last.index >= self.end) {
+        if let Some(last) = replacement {
             self.install(last, recovered.configuration.clone());
         }
         for (id, hash) in corrections {

@@ -17,6 +17,7 @@ use serde_json::json;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const ANSWERS: &str = "RaftStateMachine::apply: all replicas give the same answer for an entry";
+const KEPT: &str = "RaftSnapshotBuilder::build_snapshot: get_current_snapshot then has it, or a later one";
 const REPLACED: &str = "RaftStateMachine::install_snapshot: the state machine moves to the snapshot";
 
 /// Why a replica's state is compared.
@@ -43,7 +44,6 @@ impl Occasion {
 
 /// The checks of one node.
 pub(crate) struct Monitor {
-    pub(crate) node: usize,
     pub(crate) names: Names,
     records: Mutex<Records>,
 }
@@ -81,15 +81,15 @@ impl Monitor {
         if has_new_disk {
             records.add(Step::Emptied);
         }
-        Self { node, names, records: Mutex::new(records) }
+        Self { names, records: Mutex::new(records) }
     }
 
     fn records(&self) -> MutexGuard<'_, Records> {
         self.records.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Checks the stores that the application has just opened. `recovered` is the position from which openraft
-    /// goes on: that of the state machine, or that of the snapshot which it installs first.
+    /// Checks the stores that the application has just opened. `recovered` is the position from which
+    /// openraft goes on: that of the state machine, or that of the snapshot which it installs first.
     pub(crate) fn reopened(
         &self,
         log: &StoredLog,
@@ -102,23 +102,23 @@ impl Monitor {
             contract.check_log(log)?;
             contract.check_position(machine, contract::APPLIED_STATE)?;
             contract.check_position(snapshot, contract::CURRENT_SNAPSHOT)?;
-            contract.check_recovery(recovered.last, log.last)
+            contract.check_recovery(recovered.last, log)
         };
         report(checks(&records.contract));
 
-        let is_log_behind = next_index(recovered.last) > next_index(log.last);
-        let corrections = if is_log_behind {
-            records.contract.corrections(&[], recovered.last)
-        } else {
-            records.contract.corrections(&log.entries, log.last)
+        let replacement = records.contract.replacement(recovered.last, log);
+        let corrections = match replacement {
+            Some(_) => records.contract.corrections(&[], replacement),
+            None => records.contract.corrections(&log.entries, log.last),
         };
-        records.events.start(log, recovered, &corrections);
+        records.events.start(log, recovered, replacement, &corrections);
 
         let entries = log.entries.iter().map(|entry| entry.id).collect();
         records.add(Step::Reopened { purged: log.purged, entries });
     }
 
     /// Reports the role with which the node goes on after a restart.
+    #[cfg(feature = "v0_9")]
     pub(crate) fn resumes(&self, vote: &Vote) {
         self.records().events.vote(vote);
     }
@@ -196,6 +196,14 @@ impl Monitor {
         }
     }
 
+    /// Checks the current snapshot after a new one was built. openraft stops if it cannot send that.
+    pub(crate) fn keeps(&self, built: &Position, current: &Position) {
+        if let Some(last) = built.last.filter(|last| next_index(current.last) <= last.index) {
+            let details = format!("the new snapshot ends at {last}, but the current one is older or missing");
+            report(Err(Breach { rule: KEPT, details }));
+        }
+    }
+
     /// Compares an answer with the first one for its entry, on any node and before any restart.
     pub(crate) fn answered(&self, index: u64, answer: &Sample) {
         let (node, first) = self.records().ledger.first(Subject::Answer(index), answer);
@@ -211,8 +219,8 @@ impl Monitor {
         let count = next_index(last);
         let (node, first) = self.records().ledger.first(Subject::State(count), state);
         if first != *state {
-            let (own, other) = (&state.text, &first.text);
-            let details = format!("{count} entries give {own} here, and gave {other} on node {node}");
+            let own = &state.text;
+            let details = format!("{count} entries give {own} here, and gave {} on node {node}", first.text);
             report(Err(Breach { rule: occasion.rule(), details }));
         }
     }

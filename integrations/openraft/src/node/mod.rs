@@ -1,7 +1,7 @@
 //! Runs one node in the simulator: opens the stores, starts Raft on them, and answers requests.
 //!
-//! The node exits at the first error or panic, as a supervised server would. Seaworthy expects that after a
-//! disk fault, and otherwise fails the run.
+//! An error of the stores becomes a panic, and a panic ends the process. Seaworthy expects that after a disk
+//! fault, and otherwise fails the run. An ordinary exit is only a warning, and the node starts again.
 
 pub(crate) mod launch;
 pub(crate) mod machine;
@@ -26,6 +26,10 @@ use std::sync::Arc;
 use std::{io, panic, process};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
+
+/// openraft 0.9.26 stops with this error if it wants to send a snapshot to a follower that has just shown a
+/// higher vote. No store can prevent that.
+const OWN_BUG_OF_OPENRAFT: &str = "replication channel closed";
 
 /// The types of an application. The module of each version of openraft implements this.
 pub trait Application: Sized + 'static {
@@ -118,12 +122,9 @@ impl<A: Application> Context<A> {
     }
 }
 
-/// Returns the value of a result, or ends the process with a line that names the failed `call`.
+/// Returns the value of a result, or ends the process with a panic that names the failed `call`.
 pub(crate) fn or_stop<T>(call: &str, result: Result<T, impl Display>) -> T {
-    result.unwrap_or_else(|error| {
-        eprintln!("fatal error: {call} failed: {error}");
-        process::exit(1)
-    })
+    result.unwrap_or_else(|error| panic!("{call} failed: {error}"))
 }
 
 /// Runs the node until the process ends.
@@ -138,7 +139,9 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(launch.threads).enable_all().build();
     let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
-    or_stop("Raft", Err(reason))
+    assert!(reason.contains(OWN_BUG_OF_OPENRAFT), "Raft has stopped: {reason}");
+    eprintln!("Error: a bug of openraft, not of the stores, has stopped Raft: {reason}");
+    process::exit(1)
 }
 
 /// Returns why Raft has stopped.

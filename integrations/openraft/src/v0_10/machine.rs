@@ -28,15 +28,10 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
         facts::position::<C>(&self.context.monitor.names, last.as_ref(), &members)
     }
 
-    pub(super) async fn snapshot_position(&mut self) -> Position {
-        let snapshot = or_stop("RaftStateMachine::get_current_snapshot", self.get_current_snapshot().await);
-        snapshot.map(|it| facts::snapshot::<C>(&self.context.monitor.names, &it.meta)).unwrap_or_default()
-    }
-
     /// Returns a responder that passes its answer to the monitor, for most entries with a request.
     async fn listen(&mut self, id: LogIdOf<C>, entry: &Entry) -> Option<ApplyResponder<C>> {
         let index = entry.id.index;
-        let is_skipped = (index + self.context.monitor.node as u64).is_multiple_of(UNANSWERED_ONE_IN);
+        let is_skipped = (index + self.context.launch.number as u64).is_multiple_of(UNANSWERED_ONE_IN);
         if is_skipped || entry.configuration.is_some() || entry.sample == Sample::of(&C::Entry::new_blank(id))
         {
             return None;
@@ -114,6 +109,15 @@ where
     }
 }
 
+/// Returns the position of the current snapshot.
+pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
+    context: &Context<C, L, M>,
+) -> Position {
+    let snapshot = context.machine.lock().await.get_current_snapshot().await;
+    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", snapshot);
+    snapshot.map(|it| facts::snapshot::<C>(&context.monitor.names, &it.meta)).unwrap_or_default()
+}
+
 pub(super) struct MonitoredBuilder<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> {
     builder: M::SnapshotBuilder,
     context: Context<C, L, M>,
@@ -131,7 +135,9 @@ where
         let before = Listing::now();
         let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", self.builder.build_snapshot().await);
         let monitor = &self.context.monitor;
-        monitor.built(&facts::snapshot::<C>(&monitor.names, &snapshot.meta), &before);
+        let built = facts::snapshot::<C>(&monitor.names, &snapshot.meta);
+        monitor.built(&built, &before);
+        monitor.keeps(&built, &snapshot_position(&self.context).await);
         Ok(snapshot)
     }
 }

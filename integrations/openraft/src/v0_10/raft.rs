@@ -1,7 +1,7 @@
 //! Starts openraft 0.10 on an application's stores, and passes requests to it.
 
 use super::log::MonitoredLog;
-use super::machine::MonitoredMachine;
+use super::machine::{MonitoredMachine, snapshot_position};
 use super::network::Network;
 use super::responders::Responders;
 use super::{OnOpenraft, SupportedConfig};
@@ -66,7 +66,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
 
         // openraft 0.10 installs a snapshot that is ahead of the state machine.
         let position = machine.position().await;
-        let snapshot = machine.snapshot_position().await;
+        let snapshot = snapshot_position(&context).await;
         let recovered =
             if next_index(snapshot.last) > next_index(position.last) { &snapshot } else { &position };
         context.monitor.reopened(&log.read_all().await, &position, &snapshot, recovered);

@@ -26,7 +26,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
             [state.last_purged_log_id, state.last_log_id].map(|id| Some(facts::log_id(names, &id?)));
 
         // openraft 0.9 finishes a purge that has stored its point, but has not removed the entries.
-        let last = last.max(purged);
+        let last = last.and(last.max(purged));
         let range = next_index(purged)..next_index(last);
         let entries =
             if range.is_empty() { Ok(Vec::new()) } else { self.log.try_get_log_entries(range).await };

@@ -23,11 +23,6 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
         facts::position(&self.context.monitor.names, last.as_ref(), &members)
     }
 
-    pub(super) async fn snapshot_position(&mut self) -> Position {
-        let snapshot = or_stop("RaftStateMachine::get_current_snapshot", self.get_current_snapshot().await);
-        snapshot.map(|it| facts::snapshot(&self.context.monitor.names, &it.meta)).unwrap_or_default()
-    }
-
     pub(super) async fn has_reached(&self, last: Option<LogId>, occasion: Occasion) {
         self.context.machine.compare(last, occasion, &self.context.monitor).await;
         self.progress.send_replace(next_index(last));
@@ -107,6 +102,15 @@ where
     }
 }
 
+/// Returns the position of the current snapshot.
+pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
+    context: &Context<C, L, M>,
+) -> Position {
+    let snapshot = context.machine.lock().await.get_current_snapshot().await;
+    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", snapshot);
+    snapshot.map(|it| facts::snapshot(&context.monitor.names, &it.meta)).unwrap_or_default()
+}
+
 pub(super) struct MonitoredBuilder<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> {
     builder: M::SnapshotBuilder,
     context: Context<C, L, M>,
@@ -122,7 +126,9 @@ where
         let before = Listing::now();
         let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", self.builder.build_snapshot().await);
         let monitor = &self.context.monitor;
-        monitor.built(&facts::snapshot(&monitor.names, &snapshot.meta), &before);
+        let built = facts::snapshot(&monitor.names, &snapshot.meta);
+        monitor.built(&built, &before);
+        monitor.keeps(&built, &snapshot_position(&self.context).await);
         Ok(snapshot)
     }
 }

@@ -1,7 +1,7 @@
 //! Starts openraft 0.9 on an application's stores, and passes requests to it.
 
 use super::log::MonitoredLog;
-use super::machine::MonitoredMachine;
+use super::machine::{MonitoredMachine, snapshot_position};
 use super::network::{Network, from_bytes};
 use super::{OnOpenraft, SupportedConfig};
 use crate::monitor::Occasion;
@@ -56,7 +56,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
         // openraft 0.9 does not install the snapshot by itself, and lets a leader go on after a restart.
         let stored = log.read_all().await;
         let position = machine.position().await;
-        context.monitor.reopened(&stored, &position, &machine.snapshot_position().await, &position);
+        context.monitor.reopened(&stored, &position, &snapshot_position(&context).await, &position);
         machine.has_reached(position.last, Occasion::Restart).await;
         if let Some(vote) = &stored.vote {
             context.monitor.resumes(vote);

@@ -10,7 +10,9 @@ pub(crate) enum Bug {
     AppendNotSynced,
     SyncErrorIgnored,
     PurgesTooFar,
+    CannotReopen,
     SnapshotNameNotSynced,
+    SnapshotNotKept,
     InstallKeepsKeys,
     AnswerIsRandom,
     /// All replicas give the same wrong answer, so only a model can tell.
@@ -18,12 +20,14 @@ pub(crate) enum Bug {
 }
 
 /// The name of each bug, and texts that its report must have.
-pub(crate) const REPORTS: [(&str, &[&str]); 8] = [
+pub(crate) const REPORTS: [(&str, &[&str]); 10] = [
     ("vote_not_synced", &["RaftLogStorage::save_vote", "/data/log", "wal.rs"]),
     ("append_not_synced", &["RaftLogStorage::append: a flushed entry", "/data/log", "wal.rs"]),
     ("sync_error_ignored", &["RaftLogStorage::append: a flushed entry"]),
     ("purges_too_far", &["RaftLogStorage::purge"]),
+    ("cannot_reopen", &["opening the stores failed: the log exists"]),
     ("snapshot_name_not_synced", &["RaftSnapshotBuilder::build_snapshot", "/data/snapshot", "map.rs"]),
+    ("snapshot_not_kept", &["RaftSnapshotBuilder::build_snapshot: get_current_snapshot"]),
     ("install_keeps_keys", &["RaftStateMachine::install_snapshot"]),
     ("answer_is_random", &["RaftStateMachine::apply: all replicas give the same answer"]),
     ("answer_is_new_value", &["linearizability"]),

@@ -3,7 +3,6 @@
 use crate::map::{Map, Request, keys};
 use crate::v0_9::{Types, open_stores};
 use seaworthy_for_openraft::v0_9::*;
-use std::time::Duration;
 
 #[test]
 fn node() -> TestNode<Types> {
@@ -25,7 +24,7 @@ proptest! {
 
 #[test]
 fn the_stores_survive_targeted_faults() {
-    cluster(node).search().commands(requests()).run_for(Duration::from_secs(60));
+    cluster(node).search().commands(requests()).run_for(std::time::Duration::from_secs(60));
 }
 
 #[test]

@@ -104,7 +104,9 @@ impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
     /// Saves the state after `count` entries as the snapshot, unless there is a later one.
     pub(crate) fn save(&self, count: u64) -> io::Result<()> {
         let mut saved = self.saved.lock().unwrap();
-        if saved.as_ref().is_some_and(|(newest, ..)| *newest >= count) {
+        if self.bug == Some(Bug::SnapshotNotKept)
+            || saved.as_ref().is_some_and(|(newest, ..)| *newest >= count)
+        {
             return Ok(());
         }
         *saved = Some((count, self.meta.clone(), self.map.clone()));

@@ -19,7 +19,8 @@ openraft::declare_raft_types!(pub(crate) Types: D = Request, R = Answer);
 
 openraft::declare_raft_types!(
     /// Allows one leader in a term, and has other node ids.
-    pub(crate) StandardTypes: D = Request, R = Answer, NodeId = String, LeaderId = leader_id_std::LeaderId<u64, String>
+    pub(crate) StandardTypes:
+        D = Request, R = Answer, NodeId = String, LeaderId = leader_id_std::LeaderId<u64, String>
 );
 
 pub(crate) type Machine<C> = map::Machine<SnapshotMetaOf<C>>;

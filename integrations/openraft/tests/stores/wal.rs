@@ -70,6 +70,9 @@ fn typed<T: DeserializeOwned>(value: &Value) -> T {
 impl Wal {
     pub(crate) fn open(directory: &Path) -> io::Result<Self> {
         let path = directory.join("log");
+        if bugs::chosen() == Some(Bug::CannotReopen) && path.exists() {
+            return Err(io::Error::other("the log exists"));
+        }
         let file = File::options().create(true).append(true).open(&path)?;
 
         let mut contents = Contents::default();

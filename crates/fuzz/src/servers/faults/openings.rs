@@ -116,7 +116,7 @@ impl Drawing<'_> {
         self.add(begin, &Target::Leader, Step::Pause(Nodes { nodes: Target::Leader }));
         self.timeline.at(end, Step::Resume(Nodes { nodes: Target::All }));
 
-        // Further faults would return the held messages, or close the connections that hold them.
+        // The usual faults come later, because they would return the held messages or close connections.
         let calm_end = end.plus(self.horizon);
         self.horizon = calm_end;
         calm_end

@@ -51,7 +51,7 @@ const TRUNCATED: &str =
     "RaftLogStorage::truncate (or truncate_after): a removed entry never follows a newer one";
 const OVERTAKEN: &str =
     "RaftLogStorage::truncate (or truncate_after): it is durable before the state machine passes it";
-const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is an entry that openraft has purged";
+const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is an entry that the state machine has";
 const PURGED: &str = "RaftLogStorage::purge: the log begins right after the purge point";
 const LAST: &str =
     "RaftLogStorage::get_log_state: the last log id is the last entry, or else the purge point";
@@ -80,7 +80,6 @@ pub(super) struct Contract {
     flushed: BTreeMap<u64, LogId>,
     /// Each entry that was ever appended, with the entry before it.
     appended: BTreeMap<LogId, (Sample, Option<LogId>)>,
-    purge_points: BTreeSet<LogId>,
 
     /// The entries that the state machine may have reached, and the memberships among them.
     applied: BTreeSet<LogId>,
@@ -117,7 +116,6 @@ impl Contract {
             Step::Truncating(from) => self.keep_entries(|index| index < from),
             Step::Purging(last) => {
                 self.purged = Some(last);
-                self.purge_points.insert(last);
                 self.keep_entries(|index| index > last.index);
             }
 
@@ -151,13 +149,6 @@ impl Contract {
     /// Checks what the log store holds after a restart.
     pub(super) fn check_log(&self, found: &StoredLog) -> Result<(), Breach> {
         self.check_vote(found.vote.as_ref().map(|vote| &vote.sample))?;
-        require(found.purged.is_none_or(|id| self.was_purged(id)), PURGE_POINT, || {
-            format!(
-                "the store has purged up to {}, but openraft to {}",
-                named(found.purged),
-                named(self.purged)
-            )
-        })?;
 
         let mut previous = found.purged;
         for entry in &found.entries {
@@ -166,19 +157,14 @@ impl Contract {
         }
 
         let ids = BTreeSet::from_iter(found.entries.iter().map(|entry| entry.id));
-        if let Some(lost) = self.flushed.values().find(|id| !ids.contains(id)) {
+        let mut due = self.flushed.range(next_index(found.purged)..).map(|(_, id)| id);
+        if let Some(lost) = due.find(|id| !ids.contains(id)) {
             let details = format!("{lost} was flushed, but is missing; the log ends at {}", named(previous));
             return Err(Breach { rule: FLUSHED, details });
         }
         require(found.last == previous, LAST, || {
             format!("the last log id names {}, but the log ends at {}", named(found.last), named(previous))
         })
-    }
-
-    /// A store may move its purge point in steps.
-    fn was_purged(&self, id: LogId) -> bool {
-        let is_covered = self.purge_points.last().is_some_and(|last| id.index < last.index);
-        self.purge_points.contains(&id) || (is_covered && self.appended.contains_key(&id))
     }
 
     fn check_vote(&self, found: Option<&Sample>) -> Result<(), Breach> {
@@ -227,19 +213,38 @@ impl Contract {
         })
     }
 
-    /// Checks the entry from which the state machine goes on after a restart, and the `last` one of the log.
-    pub(super) fn check_recovery(&self, recovered: Option<LogId>, last: Option<LogId>) -> Result<(), Breach> {
-        if let Some((applied, last)) = recovered.zip(last) {
-            require(last.index < applied.index || last.leadership >= applied.leadership, OVERTAKEN, || {
-                format!("the state machine is at {applied}, but the log ends at the older {last}")
+    /// Checks the entry from which the state machine goes on after a restart, and that the log fits it.
+    pub(super) fn check_recovery(&self, recovered: Option<LogId>, log: &StoredLog) -> Result<(), Breach> {
+        if let Some((last, rule, files)) = &self.snapshot {
+            require(next_index(recovered) > last.index, rule, || {
+                let now = named(recovered);
+                format!("a snapshot up to {last} changed {files}, but the state machine is back at {now}")
             })?;
         }
 
-        let Some((last, rule, files)) = &self.snapshot else { return Ok(()) };
-        require(next_index(recovered) > last.index, rule, || {
-            let recovered = named(recovered);
-            format!("a snapshot up to {last} changed {files}, but the state machine is back at {recovered}")
+        // A store may purge in steps, or finish a purge when it opens. So any such entry will do.
+        if let Some(purged) = log.purged {
+            let is_known = self.applied.contains(&purged) || self.appended.contains_key(&purged);
+            require(is_known && purged.index < next_index(recovered), PURGE_POINT, || {
+                format!("the log is purged up to {purged}, and the state machine is at {}", named(recovered))
+            })?;
+        }
+
+        let Some((applied, last)) = recovered.zip(log.last) else { return Ok(()) };
+        require(last.index < applied.index || last.leadership >= applied.leadership, OVERTAKEN, || {
+            format!("the state machine is at {applied}, but the log ends at the older {last}")
         })
+    }
+
+    /// Returns the last entry of a snapshot that replaces the log at this start, if there is one. Either
+    /// openraft is about to purge a log that ends before the state machine, or the store has done that.
+    pub(super) fn replacement(&self, recovered: Option<LogId>, log: &StoredLog) -> Option<LogId> {
+        let earlier_end = next_index(self.log.values().next_back().copied().or(self.purged));
+        if next_index(recovered) > next_index(log.last) {
+            recovered
+        } else {
+            log.purged.filter(|purged| purged.index >= earlier_end)
+        }
     }
 
     /// Returns the entries that turn the log from before a restart into the one that was found, if each

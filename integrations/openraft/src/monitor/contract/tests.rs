@@ -96,7 +96,6 @@ fn a_purge_may_be_undone_but_not_in_part() {
     assert_eq!(check(Some(11), &[12]), None);
     assert_eq!(check(None, &[12]), Some(PURGED));
     assert_eq!(check(Some(11), &[]), Some(FLUSHED));
-    assert_eq!(check(Some(12), &[]), Some(PURGE_POINT));
 }
 
 #[test]
@@ -123,10 +122,13 @@ fn a_new_disk_has_promised_nothing() {
 #[test]
 fn a_state_machine_may_fall_back_to_its_latest_snapshot() {
     let contract = after([Step::Installed(id(15), String::new()), Step::Built(id(13), String::new())]);
-    let check = |last: Option<u64>| broken(contract.check_recovery(last.map(id), None));
+    let check = |last: Option<u64>| broken(contract.check_recovery(last.map(id), &log(None, &[])));
     assert_eq!([Some(15), Some(16)].map(check), [None; 2]);
     assert_eq!([None, Some(14)].map(check), [Some(INSTALLED); 2]);
-    assert_eq!(broken(after([Step::Built(id(13), String::new())]).check_recovery(None, None)), Some(BUILT));
+    assert_eq!(
+        broken(after([Step::Built(id(13), String::new())]).check_recovery(None, &log(None, &[]))),
+        Some(BUILT)
+    );
 }
 
 #[test]
@@ -143,7 +145,7 @@ fn a_position_has_an_applied_entry_and_its_membership_or_a_later_one() {
 
 #[test]
 fn removed_entries_must_not_come_back_behind_the_state_machine() {
-    let check = |last| broken(Contract::default().check_recovery(Some(id(27)), Some(id(last))));
+    let check = |last| broken(Contract::default().check_recovery(Some(id(27)), &log(None, &[last])));
     assert_eq!([16, 27, 39].map(check), [None; 3]);
     assert_eq!([17, 19].map(check), [Some(OVERTAKEN); 2]);
 }
@@ -158,4 +160,17 @@ fn corrections_show_what_a_crash_has_undone() {
     assert_eq!(corrected(&[10, 11, 22, 23]), []);
     assert_eq!(corrected(&[10, 11, 22]), [id(22)]);
     assert_eq!(corrected(&[10, 11, 12]), [id(12)]);
+}
+
+#[test]
+fn a_store_may_purge_what_its_state_machine_has() {
+    let contract = after_three([Step::Applying(vec![id(25)], Vec::new())]);
+    let check = |purged, applied| broken(contract.check_recovery(Some(id(applied)), &log(Some(purged), &[])));
+    assert_eq!([check(11, 11), check(12, 25), check(25, 25)], [None; 3]);
+    assert_eq!([check(12, 11), check(24, 25)], [Some(PURGE_POINT); 2]);
+
+    assert_eq!(broken(contract.check_log(&log(Some(25), &[]))), None);
+    assert_eq!(contract.replacement(Some(id(25)), &log(Some(25), &[])), Some(id(25)));
+    assert_eq!(contract.replacement(Some(id(25)), &log(None, &[10, 11, 12])), Some(id(25)));
+    assert_eq!(contract.replacement(Some(id(12)), &log(Some(12), &[])), None);
 }
