@@ -183,6 +183,12 @@ pub(crate) fn cargo_for_openraft_store(job: &Job, subcommand: &str) -> Command {
     cargo_in(job, "openraft-store", &arguments)
 }
 
+/// Returns a Cargo command for the crate that tests stores on openraft.
+pub(crate) fn cargo_for_openraft_crate(job: &Job, arguments: &str) -> Command {
+    let arguments = format!("{arguments} --quiet --locked --manifest-path {FOR_OPENRAFT}/Cargo.toml");
+    cargo_in(job, "for-openraft", &arguments)
+}
+
 /// Returns the server of the store on openraft, with the profile that its server configuration names.
 pub(crate) fn openraft_store(job: &Job) -> Result<PathBuf> {
     guest(job, "openraft-store", || {

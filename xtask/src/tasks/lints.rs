@@ -33,6 +33,7 @@ pub(super) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
 pub(crate) fn clippy(job: &Job) -> Result<()> {
     tools::program(job, "protoc")?;
     deny_warnings(job, job.command("cargo", "clippy --quiet --locked --profile gate --workspace"))?;
+    deny_warnings(job, builds::cargo_for_openraft_crate(job, "clippy --all-features"))?;
 
     // The store of the guide is one file without a package.
     let store = "--edition 2024 examples/tiny-store/store.rs";

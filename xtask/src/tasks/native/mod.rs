@@ -76,13 +76,11 @@ pub(crate) fn for_openraft(job: &Job) -> Result<()> {
     if !is_supported(job) {
         return Ok(());
     }
-    let cargo = |arguments: &str| {
-        let options = format!("--quiet --locked --manifest-path {}/Cargo.toml", builds::FOR_OPENRAFT);
-        builds::cargo_in(job, "for-openraft", &format!("{arguments} {options}"))
-    };
+    let cargo = |arguments: &str| builds::cargo_for_openraft_crate(job, arguments);
 
-    for features in ["--all-features", "--features v0_9", "--features v0_10"] {
-        lints::deny_warnings(job, cargo(&format!("clippy {features}")))?;
+    // The gate lints both features together.
+    for feature in ["v0_9", "v0_10"] {
+        lints::deny_warnings(job, cargo(&format!("clippy --features {feature}")))?;
     }
     let cases = job.size.pick([1, 20, 500]).to_string();
     job.run(cargo("test --all-features").env("PROPTEST_CASES", cases).env("PROPTEST_RNG_SEED", "1")).map(drop)

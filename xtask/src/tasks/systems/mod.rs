@@ -33,6 +33,12 @@ pub(crate) fn cross(job: &Job) -> Result<()> {
         let mut check = cargo_for(job, target, "check --tests --bins --keep-going")?;
         job.run(check.env("RUSTFLAGS", "-Dwarnings"))?;
     }
+
+    // A team that has this dev-dependency must still be able to compile its other tests everywhere.
+    let check = format!("check --tests --all-features --manifest-path {}/Cargo.toml", builds::FOR_OPENRAFT);
+    for target in [MACOS, WINDOWS] {
+        job.run(cargo_for(job, target, &check)?.env("RUSTFLAGS", "-Dwarnings"))?;
+    }
     Ok(())
 }
 
