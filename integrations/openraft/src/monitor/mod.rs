@@ -220,7 +220,8 @@ impl Monitor {
         let (node, first) = self.records().ledger.first(Subject::State(count), state);
         if first != *state {
             let own = &state.text;
-            let details = format!("{count} entries give {own} here, and gave {} on node {node}", first.text);
+            let details =
+                format!("after {count} entries, the state is {own}, but node {node} had {}", first.text);
             report(Err(Breach { rule: occasion.rule(), details }));
         }
     }

@@ -93,7 +93,7 @@ fn require(holds: bool, rule: &'static str, details: impl FnOnce() -> String) ->
 }
 
 fn named(id: Option<LogId>) -> String {
-    id.map_or_else(|| "no entry".into(), |id| id.to_string())
+    id.map_or_else(|| "the position before the first entry".into(), |id| id.to_string())
 }
 
 impl Contract {
