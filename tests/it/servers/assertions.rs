@@ -39,6 +39,7 @@ fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
     let output = project.ends(RUN, 1, &texts);
     assert_eq!(output, project.ends(RUN, 1, &texts));
     assert!(!output.contains("antithesis_assert"), "{output}");
+    assert!(!output.contains("Node 0 failed"), "a headline repeats the details: {output}");
 
     project.ends("fuzz story.json --seed 1 --runs 1", 1, &[SIGNATURE, "minimal reproduction:"]);
     let explained = project.ends("explain --quick", 0, &texts);

@@ -166,7 +166,7 @@ pub fn finding(violation: &Violation) -> Vec<String> {
         lines.splice(2..lines.len() + 3 - DETAILS_MAX, ["(`explain` prints all lines)"]);
     }
     let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-    let says_more = lines.first().is_some_and(|first| letters(first) != letters(&headline));
+    let says_more = lines.first().is_some_and(|first| !letters(first).starts_with(&letters(&headline)));
     let headline =
         (says_more && violation.hindrance().is_none()).then(|| format!("  {}:", clipped(&headline)));
     headline.into_iter().chain(lines.iter().map(|line| format!("  {}", clipped(line)))).collect()
