@@ -186,10 +186,11 @@ fn a_failure_that_names_no_damaged_file_lists_each_that_may_be_its_cause() {
 }
 
 #[test]
-fn the_log_of_a_dead_node_comes_first_and_has_no_stack() {
+fn the_log_of_a_dead_node_comes_first_and_has_no_stack_or_boilerplate() {
     let (mut trace, mut violation) = lost_log();
     trace.push(Record::Booted { process: p(1), life: 2 });
-    for line in ["no index", "goroutine 1 [running]:", "main.open(0x1)", "\t/a/main.go:7 +0x1"] {
+    let stack = ["goroutine 1 [running]:", "main.open(0x1)", "\t/a/main.go:7 +0x1"];
+    for line in ["running 1 test", "no index"].into_iter().chain(stack) {
         trace.note(2, ProgramNote::Printed(line.into()).into());
     }
     trace.note(2, ProgramNote::Exited("exit with status 1".into()).into()).crash(2, 0);
