@@ -7,7 +7,7 @@ use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::{LEASE_PREFIX, Reply, bytes};
 use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
 use seaworthy_kv::Workload;
-use seaworthy_node::ClientOperation;
+use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_runner::Caveat;
 use seaworthy_text::escaped;
 use sim_core::ProcessId;
@@ -155,14 +155,15 @@ impl Knowledge {
     }
 
     /// Describes what the run has not tested.
-    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+    pub(crate) fn caveats(&self, offer: &ServerOffer) -> Vec<Caveat> {
         let mut caveats = self.tallies.caveats();
 
         let has_event = self.watchers.values().any(|watcher| watcher.has_event);
         if !has_event && let Some(watcher) = self.watchers.values().next() {
             caveats.push(unserved("the client's `Watch` reported no event", &last_error(&watcher.error)));
         }
-        if self.tallies.has(ClientOperation::Execute) && self.queries.is_empty() {
+        let omits_queries = offer.offers(ClientOperation::Query) && self.queries.is_empty();
+        if self.tallies.has(ClientOperation::Execute) && omits_queries {
             let what = "the run has no query, so nothing has read back its last commands";
             caveats.push(unserved(what, "; in a search, add `.queries`"));
         }

@@ -9,6 +9,7 @@ use crate::knowledge::Knowledge;
 use crate::layout::Layout;
 use crate::task::{Job, Reply};
 use seaworthy_checker::violation::Facts;
+use seaworthy_node::ServerOffer;
 use seaworthy_runner::Caveat;
 use seaworthy_runner::adapter::program::{Fx, page};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -210,8 +211,8 @@ impl ClusterState {
     }
 
     /// Describes what the clients did not test, and what the server configuration may still block.
-    pub(crate) fn caveats(&self) -> Vec<Caveat> {
-        let mut caveats = self.knowledge.caveats();
+    pub(crate) fn caveats(&self, offer: &ServerOffer) -> Vec<Caveat> {
+        let mut caveats = self.knowledge.caveats(offer);
         for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
             let inconclusive = state.obstacle.as_ref().filter(|obstacle| obstacle.is_inconclusive);
             caveats.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));

@@ -83,15 +83,22 @@ fn client() {
     block_on(client.serve());
 }
 
-/// A client without keys.
-#[test]
-fn client_of_the_queue() {
-    let client = Client::new(Connection::open)
+/// Returns a client without keys.
+fn of_commands() -> Client<Connection> {
+    Client::new(Connection::open)
         .execute(async |to, command: Command| match command {
             Command::Push(element) => to.number(&format!("push {element}")),
             Command::Pop => to.number("pop"),
         })
-        .query(async |to, (): ()| to.number("front"))
-        .ping(async |to| to.ask("front").map(drop));
-    block_on(client.serve());
+        .ping(async |to| to.ask("front").map(drop))
+}
+
+#[test]
+fn client_of_the_queue() {
+    block_on(of_commands().query(async |to, (): ()| to.number("front")).serve());
+}
+
+#[test]
+fn client_without_queries() {
+    block_on(of_commands().serve());
 }

@@ -1,6 +1,6 @@
 //! Commands of a server's own, and their model.
 
-use super::{client_of_the_queue, server};
+use super::{client_of_the_queue, client_without_queries, server};
 use crate::support::{assert_has, capsule, failure, found, runner};
 use seaworthy::prelude::*;
 use seaworthy::scenario::Step;
@@ -114,14 +114,15 @@ fn the_queries_at_the_end_show_a_lost_command() {
 }
 
 #[test]
-fn commands_without_a_query_get_a_warning() {
+fn commands_without_a_query_get_a_warning_if_the_client_has_queries() {
     needs!(native_engine);
-    let mut cluster = queue().start();
-    cluster.call(Command::Push(7)).unwrap();
-    assert_has(
-        &format!("{:?}", cluster.finish().outcome.caveats),
-        &["nothing has read back its last commands"],
-    );
+    let is_warned = |server: Server| {
+        let mut cluster = Cluster::builder().server(server).service::<Queue>().start();
+        cluster.call(Command::Push(7)).unwrap();
+        format!("{:?}", cluster.finish().outcome.caveats).contains("nothing has read back its last commands")
+    };
+    assert!(is_warned(server().client(client_of_the_queue)));
+    assert!(!is_warned(server().client(client_without_queries)));
 }
 
 #[test]

@@ -18,7 +18,7 @@ use crate::call_log;
 use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
-use crate::state::{ClusterState, Past, Standing};
+use crate::state::{Past, Standing};
 use admin_client::{knowledge, layout, reachable, state, state_in, supervise};
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, Role};
@@ -250,7 +250,7 @@ impl ClusterKind for ThroughClients {
     }
 
     fn untested(&self, sim: &Cluster<'_>) -> Vec<Caveat> {
-        state_in(sim).map(ClusterState::caveats).unwrap_or_default()
+        state_in(sim).map(|cluster| cluster.caveats(&self.server.offer)).unwrap_or_default()
     }
 
     fn fails_on(&self, kind: WarningKind) -> bool {
