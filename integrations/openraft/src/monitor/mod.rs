@@ -40,6 +40,14 @@ impl Occasion {
             }
         }
     }
+
+    /// Names the other method that can cause a wrong state here.
+    const fn hint(self) -> &'static str {
+        match self {
+            Self::Install => "this method or a `build_snapshot` is wrong: ",
+            Self::Apply | Self::Restart => "",
+        }
+    }
 }
 
 /// The checks of one node.
@@ -219,9 +227,11 @@ impl Monitor {
         let count = next_index(last);
         let (node, first) = self.records().ledger.first(Subject::State(count), state);
         if first != *state {
+            let hint = occasion.hint();
             let own = &state.text;
+            let expected = &first.text;
             let details =
-                format!("after {count} entries, the state is {own}, but node {node} had {}", first.text);
+                format!("{hint}after {count} entries, the state is {own}, but node {node} had {expected}");
             report(Err(Breach { rule: occasion.rule(), details }));
         }
     }

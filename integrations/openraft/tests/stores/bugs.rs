@@ -28,7 +28,7 @@ pub(crate) const REPORTS: [(&str, &[&str]); 10] = [
     ("cannot_reopen", &["opening the stores failed: the log exists"]),
     ("snapshot_name_not_synced", &["RaftSnapshotBuilder::build_snapshot", "/data/snapshot", "map.rs"]),
     ("snapshot_not_kept", &["RaftSnapshotBuilder::build_snapshot: get_current_snapshot"]),
-    ("install_keeps_keys", &["RaftStateMachine::install_snapshot"]),
+    ("install_keeps_keys", &["RaftStateMachine::install_snapshot", "`build_snapshot`"]),
     ("answer_is_random", &["RaftStateMachine::apply: all replicas give the same answer"]),
     ("answer_is_new_value", &["linearizability"]),
 ];
