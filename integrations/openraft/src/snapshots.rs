@@ -3,6 +3,8 @@
 use crate::{BoxFuture, Result};
 use std::any::{Any, TypeId};
 use std::io::Cursor;
+use tokio::fs::File;
+use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 
 type Convert<From, To> = Box<dyn Fn(From) -> BoxFuture<'static, Result<To>> + Send + Sync>;
 
@@ -25,6 +27,36 @@ impl<Data: Send + 'static> Codec<Data> {
             from_bytes: Box::new(move |bytes| Box::pin(std::future::ready(Ok(cast(from_bytes(bytes)))))),
         })
     }
+}
+
+/// Reads snapshot data. Without a codec, they are a file.
+pub(crate) async fn to_bytes<Data: 'static>(data: Data, codec: Option<&Codec<Data>>) -> Result<Vec<u8>> {
+    if let Some(codec) = codec {
+        return (codec.to_bytes)(data).await;
+    }
+
+    let mut file: File = cast(data);
+    let mut bytes = Vec::new();
+    file.rewind().await?;
+    file.read_to_end(&mut bytes).await?;
+    Ok(bytes)
+}
+
+/// Restores snapshot data. Without a codec, they go to the new file.
+pub(crate) async fn from_bytes<Data: 'static>(
+    bytes: Vec<u8>,
+    codec: Option<&Codec<Data>>,
+    new_file: impl Future<Output = Result<File>>,
+) -> Result<Data> {
+    if let Some(codec) = codec {
+        return (codec.from_bytes)(bytes).await;
+    }
+
+    let mut file = new_file.await?;
+    file.write_all(&bytes).await?;
+    file.flush().await?;
+    file.rewind().await?;
+    Ok(cast(file))
 }
 
 pub(crate) fn is<One: 'static, Other: 'static>() -> bool {

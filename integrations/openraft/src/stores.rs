@@ -3,7 +3,7 @@
 use crate::facts::to_json;
 use crate::node::machine::{Reader, Readers};
 use crate::node::{self, Application, Setup, Version};
-use crate::snapshots::Codec;
+use crate::snapshots::{Codec, is};
 use crate::wire::decode;
 use crate::{LocalFuture, Result, client};
 use serde::Serialize;
@@ -73,7 +73,7 @@ impl<A: Version> Stores<A> {
 
     /// Sets the functions that turn snapshot data into bytes on the sender, and back on the receiver.
     ///
-    /// `Cursor<Vec<u8>>` and `Vec<u8>` need none, nor does `tokio::fs::File` with openraft 0.9.
+    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none.
     pub fn snapshots<Bytes, Data>(
         mut self,
         to_bytes: impl Fn(A::SnapshotData) -> Bytes + Send + Sync + 'static,
@@ -100,7 +100,7 @@ impl<A: Version> Stores<A> {
     pub fn serve(self) -> TestNode<A::Config> {
         let setup = self.setup;
         assert!(
-            setup.codec.is_some() || A::sends_without_codec(),
+            setup.codec.is_some() || is::<A::SnapshotData, tokio::fs::File>(),
             "the test cannot send a `{}`: add `.snapshots(TO_BYTES, FROM_BYTES)`",
             type_name::<A::SnapshotData>()
         );

@@ -54,9 +54,6 @@ pub(crate) trait Version: Application {
     /// Returns a description that suits any node, if the type has one.
     fn usual_node() -> Option<Self::Node>;
 
-    /// Returns whether snapshots can travel without a [`Codec`].
-    fn sends_without_codec() -> bool;
-
     /// Checks the stores, and starts Raft on them.
     async fn start(log: Self::Log, context: Arc<Context<Self>>) -> Self::Raft;
 }

@@ -2,6 +2,7 @@
 
 use super::{Context, SupportedConfig};
 use crate::node::or_stop;
+use crate::snapshots::to_bytes;
 use crate::wire::{Peer, Request, encode};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::RPCOption;
@@ -55,8 +56,8 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftNetwo
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _: RPCOption,
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
-        let codec = self.context.codec.as_ref().expect("`serve` has checked that");
-        let bytes = or_stop("reading a snapshot", (codec.to_bytes)(snapshot.snapshot).await);
+        let bytes =
+            or_stop("reading a snapshot", to_bytes(snapshot.snapshot, self.context.codec.as_ref()).await);
         let request = Request::InstallSnapshot(encode(&(vote, snapshot.meta)));
         tokio::select! {
             closed = cancel => Err(closed.into()),

@@ -9,6 +9,7 @@ use crate::facts::{Sample, next_index};
 use crate::monitor::Occasion;
 use crate::node::launch::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
 use crate::node::{Application, Context, Replica, Version, done, or_stop, reply};
+use crate::snapshots::from_bytes;
 use crate::wire::{Failure, Reply, Request, decode, encode};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{InitializeError, RaftError};
@@ -19,6 +20,7 @@ use openraft::{Config, LogIdOptionExt, Raft, ReadPolicy, SnapshotPolicy};
 use openraft_0_10 as openraft;
 use serde_json::json;
 use std::sync::Arc;
+use tokio::fs::{self, File};
 
 fn config(launch: &Launch) -> Config {
     Config {
@@ -30,6 +32,15 @@ fn config(launch: &Launch) -> Config {
         max_in_snapshot_log_to_keep: launch.entries_kept,
         ..Config::default()
     }
+}
+
+/// Creates a file for a snapshot that arrives. On 0.10, that is the job of the transport.
+async fn nameless_file() -> crate::Result<File> {
+    const PATH: &str = "/tmp/received_snapshot";
+
+    let file = File::options().read(true).write(true).create(true).truncate(true).open(PATH).await?;
+    fs::remove_file(PATH).await?;
+    Ok(file)
 }
 
 pub(crate) struct Running<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
@@ -52,10 +63,6 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
         // These are `BasicNode`, `NodeInfo` and `EmptyNode`, then `()` and `String`.
         let usual = [json!({ "addr": "", "raft_addr": "", "data": "" }), json!(null), json!("")];
         usual.into_iter().find_map(|node| serde_json::from_value(node).ok())
-    }
-
-    fn sends_without_codec() -> bool {
-        false
     }
 
     async fn start(log: L, context: Arc<Context<Self>>) -> Running<C, L, M> {
@@ -119,8 +126,8 @@ where
             Request::Vote(json) => reply(raft.vote(decode(&json)).await),
             Request::InstallSnapshot(json) => {
                 let (vote, meta) = decode(&json);
-                let codec = context.codec.as_ref().expect("`serve` has checked that");
-                let snapshot = or_stop("receiving a snapshot", (codec.from_bytes)(bytes).await);
+                let data = from_bytes(bytes, context.codec.as_ref(), nameless_file()).await;
+                let snapshot = or_stop("receiving a snapshot", data);
                 reply(raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await)
             }
 

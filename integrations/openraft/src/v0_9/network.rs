@@ -2,7 +2,7 @@
 
 use super::{Context, SupportedConfig};
 use crate::node::or_stop;
-use crate::snapshots::{Codec, cast};
+use crate::snapshots::to_bytes;
 use crate::wire::{Failure, Peer, Request, encode};
 use openraft::error::{
     Fatal, InstallSnapshotError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable,
@@ -13,10 +13,8 @@ use openraft::raft::{
     SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use openraft::{Raft, RaftNetwork, RaftNetworkFactory, Snapshot, Vote};
+use openraft::{RaftNetwork, RaftNetworkFactory, Snapshot, Vote};
 use openraft_0_9 as openraft;
-use tokio::fs::File;
-use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
 
 pub(super) struct Network<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
     pub(super) Context<C, L, M>,
@@ -84,34 +82,4 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftNetwo
     > {
         unreachable!("only the default of `full_snapshot` sends chunks")
     }
-}
-
-/// Reads snapshot data. Without a codec, they are a file.
-async fn to_bytes<Data: 'static>(data: Data, codec: Option<&Codec<Data>>) -> crate::Result<Vec<u8>> {
-    if let Some(codec) = codec {
-        return (codec.to_bytes)(data).await;
-    }
-
-    let mut file: File = cast(data);
-    let mut bytes = Vec::new();
-    file.rewind().await?;
-    file.read_to_end(&mut bytes).await?;
-    Ok(bytes)
-}
-
-/// Restores snapshot data. Without a codec, they go to the file that the state machine offers.
-pub(super) async fn from_bytes<C: SupportedConfig>(
-    bytes: Vec<u8>,
-    codec: Option<&Codec<C::SnapshotData>>,
-    raft: &Raft<C>,
-) -> crate::Result<C::SnapshotData> {
-    if let Some(codec) = codec {
-        return (codec.from_bytes)(bytes).await;
-    }
-
-    let mut file: File = cast(*raft.begin_receiving_snapshot().await?);
-    file.write_all(&bytes).await?;
-    file.flush().await?;
-    file.rewind().await?;
-    Ok(cast(file))
 }

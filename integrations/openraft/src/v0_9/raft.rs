@@ -2,12 +2,12 @@
 
 use super::log::MonitoredLog;
 use super::machine::{MonitoredMachine, snapshot_position};
-use super::network::{Network, from_bytes};
+use super::network::Network;
 use super::{OnOpenraft, SupportedConfig};
 use crate::monitor::Occasion;
 use crate::node::launch::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
 use crate::node::{Application, Context, Replica, Version, done, or_stop, reply};
-use crate::snapshots::is;
+use crate::snapshots::{cast, from_bytes};
 use crate::wire::{Failure, Reply, Request, decode};
 use openraft::error::{InitializeError, RaftError};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
@@ -42,10 +42,6 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
 
     fn usual_node() -> Option<C::Node> {
         Some(C::Node::default())
-    }
-
-    fn sends_without_codec() -> bool {
-        is::<C::SnapshotData, tokio::fs::File>()
     }
 
     async fn start(log: L, context: Arc<Context<Self>>) -> Raft<C> {
@@ -104,8 +100,9 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Replica<O
             Request::Vote(json) => reply(self.vote(decode(&json)).await),
             Request::InstallSnapshot(json) => {
                 let (vote, meta) = decode(&json);
-                let data =
-                    or_stop("receiving a snapshot", from_bytes(bytes, context.codec.as_ref(), self).await);
+                let new_file = async { Ok(cast(*self.begin_receiving_snapshot().await?)) };
+                let data = from_bytes(bytes, context.codec.as_ref(), new_file).await;
+                let data = or_stop("receiving a snapshot", data);
                 reply(self.install_full_snapshot(vote, Snapshot { meta, snapshot: Box::new(data) }).await)
             }
 

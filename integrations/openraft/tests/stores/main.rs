@@ -54,19 +54,22 @@ macro_rules! tests_of {
     };
 }
 
-/// Describes stores on openraft 0.10, whose snapshot data are not bytes.
-macro_rules! with_json_snapshots {
-    ($types:ty) => {
-        stores(async |directory| Ok(open_stores::<$types>(directory)?)).snapshots(
-            async |map| Ok(serde_json::to_vec(&map)?),
-            async |bytes| Ok(serde_json::from_slice(&bytes)?),
-        )
-    };
-}
-
 tests_of!(on_0_9, v0_9, Types, stores(async |directory| Ok(open_stores(directory)?)));
-tests_of!(on_0_10, v0_10, Types, with_json_snapshots!(Types));
-tests_of!(with_one_leader_in_a_term, v0_10, StandardTypes, with_json_snapshots!(StandardTypes));
+tests_of!(
+    on_0_10,
+    v0_10,
+    Types,
+    stores(async |directory| Ok(open_stores::<Types>(directory)?)).snapshots(
+        async |map| Ok(serde_json::to_vec(&map)?),
+        async |bytes| Ok(serde_json::from_slice(&bytes)?)
+    )
+);
+tests_of!(
+    with_one_leader_in_a_term,
+    v0_10,
+    StandardTypes,
+    stores(async |directory| Ok(open_stores::<StandardTypes>(directory)?))
+);
 
 use seaworthy_for_openraft::seaworthy::prelude::{Builder, Service};
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,5 +1,5 @@
 //! The stores with the traits of openraft 0.10, for any leader id. The log flushes in the background, and a
-//! snapshot's data are the map.
+//! snapshot's data are the map or a file.
 
 use crate::map::{self, Answer, Map, Request};
 use crate::wal::Wal;
@@ -11,9 +11,12 @@ use openraft::{
     EntryPayload, LogIdOptionExt, LogState, RaftLogReader, RaftSnapshotBuilder, StoredMembership,
 };
 use openraft_0_10 as openraft;
-use std::io::Result;
+use std::fs::{self, File};
+use std::io::{Result, Seek, Write};
 use std::ops::RangeBounds;
 use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use tokio::io::AsyncReadExt;
 
 openraft::declare_raft_types!(pub(crate) Types: D = Request, R = Answer);
 
@@ -75,19 +78,53 @@ impl<C: openraft::RaftTypeConfig> RaftLogStorage<C> for Wal {
     }
 }
 
-macro_rules! state_machine {
-    ($types:ty) => {
-        impl RaftSnapshotBuilder<$types> for Machine<$types> {
-            type SnapshotData = Map;
+/// The data of a snapshot.
+trait Data: Sized {
+    fn of(map: Map) -> Result<Self>;
+    async fn into_map(self) -> Result<Map>;
+}
 
-            async fn build_snapshot(&mut self) -> Result<SnapshotOf<$types, Map>> {
+impl Data for Map {
+    fn of(map: Map) -> Result<Self> {
+        Ok(map)
+    }
+
+    async fn into_map(self) -> Result<Map> {
+        Ok(self)
+    }
+}
+
+impl Data for tokio::fs::File {
+    fn of(map: Map) -> Result<Self> {
+        static COUNT: AtomicU64 = AtomicU64::new(0);
+        let path = format!("/tmp/{}", COUNT.fetch_add(1, Ordering::Relaxed));
+        let mut file = File::options().read(true).write(true).create(true).truncate(true).open(&path)?;
+        fs::remove_file(path)?;
+        file.write_all(&serde_json::to_vec(&map)?)?;
+        file.rewind()?;
+        Ok(file.into())
+    }
+
+    async fn into_map(mut self) -> Result<Map> {
+        let mut bytes = Vec::new();
+        self.read_to_end(&mut bytes).await?;
+        Ok(serde_json::from_slice(&bytes)?)
+    }
+}
+
+macro_rules! state_machine {
+    ($types:ty, $data:ty) => {
+        impl RaftSnapshotBuilder<$types> for Machine<$types> {
+            type SnapshotData = $data;
+
+            async fn build_snapshot(&mut self) -> Result<SnapshotOf<$types, $data>> {
                 self.save(self.meta.last_log_id.next_index())?;
-                Ok(Snapshot { meta: self.meta.clone(), snapshot: self.map.clone() })
+                Ok(Snapshot { meta: self.meta.clone(), snapshot: Data::of(self.map.clone())? })
             }
         }
 
         impl RaftStateMachine<$types> for Machine<$types> {
-            type SnapshotData = Map;
+            type SnapshotData = $data;
             type SnapshotBuilder = Self;
 
             async fn applied_state(
@@ -118,17 +155,17 @@ macro_rules! state_machine {
                 self.clone()
             }
 
-            async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<$types>, map: Map) -> Result<()> {
-                self.replace(meta.clone(), map);
+            async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<$types>, data: $data) -> Result<()> {
+                self.replace(meta.clone(), data.into_map().await?);
                 self.save(meta.last_log_id.next_index())
             }
 
-            async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<$types, Map>>> {
-                Ok(self.snapshot().map(|(meta, snapshot)| Snapshot { meta, snapshot }))
+            async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<$types, $data>>> {
+                self.snapshot().map(|(meta, map)| Ok(Snapshot { meta, snapshot: Data::of(map)? })).transpose()
             }
         }
     };
 }
 
-state_machine!(Types);
-state_machine!(StandardTypes);
+state_machine!(Types, Map);
+state_machine!(StandardTypes, tokio::fs::File);
