@@ -9,11 +9,13 @@ pub(crate) mod files;
 mod ledger;
 
 use crate::facts::{Entry, LogId, Names, Position, Sample, StoredLog, Vote, next_index};
+pub(crate) use contract::Removal;
 use contract::{Breach, Contract, Step};
 use events::Events;
 use files::Listing;
 use ledger::{Ledger, Subject};
 use serde_json::json;
+use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const ANSWERS: &str = "RaftStateMachine::apply: all replicas give the same answer for an entry";
@@ -163,6 +165,15 @@ impl Monitor {
         let mut records = self.records();
         records.events.purge(last);
         records.add(Step::Purging(last));
+    }
+
+    /// Returns the indexes that the caller must read for [`Self::removed`], if any entry remains.
+    pub(crate) fn next_to(&self, removal: Removal) -> Option<Range<u64>> {
+        self.records().contract.next_to(removal).map(|id| id.index..id.index + 1)
+    }
+
+    pub(crate) fn removed(&self, removal: Removal, found: &[Entry]) {
+        report(self.records().contract.check_removal(removal, found));
     }
 
     pub(crate) fn committed(&self, last: Option<LogId>) {

@@ -31,6 +31,9 @@ use tokio::sync::Mutex;
 /// higher vote. No store can prevent that.
 const OWN_BUG_OF_OPENRAFT: &str = "replication channel closed";
 
+/// Both versions stop with this error if they must send a snapshot, and the state machine has none.
+const NO_SNAPSHOT: &str = "snapshot not found";
+
 /// The types of an application. The module of each version of openraft implements this.
 pub trait Application: Sized + 'static {
     /// Its type configuration.
@@ -136,6 +139,10 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(launch.threads).enable_all().build();
     let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
+    assert!(
+        !reason.contains(NO_SNAPSHOT),
+        "RaftStateMachine::get_current_snapshot returned `None`, but a follower needs purged entries: {reason}"
+    );
     assert!(reason.contains(OWN_BUG_OF_OPENRAFT), "Raft has stopped: {reason}");
     eprintln!("Error: a bug of openraft, not of the stores, has stopped Raft: {reason}");
     process::exit(1)

@@ -2,6 +2,7 @@
 
 use super::{Context, SupportedConfig, facts};
 use crate::facts::{StoredLog, next_index};
+use crate::monitor::Removal;
 use crate::node::or_stop;
 use openraft::storage::{IOFlushed, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
@@ -28,6 +29,14 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
         let entries = if range.is_empty() { Ok(Vec::new()) } else { reader.try_get_log_entries(range).await };
         let entries = facts::entries::<C>(names, &or_stop("RaftLogReader::try_get_log_entries", entries));
         StoredLog { vote: vote.map(|vote| facts::vote::<C>(names, &vote)), purged, last, entries }
+    }
+
+    async fn check_removal(&mut self, removal: Removal) {
+        let monitor = &self.context.monitor;
+        let Some(range) = monitor.next_to(removal) else { return };
+        let entries = self.log.get_log_reader().await.try_get_log_entries(range).await;
+        let entries = or_stop("RaftLogReader::try_get_log_entries", entries);
+        monitor.removed(removal, &facts::entries::<C>(&monitor.names, &entries));
     }
 }
 
@@ -87,6 +96,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
     async fn truncate_after(&mut self, last_kept: Option<LogIdOf<C>>) -> io::Result<()> {
         self.context.monitor.truncating(last_kept.next_index());
         or_stop("RaftLogStorage::truncate_after", self.log.truncate_after(last_kept).await);
+        self.check_removal(Removal::Truncation).await;
         Ok(())
     }
 
@@ -94,6 +104,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
         let monitor = &self.context.monitor;
         monitor.purging(facts::log_id::<C>(&monitor.names, &last));
         or_stop("RaftLogStorage::purge", self.log.purge(last).await);
+        self.check_removal(Removal::Purge).await;
         Ok(())
     }
 }

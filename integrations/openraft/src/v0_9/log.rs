@@ -2,6 +2,7 @@
 
 use super::{Context, SupportedConfig, facts};
 use crate::facts::{StoredLog, next_index};
+use crate::monitor::Removal;
 use crate::node::or_stop;
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{LogId, LogState, RaftLogReader, StorageError, Vote};
@@ -32,6 +33,14 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
             if range.is_empty() { Ok(Vec::new()) } else { self.log.try_get_log_entries(range).await };
         let entries = facts::entries::<C>(names, &or_stop("RaftLogReader::try_get_log_entries", entries));
         StoredLog { vote: vote.map(|vote| facts::vote(names, &vote)), purged, last, entries }
+    }
+
+    async fn check_removal(&mut self, removal: Removal) {
+        let monitor = &self.context.monitor;
+        let Some(range) = monitor.next_to(removal) else { return };
+        let entries = self.log.try_get_log_entries(range).await;
+        let entries = or_stop("RaftLogReader::try_get_log_entries", entries);
+        monitor.removed(removal, &facts::entries::<C>(&monitor.names, &entries));
     }
 }
 
@@ -103,6 +112,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
     async fn truncate(&mut self, first: LogId<C::NodeId>) -> Result<(), StorageError<C::NodeId>> {
         self.context.monitor.truncating(first.index);
         or_stop("RaftLogStorage::truncate", self.log.truncate(first).await);
+        self.check_removal(Removal::Truncation).await;
         Ok(())
     }
 
@@ -114,6 +124,7 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
         let monitor = &self.context.monitor;
         monitor.purging(facts::log_id(&monitor.names, &last));
         or_stop("RaftLogStorage::purge", self.log.purge(last).await);
+        self.check_removal(Removal::Purge).await;
         Ok(())
     }
 }

@@ -9,10 +9,12 @@ pub(crate) enum Bug {
     VoteNotSynced,
     AppendNotSynced,
     SyncErrorIgnored,
+    TruncatesTooFar,
     PurgesTooFar,
     CannotReopen,
     SnapshotNameNotSynced,
     SnapshotNotKept,
+    OldSnapshotIsHidden,
     InstallKeepsKeys,
     AnswerIsRandom,
     /// All replicas give the same wrong answer, so only a model can tell.
@@ -20,14 +22,16 @@ pub(crate) enum Bug {
 }
 
 /// The name of each bug, and texts that its report must have.
-pub(crate) const REPORTS: [(&str, &[&str]); 10] = [
+pub(crate) const REPORTS: [(&str, &[&str]); 12] = [
     ("vote_not_synced", &["RaftLogStorage::save_vote", "/data/log", "wal.rs"]),
     ("append_not_synced", &["RaftLogStorage::append: a flushed entry", "/data/log", "wal.rs"]),
     ("sync_error_ignored", &["RaftLogStorage::append: a flushed entry"]),
-    ("purges_too_far", &["RaftLogStorage::purge"]),
+    ("truncates_too_far", &["RaftLogStorage::truncate (or truncate_after): it keeps the earlier entries"]),
+    ("purges_too_far", &["RaftLogStorage::purge: it keeps the later entries"]),
     ("cannot_reopen", &["opening the stores failed: the log exists"]),
     ("snapshot_name_not_synced", &["RaftSnapshotBuilder::build_snapshot", "/data/snapshot", "map.rs"]),
     ("snapshot_not_kept", &["RaftSnapshotBuilder::build_snapshot: get_current_snapshot"]),
+    ("old_snapshot_is_hidden", &["RaftStateMachine::get_current_snapshot returned `None`"]),
     ("install_keeps_keys", &["RaftStateMachine::install_snapshot", "`build_snapshot`"]),
     ("answer_is_random", &["RaftStateMachine::apply: all replicas give the same answer"]),
     ("answer_is_new_value", &["linearizability"]),

@@ -90,7 +90,9 @@ impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
     }
 
     pub(crate) fn snapshot(&self) -> Option<(Meta, Map)> {
-        self.saved.lock().unwrap().clone().map(|(_, meta, map)| (meta, map))
+        let (_, meta, map) = self.saved.lock().unwrap().clone()?;
+        let is_hidden = self.bug == Some(Bug::OldSnapshotIsHidden) && map != self.map;
+        (!is_hidden).then_some((meta, map))
     }
 
     pub(crate) fn replace(&mut self, meta: Meta, map: Map) {

@@ -137,6 +137,7 @@ impl Wal {
     }
 
     pub(crate) fn truncate(&self, from: u64) -> io::Result<()> {
+        let from = from.saturating_sub(u64::from(self.bug == Some(Bug::TruncatesTooFar)));
         self.write(Change::Truncate(from))?;
         self.flush()
     }

@@ -35,6 +35,13 @@ pub(super) enum Step {
     Installed(LogId, String),
 }
 
+/// A call that removes entries from the log.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Removal {
+    Truncation,
+    Purge,
+}
+
 /// A broken rule of the contract.
 #[derive(Debug)]
 pub(super) struct Breach {
@@ -51,6 +58,8 @@ const TRUNCATED: &str =
     "RaftLogStorage::truncate (or truncate_after): a removed entry never follows a newer one";
 const OVERTAKEN: &str =
     "RaftLogStorage::truncate (or truncate_after): it is durable before the state machine passes it";
+const KEEPS_EARLIER: &str = "RaftLogStorage::truncate (or truncate_after): it keeps the earlier entries";
+const KEEPS_LATER: &str = "RaftLogStorage::purge: it keeps the later entries";
 const PURGE_POINT: &str = "RaftLogStorage::purge: the purge point is an entry that the state machine has";
 const PURGED: &str = "RaftLogStorage::purge: the log begins right after the purge point";
 const LAST: &str =
@@ -146,6 +155,27 @@ impl Contract {
         self.flushed.retain(|index, _| keeps(*index));
     }
 
+    /// Returns the remaining entry next to those that a call has just removed, if there is one.
+    pub(super) fn next_to(&self, removal: Removal) -> Option<LogId> {
+        match removal {
+            Removal::Truncation => self.log.values().next_back().copied(),
+            Removal::Purge => self.log.values().next().copied(),
+        }
+    }
+
+    /// Checks what the log store returns for the index of that entry. A check after the next restart could
+    /// come too late, because a purge removes the hole.
+    pub(super) fn check_removal(&self, removal: Removal, found: &[Entry]) -> Result<(), Breach> {
+        let kept = self.next_to(removal);
+        let rule = match removal {
+            Removal::Truncation => KEEPS_EARLIER,
+            Removal::Purge => KEEPS_LATER,
+        };
+        require(found.iter().any(|entry| Some(entry.id) == kept), rule, || {
+            format!("{} must stay, but `try_get_log_entries` does not return it after the call", named(kept))
+        })
+    }
+
     /// Checks what the log store holds after a restart.
     pub(super) fn check_log(&self, found: &StoredLog) -> Result<(), Breach> {
         self.check_vote(found.vote.as_ref().map(|vote| &vote.sample))?;
@@ -205,11 +235,11 @@ impl Contract {
         let is_known =
             found.configuration.as_ref().is_none_or(|it| self.configurations.get(&it.index) == Some(it));
         require(is_recent && is_known, rule, || {
-            format!(
-                "at {}, the membership is {due:?}, but it names {:?}",
-                named(found.last),
-                found.configuration
-            )
+            let text = |it: Option<&Configuration>| {
+                it.map_or_else(|| "one without a log id".into(), |it| format!("{it:?}"))
+            };
+            let given = text(found.configuration.as_ref());
+            format!("at {}, the membership is {}, but it names {given}", named(found.last), text(due))
         })
     }
 

@@ -52,6 +52,20 @@ fn a_vote_that_was_begun_may_replace_the_saved_one() {
 }
 
 #[test]
+fn a_removal_keeps_the_entry_next_to_it() {
+    let check = |step, removal, ids: &[u64]| {
+        broken(after_three([step]).check_removal(removal, &log(None, ids).entries))
+    };
+    let truncation = |ids| check(Step::Truncating(2), Removal::Truncation, ids);
+    assert_eq!([&[11][..], &[], &[21]].map(truncation), [None, Some(KEEPS_EARLIER), Some(KEEPS_EARLIER)]);
+    let purge = |ids| check(Step::Purging(id(10)), Removal::Purge, ids);
+    assert_eq!([&[11][..], &[]].map(purge), [None, Some(KEEPS_LATER)]);
+
+    assert_eq!(after_three([Step::Purging(id(10)), Step::Truncating(1)]).next_to(Removal::Truncation), None);
+    assert_eq!(after_three([Step::Purging(id(15))]).next_to(Removal::Purge), None);
+}
+
+#[test]
 fn only_entries_that_were_not_flushed_may_be_lost() {
     let contract = after_three([appending(&[13, 14])]);
     let check = |ids: &[u64]| broken(contract.check_log(&log(None, ids)));
