@@ -14,9 +14,11 @@ use std::collections::BTreeSet;
 const LAST_LINES: usize = 2;
 const LINES_MAX: usize = 5;
 
-/// The beginnings of lines that say nothing about a node: the last line of a panic in Rust, whose backtrace
-/// an explanation has anyway, and the first line of Rust's test harness.
-const BOILERPLATE: [&str; 2] = ["note: run with `RUST_BACKTRACE=1`", "running 1 test"];
+/// The last line of a panic in Rust. An explanation has the backtrace anyway.
+const HINT: &str = "note: run with `RUST_BACKTRACE=1`";
+
+/// What Rust's test harness prints for a server that is a test.
+const HARNESS: &str = "running 1 test";
 
 impl<'a> Records<'a> {
     /// Returns what a node has printed up to a record, the last line first.
@@ -57,7 +59,7 @@ fn relevant_lines(run: Records<'_>, node: ProcessId, record: u64) -> Vec<(Stamp,
     let without_stacks = run.raw_lines(node, record).filter(|(_, line)| !LogLine::is_of_stack(line));
     let mut printed =
         Vec::from_iter(without_stacks.map(|(stamp, line)| (stamp, LogLine::parse(line.trim_start()))));
-    let says_nothing = |text: &str| text.is_empty() || BOILERPLATE.iter().any(|it| text.starts_with(it));
+    let says_nothing = |text: &str| text.is_empty() || text == HARNESS || text.starts_with(HINT);
     printed.retain(|(_, line)| !says_nothing(&line.text()));
 
     let fault = first_fault(run.up_to(record));
