@@ -42,7 +42,7 @@ pub(crate) async fn to_bytes<Data: 'static>(data: Data, codec: Option<&Codec<Dat
     Ok(bytes)
 }
 
-/// Restores snapshot data. Without a codec, they go to the new file.
+/// Restores snapshot data. Without a codec, it writes them to `new_file`.
 pub(crate) async fn from_bytes<Data: 'static>(
     bytes: Vec<u8>,
     codec: Option<&Codec<Data>>,

@@ -73,7 +73,8 @@ impl<A: Version> Stores<A> {
 
     /// Sets the functions that turn snapshot data into bytes on the sender, and back on the receiver.
     ///
-    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none.
+    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none. With openraft 0.10, the receiver then
+    /// gets a file without a name, so a store that expects a certain path needs these functions.
     pub fn snapshots<Bytes, Data>(
         mut self,
         to_bytes: impl Fn(A::SnapshotData) -> Bytes + Send + Sync + 'static,

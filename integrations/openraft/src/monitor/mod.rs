@@ -43,10 +43,10 @@ impl Occasion {
         }
     }
 
-    /// Names the other method that can cause a wrong state here.
+    /// Says what else can cause a wrong state here.
     const fn hint(self) -> &'static str {
         match self {
-            Self::Install => "this method or a `build_snapshot` is wrong: ",
+            Self::Install => "this method is wrong, or the snapshot that it got from another node: ",
             Self::Apply | Self::Restart => "",
         }
     }

@@ -58,7 +58,8 @@ where
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<C, M::SnapshotData>>> {
-        self.context.machine.lock().await.get_current_snapshot().await
+        let snapshot = self.context.machine.lock().await.get_current_snapshot().await;
+        Ok(or_stop("RaftStateMachine::get_current_snapshot", snapshot))
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {

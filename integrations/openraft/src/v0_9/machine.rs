@@ -47,7 +47,8 @@ where
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<C>>, StorageError<C::NodeId>> {
-        self.context.machine.lock().await.get_current_snapshot().await
+        let snapshot = self.context.machine.lock().await.get_current_snapshot().await;
+        Ok(or_stop("RaftStateMachine::get_current_snapshot", snapshot))
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<C::SnapshotData>, StorageError<C::NodeId>> {

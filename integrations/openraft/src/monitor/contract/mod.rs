@@ -163,8 +163,8 @@ impl Contract {
         }
     }
 
-    /// Checks what the log store returns for the index of that entry. A check after the next restart could
-    /// come too late, because a purge removes the hole.
+    /// Checks that the store still has the entry of [`Self::next_to`]. A check at the next restart could miss
+    /// its loss, because a later purge may cover it.
     pub(super) fn check_removal(&self, removal: Removal, found: &[Entry]) -> Result<(), Breach> {
         let kept = self.next_to(removal);
         let rule = match removal {
@@ -236,7 +236,7 @@ impl Contract {
             found.configuration.as_ref().is_none_or(|it| self.configurations.get(&it.index) == Some(it));
         require(is_recent && is_known, rule, || {
             let text = |it: Option<&Configuration>| {
-                it.map_or_else(|| "one without a log id".into(), |it| format!("{it:?}"))
+                it.map_or_else(|| "the default (no log id)".into(), |it| format!("{it:?}"))
             };
             let given = text(found.configuration.as_ref());
             format!("at {}, the membership is {}, but it names {given}", named(found.last), text(due))
