@@ -67,3 +67,20 @@ pub(crate) fn is<One: 'static, Other: 'static>() -> bool {
 pub(crate) fn cast<From: 'static, To: 'static>(value: From) -> To {
     *(Box::new(value) as Box<dyn Any>).downcast().expect("the caller has compared the types")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_file_arrives_at_its_start_and_is_sent_whole_from_any_position() -> Result<()> {
+        let path = std::env::temp_dir().join(format!("seaworthy-snapshot-{}", std::process::id()));
+        let file = File::options().read(true).write(true).create(true).truncate(true).open(&path).await?;
+        std::fs::remove_file(path)?;
+
+        let mut file: File = from_bytes(b"state".into(), None, async { Ok(file) }).await?;
+        assert_eq!(file.read_u8().await?, b's');
+        assert_eq!(to_bytes(file, None).await?, b"state");
+        Ok(())
+    }
+}
