@@ -46,7 +46,7 @@ impl Occasion {
     /// Says what else can cause a wrong state here.
     const fn hint(self) -> &'static str {
         match self {
-            Self::Install => "this method is wrong, or the snapshot that it got from another node: ",
+            Self::Install => "either this method or the snapshot from another node is wrong: ",
             Self::Apply | Self::Restart => "",
         }
     }

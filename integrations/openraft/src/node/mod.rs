@@ -141,7 +141,7 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
     let reason = or_stop("starting tokio", runtime).block_on(start_and_serve(setup, launch));
     assert!(
         !reason.contains(NO_SNAPSHOT),
-        "RaftStateMachine::get_current_snapshot returned `None` for purged entries: {reason}"
+        "RaftStateMachine::get_current_snapshot returned `None`, but a follower needs a snapshot: {reason}"
     );
     assert!(reason.contains(OWN_BUG_OF_OPENRAFT), "Raft has stopped: {reason}");
     eprintln!("Error: a bug of openraft, not of the stores, has stopped Raft: {reason}");

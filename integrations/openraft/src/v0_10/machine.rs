@@ -58,8 +58,7 @@ where
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<SnapshotOf<C, M::SnapshotData>>> {
-        let snapshot = self.context.machine.lock().await.get_current_snapshot().await;
-        Ok(or_stop("RaftStateMachine::get_current_snapshot", snapshot))
+        Ok(current_snapshot(&self.context).await)
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
@@ -110,12 +109,18 @@ where
     }
 }
 
+async fn current_snapshot<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
+    context: &Context<C, L, M>,
+) -> Option<SnapshotOf<C, M::SnapshotData>> {
+    let snapshot = context.machine.lock().await.get_current_snapshot().await;
+    or_stop("RaftStateMachine::get_current_snapshot", snapshot)
+}
+
 /// Returns the position of the current snapshot.
 pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
     context: &Context<C, L, M>,
 ) -> Position {
-    let snapshot = context.machine.lock().await.get_current_snapshot().await;
-    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", snapshot);
+    let snapshot = current_snapshot(context).await;
     snapshot.map(|it| facts::snapshot::<C>(&context.monitor.names, &it.meta)).unwrap_or_default()
 }
 

@@ -47,8 +47,7 @@ where
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<C>>, StorageError<C::NodeId>> {
-        let snapshot = self.context.machine.lock().await.get_current_snapshot().await;
-        Ok(or_stop("RaftStateMachine::get_current_snapshot", snapshot))
+        Ok(current_snapshot(&self.context).await)
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<C::SnapshotData>, StorageError<C::NodeId>> {
@@ -103,12 +102,18 @@ where
     }
 }
 
+async fn current_snapshot<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
+    context: &Context<C, L, M>,
+) -> Option<Snapshot<C>> {
+    let snapshot = context.machine.lock().await.get_current_snapshot().await;
+    or_stop("RaftStateMachine::get_current_snapshot", snapshot)
+}
+
 /// Returns the position of the current snapshot.
 pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
     context: &Context<C, L, M>,
 ) -> Position {
-    let snapshot = context.machine.lock().await.get_current_snapshot().await;
-    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", snapshot);
+    let snapshot = current_snapshot(context).await;
     snapshot.map(|it| facts::snapshot(&context.monitor.names, &it.meta)).unwrap_or_default()
 }
 

@@ -32,7 +32,7 @@ pub(crate) const REPORTS: [(&str, &[&str]); 12] = [
     ("snapshot_name_not_synced", &["RaftSnapshotBuilder::build_snapshot", "/data/snapshot", "map.rs"]),
     ("snapshot_not_kept", &["RaftSnapshotBuilder::build_snapshot: get_current_snapshot"]),
     ("old_snapshot_is_hidden", &["RaftStateMachine::get_current_snapshot returned `None`"]),
-    ("install_keeps_keys", &["RaftStateMachine::install_snapshot", "or the snapshot that it got"]),
+    ("install_keeps_keys", &["RaftStateMachine::install_snapshot", "the snapshot from another node"]),
     ("answer_is_random", &["RaftStateMachine::apply: all replicas give the same answer"]),
     ("answer_is_new_value", &["linearizability"]),
 ];
