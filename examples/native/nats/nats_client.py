@@ -184,9 +184,12 @@ class Stream(Connection):
         batch = 10
         pull = json.dumps({"batch": batch, "expires": HEARTBEAT_SECONDS * SECOND})
         while True:
-            self.post(f"$JS.API.CONSUMER.MSG.NEXT.{STREAM}.{DURABLE}", pull, self.new_subject())
+            inbox = self.new_subject()
+            self.post(f"$JS.API.CONSUMER.MSG.NEXT.{STREAM}.{DURABLE}", pull, inbox)
             for _ in range(batch):
-                message = self.receive()
+                # Several nodes may answer one pull. If each status led to a new pull, their number would double.
+                while (message := self.receive()).subject not in (STREAM, inbox):
+                    pass
                 # A status ends the batch early.
                 if message.subject != STREAM:
                     break
