@@ -184,7 +184,8 @@ fn a_disk_that_lost_nothing_waives_nothing() {
 fn many_runs_blame_no_clock_for_other_options() {
     let restart = r#"{ "restart_with": { "nodes": 0, "raft": { "lease_reads": true } } }"#;
     let (outcome, _) = recorded(&format!(r#"{PRODUCTION}, "steps": [{}, {restart}]"#, put("v")), 1);
-    let line = "waived in 1 run, because of other options for leases: linearizability, read_safety";
+    let line =
+        "waived in 1 run, because of other options for leases: linearizability, read_safety (seed 0x1)";
     assert_eq!(Warnings::of(&outcome).lines(), [line]);
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Case, Caveats, ExampleRun, KindSum, Runs};
 use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
-use crate::caveat::{CaveatKind, CaveatLine, some_names};
+use crate::caveat::{CaveatFacts, CaveatKind, CaveatLine, some_names};
 use core::cmp::Reverse;
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::Scenario;
@@ -21,11 +21,8 @@ impl Caveats {
             let sentence = match kind {
                 CaveatKind::LostWrite | CaveatKind::LostEntry => continue,
                 CaveatKind::Waiver => {
-                    format!(
-                        "waived in {runs}, because of {}: {}",
-                        causes(sum),
-                        some_names(properties.clone())
-                    )
+                    lines.extend(waiver_lines(sum));
+                    continue;
                 }
                 CaveatKind::Breach => {
                     format!("broken after that in {runs}: {}", some_names(properties.clone()))
@@ -116,13 +113,36 @@ fn case_lines(kind: CaveatKind, sum: &KindSum, scenario: Option<&Scenario>, tota
         return first_idle_lines(lines);
     }
 
-    // Older results have only the number of runs.
-    let covered = sum.cases.iter().fold(0_u64, |covered, case| covered.saturating_add(case.runs));
-    if sum.has_more || covered < sum.runs {
+    if !sum.is_covered_by_cases() {
         let ways = if lines.is_empty() { "" } else { " in these and other ways" };
         let properties: Vec<Property> = sum.properties.keys().copied().collect();
         let whole = CaveatLine::new(kind, &properties, format!("{}{ways}", kind.summary()));
         lines.push(whole.in_runs(sum.runs, &such_as(sum.example()), total));
+    }
+    lines
+}
+
+/// Returns a line for each reason of a waiver, and one for all waivers if those do not cover them.
+fn waiver_lines(sum: &KindSum) -> Vec<CaveatLine> {
+    let line = |runs: u64, reason: &str, properties: &[Property], example: Option<ExampleRun<'_>>| {
+        let sentence = format!("waived in {}, {reason}: {}", in_runs(runs), some_names(properties.to_vec()));
+        let such_as = if runs == 1 { "" } else { "such as " };
+        let share = example.map(|run| format!(" ({such_as}{run})")).unwrap_or_default();
+        CaveatLine { runs, share, ..CaveatLine::new(CaveatKind::Waiver, properties, sentence) }
+    };
+
+    let mut lines = Vec::new();
+    for case in &sum.cases {
+        let CaveatFacts::Waiver { because, .. } = &case.caveat.facts else { continue };
+        // The other runs may have other numbers.
+        let may_differ = case.runs > 1 && because.contains(|letter: char| letter.is_ascii_digit());
+        let reason = format!("{}because {because}", if may_differ { "for example " } else { "" });
+        lines.push(line(case.runs, &reason, &case.caveat.properties, Some(case.example())));
+    }
+
+    if !sum.is_covered_by_cases() {
+        let properties = Vec::from_iter(sum.properties.keys().copied());
+        lines.push(line(sum.runs, &format!("because of {}", causes(sum)), &properties, sum.example()));
     }
     lines
 }

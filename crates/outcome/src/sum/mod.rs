@@ -93,6 +93,8 @@ struct Key<'a> {
     drill: Option<usize>,
     node: Option<ProcessId>,
     text: &'a str,
+    /// The cause of a waiver, and its reason without the numbers of nodes and times.
+    waiver: Option<(Cause, String)>,
 }
 
 impl<'a> Key<'a> {
@@ -109,10 +111,13 @@ impl<'a> Key<'a> {
         match &caveat.facts {
             CaveatFacts::LostWrite { .. }
             | CaveatFacts::LostEntry { .. }
-            | CaveatFacts::Waiver { .. }
             | CaveatFacts::Breach { .. }
             | CaveatFacts::NodeStayedDown { .. }
             | CaveatFacts::Note { .. } => None,
+            CaveatFacts::Waiver { cause, because } => {
+                let reason = because.replace(|letter: char| letter.is_ascii_digit(), "");
+                Some(Self { waiver: Some((*cause, reason)), ..key })
+            }
             CaveatFacts::IdleStep { .. }
             | CaveatFacts::NoCalls
             | CaveatFacts::NoCallServed
@@ -145,6 +150,12 @@ impl<'a> Key<'a> {
 impl KindSum {
     fn example(&self) -> Option<ExampleRun<'_>> {
         Some(ExampleRun { trial: self.trial.as_deref(), seed: self.seed? })
+    }
+
+    /// Returns false if cases were dropped, or come from older results, which have only the number of runs.
+    fn is_covered_by_cases(&self) -> bool {
+        let covered = self.cases.iter().fold(0_u64, |covered, case| covered.saturating_add(case.runs));
+        !self.has_more && covered >= self.runs
     }
 
     /// Adds a warning to the sum of the one run that has it.

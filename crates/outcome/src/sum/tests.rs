@@ -102,7 +102,8 @@ fn of_many_causes_the_most_frequent_are_named() {
         waived: [(Property::Durability, 17)].into(),
         ..Warnings::default()
     };
-    let line = "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability";
+    let line = "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability \
+                (such as seed 0x1)";
     assert_eq!(warnings.lines(), [line]);
 }
 
@@ -128,4 +129,27 @@ fn a_stored_trial_must_be_one_plain_word() {
     for word in ["", "random; ls", "\u{1b}[2J", &"a".repeat(100_000)] {
         assert!(!run(1).in_trial(word).is_plausible(1));
     }
+}
+
+#[test]
+fn each_reason_of_a_waiver_has_a_line_with_a_seed() {
+    let run = |seed: u64, because: &str| {
+        let facts = CaveatFacts::Waiver { cause: Cause::MissingReports, because: because.into() };
+        Caveats::of_run(&[Caveat::new(facts, &[Property::LogMatching])], Seed(seed))
+    };
+    let runs = [
+        run(7, "the disk of node 12 was changed"),
+        run(4, "the disk of node 1 was changed"),
+        run(5, "the members change").in_trial("restart"),
+    ];
+    let all = sum(runs.iter().cloned());
+    assert_eq!(sum(runs.iter().rev().cloned()), all);
+
+    let lines = Vec::from_iter(all.lines(None, 9).iter().map(ToString::to_string));
+    let expected = [
+        "waived in 2 runs, for example because the disk of node 1 was changed: log_matching \
+         (such as seed 0x4)",
+        "waived in 1 run, because the members change: log_matching (seed 0x5 --trial restart)",
+    ];
+    assert_eq!(lines, expected);
 }

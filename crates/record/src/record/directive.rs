@@ -162,7 +162,7 @@ impl Cause {
             Self::Leases => "clocks that break leases",
             Self::LeaseOptions => "other options for leases",
             Self::UnevenLeases => "leases that differ between nodes",
-            Self::MissingReports => "reports that a node lacks",
+            Self::MissingReports => "gaps in what the nodes report",
             Self::CheckOnly => "`check_only`",
         }
     }
