@@ -1,6 +1,7 @@
 //! `seaworthy import` and `seaworthy judge` on the log of another implementation.
 
 mod libraries;
+mod zero_values;
 
 use crate::support::{program, root, text};
 use seaworthy::oracles::Judge;

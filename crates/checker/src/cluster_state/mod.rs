@@ -114,6 +114,15 @@ impl ClusterState {
         self.version += 1;
     }
 
+    /// Replaces a node by one that has never run, and returns the old one.
+    pub(crate) fn replace(&mut self, node: ProcessId) -> NodeState {
+        let count = u16::try_from(self.nodes.len()).expect("a cluster is created with such a number");
+        let mut new = NodeState::new(Arc::new(Members::voters(count)));
+        new.differences = self.nodes[node.index()].differences;
+        self.version += 1;
+        core::mem::replace(&mut self.nodes[node.index()], new)
+    }
+
     /// Remembers the state for [`Self::restore`].
     pub(crate) fn back_up(&mut self) {
         self.backup = None;

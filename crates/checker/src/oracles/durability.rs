@@ -27,7 +27,7 @@
 //! Cost: one branch per message; one comparison per voter at each crash, recovery and durable truncation.
 
 use super::{Moment, Oracle, Seen, Violations, late_truncation};
-use crate::cluster_state::{DiskState, Finding};
+use crate::cluster_state::{DiskState, Finding, LogState};
 use crate::record::{Note, Record};
 use crate::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -42,6 +42,8 @@ pub struct Durability {
     incomplete: SmallSet<ProcessId>,
     /// The committed entries that each node has just removed. The node may append them again before it acts.
     removed: SmallMap<ProcessId, Removal>,
+    /// The logs on the disks of nodes that new ones have replaced. The last commit may have counted them.
+    retired: SmallMap<ProcessId, LogState>,
     /// Whether a truncation may be only the first part of a write that restores the entries.
     pub(super) has_split_writes: bool,
     /// Whether commits are inferred, so that the configuration under which one happened is unknown.
@@ -68,6 +70,11 @@ impl Durability {
 
     pub(super) fn undamaged(&mut self, node: ProcessId) {
         self.damaged.remove(&node);
+    }
+
+    /// Keeps the durable log of a node that a new one replaces.
+    pub(super) fn retire(&mut self, node: ProcessId, log: LogState) {
+        self.retired.insert(node, log);
     }
 
     pub(super) fn set_incomplete(&mut self, node: ProcessId, is_incomplete: bool) {
@@ -218,8 +225,10 @@ impl Durability {
 
         let end = committed.last_index();
         let members = committed.committed_under();
-        let holds =
-            |process| cluster.node(process).is_some_and(|node| committed.agrees(&node.durable.log, end));
+        let holds = |process| {
+            cluster.node(process).is_some_and(|node| committed.agrees(&node.durable.log, end))
+                || self.retired.get(&process).is_some_and(|log| committed.agrees(log, end))
+        };
         if end == 0
             || members.is_quorum(holds)
             || cluster.is_founding_entry(node, end, committed.term_at(end))

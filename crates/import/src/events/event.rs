@@ -1,4 +1,7 @@
 //! Events: what a node of any implementation reports, as a value and as a line of JSON.
+//!
+//! Many languages print 0, `""` or `[]` for a field without a value. Such a zero value means "none" wherever
+//! it cannot mean anything else.
 
 use crate::events::fields::{Fields, whole};
 use crate::events::{EventError, EventKind, Header, inert_name, message};
@@ -30,6 +33,8 @@ pub struct FoundOnDisk {
     pub last_term: Option<u64>,
     /// Its snapshot.
     pub snapshot: Option<Covered>,
+    /// Whether the node has reported that it found no snapshot.
+    pub lacks_snapshot: bool,
     /// The last index that the state machine has applied, if the state machine is on disk too.
     pub applied: Option<u64>,
 }
@@ -37,7 +42,7 @@ pub struct FoundOnDisk {
 /// A snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Covered {
-    /// The last index that the snapshot covers, from 1.
+    /// The last index that the snapshot covers. 0 means that there is no snapshot yet.
     pub index: u64,
     /// The term of the entry there.
     pub term: u64,
@@ -99,12 +104,25 @@ impl What {
     #[must_use]
     pub const fn has_state(&self) -> Option<bool> {
         match self {
+            _ if self.covers_nothing() => None,
             Self::Apply { state, .. }
             | Self::Snapshot(Covered { state, .. })
             | Self::Install(Covered { state, .. })
             | Self::Boot(FoundOnDisk { snapshot: Some(Covered { state, .. }), .. }) => Some(state.is_some()),
             _ => None,
         }
+    }
+
+    /// Returns whether it is a snapshot or a compaction up to index 0, which changes nothing.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn covers_nothing(&self) -> bool {
+        matches!(
+            self,
+            Self::Snapshot(Covered { index: 0, .. })
+                | Self::Install(Covered { index: 0, .. })
+                | Self::Compact { index: 0 }
+        )
     }
 
     /// Returns the kind of event.
@@ -158,7 +176,7 @@ impl Event {
             None if kind == EventKind::Mark => ProcessId(0),
             None => return Err(fields.wrong("node", "missing, expected the name of a node")),
         };
-        let line = fields.number_if_any("line", 1)?;
+        let line = fields.nonzero_if_any("line", 1)?;
 
         Ok(Self { at, node, line, what: remaining(fields, kind, node, header)? })
     }
@@ -239,11 +257,13 @@ fn need_node(fields: &mut Fields<'_>, name: &'static str, header: &Header) -> Re
 }
 
 fn covered(fields: &mut Fields<'_>, header: &Header) -> Result<Covered, EventError> {
+    // An index of 0 with a real term is an entry of a log that counts from 0.
+    let is_empty = fields.is_zero("term");
     Ok(Covered {
-        index: fields.log_index("index")?,
+        index: if is_empty { fields.number("index", 0)? } else { fields.log_index("index")? },
         term: fields.number("term", 0)?,
         state: fields.text_if_any("state")?,
-        members: members(fields, header)?,
+        members: members(fields, header)?.filter(|members| **members != Members::default()),
     })
 }
 
@@ -256,10 +276,11 @@ fn members(fields: &mut Fields<'_>, header: &Header) -> Result<Option<Box<Member
     let voters = list("voters")?;
     let [outgoing, learners, learners_next] = [list("outgoing")?, list("learners")?, list("learners_next")?];
     let Some(voters) = voters else {
-        return match outgoing.or(learners).or(learners_next) {
-            None => Ok(None),
-            Some(_) => Err(fields.wrong("voters", "missing, expected a list of texts")),
-        };
+        let has_others = [outgoing, learners, learners_next].iter().flatten().any(|nodes| !nodes.is_empty());
+        if has_others {
+            return Err(fields.wrong("voters", "missing, expected a list of texts"));
+        }
+        return Ok(None);
     };
     let [outgoing, learners, learners_next] =
         [outgoing, learners, learners_next].map(Option::unwrap_or_default);
@@ -267,6 +288,7 @@ fn members(fields: &mut Fields<'_>, header: &Header) -> Result<Option<Box<Member
 }
 
 fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk, EventError> {
+    fields.take_if_empty("vote");
     let vote = node(fields, "vote", header)?;
     let term = fields.number_if_any("term", 0)?;
     if vote.is_some() && term.is_none() {
@@ -276,12 +298,17 @@ fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk
     let last_index = fields.number_if_any("last_index", 0)?;
     let last_term = fields.number_if_any("last_term", 0)?;
 
-    let index = fields.number_if_any("snapshot_index", 1)?;
+    let index = fields.number_if_any("snapshot_index", 0)?;
     let term_there = fields.number_if_any("snapshot_term", 0)?;
     let state = fields.text_if_any("snapshot_state")?;
     let snapshot = match (index, term_there) {
+        (None | Some(0), None | Some(0)) => None,
+        (Some(0), Some(_)) => {
+            return Err(
+                fields.wrong("snapshot_term", "expected 0, because a `snapshot_index` of 0 means none")
+            );
+        }
         (Some(index), Some(term)) => Some(Covered { index, term, state, members: None }),
-        (None, None) => None,
         _ => {
             return Err(
                 fields.wrong("snapshot_index", "expected `snapshot_index` and `snapshot_term`, or neither")
@@ -290,7 +317,8 @@ fn found_on_disk(fields: &mut Fields<'_>, header: &Header) -> Result<FoundOnDisk
     };
 
     let applied = fields.number_if_any("applied", 0)?;
-    Ok(FoundOnDisk { hard: term.map(|term| (term, vote)), last_index, last_term, snapshot, applied })
+    let hard = term.map(|term| (term, vote));
+    Ok(FoundOnDisk { hard, last_index, last_term, snapshot, lacks_snapshot: index == Some(0), applied })
 }
 
 fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<What, EventError> {
@@ -305,6 +333,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
             What::Role { role: fields.word("role", list, find)?, term: fields.number("term", 0)? }
         }
         EventKind::Term => What::Term { term: fields.number("term", 0)? },
+        EventKind::Vote if fields.take_if_empty("for") => What::Term { term: fields.number("term", 0)? },
         EventKind::Vote => {
             What::Vote { term: fields.number("term", 1)?, candidate: need_node(fields, "for", header)? }
         }
@@ -316,7 +345,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         },
         EventKind::Truncate => {
             let from = fields.log_index("from")?;
-            match fields.number_if_any("to", from)? {
+            match fields.nonzero_if_any("to", from)? {
                 Some(to) => What::Delete { from, to },
                 None => What::Truncate { from },
             }
@@ -325,6 +354,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
         EventKind::Commit => What::Commit { index: fields.number("index", 0)? },
         EventKind::Apply => {
             let find = |name: &str| EFFECTS.into_iter().find(|(known, _)| *known == name).map(|(_, e)| e);
+            fields.take_if_empty("effect");
             What::Apply {
                 index: fields.log_index("index")?,
                 term: fields.number("term", 0)?,
@@ -352,7 +382,7 @@ fn what(fields: &mut Fields<'_>, kind: EventKind, header: &Header) -> Result<Wha
 
         EventKind::Snapshot => What::Snapshot(covered(fields, header)?),
         EventKind::Install => What::Install(covered(fields, header)?),
-        EventKind::Compact => What::Compact { index: fields.log_index("index")? },
+        EventKind::Compact => What::Compact { index: fields.number("index", 0)? },
 
         EventKind::Send => What::Send {
             to: need_node(fields, "to", header)?,
@@ -403,13 +433,13 @@ fn own_fields(what: &What, header: &Header) -> Value {
     };
 
     match what {
-        What::Boot(FoundOnDisk { hard, last_index, last_term, snapshot, applied }) => json!({
+        What::Boot(FoundOnDisk { hard, last_index, last_term, snapshot, lacks_snapshot, applied }) => json!({
             "term": hard.map(|(term, _)| term),
             "vote": hard.and_then(|(_, vote)| vote).as_ref().map(name),
             "last_index": last_index,
             "last_term": last_term,
             "applied": applied,
-            "snapshot_index": snapshot.as_ref().map(|snapshot| snapshot.index),
+            "snapshot_index": snapshot.as_ref().map(|it| it.index).or(lacks_snapshot.then_some(0)),
             "snapshot_term": snapshot.as_ref().map(|snapshot| snapshot.term),
             "snapshot_state": snapshot.as_ref().and_then(|snapshot| snapshot.state.as_deref()),
         }),

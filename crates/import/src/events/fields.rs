@@ -102,10 +102,34 @@ impl<'a> Fields<'a> {
         })
     }
 
+    /// Returns whether a field that has not been read yet is the number 0.
+    pub(super) fn is_zero(&self, name: &str) -> bool {
+        self.list.iter().any(|field| field.name == name && whole(&field.value.value, 0..=0).is_some())
+    }
+
+    /// Reads an optional whole number like [`Self::number_if_any`], but takes 0 for a missing one.
+    pub(super) fn nonzero_if_any(
+        &mut self,
+        name: &'static str,
+        least: u64,
+    ) -> Result<Option<u64>, EventError> {
+        let least = if self.is_zero(name) { 0 } else { least };
+        Ok(self.number_if_any(name, least)?.filter(|number| *number > 0))
+    }
+
+    /// Takes a field if it is an empty string, and returns whether it was one.
+    pub(super) fn take_if_empty(&mut self, name: &'static str) -> bool {
+        let is_empty = |field: &Field<'_>| {
+            field.name == name && matches!(&field.value.value, Json::Text(text) if text.is_empty())
+        };
+        let Some(index) = self.list.iter().position(is_empty) else { return false };
+        self.list.swap_remove(index);
+        true
+    }
+
     /// Reads the index of an entry.
     pub(super) fn log_index(&mut self, name: &'static str) -> Result<u64, EventError> {
-        let is_zero = |field: &Field<'_>| field.name == name && whole(&field.value.value, 0..=0).is_some();
-        let counts_from_zero = self.list.iter().any(is_zero);
+        let counts_from_zero = self.is_zero(name);
         self.number(name, 1).map_err(|mut error| {
             if counts_from_zero {
                 error.message += ": if the log counts from 0, as in openraft, add 1 to every index";

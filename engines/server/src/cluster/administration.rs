@@ -103,6 +103,7 @@ fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Resu
         cluster.node(process).standing = Standing::Spare;
         driver.inject(&Fault::Crash { process })?;
         driver.inject(&Fault::WipeDisk { process })?;
+        driver.direct(Directive::DataLoss { node: process, is_wiped: true });
         driver.direct(Directive::Replaced { node: process });
     }
     // The cluster relies on nothing that the node has stored.

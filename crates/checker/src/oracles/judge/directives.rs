@@ -113,7 +113,7 @@ impl Judge {
 
         self.follow_outside(before, directive);
         if self.outside.is_some() {
-            self.follow_server_events(directive);
+            self.follow_server_events(before, directive);
         }
         // Last, because a recovery needs the old history to say what it has lost.
         self.linearizability.follow(directive);

@@ -51,6 +51,7 @@ impl Judge {
                 if let Some(outside) = self.outside.as_deref_mut() {
                     outside.booted(*process);
                 }
+                self.boot_of_server(*process);
                 show!(self, stamp, record, Booted);
                 self.cluster.apply(stamp, record);
             }

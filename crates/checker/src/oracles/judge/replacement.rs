@@ -78,6 +78,17 @@ impl Judge {
         })
     }
 
+    /// Takes a node that is down for one that has never run. The old node keeps its share in past elections
+    /// and commits, as if it had stayed down.
+    pub(crate) fn replace_node(&mut self, node: ProcessId) {
+        let old = self.cluster.replace(node);
+        self.oracles.durability.retire(node, old.durable.log);
+        self.oracles.durable_vote.forget(node);
+        self.oracles.monotonic_durable_term.forget(node);
+        self.oracles.config_safety.forget(node);
+        self.oracles.message_sanity.forget(node);
+    }
+
     /// Remembers which configurations existed when a node stopped.
     pub(super) fn note_stop(&mut self, node: ProcessId) {
         let last = self.committed.configurations().next_back().map_or(0, |(index, _)| index);

@@ -60,6 +60,11 @@ impl MessageSanity {
         Self { candidacies: vec![Candidacies::default(); usize::from(nodes)] }
     }
 
+    /// Forgets the candidacies of a node that is replaced by a new one.
+    pub(super) fn forget(&mut self, process: ProcessId) {
+        self.candidacies[process.index()] = Candidacies::default();
+    }
+
     fn of_this_life(&mut self, process: ProcessId, node: &NodeState) -> &mut Candidacies {
         let candidacies = &mut self.candidacies[process.index()];
         if candidacies.life != node.life {

@@ -2,7 +2,8 @@
 //!
 //! A second judge sees those events, and this one takes over its violations. That check ends, with a waiver,
 //! once the events no longer show the state of each node. For example, a node with a wiped disk may break any
-//! promise, and the others cannot tell.
+//! promise, and the others cannot tell. A node that was removed and joins with an empty disk is a new node,
+//! which has promised nothing, so the check goes on.
 
 mod converter;
 mod printed;
@@ -15,8 +16,11 @@ use crate::violation::{Facts, Hindrance, Property, Violation};
 use core::hash::{Hash, Hasher};
 use printed::{Obstacle, PrintedEvents};
 use seaworthy_record::raft::EventKind;
-use seaworthy_text::short;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
+
+/// The most characters of a line that a finding quotes.
+const QUOTED_MAX: usize = 2_000;
 
 /// How far the events of a server are checked.
 #[derive(Clone, Debug)]
@@ -27,6 +31,31 @@ pub(super) struct ServerEvents {
     /// The number of their violations that were taken over.
     reported: usize,
     has_ended: bool,
+    /// The nodes that are down, and whose disks have changed since their last event. `true` means wiped.
+    changed_disks: SmallMap<ProcessId, bool>,
+    /// The last line of any log, with the number of its record. A malformed event follows its whole line.
+    last_line: Option<(u64, Box<str>)>,
+}
+
+impl ServerEvents {
+    fn new(declared: DeclaredEvents) -> Self {
+        Self {
+            declared,
+            checks: None,
+            reported: 0,
+            has_ended: false,
+            changed_disks: SmallMap::new(),
+            last_line: None,
+        }
+    }
+
+    /// Returns the line of the event at `stamp`, as far as the records have it.
+    fn line_of<'a>(&'a self, stamp: Stamp, event: &'a str) -> &'a str {
+        match &self.last_line {
+            Some((record, line)) if record + 1 == stamp.number && line.ends_with(event) => line,
+            _ => event,
+        }
+    }
 }
 
 /// Hashes nothing: only `explore` compares judges, and it takes no server.
@@ -55,6 +84,7 @@ impl Judge {
             Note::Program(note) => {
                 match &**note {
                     ProgramNote::Event(text) => self.check_event(stamp, process, text),
+                    ProgramNote::Printed(line) => events.last_line = Some((stamp.number, line.clone())),
                     ProgramNote::Client(ClientNote::Request(Request::Administer(name)))
                         if matches!(&**name, "join" | "remove")
                             && !events.declared.has(EventKind::Config) =>
@@ -87,11 +117,50 @@ impl Judge {
             // After a violation, a node may well print what no correct one would.
             Err(Obstacle::Mistake(_)) if !self.violations().is_empty() => {}
             Err(Obstacle::Mistake(why)) => {
-                let what = format!("{why}; its last line: {}", short(text));
+                let line = self.server_events.as_ref().map_or(text, |events| events.line_of(stamp, text));
+                let what = match line.char_indices().nth(QUOTED_MAX) {
+                    Some((end, _)) => format!("{why}; its last line: {}…", &line[..end]),
+                    None => format!("{why}; its last line: {line}"),
+                };
                 let facts = Facts::NoVerdict { hindrance: Hindrance::Events, what };
                 self.violations.push_despite_waiver(Violation::of(facts, stamp, Some(node)));
                 self.server_events.iter_mut().for_each(|events| events.has_ended = true);
             }
+        }
+    }
+
+    /// Takes the start of a process.
+    pub(super) fn boot_of_server(&mut self, process: ProcessId) {
+        if self.server_events.as_ref().is_some_and(|events| events.changed_disks.contains_key(&process)) {
+            self.end_for_changed_disk(process);
+        }
+    }
+
+    /// Takes a change of a disk that no event shows. It is harmless while its node stays down.
+    fn change_disk_of_server(&mut self, node: ProcessId, is_wiped: bool) {
+        if self.cluster.node(node).is_some_and(|state| state.up) {
+            self.end_for_changed_disk(node);
+        } else if let Some(events) = &mut self.server_events {
+            events.changed_disks.insert(node, is_wiped);
+        }
+    }
+
+    fn end_for_changed_disk(&mut self, node: ProcessId) {
+        self.end_server_events(&format!(
+            "the disk of node {node} no longer holds what its events have reported"
+        ));
+    }
+
+    /// Takes a node for a new one, unless its disk has kept a part of what the old one had stored.
+    fn replace_server(&mut self, stamp: Stamp, node: ProcessId) {
+        let Some(events) = &mut self.server_events else { return };
+        if events.changed_disks.get(&node) == Some(&false) {
+            return;
+        }
+
+        events.changed_disks.remove(&node);
+        if let Some(checks) = self.running_checks() {
+            checks.replace(stamp.at, node);
         }
     }
 
@@ -117,33 +186,30 @@ impl Judge {
         }
     }
 
-    pub(super) fn follow_server_events(&mut self, directive: &Directive) {
+    pub(super) fn follow_server_events(&mut self, stamp: Stamp, directive: &Directive) {
         let because = match directive {
             Directive::Rules(nodes) => {
                 let all = Vec::from_iter(nodes.iter().map(|rules| rules.program.as_ref()?.events.as_ref()));
                 let Some(declared) = all.iter().copied().flatten().next() else {
                     return self.end_server_events(OTHER_EVENTS);
                 };
-                let events = self.server_events.get_or_insert_with(|| {
-                    let declared = declared.clone();
-                    Box::new(ServerEvents { declared, checks: None, reported: 0, has_ended: false })
-                });
+                let events =
+                    self.server_events.get_or_insert_with(|| Box::new(ServerEvents::new(declared.clone())));
                 if all.iter().all(|other| *other == Some(&events.declared)) {
                     return;
                 }
-                OTHER_EVENTS.to_string()
+                OTHER_EVENTS
             }
             Directive::Damage { damage: Damage::None, .. } => return,
-            Directive::Damage { node, .. } | Directive::DataLoss { node, .. } => {
-                format!("the disk of node {node} no longer holds what its events have reported")
-            }
-            Directive::Replaced { node } => format!("node {node} joins again, without its earlier promises"),
+            Directive::Damage { node, .. } => return self.change_disk_of_server(*node, false),
+            Directive::DataLoss { node, is_wiped } => return self.change_disk_of_server(*node, *is_wiped),
+            Directive::Replaced { node } => return self.replace_server(stamp, *node),
             Directive::DataRestored { .. } | Directive::Restored | Directive::NewCluster { .. } => {
-                "a disk was restored, which no event shows".to_string()
+                "a disk was restored, which no event shows"
             }
             _ => return,
         };
-        self.end_server_events(&because);
+        self.end_server_events(because);
     }
 
     fn end_server_events(&mut self, because: &str) {
@@ -156,3 +222,6 @@ impl Judge {
 }
 
 const OTHER_EVENTS: &str = "the versions of the server print different events";
+
+#[cfg(test)]
+mod tests;

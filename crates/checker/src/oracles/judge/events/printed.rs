@@ -79,6 +79,16 @@ impl PrintedEvents {
         }
     }
 
+    /// Takes a node for a new one with an empty disk.
+    pub(super) fn replace(&mut self, at: VirtualTime, node: ProcessId) {
+        self.crash(at, node);
+        // A trace may name any process.
+        if let Some(log) = self.logs.get_mut(node.index()) {
+            *log = UnreportedLog::default();
+            self.converter.replace(node);
+        }
+    }
+
     /// Takes the text that a node has printed after the prefix.
     pub(super) fn take(&mut self, at: VirtualTime, node: ProcessId, text: &str) -> Result<(), Obstacle> {
         if !text.starts_with('{') {

@@ -261,6 +261,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
             What::Commit { index } => self.commit(at, node, *index),
             What::Apply { .. } => self.apply(at, node, what)?,
             What::Config { index, members } => self.config(at, node, *index, members),
+            _ if what.covers_nothing() => {}
             What::Snapshot(covered) | What::Install(covered) => {
                 self.snapshot(at, node, covered, matches!(what, What::Install(_)));
             }

@@ -1,6 +1,6 @@
 //! Converts the stops and starts of nodes, with what they find on their disks.
 
-use super::Converter;
+use super::{Converter, NodeTracker};
 use crate::cluster_state::DiskState;
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use seaworthy_import::events::initial_state::{facts_of, initial, unknown_log};
@@ -36,7 +36,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
         }
 
         let life = self.node(node).life + 1;
-        if let Some(applied) = found.applied {
+        if let Some(applied @ 1..) = found.applied {
             if life == 1 {
                 return Err(
                     "`applied`: expected `snapshot_index` and `snapshot_term` at a first boot".to_string()
@@ -61,7 +61,10 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
                 }
             }
         });
-        let snapshot = snapshot.or_else(|| durable.snapshot.as_deref().cloned()).map(Box::new);
+        // A state machine on disk counts as a snapshot, although the node does not call it one.
+        let is_unchanged = !found.lacks_snapshot || found.applied > Some(0);
+        let unchanged = if is_unchanged { durable.snapshot.as_deref() } else { None };
+        let snapshot = snapshot.or_else(|| unchanged.cloned()).map(Box::new);
 
         // A node reports the log that it found at its first boot by appending it.
         let last_index = match found.last_index {
@@ -90,6 +93,12 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
             self.note(at, node, Note::Members { index: 0, members });
         }
         Ok(())
+    }
+
+    /// Takes a node that is down for a new one, whose next boot is its first.
+    pub(crate) fn replace(&mut self, node: ProcessId) {
+        self.trackers[node.index()] = NodeTracker::default();
+        self.judge.replace_node(node);
     }
 
     /// Takes the term from the disk of a node that is down, because its crash may have lost any term.
