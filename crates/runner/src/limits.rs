@@ -24,6 +24,14 @@ impl Limits {
         let own = scenario.events_max.unwrap_or(u64::MAX);
         Self { events_max: self.events_max.min(own) }
     }
+
+    /// Returns the limit of events that a scenario sets itself, and not the search whose trial it is. On a
+    /// server, such a limit replaces that for a flood of messages.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn chosen_by(scenario: &Scenario) -> Option<u64> {
+        scenario.events_max.filter(|events| scenario.origin.trial_limit() != Some(*events))
+    }
 }
 
 impl Default for Limits {

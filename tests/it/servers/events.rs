@@ -63,8 +63,11 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
         }
     }
 
-    all.ends("run members.json", 0, &["waived, because node 2 joins again"]);
+    let output = all.ends("run members.json --seeds 0..3", 0, &[]);
+    assert!(!output.contains("waived"), "{output}");
     three.ends("run members.json", 0, &["waived, because the members change"]);
+    let reason = "waived in 2 runs, because the members change, and the servers print no `config`";
+    three.ends("fuzz members.json --runs 2 --jobs 1", 0, &[reason, "(such as seed 0x"]);
 
     let wipe =
         r#"{ "name": "wipe", "nodes": 3, "steps": [{ "crash": 1 }, { "wipe": 1 }, { "restart": 1 }] }"#;
@@ -129,7 +132,10 @@ fn a_malformed_or_missing_event_leaves_no_verdict() {
         (r#">> {"event":"append","index":1,"term":1}"#, "`command`: missing"),
         (r#">> {"event":"append","index":2,"term":1,"command":""}"#, "found 2, where 1 is next"),
         (r#">> {"event":"commit","index":1}"#, "no node has printed `append`"),
-        ("INFO got >> from a peer", "expected a JSON object after the prefix; its last line: from a peer"),
+        (
+            "INFO got >> from a peer",
+            "expected a JSON object after the prefix; its last line: INFO got >> from",
+        ),
         (r#">> {"event":"persist"}"#, "does not list in `tells`"),
     ];
     for (line, message) in cases {
@@ -140,6 +146,23 @@ fn a_malformed_or_missing_event_leaves_no_verdict() {
         let explanation = project.ends("explain story.json", 0, &[message]);
         assert!(!explanation.contains("had applied"), "{explanation}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_prefix_inside_a_word_is_no_event_and_the_log_keeps_a_malformed_one() {
+    needs!(native_engine);
+    let leads = LEADS.replace(">>", "EVENT");
+    let project = Project::printing("word", &[&leads, "could not PREVENT a retry"], "prefix = 'EVENT '");
+    project.ends("run story.json", 0, &[]);
+
+    let line = "WARN dropped an EVENT of a peer";
+    let project = Project::printing("whole-line", &[&leads, line], "prefix = 'EVENT '");
+    let output = project.ends("run story.json", 3, &[line]);
+    let (_, logs) = output.split_once("logs: ").unwrap();
+    let folder = project.path().join(logs.lines().next().unwrap());
+    let log = std::fs::read_to_string(folder.join("node0.log")).unwrap();
+    assert!(log.contains(line), "{log}");
 }
 
 #[test]

@@ -11,6 +11,7 @@ mod events;
 mod exec;
 mod export;
 mod faults;
+mod floods;
 mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;

@@ -91,11 +91,19 @@ fn prepare<'a>(
     output: &mut Output,
 ) -> Result<Play<'a>, Failure> {
     if let Some(path) = &args.save {
-        // Keeps the limit, so that a livelock is one in the saved scenario too.
-        let saved = Scenario { events_max: Some(subject.limits.events_max), ..subject.scenario.clone() };
+        // Keeps the limit, so that a livelock is one in the saved scenario too. On a server, the limit for
+        // floods must stay in force instead.
+        let events_max = if abilities(&subject.scenario).is_opaque {
+            seaworthy_runner::Limits::chosen_by(&subject.scenario)
+        } else {
+            Some(subject.limits.events_max)
+        };
+
+        let saved = Scenario { events_max, ..subject.scenario.clone() };
         std::fs::write(path, saved.to_json()).map_err(|error| Failure::file(path, error))?;
         output.info(&format!("scenario written to {}", shown(path)));
     }
+
     let trace = args.trace.as_deref();
     let html = args.html.as_deref();
     let expected = args.digest.as_ref();

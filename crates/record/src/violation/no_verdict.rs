@@ -29,6 +29,13 @@ impl Hindrance {
                 "the search has set this limit, so it does not count as a server failure; to let the trial \
                  run longer, replay it without its `+limit:N` and `--digest`"
             }
+            Self::MessageFlood => {
+                "this suggests a livelock, but does not prove one; to let the run go on, set `events_max` in \
+                 its scenario"
+            }
+            Self::EventFlood => {
+                "this suggests a loop that prints events, but does not count as a server failure"
+            }
             Self::Events => "the checks need every event, so this does not count as a server failure",
             Self::Table => {
                 "this points to a mistake in the server configuration, so it does not count as a server \
@@ -37,11 +44,19 @@ impl Hindrance {
         }
     }
 
+    /// Returns whether a count has cut the run short, which cannot have caused any violation before it.
+    #[must_use]
+    pub const fn is_count(self) -> bool {
+        matches!(self, Self::TrialLimit | Self::MessageFlood | Self::EventFlood)
+    }
+
     pub(super) fn sentence(self, node: &str, what: &str) -> String {
         match self {
             Self::Node => format!("cannot simulate {node}: {what}"),
             Self::Client(_) => format!("the client ended: {what}"),
             Self::Replay | Self::TrialLimit => what.to_string(),
+            Self::MessageFlood => format!("a flood of messages: {what}"),
+            Self::EventFlood => format!("a flood of events: {what}"),
             Self::Table => format!("the server configuration does not work on {node}: {what}"),
             Self::Events => format!("cannot check the events of {node}: {what}"),
         }
@@ -57,6 +72,8 @@ impl Hindrance {
             Self::Client(_) => format!("client: {}", without_numbers(reason)),
             Self::Replay => "replay".to_string(),
             Self::TrialLimit => "trial_limit".to_string(),
+            Self::MessageFlood => "message_flood".to_string(),
+            Self::EventFlood => "event_flood".to_string(),
             Self::Events => format!("events: {}", without_numbers(reason)),
             Self::Table => format!("{TABLE}: {}", with_names_of_calls(reason)),
         };

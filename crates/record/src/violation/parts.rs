@@ -356,4 +356,8 @@ pub enum Hindrance {
     TrialLimit,
     /// A Raft event of a server is invalid or missing.
     Events,
+    /// Two processes of a server's run have exchanged far more messages than time and calls explain.
+    MessageFlood,
+    /// A node has printed far more Raft events than time and calls explain.
+    EventFlood,
 }

@@ -89,7 +89,10 @@ pub(crate) fn start_or_copy(
         let (started, records) = bootstrap(executor, steps);
         let driver = &mut executor.driver;
         let has_verdict = driver.sim.notebook_mut::<Notebook>().no_verdict.is_none();
-        let is_usable = started.is_ok() && has_verdict && can_skip(driver, progress(&driver.sim));
+        // A scenario with its own limit of events goes on after a flood, at which other runs must end.
+        let has_flood = driver.sim.observer().stats.messages.as_ref().is_some_and(|it| it.flood.is_some());
+        let is_usable =
+            started.is_ok() && has_verdict && !has_flood && can_skip(driver, progress(&driver.sim));
         own = Some(started);
 
         let may_copy = can_copy(&driver.sim);

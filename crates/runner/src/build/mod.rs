@@ -21,12 +21,13 @@ pub use names::{
 };
 pub use program::{Choices, ForeignProgram, InvalidTiming, implementation_of, own_timing};
 
+use crate::adapter::program::{Allowance, EventMeter, Notebook};
 use crate::adapter::{SharedModel, members};
 use crate::driver::Kinds;
 use crate::observers::caller::DynObserver;
 use crate::observers::idle::IdleTracker;
 use crate::observers::requests::RequestTracker;
-use crate::observers::stats::{Disruptions, LinkTraffic, PrintedLines, StatsCollector};
+use crate::observers::stats::{Disruptions, LinkTraffic, MessageMeter, PrintedLines, StatsCollector};
 use crate::observers::{Cluster, Observers};
 use crate::setup::{Link, clocks, first_membership, node_config, rules, set_pin};
 use clients::Clients;
@@ -34,7 +35,7 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Directive;
 use seaworthy_node::{Convention, Difference};
 use seaworthy_scenario::{Pin, Scenario, Target};
-use sim_core::{Fault, ProcessId, Settings, Simulation};
+use sim_core::{Fault, ProcessId, Settings, Simulation, Span};
 
 /// What a simulation is built for. This decides what it tracks, and changes no event.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -89,6 +90,8 @@ pub fn cluster<'w>(
     stats.disruptions = makes_calls.then(|| Disruptions::new(scenario.nodes));
     stats.admin_client = requests.admin_client;
     stats.server = requests.admin_client.map(|_| Box::new(seaworthy_outcome::ServerObserver::new(scenario)));
+    let allowance = stats.server.is_some().then(|| message_allowance(scenario, kinds));
+    stats.messages = allowance.map(|allowance| Box::new(MessageMeter::new(scenario.nodes, allowance)));
     stats.bootstraps = kinds.any_differs(Difference::Bootstraps);
     if kinds.any_differs(Difference::ConfigurationOnApply) {
         stats.expect_configurations_on_apply();
@@ -97,6 +100,9 @@ pub fn cluster<'w>(
     let idle = IdleTracker::new(scenario, purpose != Purpose::Run);
     let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, idle, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
+    if let Some(allowance) = allowance {
+        *sim.notebook_mut::<Notebook>().page_mut() = EventMeter::new(allowance.for_events(scenario.nodes));
+    }
     if let Some(replicas) = test_code::replicas(scenario)? {
         *sim.notebook_mut() = SharedModel::with(Some(replicas));
     }
@@ -129,6 +135,13 @@ pub fn cluster<'w>(
         set_pin(&mut sim, pin, &links);
     }
     Ok(sim)
+}
+
+/// Returns how many messages two processes of a server's run may exchange.
+fn message_allowance(scenario: &Scenario, kinds: &Kinds) -> Allowance {
+    let heartbeats = kinds.declarations().filter_map(|node| Some(node.fixed_timing()?.0));
+    let value_size = scenario.workload.as_ref().map_or(0, |workload| workload.server.value_size);
+    Allowance::of_messages(Span::from_nanos(heartbeats.min().unwrap_or(0)), value_size)
 }
 
 /// Returns the links of a link rule or a pin. Before the run, targets can only be numbers, `all` and clients.

@@ -2,21 +2,24 @@
 //! reseeded.
 
 use crate::driver::predicates::{Evaluator, reads_clock_or_traffic};
+use crate::driver::run_state::flood;
 use crate::driver::{Driver, Halt};
 use crate::limits::Limits;
 use crate::observers::Cluster;
 use crate::watcher::{self, Position};
 use seaworthy_checker::violation::Facts;
-use seaworthy_scenario::Predicate;
+use seaworthy_scenario::{Predicate, Scenario};
 use sim_core::{Span, VirtualTime};
 
 /// The shortest `sleep` that a scenario may have.
 pub const SLEEP_MIN: Span = Span::from_nanos(1);
 
-/// Returns whether a check has found a violation, or the run has used up its events.
+/// Returns whether a check has found a violation, the run has used up its events, or a flood ends it.
 #[inline(always)]
-fn must_halt(sim: &Cluster<'_>, limits: Limits) -> bool {
-    !sim.observer().judge.violations().is_empty() || sim.stats().events >= limits.events_max
+fn must_halt(sim: &Cluster<'_>, limits: Limits, scenario: &Scenario) -> bool {
+    !sim.observer().judge.violations().is_empty()
+        || sim.stats().events >= limits.events_max
+        || flood(sim, scenario).is_some()
 }
 
 /// The point at which a run switches to another seed.
@@ -124,10 +127,13 @@ impl Driver<'_> {
             let has_event = self.run_events(deadline, |_| true)?;
             *passed = if has_event { self.sim.now().since(began).max(SLEEP_MIN) } else { within };
 
-            if !must_halt(&self.sim, self.limits) {
+            if !must_halt(&self.sim, self.limits, &self.scenario) {
                 self.run_events(began.after(*passed), |_| false)?;
             }
-            if must_halt(&self.sim, self.limits) || stop(&self.evaluator()) || *passed == within {
+            if must_halt(&self.sim, self.limits, &self.scenario)
+                || stop(&self.evaluator())
+                || *passed == within
+            {
                 return self.check_after_events(false);
             }
         }
@@ -153,11 +159,11 @@ impl Driver<'_> {
             let reseeds_after = self.reseed.map_or(u64::MAX, |reseed| reseed.after);
             let pauses_after = reseeds_after.min(self.inspects_after()).min(self.invariants.due);
             let mut is_over = false;
-            let Self { sim, kinds, memory, seed, .. } = self;
+            let Self { sim, kinds, memory, seed, scenario, .. } = self;
             sim.run(until, |sim| {
                 stopped = stop(&Evaluator { sim, kinds, memory });
                 let is_abandoned = is_watched && watcher::report(Position { seed: *seed, now: sim.now() });
-                is_over = stopped || is_abandoned || must_halt(sim, limits);
+                is_over = stopped || is_abandoned || must_halt(sim, limits, scenario);
                 is_over || sim.records() >= pauses_after
             });
             // No step and no check goes on after this halt, and a start that ends with it is not kept.
@@ -165,7 +171,7 @@ impl Driver<'_> {
                 return Err(Halt::Found);
             }
             let has_paused = self.check_invariants_if_due() | self.reseed_if_due() | self.inspect_if_due()?;
-            if is_over || !has_paused || must_halt(&self.sim, limits) {
+            if is_over || !has_paused || must_halt(&self.sim, limits, &self.scenario) {
                 return Ok(stopped);
             }
         }

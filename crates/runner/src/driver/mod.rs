@@ -117,7 +117,7 @@ pub struct Memory {
 /// Why a run ends early.
 #[derive(Debug)]
 pub enum Halt {
-    /// A check found a violation, or the watcher has abandoned the run.
+    /// A check found a violation or a flood, or the watcher has abandoned the run.
     Found,
     /// An expectation of the scenario was not met.
     /// It is boxed, because nearly every function of the runner passes a halt on.
@@ -221,12 +221,13 @@ impl<'s> Driver<'s> {
         Arc::clone(&self.kinds.cluster)
     }
 
-    /// Stops the run if a check found a violation or a call returned something unexpected.
+    /// Stops the run if a check found a violation or a flood, or a call returned something unexpected.
     pub fn check(&mut self) -> Result<(), Halt> {
         self.inspect_if_due()?;
         self.follow_disks();
         self.check_invariants_if_due();
-        if !self.sim.observer().judge.violations().is_empty() {
+        let is_flooded = run_state::flood(&self.sim, &self.scenario).is_some();
+        if is_flooded || !self.sim.observer().judge.violations().is_empty() {
             return Err(Halt::Found);
         }
         self.check_assumed_refusals()?;

@@ -1,9 +1,10 @@
 //! Reads and changes the [`Notebook`] of a run: the stalls of threads, and what inferred records have shown.
 
 use crate::adapter::Request;
-use crate::adapter::program::{Notebook, Repeater};
+use crate::adapter::program::{EventMeter, Flood, Notebook, Repeater};
 use crate::driver::Driver;
 use crate::driver::cluster_kind::ClusterKind;
+use crate::limits::Limits;
 use crate::observers::{Cluster, all_nodes};
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
@@ -19,6 +20,15 @@ pub(crate) fn point(stall: &PlannedStall) -> String {
         text += &format!(" at {}", stall.frames.join(", called from "));
     }
     text
+}
+
+/// Returns the flood that ends the run of a server.
+#[inline(always)]
+pub(crate) fn flood<'a>(sim: &'a Cluster<'_>, scenario: &Scenario) -> Option<&'a Flood> {
+    match &sim.observer().stats.messages.as_ref()?.flood {
+        Some(flood) if Limits::chosen_by(scenario).is_none() => Some(flood),
+        _ => sim.notebook::<Notebook>()?.page::<EventMeter>()?.flood.as_ref(),
+    }
 }
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.

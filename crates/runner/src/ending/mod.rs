@@ -91,7 +91,9 @@ pub(crate) fn conclude(
     for what in driver.sim.observer().judge.suspicious_answers() {
         driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
     }
-    let no_verdict = verdict::no_verdict(driver).or_else(|| verdict::trial_limit(driver, failure.as_ref()?));
+    let no_verdict = verdict::no_verdict(driver)
+        .or_else(|| verdict::flood(driver))
+        .or_else(|| verdict::trial_limit(driver, failure.as_ref()?));
     if no_verdict.is_none() {
         for violation in verdict::failing_warnings(driver, is_complete) {
             driver.direct(Directive::Found(violation));

@@ -7,7 +7,7 @@
 //! A run without a verdict reports `Facts::NoVerdict` as its violation. It passes through the reports like a
 //! failure, but never counts as one. It need not replay exactly, so its seed and its signature identify it.
 
-use crate::adapter::program::{NoVerdictReason, Notebook};
+use crate::adapter::program::{Flood, NoVerdictReason, Notebook};
 use crate::driver::{Driver, run_state};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
@@ -55,6 +55,12 @@ pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
     let death = found.find(|it| it.node == Some(process) && it.death_kind().is_some());
     let stamp = death.map_or_else(|| driver.now(), |death| Stamp { number: death.record, at: death.at });
     Some(Violation::of(Facts::NoVerdict { hindrance, what }, stamp, is_node.then_some(process)))
+}
+
+/// Returns the same finding if a flood has ended the run. Its limit is too low to prove a livelock.
+pub(super) fn flood(driver: &Driver<'_>) -> Option<Violation> {
+    let Flood { hindrance, node, what } = run_state::flood(&driver.sim, &driver.scenario)?.clone();
+    Some(Violation::of(Facts::NoVerdict { hindrance, what }, driver.now(), node))
 }
 
 /// Returns the same finding if the `failure` of a trial is its event limit. That limit is too low to prove a
@@ -110,6 +116,7 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
 
     let event = match (hindrance, finding.node) {
         (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
+        (Hindrance::MessageFlood | Hindrance::EventFlood, _) => "there was a flood".into(),
         (_, None) => "the client ended".into(),
         (Hindrance::Table, Some(node)) => format!("the server configuration does not work on node {node}"),
         (Hindrance::Events, Some(node)) => format!("cannot check the events of node {node}"),

@@ -141,7 +141,8 @@ pub struct Scenario {
     #[schemars(extend("examples" = [true]))]
     pub strict: bool,
     /// The number of events, 1 to 1,000,000,000,000, after which the run counts as a livelock. Default: 50
-    /// million. The caller of a run may set a lower limit, as capsules do.
+    /// million. The caller of a run may set a lower limit, as capsules do. On a server, it replaces the
+    /// limit for a flood of messages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = 1_000_000_000_000_u64))]
     pub events_max: Option<u64>,

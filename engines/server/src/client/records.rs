@@ -5,9 +5,10 @@ use crate::task::{Job, Reply, Served};
 use seaworthy_checker::record::{
     Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return, StreamEntry,
 };
-use seaworthy_runner::adapter::program::Fx;
+use seaworthy_runner::adapter::program::{Fx, count_call};
 
 pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
+    count_call(fx);
     let request = match job {
         Job::Key(call) | Job::Permission { call, .. } => return fx.note(Note::Call(Box::new(call.clone()))),
         Job::Append(value) | Job::Publish(value) => Request::Append(value.clone()),

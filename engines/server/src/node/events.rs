@@ -4,7 +4,7 @@ use super::blame_table;
 use crate::server::EventLines;
 use seaworthy_checker::external::{FoundOnDisk, Header, What};
 use seaworthy_checker::record::{Members, Note, ProgramNote};
-use seaworthy_runner::adapter::program::{Fx, Notebook, page};
+use seaworthy_runner::adapter::program::{Fx, Notebook, admit_event, page};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
 use std::sync::Arc;
@@ -58,36 +58,77 @@ fn printer(fx: Fx<'_, '_>) -> Option<Arc<Printer>> {
 /// Records a printed line if it is an event, and returns whether it is one.
 pub fn take_event(line: &str, fx: Fx<'_, '_>) -> bool {
     let Some(printer) = printer(fx) else { return false };
-    // A logger may put a time before the prefix.
-    let Some((_, text)) = line.split_once(printer.prefix.as_str()) else { return false };
+    let Some(text) = after_prefix(line, &printer.prefix) else { return false };
     page::<Printers>(fx).has_printed = true;
-    fx.note(ProgramNote::Event(text.trim().into()).into());
-
-    if may_change_role_or_term(text) {
-        note_role_or_term(text, &printer.header, fx);
+    if !admit_event(line, fx) {
+        return true;
     }
-    true
-}
 
-/// Returns false for most other events, so that only the judge parses those. `append` has one `"term"`.
-fn may_change_role_or_term(text: &str) -> bool {
-    text.contains("\"role\"") || text.contains("\"boot\"") || text.matches("\"term\"").count() > 1
-}
+    let what = What::of_server(text, fx.id(), &printer.header);
+    if what.is_err() {
+        // It may be an ordinary line, so the log keeps it. The judge quotes it from there.
+        fx.note(ProgramNote::Printed(line.trim_end().into()).into());
+    }
+    fx.note(ProgramNote::Event(text.into()).into());
 
-/// Gives steps and views the same records of roles and terms as for any other node.
-fn note_role_or_term(text: &str, header: &Header, fx: Fx<'_, '_>) {
-    match What::of_server(text, fx.id(), header) {
+    // Steps and views get the same records of roles and terms as for any other node.
+    match what {
         Ok(What::Role { role, term }) => fx.note(Note::Role { role, term }),
         Ok(What::Term { term } | What::Boot(FoundOnDisk { hard: Some((term, _)), .. })) => {
             fx.note(Note::Term { term });
         }
         _ => {}
     }
+    true
+}
+
+/// Returns what follows the first `prefix` that is not part of a longer word. A logger may put a time before
+/// it.
+fn after_prefix<'a>(line: &'a str, prefix: &str) -> Option<&'a str> {
+    let is_letter = |letter: char| letter.is_alphanumeric() || letter == '_';
+    let is_one_word = |left: &str, right: &str| left.ends_with(is_letter) && right.starts_with(is_letter);
+
+    line.match_indices(prefix).find_map(|(start, _)| {
+        let before = &line[..start];
+        let after = &line[start + prefix.len()..];
+        let begins_word = !is_one_word(before, prefix) || ends_with_colour(before);
+        (begins_word && !is_one_word(prefix, after)).then(|| after.trim())
+    })
+}
+
+/// Returns whether a text ends with a sequence that sets a colour, whose last character is a letter.
+fn ends_with_colour(text: &str) -> bool {
+    let is_parameter = |letter: char| letter.is_ascii_digit() || letter == ';';
+    text.strip_suffix('m').is_some_and(|rest| rest.trim_end_matches(is_parameter).ends_with("\x1b["))
 }
 
 /// Ends the run without a verdict if the process prints events, because the engine has dropped some lines.
 pub fn note_dropped_lines(fx: Fx<'_, '_>) {
     if printer(fx).is_some() {
         blame_table("it prints more lines at once than Seaworthy keeps, so events may be missing", fx);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::after_prefix;
+
+    #[test]
+    fn a_prefix_does_not_match_inside_a_word() {
+        for line in ["could not PREVENT a retry", "NO_EVENT {}", "2EVENT {}", "éEVENT {}"] {
+            assert_eq!(after_prefix(line, "EVENT "), None, "{line}");
+        }
+        assert_eq!(after_prefix("3 EVENTS are queued", "EVENT"), None);
+    }
+
+    #[test]
+    fn a_prefix_matches_after_any_other_text() {
+        let lines =
+            ["EVENT {}", "12:00 EVENT {}\r", "[raft]EVENT {}", "PREVENT it: EVENT {}", "\x1b[0mEVENT {}"];
+        for line in lines {
+            assert_eq!(after_prefix(line, "EVENT "), Some("{}"), "{line}");
+            assert_eq!(after_prefix(line, "EVENT"), Some("{}"), "{line}");
+        }
+        assert_eq!(after_prefix("raft>>{}", ">>"), Some("{}"));
     }
 }

@@ -262,14 +262,9 @@ impl Judge {
         // explains no wrong answer that it has given before.
         if let Some(finding) = self.findings.failure.as_ref().filter(|it| it.hindrance().is_some()) {
             let mut wrong_answers = Vec::new();
-            if self.outside.is_some()
-                && matches!(
-                    finding.hindrance(),
-                    Some(Hindrance::Node | Hindrance::Table | Hindrance::TrialLimit)
-                )
-            {
-                // The event limit of a trial cannot have caused a crash.
-                let keeps_crashes = finding.hindrance() == Some(Hindrance::TrialLimit);
+            let keeps_crashes = finding.hindrance().is_some_and(Hindrance::is_count);
+            let is_limit = matches!(finding.hindrance(), Some(Hindrance::Node | Hindrance::Table));
+            if self.outside.is_some() && (is_limit || keeps_crashes) {
                 let counts = |it: &&Violation| keeps_crashes || it.property != Property::NoPanic;
                 wrong_answers.extend(self.violations().iter().filter(counts).cloned());
             }

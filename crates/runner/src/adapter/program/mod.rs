@@ -6,6 +6,7 @@
 //! [`Notebook`]. This module must not know an engine.
 
 mod deaths;
+mod floods;
 mod kept;
 mod notebook;
 mod sites;
@@ -14,6 +15,8 @@ pub use super::client::{ClientStatus, KeyedDraws, call, scripted_call};
 pub use super::notes::{answer, effect, process, read_kind};
 pub use super::service::{Reader, answer_to};
 pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
+pub(crate) use floods::{Allowance, Bucket, EventMeter, Flood, Progress};
+pub use floods::{admit_event, count_call};
 pub(crate) use kept::Kept;
 pub use kept::{Footprint, KeptStarts};
 pub(crate) use notebook::NoVerdictReason;

@@ -7,11 +7,13 @@
 mod calls;
 mod disks;
 mod disruptions;
+mod floods;
 mod lines;
 mod links;
 
 pub use calls::CallMeter;
 pub(crate) use disruptions::Disruptions;
+pub(crate) use floods::MessageMeter;
 pub(crate) use lines::PrintedLines;
 pub(crate) use links::{LinkTraffic, MessageGroup};
 
@@ -52,6 +54,8 @@ pub struct StatsCollector {
     pub(crate) admin_client: Option<ProcessId>,
     /// The faults and steps of opaque servers.
     pub(crate) server: Option<Box<ServerObserver>>,
+    /// Finds a flood among the messages of such servers.
+    pub(crate) messages: Option<Box<MessageMeter>>,
     /// The record with the stack of the first process of such a server that has crashed.
     pub first_stack: Option<Stamp>,
     /// By node: the paths that its last lossy crash may have brought back, until it changes them again.
@@ -244,7 +248,7 @@ const fn may_be_heartbeat(facts: &MessageFacts) -> bool {
 impl Observer<MessageFacts, Note> for StatsCollector {
     fn interest(&self) -> Interest {
         let own = if self.server.is_some() {
-            Self::INTEREST.union(ServerObserver::INTEREST)
+            Self::INTEREST.union(ServerObserver::INTEREST).union(MessageMeter::INTEREST)
         } else {
             Self::INTEREST
         };
@@ -267,6 +271,9 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         }
         if let Some(server) = &mut self.server {
             server.observe(stamp, record);
+            if let Some(messages) = &mut self.messages {
+                messages.observe(stamp.at, record);
+            }
             if let Record::Noted { note: Note::Program(note), .. } = record
                 && let ProgramNote::Stack(_) = **note
             {
