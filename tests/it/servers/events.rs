@@ -77,6 +77,19 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
 
 #[test]
 #[ignore = "slow"]
+fn the_events_show_a_bug_after_a_node_has_joined_again() {
+    needs!(native_engine);
+    let project = Project::with_events("rejoined", "prints_events rejoined_node_keeps_identity", ALL);
+    project.ends("run rejoined_node_keeps_identity.json", 1, &["FAIL commit_legality"]);
+
+    project.switch("prints_events", "members");
+    project.add_events(ALL);
+    let output = project.ends("run rejoined_node_keeps_identity.json", 0, &[]);
+    assert!(!output.contains("waived"), "{output}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_client_names_the_leader_of_a_previous_version_without_events() {
     needs!(native_engine);
     let project = Project::with_events("previous", "prints_three_events", "");

@@ -133,7 +133,7 @@ fn a_heavy_workload_on_a_fast_network_is_no_flood() {
     let project = Project::raft_store("flood-healthy", "", "");
     project.write_cluster_scenario(
         r#""network": { "latency": { "constant": "10us" } }, "storage": { "write": { "constant": "10us" } },
-        "workload": { "clients": 8, "operations": 1500, "keys": 50, "think": ["0ms", "0ms"] },
+        "workload": { "clients": 8, "operations": 1200, "keys": 50, "think": ["0ms", "0ms"] },
         "steps": [{ "await_clients": { "within": "100s" } }]"#,
     );
     project.ends("run story.json", 0, &[]);

@@ -3,11 +3,12 @@
 use crate::frames::ToProgram;
 use crate::value::Value;
 use crate::{ConnectError, server_implementation};
+use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_node::{Implementation, Setting, TimeoutRange};
 use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output, Stalls, Thread};
 use seaworthy_runner::{Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_server::{Launch, Placement, Roster, Server, WarningKind};
+use seaworthy_server::{EventLines, Launch, Placement, Roster, Server, WarningKind};
 use sim_core::Span;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -63,6 +64,8 @@ pub(super) struct Fake {
     pub(super) exiting: Option<u64>,
     /// Whether node 0 makes a directory at each start, without a sync.
     pub(super) makes_directory: bool,
+    /// The lines with Raft events that each node prints when it starts.
+    pub(super) events: Vec<String>,
     pub(super) fail_on: Vec<WarningKind>,
     pub(super) roster: Roster,
     /// Whether this instance has started after the beginning of the run.
@@ -80,6 +83,7 @@ impl Fake {
             at_signal: Some(DeathKind::Exit),
             exiting: None,
             makes_directory: false,
+            events: Vec::new(),
             fail_on: Vec::new(),
             roster: Roster::default(),
             is_late: false,
@@ -94,6 +98,7 @@ impl Fake {
 
     pub(super) fn server(&self, version: &'static str) -> Server {
         let world = self.world.clone();
+        let declared = DeclaredEvents { tells: DeclaredEvents::USUAL.into(), differences: Vec::new() };
         Server {
             name: "fake".into(),
             version: version.into(),
@@ -104,7 +109,7 @@ impl Fake {
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
             fail_on: self.fail_on.clone(),
-            events: None,
+            events: (!self.events.is_empty()).then(|| EventLines { prefix: "EVENT ".into(), declared }),
             roster: self.roster.clone(),
             operator: None,
             launch: Arc::new(move |placement| {
@@ -271,6 +276,7 @@ impl Instance for Fake {
                 );
             } else if is(ToProgram::Launch) {
                 self.is_late = input.now > 0;
+                outputs.extend(self.events.iter().cloned().map(Output::Line));
                 self.exiting.take_if(|node| *node != frame.at(&[1]).number() || input.now > 0);
                 if self.makes_directory && frame.at(&[1]).number() == 0 {
                     make_directory(outputs);

@@ -3,6 +3,7 @@
 mod envelopes;
 mod fake_server;
 mod fake_store;
+mod floods;
 mod inference;
 mod machine;
 mod predicates;
