@@ -18,7 +18,7 @@ impl Shell {
     /// Quotes an argument, if it needs quotes. The result is one line that is safe to print.
     #[must_use]
     pub fn quoted(self, word: &str) -> String {
-        if !word.is_empty() && word.chars().all(|c| self.is_plain(c)) {
+        if !word.is_empty() && word.chars().all(|c| self.is_plain(c)) && !self.splits(word) {
             return word.to_string();
         }
         match self {
@@ -33,12 +33,20 @@ impl Shell {
         match (self, path.find(|c| !self.is_plain(c))) {
             // PowerShell takes a line that begins with a quote for a string, and not for a command.
             (Self::Windows, Some(0)) => format!(r".\{}", in_double_quotes(path)),
+            (Self::Windows, _) if path.starts_with('-') => format!(r".\{}", in_double_quotes(path)),
             (Self::Windows, Some(special)) => {
                 let (start, rest) = path.split_at(special);
                 format!("{start}{}", in_double_quotes(rest))
             }
             _ => self.quoted(path),
         }
+    }
+
+    /// Returns whether a shell may take a word of plain characters apart. PowerShell reads a word with one
+    /// leading dash as a parameter, whose name ends at a dot or a colon.
+    fn splits(self, word: &str) -> bool {
+        let is_parameter = word.starts_with('-') && !word.starts_with("--");
+        self == Self::Windows && is_parameter && word.contains(['.', ':'])
     }
 
     fn is_plain(self, c: char) -> bool {
@@ -121,10 +129,22 @@ mod tests {
     }
 
     #[test]
+    fn a_word_that_powershell_would_split_is_quoted() {
+        for word in ["-x.json", "-a.", "-_a.b", "-a/b.c", r"-a\b.c", "-Dkey:value"] {
+            assert_eq!(Shell::Windows.quoted(word), format!("\"{word}\""));
+        }
+        for word in ["-", "-q", "--seed", "--x.json", "./-x.json", "0..5"] {
+            assert_eq!(Shell::Windows.quoted(word), word);
+        }
+        assert_eq!(Shell::Posix.quoted("-x.json"), "-x.json");
+    }
+
+    #[test]
     fn a_command_for_windows_never_begins_with_a_quote() {
         let cases = [
             (r"target\debug\seaworthy.exe", r"target\debug\seaworthy.exe"),
             (r"C:\Program Files\seaworthy.exe", r#"C:\Program" Files\seaworthy.exe""#),
+            ("-x.exe", r#".\"-x.exe""#),
             (r"übung\seaworthy.exe", r#".\"übung\seaworthy.exe""#),
         ];
         for (path, expected) in cases {
