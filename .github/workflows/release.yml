@@ -18,11 +18,27 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # A program for Linux may need the C library that it was built with: glibc 2.35, which is older than that of Debian 12.
-        os: [ubuntu-22.04, ubuntu-22.04-arm, macos-latest, windows-latest]
+        include:
+          # A program for Linux may need the C library that it was built with. The container has glibc 2.35, which is
+          # older than that of Debian 12, and of the runner.
+          - os: ubuntu-24.04
+            container: buildpack-deps:jammy
+          - os: ubuntu-24.04-arm
+            container: buildpack-deps:jammy
+          - os: macos-latest
+          - os: windows-latest
     runs-on: ${{ matrix.os }}
+    container: ${{ matrix.container }}
     steps:
       - uses: actions/checkout@v7
+      - name: Add rustup to the container
+        if: matrix.container
+        run: |
+          curl --proto '=https' --tlsv1.2 --silent --show-error --fail --output "$RUNNER_TEMP/rustup.sh" https://sh.rustup.rs
+          sh "$RUNNER_TEMP/rustup.sh" -y --no-modify-path --default-toolchain none
+          echo "$HOME/.cargo/bin" >> "$GITHUB_PATH"
+          # The checkout belongs to another user than the container's.
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The task tries seaworthy-go on a package.
       - uses: actions/setup-go@v7
         with:
