@@ -50,10 +50,13 @@ fn resumed_campaigns_give_the_same_report() {
     // The seed comes from the file, and the number of jobs may change.
     let rest = ["--runs", "700", "--jobs", "3", "--results", path];
     assert_eq!(document(&rest), whole);
-    // Now nothing is left to run: the report is the same, but the exit code is another one.
+    // Now nothing is left to run: the results are the same, but the verdict and the exit code are not.
     let again = fuzz(&[&rest[..], &["--format", "json"]].concat());
     assert_eq!(again.status.code(), Some(4), "{}", String::from_utf8_lossy(&again.stderr));
-    assert_eq!(serde_json::from_slice::<Value>(&again.stdout).expect("one JSON document"), whole);
+    let mut again: Value = serde_json::from_slice(&again.stdout).expect("one JSON document");
+    assert_eq!(core::mem::replace(&mut again["verdict"], "PASS".into()), "NOTHING RUN");
+    assert!(again["reason"].take().is_string());
+    assert_eq!(again, whole);
     let again = fuzz(&rest);
     assert_eq!(again.status.code(), Some(4));
     let [out, error] = [&again.stdout, &again.stderr].map(|text| String::from_utf8_lossy(text));

@@ -136,6 +136,8 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     let mut rest = report(resumable(&directory, runs));
     // The results remember how many runs were planned.
     assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));
+    let warning = rest["warnings"].as_array_mut().expect("it is a list").remove(0);
+    assert!(warning.as_str().is_some_and(|text| text.starts_with("missing runs: ")), "{warning}");
     assert_eq!(rest, report(campaign(&directory, runs)));
 }
 

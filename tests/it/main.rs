@@ -13,6 +13,7 @@ mod circles;
 mod cli;
 mod client_operations;
 mod cluster_state;
+mod conclusions;
 mod debugger;
 mod documentation;
 mod drills;

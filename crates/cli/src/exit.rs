@@ -1,5 +1,6 @@
 //! Exit codes, and the errors that end the program.
 
+use seaworthy_failure::capsule::Standing;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_failure::words::shown;
 use seaworthy_runner::{Unavailable, Verdict};
@@ -61,10 +62,15 @@ Exit codes:
         }
     }
 
-    /// Returns the code of a command whose scenarios or capsules have these codes.
-    pub(crate) fn worst(all: &[Self]) -> Self {
-        let order = [Self::Violation, Self::BadInput, Self::NotReproduced, Self::Undecided];
-        order.into_iter().find(|exit| all.contains(exit)).unwrap_or(Self::Clean)
+    /// Returns the code for the result of a replay.
+    pub(crate) const fn of_replay(standing: Standing) -> Self {
+        match standing {
+            Standing::AsExpected => Self::Clean,
+            Standing::Unexpected => Self::Violation,
+            Standing::NotReproduced => Self::NotReproduced,
+            Standing::Undecided => Self::Undecided,
+            Standing::NoVerdict => Self::BadInput,
+        }
     }
 }
 

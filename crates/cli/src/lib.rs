@@ -5,8 +5,8 @@
 //! progress and diagnostics to standard error. [`Exit`] lists the exit codes.
 //!
 //! For example, `seaworthy run a.json` parses its options in `args`, checks its output paths in `reports`,
-//! and enters `commands/run/`. That chooses the Raft in `nodes`, reads the file in `input`, and runs and
-//! prints it in `reports/play.rs`.
+//! and enters `commands/run/`. That chooses the Raft in `nodes`, reads the file in `input`, runs and
+//! prints it in `reports/play.rs`, and gets its exit code from `conclusion`.
 //!
 //! A module imports only those below it:
 //!
@@ -14,7 +14,9 @@
 //! |---|---|
 //! | `commands` | one module for each command |
 //! | [`limits`] | the limits of the commands, for the manual |
-//! | `reports` | what several commands print and write |
+//! | `reports` | formats a conclusion or a run for the terminal, as JSON, JUnit or HTML, or as annotations |
+//! | `conclusion` | decides the verdict, the exit code and the warnings of a command |
+//! | `failures` | replays, saves and shrinks failures, and searches for their impact |
 //! | `input` | reads what the arguments name |
 //! | `nodes` | chooses and starts the Raft implementation; the project file |
 //! | `context` | the edition, and the nodes that a command has started |
@@ -32,6 +34,7 @@
 //! |---|---|
 //! | a flag | `args/`, and the module in `commands/`. `args/help/options.rs` says whether `-h` shows it |
 //! | a command | the same, its arm in `commands/mod.rs`, and its group and an example in `args/help/mod.rs` |
+//! | a warning of a command | `conclusion/warning.rs`, and its example in `reports/tests/warnings.rs` |
 //! | an option that names an output file | also `reports/output_paths.rs` |
 //! | a key of the project file | `nodes/project/read.rs`; for a server, `server/` there and `table/` of its crate |
 //! | a step of `check-node` for a feature or convention | `node_check/steps/declared.rs` |
@@ -41,9 +44,11 @@ mod args;
 mod bundle;
 mod code_coverage;
 mod commands;
+mod conclusion;
 mod context;
 mod edition;
 mod exit;
+mod failures;
 mod input;
 pub mod limits;
 mod node_check;

@@ -137,6 +137,13 @@ fn assert_reported(directory: &Path, command: &str, words: &str) {
     }
 }
 
+/// Asserts that an annotation of the merged file `results` has the words.
+#[track_caller]
+fn assert_annotated(directory: &Path, words: &str) {
+    let output = printed(directory, "merge results --github", 0);
+    assert!(output.lines().any(|line| line.starts_with("::") && line.contains(words)), "{output}");
+}
+
 fn assert_in_reports_of_a_file(kind: CaveatKind, fields: &str, words: &str) {
     let file = scenario(fields).to_text();
     let directory = directory_with(&format!("caveats/{kind:?}"), &[("a.json", &file), ("b.json", &file)]);
@@ -156,8 +163,11 @@ fn assert_in_reports_of_a_file(kind: CaveatKind, fields: &str, words: &str) {
         assert!(json.contains(words) && json.contains(&quoted_name(kind)), "{command}: {kind:?} in\n{json}");
     }
 
-    let list = printed(&directory, "run a.json b.json", 0);
-    assert!(list.contains(&format!("{} (2 scenarios, such as story)", kind.summary())), "{list}");
+    assert_annotated(&directory, words);
+
+    let summary = format!("{} (2 scenarios, such as story)", kind.summary());
+    assert_reported(&directory, "run a.json b.json --junit out.xml", &summary);
+    assert_reported(&directory, "run a.json b.json --format json", &summary);
     let quiet = printed(&directory, "run a.json --seeds 0..2 --quiet", 0);
     assert!(!kind.is_urgent() || quiet.contains(words), "{kind:?} in\n{quiet}");
 
@@ -200,6 +210,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
 
     let directory = directory_with(&format!("caveats/{kind:?}"), &[("results", &results.text())]);
     assert_reported(&directory, "merge results --junit out.xml --html out.html", words);
+    assert_annotated(&directory, words);
     assert_reported(&directory, "merge results --format json", words);
     assert_reported(&directory, "merge results --format json", &quoted_name(kind));
 }

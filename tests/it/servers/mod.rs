@@ -4,6 +4,7 @@ mod analyses;
 mod assertions;
 mod causes;
 mod commands;
+mod conclusions;
 mod configurations;
 mod coverage;
 mod crashes;

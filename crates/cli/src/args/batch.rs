@@ -133,7 +133,7 @@ pub(crate) struct ReportOptions {
     pub(crate) html: Option<PathBuf>,
     #[arg(long, help = NO_ACCEPT)]
     pub(crate) no_accept: bool,
-    /// Print failures as GitHub annotations to standard error
+    /// Print failures and warnings as GitHub annotations to standard error
     #[arg(long)]
     pub(crate) github: bool,
     /// Output format

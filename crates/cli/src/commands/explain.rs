@@ -2,10 +2,11 @@
 
 use crate::args::{Explain, Format};
 use crate::context::Context;
+use crate::failures::impact;
+use crate::failures::shrinking::shrink_with_spinner;
 use crate::input::files;
 use crate::input::subject::{compare_with_capsule, no_violation, seed_in};
-use crate::reports::capsules::shrink_with_spinner;
-use crate::reports::impact;
+use crate::reports::impact::broken_rule;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_checker::violation::Violation;
@@ -96,7 +97,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
 
     let conditions = Conditions::of(&scenario, &outcome);
     let remarks = report::remarks(&scenario, &outcome, violation).into_iter();
-    let remarks = remarks.chain(impact::broken_rule(&scenario, &outcome));
+    let remarks = remarks.chain(broken_rule(&scenario, &outcome));
     let remarks = remarks.chain(subject.capsule.as_ref().and_then(|capsule| impact::saved(path, capsule)));
 
     let is_own_seed = subject.replay.scenario.is_some() && subject.seed == subject.scenario.seed.0;

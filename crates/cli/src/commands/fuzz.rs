@@ -2,13 +2,16 @@
 
 use crate::args::{Fuzz, SeedRange};
 use crate::code_coverage::{CodeCoverage, Profile};
+use crate::conclusion::Warning;
+use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Searched, find_canary};
 use crate::context::Context;
+use crate::failures::kind::Examination;
+use crate::failures::provisional::{Announcer, Saving};
 use crate::input::files;
 use crate::input::results::{self, Baseline};
 use crate::nodes::Nodes;
-use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
+use crate::reports::campaign::report;
 use crate::reports::junit;
-use crate::reports::provisional::{Announcer, Saving};
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::{Progress, rate};
@@ -132,7 +135,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     };
 
     let extent = match (args.results.as_deref().zip(summary.write_error), &error) {
-        (_, Some(error)) => Extent::Incomplete(format!("the campaign ended early: {}", error.message)),
+        (_, Some(error)) => ended_by(error),
         (Some((path, error)), None) => {
             output.not_written(Failure::file(path, error));
             Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
@@ -150,46 +153,50 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         write_profile(path, profile, output);
     }
 
-    let compared = earlier.map(|earlier| Compared::new(&results, earlier, &args.report));
-    let input = ReportInput {
-        compared: compared.as_ref(),
-        profile: profile.as_ref(),
-        strategy: args.strategy,
-        scenario: args.scenario.as_deref(),
+    let is_resumable = extent == Extent::Interrupted && args.results.is_some();
+    let flaws = baseline.iter().flat_map(|baseline| baseline.flaws.clone());
+    let mut warnings = Vec::from_iter(flaws.map(Warning::OfResults));
+    warnings.extend(announcer.finish(&results).into_iter().map(Warning::Dropped));
+    warnings.extend(abandoned(&summary.overlong, &replay));
+    let measured =
+        Measured { canary, states: args.coverage.then_some(&summary.states), profile: profile.as_ref() };
+    let searched = Searched { results: &results, extent, warnings, baseline: earlier, measured };
+
+    let examination = Examination {
+        args: &args.report,
+        context,
+        replay: &replay,
         written: campaign.scenario.as_deref(),
-        canary,
-        states: args.coverage.then_some(&summary.states),
-        extent: &extent,
-        nodes: &nodes,
         accepted: &plan.accepted.within_rates(&results),
+        examples: &summary.examples,
         stop: plan.stop,
         deadline: if limits_shrinking { plan.time_limit.map(|limit| (watch, limit)) } else { None },
-        examples: &summary.examples,
     };
-    announcer.finish(&results);
-    warn_of_overlong(&summary.overlong, &replay, output);
-    let result = campaign::print_report(&results, &input, &args.report, output);
-    if matches!(extent, Extent::Interrupted) && args.results.is_some() {
+    // A bug of ours may also break the examination, and is then the error to report.
+    let bug = error.filter(|error| error.exit == Exit::Internal);
+    let concluded = match CampaignConclusion::of(searched, &examination, output) {
+        Ok(concluded) => concluded,
+        Err(failure) => return Err(bug.unwrap_or(failure)),
+    };
+
+    report(&concluded, &args.report, context, output)?;
+    if is_resumable {
         output.info("interrupted; run the same command again to resume");
     }
-    if let Some(bug) = error.filter(|error| error.exit == Exit::Internal) {
+    if let Some(bug) = bug {
         output.error(&bug.message);
-        return Ok(bug.exit);
     }
-    result
+    Ok(concluded.conclusion.exit)
 }
 
-/// Names the longest abandoned run, which may be a livelock that the results would hide. A slow server
-/// leaves one such run for each job, so the others would only mislead.
-fn warn_of_overlong(runs: &[AbandonedRun], replay: &Replay, output: &mut Output) {
+/// Counts the long runs that were abandoned, and names the longest: it may be a livelock that the results
+/// would hide. A slow server leaves one such run for each job, so the commands of the others would only
+/// mislead.
+fn abandoned(runs: &[AbandonedRun], replay: &Replay) -> Option<Warning> {
+    let AbandonedRun { seed, trial, took } = runs.iter().max_by_key(|run| run.took)?;
     let verb = if replay.scenario.is_some() { "run" } else { "replay" };
-    if let Some(AbandonedRun { seed, trial, took }) = runs.iter().max_by_key(|run| run.took) {
-        let command = Replay { trial: trial.clone(), ..replay.clone() }.command(verb, Some(*seed));
-        output.warn(&format!(
-            "warning: a run had not ended after {} s, and was abandoned; to check it: {command}",
-            took.as_secs()
-        ));
-    }
+    let command = Replay { trial: trial.clone(), ..replay.clone() }.command(verb, Some(*seed));
+    Some(Warning::Abandoned { runs: runs.len(), seconds: took.as_secs(), command })
 }
 
 /// Returns whether a campaign goes on after its first failure, although no option says so. One with a
@@ -362,8 +369,15 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
     }
 }
 
+/// Returns the extent of a campaign that an error has ended.
+fn ended_by(error: &Failure) -> Extent {
+    let reason = format!("the campaign ended early: {}", error.message);
+    if error.exit == Exit::Internal { Extent::Crashed(reason) } else { Extent::Incomplete(reason) }
+}
+
 /// Puts the ending of a campaign into words.
 fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
+    let file = args.results.as_deref().map(shown).unwrap_or_default();
     let reason = match ending {
         Ending::Complete => return Extent::Complete,
         Ending::Interrupted => return Extent::Interrupted,
@@ -375,10 +389,12 @@ fn extent(ending: Ending, campaign: &Campaign, args: &Fuzz) -> Extent {
         Ending::EmptyShard => {
             "nothing to run: the campaign has fewer chunks than shards, and none for this one".to_string()
         }
+        Ending::DoneEarlier if args.shard_count > 1 => {
+            format!("nothing to run: {file} already has every run of this shard, and is ready for `merge`")
+        }
         Ending::DoneEarlier => format!(
-            "nothing to run: {} already has every planned run; for new ones, use another --seed and another \
-             --results file",
-            args.results.as_deref().map(shown).unwrap_or_default()
+            "nothing to run: {file} already has every planned run; for new ones, use another --seed and \
+             another --results file"
         ),
     };
     Extent::Nothing(reason)

@@ -1,11 +1,14 @@
 //! `seaworthy merge`: merges the results of a sharded campaign.
 
 use crate::args::Merge;
+use crate::conclusion::Warning;
+use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Searched, find_canary};
 use crate::context::Context;
+use crate::failures::kind::Examination;
 use crate::input::files;
-use crate::input::results::{self, Baseline};
+use crate::input::results::{self, Baseline, Flaw, FlawKind};
 use crate::nodes::Nodes;
-use crate::reports::campaign::{self, Compared, Extent, ReportInput, find_canary};
+use crate::reports::campaign::report;
 use crate::reports::junit;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -16,6 +19,7 @@ use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{adapt_written, build};
 use seaworthy_scenario::Scenario;
+use std::path::{Path, PathBuf};
 
 /// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
 fn is_source(mut file: Scenario, own: &Scenario) -> Result<bool, Failure> {
@@ -34,22 +38,9 @@ pub(crate) fn merge(args: &Merge, context: &Context, output: &mut Output) -> Res
 }
 
 fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let mut merged: Option<CampaignResults> = None;
-    for path in &args.files {
-        let results = results::read(path, output)?;
-        let Some(merged) = &mut merged else {
-            merged = Some(results);
-            continue;
-        };
-        if merged.campaign().is_of_another_build(results.campaign()) {
-            let warning = "another build of this program wrote these results, or the node has changed";
-            output.warn(&format!("{}: {warning}", shown(path)));
-        }
-        merged.merge(results).map_err(|error| Failure::file(path, error))?;
-    }
-    let Some(merged) = merged else {
-        return Err(Failure::new(Exit::NothingSelected, "no results to merge"));
-    };
+    let mut flaws = Vec::new();
+    let (merged, first_file) = read_all(&args.files, &mut flaws, output)?;
+    let extent = extent(&merged, &flaws);
 
     let campaign = merged.campaign();
     let baseline = Baseline::read(args.report.baseline.as_deref(), output)?;
@@ -60,11 +51,11 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     let strategy: Strategy =
         campaign.strategy.parse().map_err(|why: String| Failure::new(Exit::BadInput, why))?;
     let nodes = Nodes::new(&args.node, context, output)?;
-    nodes.check_recorded(&args.files[0], campaign.implementation.as_deref())?;
+    nodes.check_recorded(first_file, campaign.implementation.as_deref())?;
     let accepted = || campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);
     let has_failed = |accepted: &Accepted| merged.failed().any(|run| !accepted.accepts(run));
     if has_failed(&accepted()) && campaign.sim_version == seaworthy_failure::SIM_VERSION {
-        nodes.check_started(&args.files[0], campaign.implementation.as_deref())?;
+        nodes.check_started(first_file, campaign.implementation.as_deref())?;
     }
     // A node that has started also has the entries for its name in the project file.
     let accepted = accepted();
@@ -95,33 +86,73 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
         output.not_written(Failure::file(path, error));
     }
 
-    let holes = merged.holes();
-    let extent = if merged.runs() == 0 {
-        Extent::Nothing("nothing was run: these results have no runs".to_string())
-    } else if !holes.is_empty() {
-        Extent::Incomplete(format!("missing runs: {}", campaign::ranges(&holes)))
-    } else if let Some(run) = merged.first_missing_trials() {
-        Extent::Incomplete(format!("missing trials, the first ones after run {run}"))
-    } else {
-        Extent::Complete
+    flaws.extend(baseline.iter().flat_map(|baseline| baseline.flaws.clone()));
+    let searched = Searched {
+        results: &merged,
+        extent,
+        warnings: flaws.into_iter().map(Warning::OfResults).collect(),
+        baseline: baseline.as_ref().map(|baseline| &baseline.results),
+        measured: Measured { canary: find_canary(strategy, campaign, output)?, ..Measured::default() },
     };
-
-    let canary = find_canary(strategy, campaign, output)?;
-    let compared = baseline.map(|baseline| Compared::new(&merged, &baseline.results, &args.report));
-    let input = ReportInput {
-        compared: compared.as_ref(),
-        profile: None,
-        strategy,
-        scenario: args.scenario.as_deref(),
+    let examination = Examination {
+        args: &args.report,
+        context,
+        replay: &campaign::replay_of(campaign, strategy, args.scenario.as_deref(), &nodes),
         written: written.as_deref(),
-        canary,
-        states: None,
-        extent: &extent,
-        nodes: &nodes,
         accepted: &accepted,
+        examples: &Examples::default(),
         stop: &StopFlag::default(),
         deadline: None,
-        examples: &Examples::default(),
     };
-    campaign::print_report(&merged, &input, &args.report, output)
+    let concluded = CampaignConclusion::of(searched, &examination, output)?;
+    report(&concluded, &args.report, context, output)?;
+    Ok(concluded.conclusion.exit)
+}
+
+/// Merges the results of all files, and returns the first file that has any. An empty one is only a flaw,
+/// unless all are empty.
+fn read_all<'a>(
+    files: &'a [PathBuf],
+    flaws: &mut Vec<Flaw>,
+    output: &mut Output,
+) -> Result<(CampaignResults, &'a Path), Failure> {
+    let mut merged: Option<(CampaignResults, &Path)> = None;
+    let mut nothing = Failure::new(Exit::NothingSelected, "no results to merge");
+    for path in files {
+        match (results::read(path, flaws, output)?, &mut merged) {
+            (Ok(results), None) => merged = Some((results, path)),
+            (Ok(results), Some((merged, _))) => {
+                if merged.campaign().is_of_another_build(results.campaign()) {
+                    flaws.push(Flaw::announced(path, FlawKind::OtherBuild, output));
+                }
+                merged.merge(results).map_err(|error| Failure::file(path, error))?;
+            }
+            (Err(empty), _) => {
+                if files.len() > 1 {
+                    flaws.push(Flaw::announced(path, FlawKind::Empty, output));
+                }
+                nothing = empty;
+            }
+        }
+    }
+    merged.ok_or(nothing)
+}
+
+/// Returns how much of its campaign the merged results hold.
+fn extent(merged: &CampaignResults, flaws: &[Flaw]) -> Extent {
+    let holes = merged.holes();
+    // With a planned number of runs, the holes show whether another file has what this one lost.
+    let damaged = flaws.iter().find(|flaw| flaw.has_lost_runs() && merged.bound().is_none());
+
+    if merged.runs() == 0 {
+        Extent::Nothing("nothing was run: these results have no runs".to_string())
+    } else if !holes.is_empty() {
+        Extent::Incomplete(Warning::MissingRuns(holes).to_string())
+    } else if let Some(run) = merged.first_missing_trials() {
+        Extent::Incomplete(format!("missing trials, the first ones after run {run}"))
+    } else if let Some(flaw) = damaged {
+        Extent::Incomplete(format!("missing runs: those that {} has lost", shown(&flaw.path)))
+    } else {
+        Extent::Complete
+    }
 }

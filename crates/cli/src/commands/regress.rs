@@ -1,8 +1,8 @@
 //! `seaworthy regress`: checks whether the failures of capsules are fixed.
 
+use super::suite::Suite;
 use crate::args::Regress;
 use crate::context::Context;
-use crate::reports::suite::Suite;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 

@@ -1,14 +1,15 @@
 //! `seaworthy replay`: replays a seed or a capsule exactly. A [`Suite`] replays several capsules.
 
+use super::suite::Suite;
 use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::context::Context;
+use crate::failures::nearby;
+use crate::failures::seeds::FurtherSeeds;
 use crate::input::file_kind::FileKind;
 use crate::input::{files, subject};
 use crate::nodes::{Nodes, stored_files_advice};
 use crate::reports::play::{Play, next_command};
-use crate::reports::seeds::FurtherSeeds;
-use crate::reports::suite::Suite;
-use crate::reports::{capsules, nearby};
+use crate::reports::{capsules, seeds};
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{
@@ -194,11 +195,11 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
             extra["unfired_faults"] = json!(unfired);
         }
         if let Some(further) = &further {
-            extra["further_seeds"] = further.json();
+            extra["further_seeds"] = seeds::json(further);
         }
         context.print_json(report::document(vec![run], extra), output)?;
     } else if let Some(further) = &further {
-        further.print(&subject, context, output)?;
+        seeds::print(further, &subject, context, output)?;
     }
 
     if let Some(verdict) = further.and_then(|further| further.worst_verdict()) {
@@ -263,7 +264,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         look_for_failure(&capsule, recordings, args, output).map_err(|error| Failure::file(path, error))?;
     let FailureStatus { replayed, what, search } = status;
     let standing = Standing::of(&replayed, search.as_ref(), false);
-    let exit = capsules::exit_of(standing);
+    let exit = Exit::of_replay(standing);
 
     // Without the entries that exist, so that the proposal can replace a wide one.
     let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
@@ -306,7 +307,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "entry": entry,
             "violations": replayed.outcome.violations,
         });
-        nearby::add_json(&mut document, &capsule, &replayed.outcome, search.as_ref());
+        capsules::add_search(&mut document, &capsule, &replayed.outcome, search.as_ref());
         report::add_caveats(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
     } else if is_drawn && let Some(played) = played {

@@ -3,10 +3,12 @@
 use crate::args::Shrink;
 use crate::context::Context;
 use crate::edition::program;
+use crate::failures::shrinking::shrink_until;
+use crate::failures::{impact, provisional, saving};
 use crate::input::subject::{no_violation, say_which_run};
 use crate::nodes::stored_files_advice;
-use crate::reports::capsules::{self, length, shrink_until};
-use crate::reports::{impact, pages, provisional};
+use crate::reports::capsules::length;
+use crate::reports::impact::lines as impact_lines;
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -51,7 +53,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
             return Err(Failure { exit: Exit::NotReproduced, ..Failure::file(path, why) });
         }
         if path.is_file() && args.store_files {
-            let stored = capsules::written(capsule::store_files(&capsule.scenario, path), output);
+            let stored = saving::written(capsule::store_files(&capsule.scenario, path), output);
             if let Some(files) = stored.and_then(|_| capsule::stored_files(path)) {
                 output.info(&format!("stored files, which may hold secrets: {}", shown(&files)));
             }
@@ -63,13 +65,13 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         let written = if path.is_file() { replace(path, &capsule.to_json()) } else { Ok(()) };
         if path.is_file() && written.is_ok() {
             // The minimal reproduction may read further files.
-            capsules::written(capsule::store_files(&capsule.scenario, path), output);
+            saving::written(capsule::store_files(&capsule.scenario, path), output);
             if !args.store_files && stored_files_advice(path, &subject.replay.node).is_some() {
                 output
                     .warn("warning: the reproduction may read files that are not stored; add --store-files");
             }
-            capsules::written(
-                page::next_to(path, &capsule, recordings, pages::heading(path, context)),
+            saving::written(
+                page::next_to(path, &capsule, recordings, saving::heading(path, context)),
                 output,
             );
         }
@@ -78,7 +80,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         if path.is_file() && written.is_ok() && !args.no_harm && exit == Exit::Clean {
             let found = impact::search(path, &capsule, context, output)
                 .map_err(|error| Failure::file(path, error))?;
-            for line in found.iter().flat_map(impact::Report::lines) {
+            for line in found.iter().flat_map(impact_lines) {
                 output.info(&line);
             }
         }

@@ -3,25 +3,101 @@
 use crate::Failure;
 use crate::input::text_file;
 use crate::terminal::output::Output;
+use core::fmt;
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile, read_lines};
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::comparison::Comparison;
 use seaworthy_failure::words::shown;
-use std::path::Path;
+use std::io::Read;
+use std::path::{Path, PathBuf};
 
-/// Reads a results file.
-pub(crate) fn read(path: &Path, output: &mut Output) -> Result<CampaignResults, Failure> {
-    let source = text_file::open_lines(path).map_err(|error| Failure::file(path, error))?;
-    let (reader, _) = read_lines(source, true).map_err(|error| Failure::file(path, error))?;
-    if let Some(line) = reader.restart() {
-        output.warn(&format!(
-            "{}: the same campaign begins again in line {line}: several commands wrote to this file, or \
-             files were concatenated. Their runs agree and are merged. `merge --output FILE` writes a clean \
-             file.",
-            shown(path)
-        ));
+/// Something that is wrong with a results file, but does not make it invalid.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Flaw {
+    pub(crate) path: PathBuf,
+    pub(crate) kind: FlawKind,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FlawKind {
+    /// It has no complete line.
+    Empty,
+    /// Its last line is incomplete.
+    CutOff,
+    /// The campaign begins again in this line.
+    Restart(u64),
+    /// Another build wrote the files before it.
+    OtherBuild,
+    /// It is a baseline that lacks some of its planned runs.
+    PartialBaseline { runs: u64, planned: u64 },
+}
+
+impl Flaw {
+    /// Creates a flaw and prints it at once, because it may explain an error that ends the command.
+    pub(crate) fn announced(path: &Path, kind: FlawKind, output: &mut Output) -> Self {
+        let flaw = Self { path: path.to_path_buf(), kind };
+        output.warn(&flaw.to_string());
+        flaw
     }
-    reader.finish().map_err(|error| Failure::file(path, error))
+
+    /// Returns whether the command that wrote the file has lost runs.
+    pub(crate) const fn has_lost_runs(&self) -> bool {
+        matches!(self.kind, FlawKind::Empty | FlawKind::CutOff)
+    }
+}
+
+impl fmt::Display for Flaw {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = shown(&self.path);
+        match self.kind {
+            FlawKind::Empty => {
+                write!(
+                    f,
+                    "warning: {path} has no results: the file is empty, or its first line is incomplete"
+                )
+            }
+            FlawKind::CutOff => write!(f, "warning: {path} is cut off, so its last line is ignored"),
+            FlawKind::Restart(line) => write!(
+                f,
+                "{path}: the same campaign begins again in line {line}: several commands wrote to this file, \
+                 or files were concatenated. Their runs agree and are merged. `merge --output FILE` writes a \
+                 clean file."
+            ),
+            FlawKind::OtherBuild => {
+                write!(
+                    f,
+                    "{path}: another build of this program wrote these results, or the node has changed"
+                )
+            }
+            FlawKind::PartialBaseline { runs, planned } => write!(
+                f,
+                "warning: {path} has only {runs} of its {planned} planned runs, so the others are not \
+                 compared. The file is cut off, is one shard, or its campaign ended early."
+            ),
+        }
+    }
+}
+
+/// Reads the complete lines of a results file, and adds its flaws to `flaws`. The inner error is that of a
+/// file without such a line, which a shard leaves if it is killed early.
+pub(crate) fn read(
+    path: &Path,
+    flaws: &mut Vec<Flaw>,
+    output: &mut Output,
+) -> Result<Result<CampaignResults, Failure>, Failure> {
+    let source = text_file::open_lines(path).map_err(|error| Failure::file(path, error))?;
+    let mut source = source.take(u64::MAX);
+    let (reader, whole) = read_lines(&mut source, true).map_err(|error| Failure::file(path, error))?;
+    let is_cut_off = u64::MAX - source.limit() > whole;
+
+    if let Some(line) = reader.restart() {
+        flaws.push(Flaw::announced(path, FlawKind::Restart(line), output));
+    }
+    let results = reader.finish().map_err(|error| Failure::file(path, error));
+    if is_cut_off && results.is_ok() {
+        flaws.push(Flaw::announced(path, FlawKind::CutOff, output));
+    }
+    Ok(results)
 }
 
 /// Opens a results file to append to it, and returns the results that it holds.
@@ -31,7 +107,7 @@ pub(crate) fn open(
 ) -> Result<(ResultsFile, Option<CampaignResults>), Failure> {
     ResultsFile::open(path).map_err(|error| {
         // `merge` reads every encoding, but chunks are appended as UTF-8.
-        if matches!(error, FileError::Read(_)) && read(path, output).is_ok() {
+        if matches!(error, FileError::Read(_)) && matches!(read(path, &mut Vec::new(), output), Ok(Ok(_))) {
             let why = "the encoding was changed: `merge --output FILE` writes a file that can be resumed";
             return Failure::file(path, why);
         }
@@ -43,12 +119,14 @@ pub(crate) fn open(
 pub(crate) struct Baseline<'a> {
     path: &'a Path,
     pub(crate) results: CampaignResults,
+    pub(crate) flaws: Vec<Flaw>,
 }
 
 impl<'a> Baseline<'a> {
     pub(crate) fn read(path: Option<&'a Path>, output: &mut Output) -> Result<Option<Self>, Failure> {
         let Some(path) = path else { return Ok(None) };
-        let results = read(path, output)?;
+        let mut flaws = Vec::new();
+        let results = read(path, &mut flaws, output)??;
         if results.runs() == 0 {
             let why =
                 "the baseline has no runs: the file is cut off, or its campaign ended before it saved any";
@@ -56,14 +134,10 @@ impl<'a> Baseline<'a> {
         }
 
         if let Some(planned) = results.bound().filter(|planned| results.runs() < *planned) {
-            output.warn(&format!(
-                "warning: {} has only {} of its {planned} planned runs, so the others are not compared. The \
-                 file is cut off, is one shard, or its campaign ended early.",
-                shown(path),
-                results.runs()
-            ));
+            let kind = FlawKind::PartialBaseline { runs: results.runs(), planned };
+            flaws.push(Flaw::announced(path, kind, output));
         }
-        Ok(Some(Self { path, results }))
+        Ok(Some(Self { path, results, flaws }))
     }
 
     /// Checks that a campaign has the runs of the baseline.

@@ -1,10 +1,8 @@
 //! HTML reports of runs, traces and capsules.
 
-use crate::context::Context;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::violation::Violation;
 use seaworthy_failure::report;
-use seaworthy_failure::report::page::Heading;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_scenario::{Name, Scenario};
 use seaworthy_view::{About, Records};
@@ -77,11 +75,6 @@ pub(crate) fn write(path: &Path, records: Records<'_>, about: &About) -> io::Res
     let mut out = BufWriter::new(File::create(path)?);
     records.page(about, &mut out)?;
     out.flush()
-}
-
-/// Returns the heading for the report of the capsule at `path`.
-pub(crate) fn heading(path: &Path, context: &Context) -> Heading {
-    Heading { replay: context.replay_of(path).command("replay", None), warning: context.loss_warning() }
 }
 
 /// Returns the scenario of a trace, if the trace holds one.

@@ -2,9 +2,11 @@
 
 use crate::Failure;
 use crate::args::{Explain, Format, View};
+use crate::conclusion::Warning;
 use crate::context::Context;
+use crate::failures::provisional;
 use crate::input::subject::compare_with_capsule;
-use crate::reports::{pages, provisional, strace};
+use crate::reports::{pages, strace};
 use crate::terminal::output::{Output, print_result};
 use core::ops::RangeInclusive;
 use seaworthy_failure::determinism;
@@ -18,7 +20,7 @@ use seaworthy_runner::build::abilities;
 use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
-use seaworthy_view::{About, Heading, Records, TableOptions};
+use seaworthy_view::{Heading, Records, TableOptions};
 use std::fs::File;
 use std::path::Path;
 
@@ -167,6 +169,17 @@ pub(crate) fn print_table(
 impl Play<'_> {
     /// Runs the scenario, and writes its files.
     pub(crate) fn play(&self, context: &Context, output: &mut Output) -> Result<RecordedRun, Failure> {
+        let (run, likelihood) = self.record(context, output)?;
+        self.write_page(&run, likelihood, &[], context, output);
+        Ok(run)
+    }
+
+    /// Does the same, but leaves the HTML report to [`Self::write_page`].
+    pub(crate) fn record(
+        &self,
+        context: &Context,
+        output: &mut Output,
+    ) -> Result<(RecordedRun, Likelihood), Failure> {
         let Subject { scenario, seed, limits, .. } = self.subject;
         strace::check(self.strace, scenario)?;
         announce(scenario, &format!("seed {}", full_seed_of(scenario, *seed)), output);
@@ -196,15 +209,27 @@ impl Play<'_> {
         if let Some(left_out) = run.kept.left_out() {
             output.info(&format!("{left_out}; --trace FILE writes all of them"));
         }
+        Ok((run, likelihood))
+    }
 
-        if let Some(path) = self.html {
-            let warnings = sentences.warnings;
-            let about = About { warnings, ..likelihood.about(scenario, &run.outcome, replay_line) };
-            if let Err(error) = pages::write(path, run.kept.records(), &about) {
-                output.not_written(Failure::file(path, error));
-            }
+    /// Writes the HTML report if the user wants one. It shows `further` after the warnings of the run.
+    pub(crate) fn write_page(
+        &self,
+        run: &RecordedRun,
+        likelihood: Likelihood,
+        further: &[Warning],
+        context: &Context,
+        output: &mut Output,
+    ) {
+        let Some(path) = self.html else { return };
+        let line = self.subject.replay_line(&run.outcome);
+        let mut about = likelihood.about(&self.subject.scenario, &run.outcome, line);
+        about.warnings.extend(context.loss_warning());
+        about.warnings.extend(further.iter().map(ToString::to_string));
+
+        if let Err(error) = pages::write(path, run.kept.records(), &about) {
+            output.not_written(Failure::file(path, error));
         }
-        Ok(run)
     }
 
     /// Replays the run if its verdict needs that, and no earlier run confirms it.

@@ -1,205 +1,117 @@
-//! Replays capsules as a regression suite: fixed bugs must stay fixed, and injected bugs must still fail.
+//! Formats the result of each capsule of a regression suite, and the conclusion of the suite.
 
-use crate::args::{Format, NearbyOptions, NodeArgs};
-use crate::context::Context;
-use crate::input::files;
-use crate::nodes::Nodes;
-use crate::reports::capsules::{about, exit_of, word};
-use crate::reports::junit::{self, FailureText, Package};
-use crate::reports::nearby;
-use crate::reports::overview::{self, WarningOverview};
+use crate::Failure;
+use crate::conclusion::Conclusion;
+use crate::conclusion::suite::{CheckedCapsule, Counts};
+use crate::reports::junit::{self, FailureText};
+use crate::reports::{capsules, warnings};
 use crate::terminal::output::Output;
-use crate::{Exit, Failure};
+use core::time::Duration;
 use quick_junit::TestCase;
-use seaworthy_failure::capsule::{Answer, Capsule, Regression, Replayed};
-use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::report::{self, Replay, Sentences};
-use seaworthy_failure::search::Watch;
+use seaworthy_failure::capsule::{Answer, Capsule, Regression, Replayed, Standing};
+use seaworthy_failure::report::{self, Sentences};
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::{Caveats, Verdict};
+use seaworthy_runner::Verdict;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-/// The capsules of a regression suite, and how to report on them.
-pub(crate) struct Suite<'a> {
-    pub(crate) files: &'a [PathBuf],
-    pub(crate) junit: Option<&'a Path>,
-    pub(crate) format: Format,
-    pub(crate) node: &'a NodeArgs,
-    pub(crate) nearby: &'a NearbyOptions,
-}
+/// The result of a capsule, or why it could not be read or run.
+type CapsuleResult = Result<CheckedCapsule, Failure>;
 
-impl Suite<'_> {
-    pub(crate) fn run(&self, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-        junit::reporting(self.junit, Package::Regress, context, output, |junit, output| {
-            check_all(self, junit, context, output)
-        })
-    }
-}
-
-fn check_all(
-    args: &Suite<'_>,
-    junit: &mut junit::Report,
-    context: &Context,
-    output: &mut Output,
-) -> Result<Exit, Failure> {
-    if args.node.use_files.is_some() {
-        let message = "a regression suite tests today's build: for --use-files, give `replay` one capsule";
-        return Err(Failure::new(Exit::Usage, message));
+/// Prints the line of a capsule.
+pub(crate) fn print_row(path: &Path, result: &CapsuleResult, output: &mut Output) -> std::io::Result<()> {
+    let checked = match result {
+        Ok(checked) => checked,
+        Err(failure) => return output.line(&format!("{} {}", Verdict::Failed.word(), failure.message)),
+    };
+    let Regression { standing, reason, .. } = &checked.regression;
+    let has_passed = *standing == Standing::AsExpected;
+    let caveats = checked.caveats.clone().unwrap_or_default();
+    if output.quiet && has_passed && !caveats.is_urgent() {
+        return Ok(());
     }
 
-    let paths = files::find_capsules(args.files)?;
-    let nodes = Nodes::for_any_file(args.node, context, output)?;
-    let mut of_other_versions = 0usize;
-    let mut exits = Vec::new();
-    let mut verdicts = Vec::new();
-    let mut rows = Vec::new();
-    let mut written = BTreeSet::new();
-    let mut overview = WarningOverview::default();
+    let word = if has_passed { "ok  " } else { standing.verdict().word() };
+    output.line(&warnings::row(format!("{word} {}  {reason}", shown(path)), &caveats))?;
+    output.offer(&checked.inspection_lines)
+}
 
-    for path in &paths {
-        let watch = Watch::start();
-        let mut caveats = Caveats::default();
-        let mut verdict = Verdict::Failed;
-        let mut offers = Vec::new();
-        // An invalid capsule does not stop the others.
-        let (exit, what, row, test) = match check(path, &nodes, args, &mut written, context, output) {
-            Ok(checked) => {
-                of_other_versions += usize::from(checked.is_of_other_version);
-                offers = checked.offers;
-                caveats = checked.caveats;
-                verdict = checked.verdict;
-                let what = overview::row(format!("{}  {}", shown(path), checked.result), &caveats);
-                (checked.exit, what, checked.row, checked.test)
-            }
-            Err(failure) => {
-                let row = json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
-                let test = junit::error("capsule", &failure.message);
-                (failure.exit, failure.message, row, test)
-            }
-        };
+/// Returns the lines below those of the capsules.
+pub(crate) fn summary(conclusion: &Conclusion, counts: Counts) -> String {
+    let Counts { failed, broken, .. } = counts;
+    let all = counted(counts.all, "capsule");
+    let result = if counts.undecided + counts.without_verdict == 0 { "failed" } else { "did not pass" };
+    let first = if failed == 0 { format!("{all} passed") } else { format!("{failed} of {all} {result}") };
 
-        let suite = junit.add(
-            &path.file_stem().unwrap_or_default().to_string_lossy(),
-            Some(path),
-            vec![test],
-            watch.elapsed(),
-        );
-        junit::annotate(suite, &Sentences::of_runs(&caveats.lines(None, 1)));
-        overview.add(&shown(path), &caveats);
-        exits.push(exit);
-        verdicts.push(verdict);
-        rows.push(row);
+    let broken = (broken > 0).then(|| format!("{broken} could not be read or run"));
+    let notes = broken.into_iter().chain(warnings::lines(&conclusion.warnings));
+    notes.fold(first, |text, note| format!("{text}\n  {note}"))
+}
 
-        let verdict = if exit == Exit::Clean { "ok  " } else { verdict.word() };
-        if args.format == Format::Text && (exit != Exit::Clean || caveats.is_urgent() || !output.quiet) {
-            output.line(&format!("{verdict} {what}"))?;
-            output.offer(&offers)?;
+/// Returns the result of a capsule as JSON.
+pub(crate) fn json_row(path: &Path, result: &CapsuleResult) -> Value {
+    let CheckedCapsule { capsule, regression, caveats, .. } = match result {
+        Ok(checked) => checked,
+        Err(failure) => {
+            return json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
         }
-    }
+    };
+    let Regression { standing, replayed, search, .. } = regression;
 
-    let failed = exits.iter().filter(|exit| **exit != Exit::Clean).count();
-    let count = |verdict| verdicts.iter().filter(|it| **it == verdict).count();
-    let undecided = count(Verdict::Undecided);
-    let without_verdict = count(Verdict::Withheld);
-    let broken = exits.iter().filter(|exit| **exit == Exit::BadInput).count() - without_verdict;
-    if args.format == Format::Json {
-        let document = json!({
-            "schema_version": 1,
-            "failed": failed,
-            "broken": broken,
-            "undecided": undecided,
-            "without_verdict": without_verdict,
-            "capsules": rows,
-        });
-        context.print_json(document, output)?;
-    } else {
-        let all = counted(paths.len(), "capsule");
-        let result = if undecided + without_verdict == 0 { "failed" } else { "did not pass" };
-        let mut lines =
-            vec![if failed == 0 { format!("{all} passed") } else { format!("{failed} of {all} {result}") }];
-        lines.extend((broken > 0).then(|| format!("  {broken} could not be read or run")));
-        if of_other_versions > 0 {
-            lines.push(format!(
-                "  {of_other_versions} recorded by another version, and so replayed by nearest match"
-            ));
-        }
-        lines.extend(context.loss_warning().map(|warning| format!("  {warning}")));
-        lines.extend(overview.lines("capsule", false).iter().map(|line| format!("  {line}")));
-
-        if failed > 0 || !output.quiet || !overview.lines("capsule", true).is_empty() {
-            output.line(&lines.join("\n"))?;
-        }
-    }
-
-    Ok(Exit::worst(&exits))
-}
-
-/// The result of one capsule in a regression suite.
-struct CapsuleResult {
-    exit: Exit,
-    verdict: Verdict,
-    result: String,
-    row: Value,
-    test: TestCase,
-    is_of_other_version: bool,
-    /// What the pass of a fixed bug does not show.
-    caveats: Caveats,
-    /// The lines that explain and debug its failure.
-    offers: Vec<String>,
-}
-
-fn check(
-    path: &Path,
-    nodes: &Nodes<'_>,
-    args: &Suite<'_>,
-    written: &mut BTreeSet<PathBuf>,
-    context: &Context,
-    output: &mut Output,
-) -> Result<CapsuleResult, Failure> {
-    let capsule = files::read_capsule(path, nodes)?;
-    let search = || nearby::search(&capsule, args.nearby, written, context, output);
-    let regression = capsule.regress_with(&Recordings::default(), search);
-    let Regression { standing, reason: result, replayed, search } =
-        regression.map_err(|error| Failure::file(path, error))?;
-    let exit = exit_of(standing);
-    let verdict = standing.verdict();
-
-    let node = nodes.arguments(capsule.scenario.implementation.as_deref());
-    let newest = search.as_ref().and_then(|search| search.capsule.as_deref()).unwrap_or(path);
-    let replay = Replay { node, ..context.replay_of(newest) };
     let mut row = json!({
-        "capsule": about(Some(path), &capsule),
-        "answer": word(&replayed.answer, standing),
-        "verdict": verdict.word(),
-        "as_it_should": exit == Exit::Clean,
+        "capsule": capsules::about(Some(path), capsule),
+        "answer": capsules::word(&replayed.answer, *standing),
+        "verdict": standing.verdict().word(),
+        "as_it_should": *standing == Standing::AsExpected,
     });
-    nearby::add_json(&mut row, &capsule, &replayed.outcome, search.as_ref());
-    let mut caveats = Caveats::default();
-    if replayed.answer == Answer::Fixed && exit == Exit::Clean {
-        caveats.add(&replayed.outcome);
+    capsules::add_search(&mut row, capsule, &replayed.outcome, search.as_ref());
+    if caveats.is_some() {
         report::add_caveats(&mut row, None, &replayed.outcome);
     }
+    row
+}
 
-    let name = capsule.violation.label();
-    let test = if exit == Exit::Clean {
-        junit::passed(name, &result)
-    } else if !verdict.is_failure() {
-        junit::error(name, &format!("{result}\nreplay: {}", replay.command("replay", None)))
-    } else {
-        let text = failure_text(&capsule, &replayed, &result).with("replay", replay.command("replay", None));
-        junit::failed(name, &[text.with("capsule", shown(path))])
-    };
+/// Returns the JSON document around the rows.
+pub(crate) fn document(conclusion: &Conclusion, counts: Counts, rows: &[Value]) -> Value {
+    let document = json!({
+        "schema_version": 1,
+        "failed": counts.failed,
+        "broken": counts.broken,
+        "undecided": counts.undecided,
+        "without_verdict": counts.without_verdict,
+        "capsules": rows,
+    });
+    warnings::with_conclusion(document, conclusion)
+}
 
-    let offers = if exit != Exit::Clean && args.format == Format::Text {
-        nearby::inspection_lines(&capsule, &replayed, search.as_ref(), &replay, &args.nearby.capsules, output)
-            .unwrap_or_else(nearby::without_lines)
-    } else {
-        Vec::new()
+/// Adds the test of a capsule, whose check took `time`.
+pub(crate) fn add_to_junit(report: &mut junit::Report, path: &Path, result: &CapsuleResult, time: Duration) {
+    let test = match result {
+        Ok(checked) => test(path, checked),
+        Err(failure) => junit::error("capsule", &failure.message),
     };
-    let is_of_other_version = capsule.version_note().is_some();
-    Ok(CapsuleResult { exit, verdict, result, row, test, is_of_other_version, caveats, offers })
+    let suite =
+        report.add(&path.file_stem().unwrap_or_default().to_string_lossy(), Some(path), vec![test], time);
+    if let Ok(CheckedCapsule { caveats: Some(caveats), .. }) = result {
+        junit::annotate(suite, &Sentences::of_runs(&caveats.lines(None, 1)));
+    }
+}
+
+fn test(path: &Path, checked: &CheckedCapsule) -> TestCase {
+    let Regression { standing, reason, replayed, .. } = &checked.regression;
+    let name = checked.capsule.violation.label();
+    let replay = checked.replay.command("replay", None);
+
+    match standing {
+        Standing::AsExpected => junit::passed(name, reason),
+        Standing::Undecided | Standing::NoVerdict => {
+            junit::error(name, &format!("{reason}\nreplay: {replay}"))
+        }
+        Standing::Unexpected | Standing::NotReproduced => {
+            let text = failure_text(&checked.capsule, replayed, reason).with("replay", replay);
+            junit::failed(name, &[text.with("capsule", shown(path))])
+        }
+    }
 }
 
 /// Describes an unexpected result for the JUnit report.

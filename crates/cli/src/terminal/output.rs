@@ -180,6 +180,12 @@ impl Output {
         let _ = writeln!(io::stderr().lock(), "{}", self.fitted(text, self.wraps_errors));
     }
 
+    /// Prints an annotation to standard error. It is never wrapped, because a build server reads one line.
+    #[expect(clippy::unused_self, reason = "all output goes through this type")]
+    pub(crate) fn annotate(&self, line: &str) {
+        let _ = writeln!(io::stderr().lock(), "{line}");
+    }
+
     /// Prints an error.
     pub(crate) fn error(&mut self, message: &str) {
         self.warn(&labelled(self.error_color, message));

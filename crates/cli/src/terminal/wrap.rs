@@ -4,7 +4,7 @@ use textwrap::core::{Word, display_width};
 use textwrap::{Options, WordSeparator, WordSplitter};
 
 /// The beginnings of lines that people copy and scripts read. They stay whole.
-const WHOLE: [&str; 9] = [
+const WHOLE: [&str; 10] = [
     "replay: ",
     "explain: ",
     "debug: ",
@@ -14,6 +14,7 @@ const WHOLE: [&str; 9] = [
     "  try: ",
     "  to replay it: ",
     "  saved as: ",
+    "saved the whole run: ",
 ];
 
 /// Spells out the signs that this program uses in sentences.

@@ -1,8 +1,8 @@
 //! The sums of the runs of one scenario, as text and JSON.
 
-use crate::context::Context;
+use crate::conclusion::{Conclusion, Warning};
 use crate::reports::play::{all_as, look_at_warning, next_command, verdict_with_tools};
-use crate::reports::{capsules, overview};
+use crate::reports::{capsules, warnings};
 use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
 use indexmap::IndexMap;
@@ -10,8 +10,8 @@ use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
-use seaworthy_failure::report::{self, Sentences};
-use seaworthy_failure::search::{Accepted, CANNOT_START, Sweep};
+use seaworthy_failure::report;
+use seaworthy_failure::search::{Accepted, Sweep};
 use seaworthy_failure::words::counted;
 use seaworthy_runner::{IdleSteps, Outcome, Warnings};
 use seaworthy_scenario::{Expect, Seed};
@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 const NOTHING: &str = "nothing";
 
 /// Returns the first runs that have not passed, and then the sums.
-pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
+pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64>) -> Vec<Value> {
     let Subject { scenario, replay, .. } = sweep.subject;
     let run =
         |outcome| report::run_json(scenario, outcome, &replay.line(outcome.seed, &Fingerprint::of(outcome)));
@@ -32,9 +32,8 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         .iter()
         .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
         .collect();
-    let lines = sweep.caveat_lines();
-    let warnings = [Sentences::of_runs(&lines).warnings, sweep.known.warnings()].concat();
-    let others = lines.iter().filter(|line| !report::is_warning_of_runs(line.kind));
+    let others =
+        conclusion.warnings.iter().filter(|warning| !warning.is_serious()).filter_map(Warning::caveat);
     let caveats: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
 
     let mut sums = json!({
@@ -50,7 +49,7 @@ pub(super) fn json(sweep: &Sweep<'_>, seeds: &Range<u64>) -> Vec<Value> {
         "broken": broken,
         "caveats": caveats,
         "caveat_counts": sweep.caveats,
-        "warnings": warnings,
+        "warnings": warnings::sentences(&conclusion.warnings).warnings,
         "idle_steps": IdleSteps::from(&sweep.caveats),
         "warning_counts": Warnings::from(&sweep.caveats),
         "digest": format!("{:016x}", sweep.digest.value()),
@@ -103,20 +102,19 @@ fn summary(sweep: &Sweep<'_>) -> String {
 
 /// Returns the result in one line.
 pub(super) fn row(sweep: &Sweep<'_>) -> String {
-    overview::row(summary(sweep), &sweep.caveats)
+    warnings::row(summary(sweep), &sweep.caveats)
 }
 
 /// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
 /// the whole command.
 pub(super) fn print(
     sweep: &Sweep<'_>,
+    conclusion: &Conclusion,
     is_last: bool,
-    context: &Context,
     output: &mut Output,
 ) -> std::io::Result<()> {
     let subject = sweep.subject;
-    let lost = if is_last { context.loss_warning() } else { None };
-    if output.quiet && !sweep.needs_attention() && lost.is_none() {
+    if output.quiet && !conclusion.needs_attention() {
         return Ok(());
     }
 
@@ -137,16 +135,12 @@ pub(super) fn print(
         print_result(&verdict_with_tools(subject, outcome, &[], output), true, output)?;
     }
 
-    let caveats = sweep.caveat_lines().into_iter().filter(|line| !line.kind.is_about_node());
-    let caveats = caveats.map(|line| report::clipped(&line.to_string()));
     let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
     let recognition =
         if is_last && !output.quiet { report::recognition(sweep.recognition.as_ref()) } else { Vec::new() };
-    let accepted = sweep.known.occurred().into_iter().map(|(_, line)| line);
-    let early_end = sweep.cannot_start.then(|| CANNOT_START.to_string());
-    let notes = accepted.chain(early_end).chain(caveats).chain(lost).chain(recognition).chain(digest);
+    let notes = warnings::lines(&conclusion.warnings).into_iter().chain(recognition).chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
-    print_result(&text, !sweep.has_passed(), output)?;
+    print_result(&text, !conclusion.has_passed(), output)?;
 
     if !is_last {
         return Ok(());

@@ -1,36 +1,39 @@
-//! The report of a campaign as JSON, without its single runs.
+//! The report of a campaign as JSON.
 
-use super::{
-    Compared, Extent, FailureKind, ReportInput, SEEDS_SHOWN, caveat_lines, overview, reach, replay_command,
-    weak_pass_warnings,
-};
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
-use seaworthy_failure::report::Sentences;
-use seaworthy_failure::search::AcceptedRuns;
+use super::overview::{Row, overview};
+use super::{SEEDS_SHOWN, reach};
+use crate::conclusion::campaign::{CampaignConclusion, Compared};
+use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
+use crate::reports::warnings::with_conclusion;
+use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};
 use seaworthy_runner::CaveatKind;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 
-pub(super) fn about(
-    results: &CampaignResults,
-    input: &ReportInput<'_>,
-    failures: &[&FailureKind<'_>],
-    known: &AcceptedRuns<'_>,
-) -> Value {
+pub(in crate::reports) fn document(concluded: &CampaignConclusion<'_>) -> Value {
+    let examined = concluded.kinds.iter().take(KINDS_EXAMINED_MAX);
+    let runs = examined.map(|one| one.json(concluded.results.campaign())).collect();
+    let about = with_conclusion(about(concluded), &concluded.conclusion);
+    report::document(runs, report::with_recognition(about, concluded.recognition.as_ref()))
+}
+
+/// Returns the fields about the whole campaign.
+fn about(concluded: &CampaignConclusion<'_>) -> Value {
+    let CampaignConclusion { results, tally, known, measured, .. } = concluded;
     let campaign = results.campaign();
     let key = if campaign.seeds.contains("..") { "seeds" } else { "campaign_seed" };
-    let tally = results.tally();
     let trial = |run: &FailedRun| {
-        let replay = reach::replay_line(run, &replay_command(campaign, input));
+        let replay = reach::replay_line(run, &concluded.replay);
         json!({ "seed": run.seed, "trial": run.trial, "faults": run.trial_in_words(), "replay": replay })
     };
     let describe = |kind: &&FailureKind<'_>| {
-        let group = kind.group;
+        let group = &kind.group;
         json!({
             "property": group.shortest.property,
             "signature": group.shortest.signature,
-            "new_signatures": input.accepted.new_signatures(group.shortest),
+            "new_signatures": kind.accepted.new_signatures(group.shortest),
             "entry": kind.entry(results),
             "evidence": group.shortest.evidence,
             "not_accepted": kind.objections(),
@@ -40,13 +43,8 @@ pub(super) fn about(
             "seeds": reach::seeds(group).take(SEEDS_SHOWN).collect::<Vec<Seed>>(),
         })
     };
-    let (no_verdict, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
-        failures.iter().partition(|kind| kind.lacks_verdict());
-    let count = |kinds: &[&FailureKind<'_>]| kinds.iter().map(|kind| kind.group.all.len()).sum::<usize>();
-
-    let Sentences { mut warnings, caveats } = Sentences::of_runs(&caveat_lines(&tally, known, input));
-    warnings.extend(known.warnings());
-    warnings.extend(weak_pass_warnings(results, known));
+    let failures = concluded.failures();
+    let no_verdict = concluded.without_verdict();
 
     json!({
         "sim_version": campaign.sim_version,
@@ -58,23 +56,21 @@ pub(super) fn about(
         "runs_done": results.runs(),
         "trials_done": results.trials(),
         "moments": results.reach(),
-        "failed": count(&failures),
-        "without_verdict": count(&no_verdict),
+        "failed": reach::count(&failures),
+        "without_verdict": reach::count(&no_verdict),
         "undecided": tally.caveats.runs(CaveatKind::Undecided),
-        "is_undecided": matches!(input.extent, Extent::Undecided(_)),
+        "is_undecided": concluded.is_undecided,
         "accepted_runs": known.runs,
         "accepted": known.json(),
         "failures": failures.iter().map(describe).collect::<Vec<_>>(),
-        "overview": Vec::from_iter(overview(&failures).iter().map(super::Row::json)),
+        "overview": Vec::from_iter(overview(&failures).iter().map(Row::json)),
         "kinds_without_verdict": no_verdict.iter().map(describe).collect::<Vec<_>>(),
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
-        "canary": input.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
-        "baseline": input.compared.map(Compared::json),
-        "warnings": warnings,
-        "caveats": caveats,
+        "canary": measured.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
+        "baseline": concluded.compared.as_ref().map(Compared::json),
         "tally": Tally { recognition: None, ..tally.clone() },
         "situations": tally.estimate(),
-        "coverage": input.states.map(|states| json!({
+        "coverage": measured.states.map(|states| json!({
             "reached": states.reached.len(),
             "dangerous": states.dangerous.len(),
         })),

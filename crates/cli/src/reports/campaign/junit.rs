@@ -1,44 +1,32 @@
-//! The report of a campaign for build servers: JUnit, and GitHub annotations.
+//! The report of a campaign as JUnit.
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its report.
 
-use crate::reports::campaign::{
-    Compared, FailureKind, ReportInput, ranges, weak_pass_warnings, why_undecided,
-};
-use crate::reports::junit::{FailureText, Package, Properties, Report, github_line, plain};
-use crate::terminal::output::Output;
+use crate::conclusion::campaign::CampaignConclusion;
+use crate::conclusion::ranges;
+use crate::failures::kind::FailureKind;
+use crate::reports::junit::{FailureText, Package, Properties, Report};
+use crate::terminal::annotation::plain;
 use core::time::Duration;
 use seaworthy_checker::violation::Property;
-use seaworthy_failure::campaign_results::CampaignResults;
-use seaworthy_failure::search::AcceptedRuns;
 use seaworthy_failure::words::shown;
-use std::path::Path;
 
-/// Writes the JUnit report of a campaign, with every kind of failure.
-pub(crate) fn write_campaign<'a>(
-    path: &Path,
-    results: &CampaignResults,
-    failures: impl Iterator<Item = &'a FailureKind<'a>>,
-    input: &ReportInput<'_>,
-    known: &AcceptedRuns<'_>,
-    output: &mut Output,
-) {
+/// Returns the JUnit report of a campaign, with every kind of failure.
+pub(in crate::reports) fn report(concluded: &CampaignConclusion<'_>) -> Report {
+    let CampaignConclusion { results, tally, known, written: scenario, .. } = concluded;
     let campaign = results.campaign();
-    let tally = results.tally();
-    let scenario = input.written;
 
-    let mut properties = Properties::new(scenario);
-    properties.add_passes(&tally);
-    properties.add_known(known, results.runs());
-    properties.notes.extend(weak_pass_warnings(results, known));
-    if let Some(why) = why_undecided(results) {
+    let mut properties = Properties::new(*scenario);
+    properties.add_passes(tally);
+    properties.add_known(known);
+    if let Some(why) = &concluded.why_undecided {
         properties.add_inconclusive(
             Property::Linearizability,
             why.clone(),
             FailureText::new(format!("Undecided: {why}")),
         );
     }
-    for kind in failures {
+    for kind in &concluded.kinds {
         if kind.lacks_verdict() {
             let failure = FailureText::new(kind.what()).with_lines(kind.logs_and_steps());
             properties.add_inconclusive(Property::NoPanic, kind.what(), with_reproduction(failure, kind));
@@ -58,7 +46,8 @@ pub(crate) fn write_campaign<'a>(
     // Results have no count of events for a failed run, so its records stand in.
     let work = results.failed().fold(tally.events, |sum, run| sum.saturating_add(run.record));
     let mut report = Report::new(Package::Fuzz);
-    let suite = report.add_properties(name, None, properties, Duration::from_micros(work));
+    let warnings = &concluded.conclusion.warnings;
+    let suite = report.add_properties(name, None, properties, warnings, Duration::from_micros(work));
 
     let holes = results.holes();
     for (name, value) in [
@@ -77,10 +66,10 @@ pub(crate) fn write_campaign<'a>(
         }
     }
 
-    if let Some(compared) = input.compared {
+    if let Some(compared) = &concluded.compared {
         compared.add_to_junit(&mut report);
     }
-    report.write(Some(path), input.extent.reason(), input.nodes.context, output);
+    report
 }
 
 fn with_reproduction(failure: FailureText, kind: &FailureKind<'_>) -> FailureText {
@@ -93,18 +82,4 @@ fn with_reproduction(failure: FailureText, kind: &FailureKind<'_>) -> FailureTex
         Some((None, Some(minimal))) => failure.with("minimal reproduction", minimal.scenario.to_text()),
         Some((None, None)) | None => failure,
     }
-}
-
-/// Returns the line that makes GitHub annotate the commit.
-pub(crate) fn annotation(one: &FailureKind<'_>) -> String {
-    let property = one.violations().first().map(|violation| violation.property);
-    let property = property.or(one.group.shortest.property).map_or("no violation", Property::name);
-    let title = if one.lacks_verdict() { "no verdict" } else { property };
-    github_line("error", title, &format!("{}\nreplay: {}", one.what(), one.line))
-}
-
-/// Returns that line for a difference from the baseline.
-pub(crate) fn annotation_of_difference(compared: &Compared) -> String {
-    let level = if compared.fails() { "error" } else { "warning" };
-    github_line(level, "differs from the baseline", &compared.text())
 }

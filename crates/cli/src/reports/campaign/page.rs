@@ -2,79 +2,105 @@
 //!
 //! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
 
-use super::{
-    Extent, FailureKind, ReportInput, caveat_lines, mostly_accepted, overview, ranges, reach, recognition,
-};
+use super::overview::overview;
+use super::reach;
 use crate::code_coverage::Profile;
+use crate::conclusion::campaign::CampaignConclusion;
+use crate::conclusion::{Verdict, Warning};
+use crate::failures::impact::Impact;
+use crate::failures::kind::{FailureKind, position};
+use crate::reports::{impact, warnings};
 use seaworthy_checker::violation::Property;
-use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_failure::campaign_results::Campaign;
 use seaworthy_failure::report::{self, Sentences};
-use seaworthy_failure::search::AcceptedRuns;
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Tally;
 use seaworthy_view::{Content, Document};
-use std::io;
 use std::path::Path;
 
-pub(super) fn write(
-    path: &Path,
-    results: &CampaignResults,
-    failures: &[&FailureKind<'_>],
-    input: &ReportInput<'_>,
-    known: &AcceptedRuns<'_>,
-) -> io::Result<()> {
+/// Returns the text of the page. Its links start from `path`.
+pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) -> String {
+    let CampaignConclusion { conclusion, results, tally, .. } = concluded;
     let campaign = results.campaign();
-    let tally = results.tally();
-    let runs = reach::made(results);
-    let (no_verdict, failures): (Vec<&FailureKind<'_>>, Vec<_>) =
-        failures.iter().partition(|kind| kind.lacks_verdict());
-    let without_verdict = no_verdict.iter().map(|kind| kind.group.all.len()).sum::<usize>();
-    let failed = failures.iter().map(|kind| kind.group.all.len()).sum::<usize>();
-    let (verdict, headline) = match (failed, input.extent) {
-        (0, _) if input.fails_comparison() => ("DIFFERENT", "The runs differ from the baseline".to_string()),
-        (0, _) if without_verdict > 0 => ("NO VERDICT", format!("No verdict in {without_verdict} of {runs}")),
-        (0, Extent::Undecided(_)) => ("UNDECIDED", format!("A check gave up too often in {runs}")),
-        (0, Extent::Complete) if known.runs > 0 => ("PASS", format!("No new failure in {runs}")),
-        (0, Extent::Complete) => ("PASS", format!("No failure in {runs}")),
-        (0, _) => ("INCOMPLETE", format!("No verdict after {runs}")),
-        _ => (
-            "FAIL",
-            format!("{failed} of {runs} failed, with {} of failure", counted(failures.len(), "kind")),
-        ),
-    };
     let name = campaign.scenario.as_ref().map_or("random scenarios", |scenario| &scenario.name);
     let subject = report::on_node(&format!("a campaign of {name}"), Some(campaign.node()));
-    let mut page = Document::new(verdict, verdict != "PASS", &subject, &headline);
+    let mut page =
+        Document::new(conclusion.verdict.word(), !conclusion.has_passed(), &subject, &headline(concluded));
+    page.paragraph(&Content::Text(options(campaign)));
+
+    // Accepted findings have a section of their own.
+    let all = conclusion.warnings.iter().filter(|warning| !warnings::is_about_node(warning));
+    let (accepted, others): (Vec<_>, Vec<_>) =
+        all.partition(|warning| matches!(warning, Warning::Accepted(_) | Warning::UnusedEntry(_)));
+    let Sentences { warnings, caveats } = warnings::sentences(others);
+    let reason = Vec::from_iter(conclusion.reason.clone().filter(|reason| !warnings.contains(reason)));
+    page.list(&[reason, warnings, report::recognition(concluded.recognition.as_ref())].concat());
+
+    add_kinds(&mut page, concluded, path);
+    if let Some(compared) = &concluded.compared {
+        compared.add_to_page(&mut page);
+    }
+    let accepted = Vec::from_iter(accepted.iter().map(ToString::to_string));
+    for (heading, lines) in [("Accepted findings", accepted), ("What the passes do not show", caveats)] {
+        if !lines.is_empty() {
+            page.heading(heading);
+            page.list(&lines);
+        }
+    }
+
+    reach::add_to_page(results, &mut page);
+    if !tally.activity.assertions.is_empty() {
+        page.heading("The server's assertions");
+        page.list(&tally.activity.assertions.lines());
+    }
+    if tally.runs > 0 {
+        add_reach(&mut page, tally);
+    }
+    if let Some(profile) = concluded.measured.profile {
+        add_code(&mut page, profile);
+    }
+    page.finish()
+}
+
+fn headline(concluded: &CampaignConclusion<'_>) -> String {
+    let runs = reach::made(concluded.results);
+    match concluded.conclusion.verdict {
+        Verdict::Pass if concluded.known.runs > 0 => format!("No new failure in {runs}"),
+        Verdict::Pass => format!("No failure in {runs}"),
+        Verdict::Fail => {
+            let failures = concluded.failures();
+            let kinds = counted(failures.len(), "kind");
+            format!("{} of {runs} failed, with {kinds} of failure", reach::count(&failures))
+        }
+        Verdict::Different => "The runs differ from the baseline".to_string(),
+        Verdict::Withheld => {
+            format!("No verdict in {} of {runs}", reach::count(&concluded.without_verdict()))
+        }
+        Verdict::Undecided => format!("A check gave up too often in {runs}"),
+        Verdict::NotReproduced | Verdict::Incomplete | Verdict::Interrupted | Verdict::NothingRun => {
+            format!("No verdict after {runs}")
+        }
+    }
+}
+
+/// Returns the sentence about the options that select the runs.
+fn options(campaign: &Campaign) -> String {
     let seeds = if campaign.seeds.contains("..") { "Seeds" } else { "Campaign seed" };
     let bug = campaign.mutation.as_ref().map(|bug| format!(", injected bug {bug}")).unwrap_or_default();
     let faults = if campaign.is_beyond_model() { ", faults beyond Raft's model" } else { "" };
-    page.paragraph(&Content::Text(format!(
-        "{seeds} {}, strategy {}{faults}{bug}.",
-        campaign.seeds, campaign.strategy
-    )));
-    // A search that stops at a failure leaves out the later runs on purpose.
-    let last_failed = results.failed().map(|found| found.run + 1).max();
-    let holes = Some(results.holes())
-        .filter(|holes| holes.len() > 1 || holes.iter().any(|hole| Some(hole.0) != last_failed));
-    let holes = holes.map(|holes| format!("missing runs: {}", ranges(&holes)));
-    let reason =
-        input.extent.reason().map(ToString::to_string).filter(|reason| Some(reason) != holes.as_ref());
-    let mut lines = caveat_lines(&tally, known, input);
-    lines.retain(|line| !line.kind.is_about_node());
-    let Sentences { warnings, caveats } = Sentences::of_runs(&lines);
-    let notes = reason
-        .into_iter()
-        .chain(holes)
-        .chain(mostly_accepted(results, known))
-        .chain(known.warnings())
-        .chain(warnings);
-    page.list(&notes.chain(report::recognition(recognition(results).as_ref())).collect::<Vec<_>>());
+    format!("{seeds} {}, strategy {}{faults}{bug}.", campaign.seeds, campaign.strategy)
+}
 
+fn add_kinds(page: &mut Document, concluded: &CampaignConclusion<'_>, path: &Path) {
+    let failures = concluded.failures();
     if !failures.is_empty() {
         page.heading("Overview, the worst first");
         page.list(&Vec::from_iter(overview(&failures).iter().map(ToString::to_string)));
     }
-    for (heading, kinds) in [("Kinds of failure", failures), ("Runs without a verdict", no_verdict)] {
+
+    for (heading, kinds) in
+        [("Kinds of failure", failures), ("Runs without a verdict", concluded.without_verdict())]
+    {
         if !kinds.is_empty() {
             page.heading(heading);
         }
@@ -82,35 +108,6 @@ pub(super) fn write(
             page.block(&failure(kind, path));
         }
     }
-    if let Some(compared) = input.compared {
-        compared.add_to_page(&mut page);
-    }
-    let accepted: Vec<String> = known
-        .occurred()
-        .into_iter()
-        .map(|(_, line)| line)
-        .chain(known.not_occurred(results.runs()))
-        .collect();
-    if !accepted.is_empty() {
-        page.heading("Accepted findings");
-        page.list(&accepted);
-    }
-    if !caveats.is_empty() {
-        page.heading("What the passes do not show");
-        page.list(&caveats);
-    }
-    reach::add_to_page(results, &mut page);
-    if !tally.activity.assertions.is_empty() {
-        page.heading("The server's assertions");
-        page.list(&tally.activity.assertions.lines());
-    }
-    if tally.runs > 0 {
-        add_reach(&mut page, &tally);
-    }
-    if let Some(profile) = input.profile {
-        add_code(&mut page, profile);
-    }
-    std::fs::write(path, page.finish())
 }
 
 fn add_code(page: &mut Document, profile: &Profile<'_>) {
@@ -131,7 +128,7 @@ fn add_code(page: &mut Document, profile: &Profile<'_>) {
 
 fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
     let headline = kind.violations().first().map(|violation| violation.headline());
-    let first = reach::position(kind.group.all[0]);
+    let first = position(kind.group.all[0]);
     let what = kind.what();
     let logs = kind.logs_and_steps();
     let report = kind.saved.as_ref().and_then(|saved| saved.page.as_deref());
@@ -143,17 +140,14 @@ fn failure(kind: &FailureKind<'_>, page: &Path) -> Vec<Content> {
     let parts = [
         headline.map(Content::Strong),
         Some(if what.contains('\n') { Content::Code(what) } else { Content::Text(what) }),
-        Some(Content::Text(format!("{}, first in {first}.", reach::size(kind.group)))),
+        Some(Content::Text(format!("{}, first in {first}.", reach::size(&kind.group)))),
         kind.trial_line().map(Content::Text),
         (!logs.is_empty()).then(|| Content::Code(logs.join("\n"))),
         report.map(|report| link("Open the report", report)),
         kind.impact
             .as_ref()
-            .map(|impact| Content::Text(format!("Client-visible impact: {}.", impact.summary()))),
-        kind.impact
-            .as_ref()
-            .and_then(|impact| impact.page())
-            .map(|report| link("Open the impact report", report)),
+            .map(|impact| Content::Text(format!("Client-visible impact: {}.", impact::summary(impact)))),
+        kind.impact.as_ref().and_then(Impact::page).map(|report| link("Open the impact report", report)),
         Some(Content::Code(kind.line.clone())),
     ];
     parts.into_iter().flatten().chain(kind.objections().into_iter().map(Content::Text)).collect()

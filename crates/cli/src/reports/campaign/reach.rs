@@ -1,6 +1,7 @@
 //! What the reports of a campaign say about its trials, and about the injection points that it did not try.
 
 use super::SEEDS_SHOWN;
+use crate::failures::kind::FailureKind;
 use crate::terminal::output::Output;
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::Replay;
@@ -19,15 +20,20 @@ pub(super) fn made(results: &CampaignResults) -> String {
     runs_and_trials(results.runs(), results.trials())
 }
 
+/// Returns the number of runs and trials of these kinds.
+pub(super) fn count(kinds: &[&FailureKind<'_>]) -> usize {
+    kinds.iter().map(|kind| kind.group.all.len()).sum()
+}
+
 /// Says how many of those have one of these failures: "1 of 12 runs and 9 of 50 trials".
-pub(super) fn share(groups: &[&Group<'_>], results: &CampaignResults) -> String {
-    let runs = groups.iter().flat_map(|group| seeds(group)).count();
+pub(super) fn share(kinds: &[&FailureKind<'_>], results: &CampaignResults) -> String {
+    let runs = kinds.iter().flat_map(|kind| seeds(&kind.group)).count();
     let of_runs = format!("{runs} of {}", runs_and_trials(results.runs(), 0));
     if results.trials() == 0 {
         return of_runs;
     }
 
-    let trials = groups.iter().map(|group| group.all.len()).sum::<usize>() - runs;
+    let trials = count(kinds) - runs;
     format!("{of_runs} and {trials} of {}", runs_and_trials(0, results.trials()))
 }
 
@@ -67,11 +73,6 @@ pub(super) fn other_trials(group: &Group<'_>, campaign: &Replay) -> Vec<String> 
         lines.push(format!("to replay it: {}", replay_line(found, campaign)));
     }
     lines
-}
-
-/// Says where in its campaign a failure has occurred.
-pub(super) fn position(found: &FailedRun) -> String {
-    format!("{}run {}", if found.trial.is_some() { "a trial after " } else { "" }, found.run + 1)
 }
 
 /// Returns the lines for the terminal.

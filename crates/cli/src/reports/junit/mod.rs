@@ -8,7 +8,10 @@ mod properties;
 
 pub(crate) use properties::Properties;
 
+use crate::conclusion::{Conclusion, Warning};
 use crate::context::Context;
+use crate::reports::warnings::sentences;
+use crate::terminal::annotation::plain;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::time::Duration;
@@ -48,11 +51,8 @@ pub(crate) fn begin(path: &Path, package: Package) -> Result<(), Failure> {
         // A pipe or a device would get two reports.
         return Ok(());
     }
-    Report::new(package).save(
-        path,
-        Some("the command did not end: it still runs, was killed, or could not begin"),
-        None,
-    )
+    let why = "the command did not end: it still runs, was killed, or could not begin";
+    Report::new(package).unfinished(why, None).save(path)
 }
 
 /// Replaces the report of an earlier command if the command line cannot be parsed. Its inputs are unknown
@@ -72,7 +72,7 @@ pub(crate) fn refuse(error: &clap::Error) {
     for path in paths.filter(|path| path.is_file()) {
         if let Some(package) = package_of(path) {
             // The error in the command line is the one to report.
-            let _ = Report::new(package).save(path, Some(&error.to_string()), None);
+            let _ = Report::new(package).unfinished(&error.to_string(), None).save(path);
         }
     }
 }
@@ -90,7 +90,9 @@ fn package_of(path: &Path) -> Option<Package> {
 
 /// Writes the error that ended a campaign before it had a report.
 pub(crate) fn abort(path: Option<&Path>, failure: &Failure, context: &Context, output: &mut Output) {
-    Report::new(Package::Fuzz).write(path, Some(&failure.message), context, output);
+    if let Some(path) = path {
+        Report::new(Package::Fuzz).write_error(path, failure, context, output);
+    }
 }
 
 /// Runs a command that fills a report, and writes the report, also if the command ends with an error.
@@ -99,12 +101,16 @@ pub(crate) fn reporting(
     package: Package,
     context: &Context,
     output: &mut Output,
-    command: impl FnOnce(&mut Report, &mut Output) -> Result<Exit, Failure>,
+    command: impl FnOnce(&mut Report, &mut Output) -> Result<Conclusion, Failure>,
 ) -> Result<Exit, Failure> {
     let mut report = Report::new(package);
     let result = command(&mut report, output);
-    report.write(path, result.as_ref().err().map(|failure| failure.message.as_str()), context, output);
-    result
+    match (path, &result) {
+        (Some(path), Ok(conclusion)) => report.write(path, conclusion, output),
+        (Some(path), Err(failure)) => report.write_error(path, failure, context, output),
+        (None, _) => {}
+    }
+    result.map(|conclusion| conclusion.exit)
 }
 
 /// The report of one command.
@@ -112,12 +118,15 @@ pub(crate) struct Report {
     package: Package,
     suites: Vec<TestSuite>,
     classes: BTreeSet<String>,
+    /// The warnings that the suites have.
+    shown: BTreeSet<String>,
 }
 
 impl Report {
     pub(super) fn new(package: Package) -> Self {
         // No scenario may take the class of the command itself.
-        Self { package, suites: Vec::new(), classes: [format!("{}.command", package.name())].into() }
+        let classes = [format!("{}.command", package.name())].into();
+        Self { package, suites: Vec::new(), classes, shown: BTreeSet::new() }
     }
 
     /// Adds the tests of a scenario or a capsule, which took `time` together.
@@ -152,20 +161,19 @@ impl Report {
         self.suites.last_mut().expect("a suite was just added")
     }
 
-    /// Adds a test for each property of a scenario, and the warnings of its runs.
+    /// Adds a test for each property of a scenario, and its warnings.
     pub(crate) fn add_properties(
         &mut self,
         name: &str,
         file: Option<&Path>,
         properties: Properties<'_>,
+        warnings: &[Warning],
         time: Duration,
     ) -> &mut TestSuite {
-        let lines = properties.caveat_lines();
-        let mut sentences = Sentences::of_runs(&lines);
-        sentences.warnings.extend(properties.notes.iter().cloned());
-
+        self.shown.extend(warnings.iter().map(ToString::to_string));
+        let lines = Vec::from_iter(warnings.iter().filter_map(Warning::caveat));
         let suite = self.add(name, file, properties.tests(&lines), time);
-        annotate(suite, &sentences);
+        annotate(suite, &sentences(warnings));
         suite
     }
 
@@ -183,29 +191,52 @@ impl Report {
         class
     }
 
-    /// Writes the report if there is a path. `unfinished` says why the command did not do all of its work.
-    pub(super) fn write(
-        self,
-        path: Option<&Path>,
-        unfinished: Option<&str>,
-        context: &Context,
-        output: &mut Output,
-    ) {
-        if let Some(Err(failure)) = path.map(|path| self.save(path, unfinished, context.loss_warning())) {
+    /// Adds the suite of the command itself. `unfinished` says why it did not do all of its work.
+    fn add_command(&mut self, unfinished: Option<&str>) -> &mut TestSuite {
+        let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
+        self.classes.clear();
+        self.add("command", None, vec![test], Duration::ZERO)
+    }
+
+    /// Adds the verdict of the command, and each of its warnings that no other suite has.
+    pub(super) fn concluded(mut self, conclusion: &Conclusion) -> Self {
+        let rest = sentences(conclusion.warnings.iter().filter(|it| !self.shown.contains(&it.to_string())));
+        let suite = self.add_command(conclusion.reason.as_deref());
+        suite.add_property(("verdict", conclusion.verdict.word()));
+        annotate(suite, &rest);
+        self
+    }
+
+    /// Adds the reason why the command has no verdict at all.
+    fn unfinished(mut self, why: &str, warning: Option<String>) -> Self {
+        let sentences = Sentences { warnings: Vec::from_iter(warning), caveats: Vec::new() };
+        annotate(self.add_command(Some(why)), &sentences);
+        self
+    }
+
+    /// Writes the report of a command that has come to a conclusion.
+    pub(super) fn write(self, path: &Path, conclusion: &Conclusion, output: &mut Output) {
+        if let Err(failure) = self.concluded(conclusion).save(path) {
             output.not_written(failure);
         }
     }
 
-    fn save(mut self, path: &Path, unfinished: Option<&str>, warning: Option<String>) -> Result<(), Failure> {
-        let test = unfinished.map_or_else(|| passed("finished", ""), |why| error("finished", why));
-        self.classes.clear();
-        let sentences = Sentences { warnings: Vec::from_iter(warning), caveats: Vec::new() };
-        annotate(self.add("command", None, vec![test], Duration::ZERO), &sentences);
+    /// Writes the report of a command that has ended with an error.
+    fn write_error(self, path: &Path, error: &Failure, context: &Context, output: &mut Output) {
+        if let Err(failure) = self.unfinished(&error.message, context.loss_warning()).save(path) {
+            output.not_written(failure);
+        }
+    }
 
+    pub(super) fn xml(self) -> Result<String, quick_junit::SerializeError> {
         let mut report = quick_junit::Report::new("seaworthy");
         report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
         report.add_test_suites(self.suites);
-        let text = report.to_string().map_err(|error| Failure::file(path, error))?;
+        report.to_string()
+    }
+
+    fn save(self, path: &Path) -> Result<(), Failure> {
+        let text = self.xml().map_err(|error| Failure::file(path, error))?;
         capsule::replace(path, &text).map_err(|error| Failure::file(path, error))
     }
 }
@@ -305,16 +336,4 @@ pub(crate) fn error(name: &str, why: &str) -> TestCase {
 /// Returns the first two lines of a text as one. The first may be only the name of a file.
 fn one_line(text: &str) -> String {
     plain(&text.lines().map(str::trim).filter(|line| !line.is_empty()).take(2).collect::<Vec<_>>().join(" "))
-}
-
-/// Replaces the characters that XML cannot hold or that control a terminal.
-pub(crate) fn plain(text: &str) -> String {
-    let is_plain = |c: char| c == '\n' || !(c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}'));
-    text.chars().map(|c| if is_plain(c) { c } else { '\u{fffd}' }).collect()
-}
-
-/// Returns the line that makes GitHub show an annotation.
-pub(crate) fn github_line(level: &str, title: &str, text: &str) -> String {
-    let text = plain(text).replace('%', "%25").replace('\n', "%0A");
-    format!("::{level} title=seaworthy: {title}::{text}")
 }

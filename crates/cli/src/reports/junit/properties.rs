@@ -40,25 +40,14 @@ pub(crate) struct Properties<'a> {
     scenario: Option<&'a Scenario>,
     /// The number of runs that were as expected.
     passes: u64,
-    /// The runs that failed in an accepted way.
-    accepted_runs: u64,
-    /// The warnings of the runs that passed, and the idle steps of the accepted ones.
+    /// The warnings of the runs that passed.
     caveats: Caveats,
-    /// The warnings about accepted failures.
-    pub(crate) notes: Vec<String>,
     evidence: BTreeMap<Property, Evidence>,
 }
 
 impl<'a> Properties<'a> {
     pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
-        Self {
-            scenario,
-            passes: 0,
-            accepted_runs: 0,
-            caveats: Caveats::default(),
-            notes: Vec::new(),
-            evidence: BTreeMap::new(),
-        }
+        Self { scenario, passes: 0, caveats: Caveats::default(), evidence: BTreeMap::new() }
     }
 
     /// Returns the tests of a scenario that was not run.
@@ -137,16 +126,12 @@ impl<'a> Properties<'a> {
         }
     }
 
-    /// Adds the accepted failures among `runs` runs.
-    pub(crate) fn add_known(&mut self, known: &AcceptedRuns<'_>, runs: u64) {
+    /// Adds the accepted failures.
+    pub(crate) fn add_known(&mut self, known: &AcceptedRuns<'_>) {
         for (property, line) in known.occurred() {
             let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
             self.evidence.entry(property).or_default().accepted.push(line);
         }
-        self.notes.extend(known.not_occurred(runs));
-        self.notes.extend(known.warnings());
-        self.accepted_runs += known.runs;
-        self.caveats.merge(&known.idle_steps);
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, failure: FailureText) {
@@ -171,17 +156,12 @@ impl<'a> Properties<'a> {
         }
     }
 
-    /// Returns the lines about the warnings.
-    pub(super) fn caveat_lines(&self) -> Vec<CaveatLine> {
-        self.caveats.lines(self.scenario, self.passes + self.accepted_runs)
-    }
-
     /// Returns a test for every property.
-    pub(super) fn tests(mut self, caveats: &[CaveatLine]) -> Vec<TestCase> {
+    pub(super) fn tests(mut self, caveats: &[&CaveatLine]) -> Vec<TestCase> {
         Property::ALL.iter().map(|property| self.test(*property, caveats)).collect()
     }
 
-    fn test(&mut self, property: Property, caveats: &[CaveatLine]) -> TestCase {
+    fn test(&mut self, property: Property, caveats: &[&CaveatLine]) -> TestCase {
         let Evidence { checks, why_waived, why_unchecked, mut failures, inconclusive, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let name = property.name();

@@ -2,9 +2,11 @@
 //! `tests/it/caveats/forms.rs` checks the other reports and the other kinds.
 
 mod examples;
+mod warnings;
 
 use super::junit::{Package, Properties, Report};
-use super::overview::WarningOverview;
+use crate::conclusion::Warning;
+use crate::conclusion::overview::WarningOverview;
 use core::time::Duration;
 use examples::examples;
 use seaworthy_checker::violation::Property;
@@ -25,12 +27,15 @@ fn the_warnings_of_other_nodes_are_in_junit_and_in_file_lists() {
         let mut properties = Properties::new(Some(&scenario));
         properties.add_run(&outcome, &Replay::default());
         let mut report = Report::new(Package::Run);
-        let suite = report.add_properties("story", None, properties, Duration::ZERO);
+        let caveats = Caveats::of(&outcome);
+        let warnings = Vec::from_iter(caveats.lines(None, 1).into_iter().map(Warning::OfRuns));
+        let suite = report.add_properties("story", None, properties, &warnings, Duration::ZERO);
         let output = suite.system_out.as_ref().map_or("", |text| text.as_str());
         assert!(output.contains(words), "{kind:?} in JUnit: {output}");
 
         let mut overview = WarningOverview::default();
-        overview.add("story", &Caveats::of(&outcome));
-        assert_eq!(overview.lines("scenario", false), [format!("{} (1 scenario: story)", kind.summary())]);
+        overview.add("story", &caveats);
+        let lines = super::warnings::lines(&overview.warnings("scenario"));
+        assert_eq!(lines, [format!("{} (1 scenario: story)", kind.summary())]);
     }
 }

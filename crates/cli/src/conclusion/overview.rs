@@ -1,6 +1,7 @@
 //! The warnings of a list of scenarios or capsules, each of which has only a row.
 
-use seaworthy_failure::report::clipped;
+use super::Warning;
+use seaworthy_failure::report::{clipped, is_warning_of_runs};
 use seaworthy_failure::words::counted;
 use seaworthy_runner::{CaveatKind, Caveats, ServerWarning, WarningKind};
 use seaworthy_text::escaped;
@@ -11,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(crate) struct WarningOverview {
     suspicions: BTreeMap<Option<ServerWarning>, Files>,
     kinds: BTreeMap<(CaveatKind, Option<WarningKind>), Files>,
+    others: BTreeMap<String, Files>,
 }
 
 /// The files that share a line.
@@ -18,13 +20,21 @@ struct Files {
     sentence: String,
     count: usize,
     first: String,
+    is_urgent: bool,
+    is_serious: bool,
+}
+
+impl Files {
+    const fn new(sentence: String, first: String, is_urgent: bool, is_serious: bool) -> Self {
+        Self { sentence, count: 0, first, is_urgent, is_serious }
+    }
 }
 
 impl WarningOverview {
     pub(crate) fn add(&mut self, name: &str, caveats: &Caveats) {
         for (caveat, run) in caveats.suspicions() {
             let first = format!("{} with {run}", escaped(name));
-            let files = Files { sentence: clipped(&caveat.to_string()), count: 0, first };
+            let files = Files::new(clipped(&caveat.to_string()), first, true, true);
             self.suspicions.entry(caveat.warning.clone()).or_insert(files).count += 1;
         }
 
@@ -36,28 +46,25 @@ impl WarningOverview {
         let mild = warnings.into_iter().filter(|warning| !warning.is_suspicious());
         for (kind, warning) in plain.chain(mild.map(|warning| (CaveatKind::ServerProblem, Some(warning)))) {
             let sentence = warning.map_or_else(|| kind.summary().into(), |warning| warning.to_string());
-            let files = Files { sentence, count: 0, first: escaped(name) };
+            // The row of a file shows an urgent kind.
+            let files = Files::new(sentence, escaped(name), false, is_warning_of_runs(kind));
             self.kinds.entry((kind, warning)).or_insert(files).count += 1;
         }
     }
 
-    /// Returns a line for each suspicious warning, and unless `is_quiet` one for each other kind. `noun` says
-    /// what the files are.
-    pub(crate) fn lines(&self, noun: &str, is_quiet: bool) -> Vec<String> {
-        let line = |Files { sentence, count, first }: &Files| {
-            let example = if *count == 1 { ":" } else { ", such as" };
-            format!("{sentence} ({}{example} {first})", counted(*count, noun))
-        };
-        let mut lines = Vec::from_iter(self.suspicions.values().map(line));
-        if !is_quiet {
-            lines.extend(self.kinds.values().map(line));
-        }
-        lines
+    /// Adds a warning that is not about single runs. The files with the same `sentence` share a line.
+    pub(super) fn add_other(&mut self, name: &str, sentence: String, warning: &Warning) {
+        let files = Files::new(sentence.clone(), escaped(name), warning.is_urgent(), warning.is_serious());
+        self.others.entry(sentence).or_insert(files).count += 1;
     }
-}
 
-/// Returns the row of a file with its warnings and notes in a few words.
-pub(crate) fn row(verdict: String, caveats: &Caveats) -> String {
-    let parts = [verdict].into_iter().chain(caveats.brief()).chain(caveats.brief_notes());
-    parts.collect::<Vec<_>>().join("  ")
+    /// Returns a warning for each line, the suspicious ones first. `noun` says what the files are.
+    pub(crate) fn warnings(&self, noun: &str) -> Vec<Warning> {
+        let warning = |Files { sentence, count, first, is_urgent, is_serious }: &Files| {
+            let example = if *count == 1 { ":" } else { ", such as" };
+            let line = format!("{sentence} ({}{example} {first})", counted(*count, noun));
+            Warning::OfFiles { line, is_urgent: *is_urgent, is_serious: *is_serious }
+        };
+        self.suspicions.values().chain(self.others.values()).chain(self.kinds.values()).map(warning).collect()
+    }
 }

@@ -1,6 +1,8 @@
 //! The overview that ends a campaign: one line for each kind of failure, the worst first.
 
-use super::{FailureKind, reach};
+use super::reach;
+use crate::failures::impact::Impact;
+use crate::failures::kind::FailureKind;
 use core::fmt;
 use seaworthy_checker::violation::{Anomaly, Facts, Property, RuleId, Violation};
 use seaworthy_failure::harm::Harm;
@@ -75,16 +77,16 @@ impl Severity {
 }
 
 /// One kind of failure in the overview.
-pub(crate) struct Row<'a> {
+pub(super) struct Row<'a> {
     kind: &'a FailureKind<'a>,
     severity: Severity,
     /// The headline of its worst violation.
     what: String,
 }
 
-/// Returns a row for each kind that has a verdict. Of two that are equally bad, the more frequent is first.
-pub(crate) fn overview<'a>(kinds: &[&'a FailureKind<'a>]) -> Vec<Row<'a>> {
-    let mut rows = Vec::from_iter(kinds.iter().copied().filter(|kind| !kind.lacks_verdict()).map(Row::of));
+/// Returns a row for each kind of failure. Of two that are equally bad, the more frequent is first.
+pub(super) fn overview<'a>(kinds: &[&'a FailureKind<'a>]) -> Vec<Row<'a>> {
+    let mut rows = Vec::from_iter(kinds.iter().copied().map(Row::of));
     sort_by_key(&mut rows, |row| (row.severity, core::cmp::Reverse(row.kind.group.all.len())));
     rows
 }
@@ -101,7 +103,7 @@ impl<'a> Row<'a> {
             };
         };
 
-        let harm = kind.impact.as_ref().and_then(|impact| impact.harm());
+        let harm = kind.impact.as_ref().and_then(Impact::harm);
         let severity = harm.map_or(Severity::Other, Severity::of_harm).min(Severity::of(worst));
         let what = if worst.is_failed_step() { worst.first_line() } else { worst.headline() };
         Self { kind, severity, what }
@@ -159,7 +161,7 @@ impl<'a> Row<'a> {
         })
     }
 
-    pub(crate) fn json(&self) -> Value {
+    pub(super) fn json(&self) -> Value {
         json!({
             "signature": self.kind.group.shortest.signature,
             "impact": self.severity.name(),
@@ -175,7 +177,7 @@ impl<'a> Row<'a> {
 
 impl fmt::Display for Row<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}; {}", self.severity.name(), clipped(&self.what), reach::size(self.kind.group))?;
+        write!(f, "{}: {}; {}", self.severity.name(), clipped(&self.what), reach::size(&self.kind.group))?;
         if let Some(faults) = self.faults() {
             let label = if self.minimal_steps().is_some() { "faults" } else { "faults before shrinking" };
             write!(f, "; {label}: {}", clipped(&faults))?;

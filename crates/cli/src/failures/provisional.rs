@@ -8,20 +8,20 @@
 //! never removed, because a log names it. The report adds to it only if it shows the same run.
 
 use crate::args::ReportOptions;
-use crate::reports::junit::github_line;
+use crate::failures::saving::save_unshrunk;
+use crate::terminal::annotation::github_line;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Line;
 use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::capsule::KeepError;
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{self, Replay};
-use seaworthy_failure::save::{self, Destination, Saved};
+use seaworthy_failure::save::Saved;
 use seaworthy_failure::search::NewFailure;
 use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::{Limits, Outcome, Unavailable, Verdict};
+use seaworthy_runner::{Outcome, Verdict};
 use seaworthy_scenario::Scenario;
 use seaworthy_text::escaped;
 use std::sync::{Mutex, PoisonError};
@@ -50,21 +50,6 @@ fn finding(scenario: &Scenario, outcome: &Outcome) -> String {
     lines
         .extend(later.map(|it| format!("  it also violates {}: {}", it.property, escaped(&it.first_line()))));
     lines.join("\n")
-}
-
-/// Writes the capsule of a run without shrinking and without an HTML report, unless `--no-capsule` is set.
-pub(crate) fn save_unshrunk(
-    scenario: &Scenario,
-    outcome: &Outcome,
-    limits: Limits,
-    recordings: &Recordings,
-    args: &ReportOptions,
-) -> Result<Option<Saved>, Unavailable> {
-    if args.no_capsule {
-        return Ok(None);
-    }
-    let destination = Destination { folder: &args.capsules, name: None, heading: &|_, _| None };
-    save::save(scenario, outcome, limits, recordings, destination, |_| Ok(()))
 }
 
 /// How a campaign saves and replays its failures.
@@ -138,7 +123,7 @@ impl<'a> Announcer<'a> {
         self.line.suspend(|| {
             output.warn(&notice);
             if saving.args.github {
-                output.warn(&github_line("notice", "found during the search", &notice));
+                output.annotate(&github_line("notice", "found during the search", &notice));
             }
             if is_provisional {
                 output.info(REPLAY_FOLLOWS);
@@ -146,9 +131,10 @@ impl<'a> Announcer<'a> {
         });
     }
 
-    /// Says what became of each announced failure that the report will not show.
-    pub(crate) fn finish(self, results: &CampaignResults) {
-        let (mut output, announced) = self.state.into_inner().unwrap_or_else(PoisonError::into_inner);
+    /// Returns each announced failure that the report will not show.
+    pub(crate) fn finish(self, results: &CampaignResults) -> Vec<DroppedFailure> {
+        let (_, announced) = self.state.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut dropped = Vec::new();
         for Announced { signature, seed, is_confirmed } in announced {
             let fate = if results.failed().any(|run| run.lacks_verdict() && run.full_seed() == seed) {
                 "did not repeat in its replay, so its command and its capsule may give another run"
@@ -157,9 +143,19 @@ impl<'a> Announcer<'a> {
             } else if is_confirmed {
                 "is not in the report, because the campaign ended at an earlier run"
             } else {
-                "was still provisional when the campaign ended; to confirm it, run its command above"
+                "was still provisional when the campaign ended; to confirm it, run the command in its notice"
             };
-            output.warn(&format!("warning: the failure with seed {seed} {fate}"));
+            dropped.push(DroppedFailure { seed, fate });
         }
+        dropped
     }
+}
+
+/// A failure that has had a notice, but is not in the report.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct DroppedFailure {
+    /// Its seed with its trial.
+    pub(crate) seed: String,
+    /// What became of it, as the end of a sentence.
+    pub(crate) fate: &'static str,
 }

@@ -2,7 +2,8 @@
 
 use crate::args::NearbyOptions;
 use crate::context::Context;
-use crate::reports::capsules::{self, SavedCapsule, shrink_with_spinner};
+use crate::failures::saving::{self, SavedCapsule};
+use crate::failures::shrinking::shrink_with_spinner;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
@@ -10,10 +11,9 @@ use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{Replay, Tool, page};
 use seaworthy_failure::save::{Destination, save};
+use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_text::escaped;
-use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -34,7 +34,7 @@ pub(crate) fn search(
     if !written.contains(&path)
         && let Some(scenario) = &search.scenario
     {
-        let heading = &capsules::headings(context);
+        let heading = &saving::headings(context);
         let destination = Destination { folder: &options.capsules, name: Some(&name), heading };
         let recordings = &Recordings::default();
         let shrink = |new: &mut Capsule| shrink_with_spinner(new, recordings, output).map(drop);
@@ -113,24 +113,4 @@ pub(crate) fn inspection_lines(
 /// Says why there are no such lines. The verdict is known by then, and must stay.
 pub(crate) fn without_lines(error: impl Display) -> Vec<String> {
     vec![escaped(&format!("could not write a capsule of this run: {error}"))]
-}
-
-/// Adds the result of a search, and the binaries of a run that are not those of its capsule.
-pub(crate) fn add_json(
-    document: &mut Value,
-    capsule: &Capsule,
-    run: &Outcome,
-    search: Option<&NearbySearch>,
-) {
-    if let Some(search) = search {
-        document["nearby"] = json!({
-            "runs": search.runs,
-            "is_found": search.found.is_some(),
-            "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
-            "other_failures": search.other_failures,
-        });
-    }
-    if !capsule.files.is_empty() {
-        document["changed_files"] = json!(run.files.changed_since(&capsule.files));
-    }
 }

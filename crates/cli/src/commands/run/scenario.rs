@@ -1,0 +1,216 @@
+//! Runs one scenario with its seeds, concludes it, and reports it: in one line if it is one of a list.
+
+use super::sweep;
+use super::totals::Totals;
+use crate::Failure;
+use crate::args::{Format, Run, View};
+use crate::conclusion::{Conclusion, Warning, scenarios};
+use crate::context::Context;
+use crate::failures::seeds;
+use crate::reports::junit::{self, Properties};
+use crate::reports::play::{Play, announce, next_command};
+use crate::reports::warnings;
+use crate::terminal::annotation::plain;
+use crate::terminal::output::{Output, print_result};
+use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::replay::{RecordedRun, Subject};
+use seaworthy_failure::report;
+use seaworthy_failure::search::{Accepted, Sweep, Watch};
+use seaworthy_runner::{Activity, CaveatKind, Outcome};
+use serde_json::json;
+use std::io;
+
+/// One scenario of the command line.
+pub(super) struct ScenarioJob<'a> {
+    pub(super) args: &'a Run,
+    pub(super) subject: &'a Subject,
+    /// Whether the command has other scenarios too.
+    pub(super) is_list: bool,
+    pub(super) context: &'a Context,
+}
+
+/// What the runs of a scenario show, besides their [`Sweep`].
+struct Observed<'a> {
+    /// The tests for JUnit, if the user wants that report.
+    properties: Option<Properties<'a>>,
+    /// The calls of the runs of a server that passed.
+    activity: Activity,
+}
+
+impl Observed<'_> {
+    fn add(&mut self, outcome: &Outcome, subject: &Subject) {
+        if let Some(properties) = &mut self.properties {
+            properties.add_run(outcome, &subject.replay);
+        }
+        if let Some(server) = &outcome.happened.server
+            && outcome.violation().is_none()
+        {
+            self.activity.merge(&server.activity);
+        }
+    }
+}
+
+impl ScenarioJob<'_> {
+    /// Runs and prints the scenario, and adds it to the totals and to the JUnit report.
+    pub(super) fn run(
+        &self,
+        accepted: &Accepted,
+        totals: &mut Totals,
+        junit: &mut junit::Report,
+        output: &mut Output,
+    ) -> Result<Conclusion, Failure> {
+        let Self { args, subject, .. } = *self;
+        let scenario = &subject.scenario;
+        let watch = Watch::start();
+        let mut sweep = Sweep::new(subject, accepted);
+        let properties = args.junit.is_some().then(|| Properties::new(Some(scenario)));
+        let mut observed = Observed { properties, activity: Activity::default() };
+
+        let conclusion = if let Some(range) = &args.seeds {
+            announce(scenario, &format!("seeds {}..{}", range.0.start, range.0.end), output);
+            let observe = |outcome: &Outcome| observed.add(outcome, subject);
+            seeds::run(&mut sweep, range.0.clone(), args.jobs.count(), observe, output)?;
+            let conclusion = self.conclude(&sweep, &observed);
+            totals.documents.extend(sweep::json(&sweep, &conclusion, &range.0));
+            if args.format == Format::Text && !self.is_brief(output) {
+                sweep::print(&sweep, &conclusion, !self.is_list, output)?;
+            }
+            conclusion
+        } else {
+            self.run_one_seed(&mut sweep, &mut observed, totals, output)?
+        };
+
+        if args.format == Format::Text && self.is_brief(output) {
+            print_row(&sweep, output)?;
+            totals.keep_examples(&sweep, output);
+        }
+        totals.add(&sweep, &conclusion);
+
+        if let Some(mut properties) = observed.properties {
+            properties.add_known(&sweep.known);
+            let file = subject.replay.scenario.as_deref();
+            // The name of a drawn scenario depends on its seed.
+            let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
+            let suite = junit.add_properties(name, file, properties, &conclusion.warnings, watch.elapsed());
+            suite.add_property(("implementation", plain(report::node(scenario)).as_str()));
+        }
+        Ok(conclusion)
+    }
+
+    fn view(&self) -> View {
+        self.args.view.unwrap_or(if self.is_list { View::None } else { View::Auto })
+    }
+
+    /// Returns whether the scenario gets only a row.
+    fn is_brief(&self, output: &Output) -> bool {
+        self.is_list && self.view() == View::None && !output.verbose
+    }
+
+    fn conclude(&self, sweep: &Sweep<'_>, observed: &Observed<'_>) -> Conclusion {
+        // The lost processes of a list belong to the whole list.
+        let lost = if self.is_list { None } else { self.context.loss_warning() };
+        scenarios::of_scenario(sweep, &observed.activity, lost)
+    }
+
+    fn run_one_seed(
+        &self,
+        sweep: &mut Sweep<'_>,
+        observed: &mut Observed<'_>,
+        totals: &mut Totals,
+        output: &mut Output,
+    ) -> Result<Conclusion, Failure> {
+        let Self { args, subject, context, .. } = *self;
+        let recordings = &Recordings::default();
+        let play = Play {
+            subject,
+            recordings,
+            trace: args.trace.as_deref(),
+            strace: args.strace.as_deref(),
+            html: args.html.as_deref(),
+            view: self.view(),
+            format: args.format,
+            around: None,
+            expected: None,
+        };
+        let (mut played, likelihood) = play.record(context, output)?;
+        sweep.add(played.outcome.clone(), recordings, |outcome| observed.add(outcome, subject))?;
+        // The replay for the evidence of a failure may have differed.
+        if let Some(kind) = sweep.withheld.first() {
+            played.outcome.clone_from(&kind.first);
+        }
+        let conclusion = self.conclude(sweep, observed);
+
+        // The verdict of a single run includes its own warnings, and those about lost processes.
+        let is_in_verdict =
+            |warning: &&Warning| matches!(warning, Warning::OfRuns(_) | Warning::LostProcess(_));
+        let further =
+            Vec::from_iter(conclusion.warnings.iter().filter(|warning| !is_in_verdict(warning)).cloned());
+        play.write_page(&played, likelihood, &further, context, output);
+        if args.format == Format::Json {
+            let line = subject.replay_line(&played.outcome);
+            let mut run = report::run_json(&subject.scenario, &played.outcome, &line);
+            run["accepted"] = json!(sweep.known.runs > 0);
+            totals.documents.push(run);
+        } else if !self.is_brief(output) {
+            self.print_one_seed(&play, &played, sweep, &further, output)?;
+        }
+        Ok(conclusion)
+    }
+
+    /// Prints a single run. `further` are the warnings that its verdict lacks.
+    fn print_one_seed(
+        &self,
+        play: &Play<'_>,
+        played: &RecordedRun,
+        sweep: &Sweep<'_>,
+        further: &[Warning],
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        let is_known = sweep.known.runs > 0;
+        let mut further = warnings::lines(further.iter().filter(|it| it.is_urgent() || !output.quiet));
+
+        if !(is_known && output.quiet) {
+            let next =
+                if self.is_list || is_known { None } else { next_command(self.subject, &played.outcome) };
+            let mut notes = Vec::new();
+            if !output.quiet && !is_known {
+                notes.append(&mut further);
+            }
+            if !output.quiet && !self.is_list {
+                notes.extend(report::recognition(sweep.recognition.as_ref()));
+            }
+            if played.outcome.violation().is_some() {
+                // A failure is the last thing on the screen.
+                for line in notes.drain(..) {
+                    output.line(&line)?;
+                }
+            }
+
+            play.print(played, &notes, next, self.context, output)?;
+            if let Some(kind) = sweep.withheld.first() {
+                sweep::propose_entry(sweep.known.accepted, &kind.finding, output)?;
+            }
+            if is_known {
+                output.line(&sweep::row(sweep))?;
+            }
+        }
+
+        let indent = if output.quiet { "" } else { "  " };
+        for line in further {
+            output.line(&format!("{indent}{line}"))?;
+        }
+        Ok(())
+    }
+}
+
+/// Prints the row of a scenario in a list, and its idle steps.
+fn print_row(sweep: &Sweep<'_>, output: &mut Output) -> io::Result<()> {
+    if output.quiet && !sweep.needs_attention() {
+        return Ok(());
+    }
+    print_result(&sweep::row(sweep), !sweep.has_passed(), output)?;
+    for line in sweep.caveat_lines().iter().filter(|line| line.kind == CaveatKind::IdleStep) {
+        output.line(&format!("  {}", report::clipped(&line.to_string())))?;
+    }
+    Ok(())
+}

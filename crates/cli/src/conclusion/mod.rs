@@ -1,0 +1,116 @@
+//! Concludes `fuzz`, `merge`, `run` and `regress`: decides the verdict, the exit code and the warnings.
+//!
+//! A command concludes once, after all its runs, and each format then shows that [`Conclusion`]. So the
+//! formats cannot disagree. Must not know the formats.
+
+pub(crate) mod campaign;
+pub(crate) mod overview;
+pub(crate) mod scenarios;
+pub(crate) mod suite;
+mod warning;
+
+pub(crate) use warning::{Warning, ranges};
+
+use crate::Exit;
+
+/// The result of a whole command.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verdict {
+    Pass,
+    /// A run has failed, or a capsule has an unexpected result.
+    Fail,
+    /// The runs differ from the baseline, and the user has asked for that to fail.
+    Different,
+    /// A run has no verdict, or a capsule cannot be read.
+    Withheld,
+    /// The run of a capsule cannot be repeated.
+    NotReproduced,
+    /// A check has given up.
+    Undecided,
+    /// Runs are missing, or they have shown too little.
+    Incomplete,
+    Interrupted,
+    NothingRun,
+}
+
+impl Verdict {
+    /// Returns the verdict on scenarios or capsules that have these exit codes: the worst of them.
+    fn worst(exits: &[Exit]) -> Self {
+        let ranked = [Self::Fail, Self::Withheld, Self::NotReproduced, Self::Undecided];
+        let worst = ranked.into_iter().find(|verdict| exits.contains(&verdict.exit()));
+        let is_clean = exits.iter().all(|exit| *exit == Exit::Clean);
+        worst.unwrap_or(if is_clean { Self::Pass } else { Self::Withheld })
+    }
+
+    /// Returns its name in every format.
+    pub(crate) const fn word(self) -> &'static str {
+        match self {
+            Self::Pass => "PASS",
+            Self::Fail => "FAIL",
+            Self::Different => "DIFFERENT",
+            Self::Withheld => "NO VERDICT",
+            Self::NotReproduced => "NOT REPRODUCED",
+            Self::Undecided => "UNDECIDED",
+            Self::Incomplete => "INCOMPLETE",
+            Self::Interrupted => "INTERRUPTED",
+            Self::NothingRun => "NOTHING RUN",
+        }
+    }
+
+    const fn exit(self) -> Exit {
+        match self {
+            Self::Pass => Exit::Clean,
+            Self::Fail | Self::Different => Exit::Violation,
+            Self::Withheld => Exit::BadInput,
+            Self::NotReproduced => Exit::NotReproduced,
+            Self::Undecided | Self::Incomplete => Exit::Undecided,
+            Self::Interrupted => Exit::Interrupted,
+            Self::NothingRun => Exit::NothingSelected,
+        }
+    }
+}
+
+/// What every format says about a command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Conclusion {
+    pub(crate) verdict: Verdict,
+    pub(crate) exit: Exit,
+    /// Why the command did not do all of its work. A failure outranks that in the verdict.
+    pub(crate) reason: Option<String>,
+    pub(crate) warnings: Vec<Warning>,
+}
+
+impl Conclusion {
+    /// Returns the conclusion of a command that has done all of its work.
+    pub(crate) const fn new(verdict: Verdict, warnings: Vec<Warning>) -> Self {
+        Self { verdict, exit: verdict.exit(), reason: None, warnings }
+    }
+
+    pub(crate) fn has_passed(&self) -> bool {
+        self.verdict == Verdict::Pass
+    }
+
+    /// Returns whether even a quiet report shows the result.
+    pub(crate) fn needs_attention(&self) -> bool {
+        !self.has_passed() || self.warnings.iter().any(Warning::is_urgent)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Exit, Verdict};
+
+    #[test]
+    fn a_list_has_the_verdict_of_its_worst_file() {
+        for (exits, verdict) in [
+            (&[Exit::Clean, Exit::Clean][..], Verdict::Pass),
+            (&[Exit::Clean, Exit::Undecided], Verdict::Undecided),
+            (&[Exit::Undecided, Exit::NotReproduced], Verdict::NotReproduced),
+            (&[Exit::NotReproduced, Exit::BadInput], Verdict::Withheld),
+            (&[Exit::BadInput, Exit::Violation], Verdict::Fail),
+            (&[Exit::Clean, Exit::Usage], Verdict::Withheld),
+        ] {
+            assert_eq!(Verdict::worst(exits), verdict, "{exits:?}");
+        }
+    }
+}
