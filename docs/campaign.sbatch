@@ -16,6 +16,12 @@ seed=${1:?$usage} runs=${2:?$usage} shard=${SLURM_ARRAY_TASK_ID:?$usage}
 shift 2
 mkdir -p "campaign-$seed"
 
-# With `exec`, Slurm's SIGTERM reaches the program, which saves the chunks in progress. `merge` writes the capsules.
-exec seaworthy fuzz --seed "$seed" --runs "$runs" --max-fail 1000 --no-capsule --jobs "${SLURM_CPUS_PER_TASK:-1}" \
-  --shard-index "$shard" --shard-count "$SLURM_ARRAY_TASK_COUNT" --results "campaign-$seed/$shard.ndjson" "$@"
+# Slurm sends SIGTERM to all processes of a task. The script waits while the program saves the chunks in progress.
+trap : TERM
+# `merge` writes the capsules.
+code=0
+seaworthy fuzz --seed "$seed" --runs "$runs" --max-fail 1000 --no-capsule --jobs "${SLURM_CPUS_PER_TASK:-1}" \
+  --shard-index "$shard" --shard-count "$SLURM_ARRAY_TASK_COUNT" --results "campaign-$seed/$shard.ndjson" "$@" || code=$?
+
+# The code 4 means that this shard has nothing left to run.
+[ "$code" -eq 4 ] || exit "$code"

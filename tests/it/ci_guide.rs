@@ -184,3 +184,53 @@ fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
     let merged = |files: &str| project.run(&format!("seaworthy merge {files}*.ndjson --format json"), 0);
     assert_eq!(merged("pod"), merged("shard"));
 }
+
+#[test]
+fn the_upload_of_the_failures_of_rust_tests_includes_their_hidden_folder() {
+    let step = block("ci.md", "Rust tests", "yaml");
+    assert!(step.contains(".seaworthy/") && step.contains("include-hidden-files: true"), "{step}");
+}
+
+/// Returns the command with which Slurm starts the task `index` of three.
+fn slurm_task(index: u64, arguments: &str) -> String {
+    let script = root().join("docs/campaign.sbatch");
+    format!("SLURM_ARRAY_TASK_ID={index} SLURM_ARRAY_TASK_COUNT=3 sh '{}' 7 {arguments}", script.display())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_slurm_task_with_nothing_to_run_succeeds_unless_its_shard_has_failed() {
+    needs!("bash");
+    let project = Project::new("resubmitted");
+    for index in [0, 0, 2] {
+        assert!(!project.run(&slurm_task(index, "3"), 0).contains("another --seed"));
+    }
+    project.run("seaworthy merge campaign-7/*.ndjson; rm -r campaign-7", 0);
+
+    for _ in 0..2 {
+        project.run(&slurm_task(0, "9 --mutation vote_not_persisted"), 1);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_slurm_script_refuses_each_option_that_the_page_excepts() {
+    needs!("bash");
+    let project = Project::new("exceptions");
+    let page = fs::read_to_string(root().join("docs/campaigns.md")).expect("the page exists");
+    let (_, table) = page.split_once("| option | what to do instead |\n|---|---|\n").expect("it has a table");
+    let cells = table.lines().map_while(|row| row.split('|').nth(1));
+    let options = Vec::from_iter(cells.flat_map(|cell| cell.split('`').filter(|it| it.starts_with("--"))));
+    assert!(["--max-fail", "--jobs", "--store-files"].iter().all(|it| options.contains(it)), "{options:?}");
+
+    for option in options {
+        let value = match option {
+            "--store-files" | "--no-capsule" | "--coverage" => "",
+            "--seeds" => "0..2",
+            "--time" => "1s",
+            _ => "1",
+        };
+        let error = project.run(&slurm_task(0, &format!("3 {option} {value}")), 2);
+        assert!(error.contains("cannot be used"), "{error}");
+    }
+}

@@ -89,6 +89,17 @@ fn expect(job: &str, field: &str) -> Result<()> {
     Ok(())
 }
 
+/// Returns the id of the process in the private cluster that has this argument.
+fn process_with_argument(argument: &str) -> Result<String> {
+    for entry in fs::read_dir("/proc")? {
+        let id = entry?.file_name().to_string_lossy().into_owned();
+        if text(&format!("/proc/{id}/cmdline")).split('\0').any(|word| word == argument) {
+            return Ok(id);
+        }
+    }
+    bail!("no process has the argument {argument}")
+}
+
 fn start_cluster() -> Result<()> {
     // Slurm resolves names with AI_ADDRCONFIG, which needs an address other than 127.0.0.1.
     shell("hostname localhost; ip link set lo up; ip address add 127.0.0.2/8 dev lo")?;
@@ -133,11 +144,11 @@ pub(crate) fn inside(runs: &str) -> Result<()> {
     };
 
     wait_for_chunk(0)?;
-    shell(&format!("scancel --batch --signal=KILL {}", tasks[0]))?;
+    shell(&format!("kill -KILL {}", process_with_argument("campaign-7/0.ndjson")?))?;
     wait_for_chunk(1)?;
     shell(&format!("scontrol requeue {}", tasks[1]))?;
     wait_for_all_jobs()?;
-    expect(&tasks[0], "ExitCode=0:9")?;
+    expect(&tasks[0], "ExitCode=137:0")?;
     expect(&merge, "ExitCode=6:0")?;
     ensure!(
         text("report.xml").contains("<error message=\"missing runs"),
@@ -162,6 +173,13 @@ pub(crate) fn inside(runs: &str) -> Result<()> {
     for node in ["node1", "node2"] {
         ensure!(text(&format!("{node}.log")).contains("Launching batch job"), "{node} ran no task");
     }
+
+    let (tasks, merge) = submit(runs)?;
+    wait_for_all_jobs()?;
+    for job in tasks.iter().chain([&merge]) {
+        expect(job, "JobState=COMPLETED")?;
+    }
+    println!("the finished tasks succeed when they are submitted again");
     shell("scontrol shutdown")?;
 
     let undisturbed = shell(&format!(
