@@ -9,7 +9,7 @@ use super::files::CallTypes;
 use super::own_test::{self, OwnTest};
 use super::service::{self, Service, ServiceModel};
 use crate::WarningKind;
-use crate::node::{ClientOperation, Difference, Implementation};
+use crate::node::{ClientOperation, Difference, FaultTolerance, Implementation};
 use crate::text::{escaped, file, toml_string};
 use core::fmt::Display;
 use core::panic::Location;
@@ -282,6 +282,15 @@ impl Server {
     /// Sets the time between the first starts of two nodes, for servers that join through the first.
     pub fn start_interval(self, interval: impl Into<Span>) -> Self {
         self.with("start_interval", toml_string(&interval.into().to_string()))
+    }
+
+    /// Says how many voters the server can lose and still serve. The default is one.
+    pub fn fault_tolerance(self, tolerance: FaultTolerance) -> Self {
+        let value = match tolerance {
+            FaultTolerance::Minority => toml_string("minority"),
+            other => other.of(usize::MAX).to_string(),
+        };
+        self.with("fault_tolerance", value)
     }
 
     /// Sets the most memory of a node. The default is 2,048 MiB.

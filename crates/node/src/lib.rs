@@ -101,6 +101,7 @@ pub use operations::ClientOperation;
 pub use registry::{find, register, registered};
 #[doc(hidden)]
 pub use roles::NodeRole;
+pub use server::FaultTolerance;
 #[doc(hidden)]
 pub use server::{IdleChoice, ServerOffer};
 pub use tampering::Tampering;

@@ -26,6 +26,35 @@ pub struct ServerOffer {
     pub idle_choices: Vec<IdleChoice>,
     /// Whether its nodes print their Raft events, and so their roles.
     pub prints_events: bool,
+    /// How many voters it can lose and still serve.
+    pub fault_tolerance: FaultTolerance,
+}
+
+/// How many voters a server can lose and still serve: the key `fault_tolerance` of its configuration.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum FaultTolerance {
+    /// The configuration does not say. The cluster must then serve without one voter, if it has at least
+    /// three.
+    #[default]
+    Undeclared,
+    /// At most this many voters, and never more than a minority.
+    Voters(u16),
+    /// Any minority of the voters, as Raft promises.
+    Minority,
+}
+
+impl FaultTolerance {
+    /// Returns how many of this many voters the cluster must be able to lose.
+    #[must_use]
+    pub fn of(self, voters: usize) -> usize {
+        let minority = voters.saturating_sub(1) / 2;
+        match self {
+            Self::Undeclared => minority.min(1),
+            Self::Voters(count) => minority.min(count.into()),
+            Self::Minority => minority,
+        }
+    }
 }
 
 /// A setting or a bug that does not change how any node of a server starts.

@@ -242,6 +242,7 @@ fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer,
         value_max: client.value_max.try_into().unwrap_or(u32::MAX),
         idle_choices: idle_choices(server, client)?,
         prints_events: server.events.is_some(),
+        fault_tolerance: server.fault_tolerance,
     })
 }
 

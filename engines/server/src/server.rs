@@ -5,7 +5,7 @@ use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
 use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_kv::ServerWork;
-use seaworthy_node::{ClientOperation, IdleChoice, ServerOffer, Setting, TimeoutRange};
+use seaworthy_node::{ClientOperation, FaultTolerance, IdleChoice, ServerOffer, Setting, TimeoutRange};
 use seaworthy_runner::WarningKind;
 use seaworthy_scenario::Name;
 use seaworthy_text::short;
@@ -32,6 +32,8 @@ pub struct Server {
     pub timing: (u64, TimeoutRange),
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// How many voters it can lose and still serve.
+    pub fault_tolerance: FaultTolerance,
     /// The kinds of warning that fail a run.
     pub fail_on: Vec<WarningKind>,
     /// How its nodes print their Raft events, if they do.

@@ -35,6 +35,9 @@ fn a_wrong_key_is_refused() {
         ("root = 'store'", "2:8", "an unpacked image"),
         ("root = '.'", "2:8", "contains the project file"),
         ("client_venv = 'store'", "2:15", "expected a virtual environment"),
+        ("fault_tolerance = -1", "2:19", "the number of voters that may be down"),
+        ("fault_tolerance = 'majority'", "2:19", "or \"minority\""),
+        ("fault_tolerance = true", "2:19", "the number of voters that may be down"),
         ("memory = '4GB'", "2:10", "such as \"512MiB\""),
         ("disk = '99999999999999999GiB'", "2:8", "expected 1MiB to 1024GiB"),
     ];

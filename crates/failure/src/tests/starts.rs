@@ -49,6 +49,7 @@ impl Keeping {
             sizes: vec![3, 5],
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::from_millis(1),
+            fault_tolerance: seaworthy_node::FaultTolerance::Undeclared,
             fail_on: Vec::new(),
             events: None,
             roster: Default::default(),

@@ -10,6 +10,7 @@
 //!   holds all earlier writes, and refuses its votes to a node that lacks them. Without such a write, the
 //!   node stays down.
 //! - It is not the first initial member with a wiped disk, which in many servers creates a new cluster.
+//! - The server configuration declares no `fault_tolerance` that is lower than the number of damaged nodes.
 //! - With roles, it is a voter, and the voters hold all data.
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
@@ -20,6 +21,7 @@ use crate::server::ConnectedServer;
 use crate::state::Standing;
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, node_list};
+use seaworthy_node::FaultTolerance;
 use seaworthy_runner::internals::{Confinement, Driver, Halt, all_nodes};
 use seaworthy_runner::{Caveat, WarningKind, adapter};
 use sim_core::record::MarkKind;
@@ -113,6 +115,13 @@ fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId>
 
     let have_replicas = server.offer.voters_hold_all_data() && layout.voters(&damaged) == damaged;
     let healthy = Vec::from_iter(initial_members.iter().copied().filter(|node| !damaged.contains(node)));
-    let is_minority = has_initial_members && have_replicas && layout.is_majority(&healthy, &initial_members);
+    let is_tolerated = match server.offer.fault_tolerance {
+        FaultTolerance::Voters(count) => damaged.len() <= count.into(),
+        _ => true,
+    };
+    let is_minority = has_initial_members
+        && have_replicas
+        && is_tolerated
+        && layout.is_majority(&healthy, &initial_members);
     if is_minority && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
 }

@@ -17,8 +17,9 @@ use crate::layout::Roster;
 use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
-use seaworthy_node::{NodeRole, Setting, TimeoutRange};
+use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
 use seaworthy_runner::WarningKind;
+use seaworthy_scenario::NODES_MAX;
 use serde_json::json;
 use sim_core::Span;
 use sim_core::small_map::SmallMap;
@@ -66,6 +67,8 @@ pub struct ServerTable {
     pub election_timeout_ns: [u64; 2],
     /// The time between the first starts of two nodes.
     pub start_interval: Span,
+    /// How many voters it can lose and still serve.
+    pub fault_tolerance: FaultTolerance,
     /// The kinds of warning that fail a run, in order.
     pub fail_on: Vec<WarningKind>,
     /// How its nodes print their Raft events, if they do.
@@ -144,6 +147,9 @@ impl ServerTable {
         if let Some(EventLines { prefix, declared }) = &self.events {
             essence = json!([essence, { "events": [prefix, declared] }]);
         }
+        if self.fault_tolerance != FaultTolerance::Undeclared {
+            essence = json!([essence, { "fault_tolerance": self.fault_tolerance.of(NODES_MAX.into()) }]);
+        }
         essence.to_string()
     }
 
@@ -161,6 +167,7 @@ impl ServerTable {
             sizes: self.sizes.clone(),
             timing: self.timing(),
             start_interval: self.start_interval,
+            fault_tolerance: self.fault_tolerance,
             fail_on: self.fail_on.clone(),
             events: self.events.clone(),
             roster: self.roster(),

@@ -7,7 +7,7 @@ mod roles;
 
 use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use core::ops::RangeInclusive;
-use seaworthy_node::Declaration;
+use seaworthy_node::{Declaration, FaultTolerance};
 use seaworthy_scenario::NODES_MAX;
 use seaworthy_server::{ServerTable, SettingValue, Template, WarningKind};
 use seaworthy_text::diagnostics::did_you_mean;
@@ -16,7 +16,7 @@ use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 
 /// The keys of a server configuration. Only `go` also belongs to other nodes.
-const KEYS: [&str; 31] = [
+const KEYS: [&str; 32] = [
     "go",
     "server",
     "program",
@@ -32,6 +32,7 @@ const KEYS: [&str; 31] = [
     "heartbeat",
     "election_timeout",
     "start_interval",
+    "fault_tolerance",
     "before",
     "folders",
     "client_folders",
@@ -173,9 +174,24 @@ fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), Span
     server.heartbeat_ns = heartbeat(keys.get("heartbeat"), server.election_timeout_ns[0])?;
     server.disk = keys.get("disk").map(limit).transpose()?;
     server.start_interval = Span::from_nanos(keys.get("start_interval").map_or(Ok(0), interval_ns)?);
+    server.fault_tolerance =
+        keys.get("fault_tolerance").map(fault_tolerance).transpose()?.unwrap_or_default();
     server.fail_on = keys.get("fail_on").map(warning_kinds).transpose()?.unwrap_or_default();
     server.events = keys.get("events").map(events::read).transpose()?;
     Ok(())
+}
+
+fn fault_tolerance(value: &Value<'_>) -> Result<FaultTolerance, SpannedError> {
+    const WHAT: &str = "the number of voters that may be down, such as 0 or 1, or \"minority\"";
+
+    let tolerance = match value.get_ref() {
+        DeValue::String(word) => (word == "minority").then_some(FaultTolerance::Minority),
+        DeValue::Integer(number) => {
+            u16::from_str_radix(number.as_str(), number.radix()).ok().map(FaultTolerance::Voters)
+        }
+        _ => return Err(expected(value, WHAT)),
+    };
+    tolerance.ok_or_else(|| (value.span(), format!("expected {WHAT}")))
 }
 
 /// Reads kinds of warning. Their order in the file does not matter.

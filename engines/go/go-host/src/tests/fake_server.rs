@@ -4,7 +4,7 @@ use crate::frames::ToProgram;
 use crate::value::Value;
 use crate::{ConnectError, server_implementation};
 use seaworthy_checker::record::DeclaredEvents;
-use seaworthy_node::{Implementation, Setting, TimeoutRange};
+use seaworthy_node::{FaultTolerance, Implementation, Setting, TimeoutRange};
 use seaworthy_program::{Death, DeathKind, Input, Instance, Module, Output, Stalls, Thread};
 use seaworthy_runner::{Outcome, Run, Unavailable};
 use seaworthy_scenario::Scenario;
@@ -67,6 +67,7 @@ pub(super) struct Fake {
     /// The lines with Raft events that each node prints when it starts.
     pub(super) events: Vec<String>,
     pub(super) fail_on: Vec<WarningKind>,
+    pub(super) fault_tolerance: FaultTolerance,
     pub(super) roster: Roster,
     /// Whether this instance has started after the beginning of the run.
     pub(super) is_late: bool,
@@ -85,6 +86,7 @@ impl Fake {
             makes_directory: false,
             events: Vec::new(),
             fail_on: Vec::new(),
+            fault_tolerance: FaultTolerance::Undeclared,
             roster: Roster::default(),
             is_late: false,
             world: Arc::default(),
@@ -108,6 +110,7 @@ impl Fake {
             sizes: vec![3],
             timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
             start_interval: Span::ZERO,
+            fault_tolerance: self.fault_tolerance,
             fail_on: self.fail_on.clone(),
             events: (!self.events.is_empty()).then(|| EventLines { prefix: "EVENT ".into(), declared }),
             roster: self.roster.clone(),
