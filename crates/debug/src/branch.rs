@@ -208,7 +208,10 @@ impl Recording {
         let steps = edit::at(&self.scenario.steps, &under.place, &mut |step| {
             // Keep steps that check the cluster: the branch must pass the same checks.
             let is_asked = step.family() == Family::Flow
-                || matches!(step, Step::AwaitClients(_) | Step::Call(_) | Step::Elect(_));
+                || matches!(
+                    step,
+                    Step::AwaitClients(_) | Step::AwaitService(_) | Step::Call(_) | Step::Elect(_)
+                );
             if is_asked {
                 return vec![step.clone()];
             }

@@ -84,6 +84,7 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
         Step::Administer(administer) if node.server().is_none() => {
             lacking_operation(&administer.operation, node)
         }
+        Step::AwaitService(_) if node.server().is_none() => Some(Lack::Other("is no whole server")),
         Step::Provoke(chain) => chain.administer.iter().find_map(|name| lacking_operation(name, node)),
         Step::ResetConnections(_) if !node.abilities().has_sockets => {
             Some(Lack::Other("has no TCP connections"))

@@ -61,7 +61,7 @@ pub enum Core {
     #[default]
     All,
     /// A random quorum; in a joint configuration, a quorum of both the old and the new voters. Everything
-    /// else breaks and stays broken.
+    /// else breaks and stays broken. A server must serve with two quorums in turn, and is then healed fully.
     Quorum(Quorum),
 }
 
@@ -82,7 +82,7 @@ fn quorum_word(schema: &mut schemars::Schema) {
 #[serde(default, deny_unknown_fields)]
 pub struct Quorum {
     /// Which links within the quorum are healed: `full` (default), `bridge`, `chain`, `ring`,
-    /// `one_way_extras`, or `any`.
+    /// `one_way_extras`, or `any`. The quorum of a server always gets all its links.
     pub connectivity: Connectivity,
 }
 

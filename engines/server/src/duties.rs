@@ -323,6 +323,7 @@ impl Duties {
 
 fn note_ready(fx: Fx<'_, '_>) {
     own_state(fx).ready_since = Some(fx.now());
+    own_state(fx).was_ready = true;
 }
 
 fn has_awaited_output(rule: &CommandRule, fx: Fx<'_, '_>) -> bool {

@@ -8,7 +8,7 @@ use crate::commands::{CommandLog, Obstacle};
 use crate::knowledge::Knowledge;
 use crate::layout::Layout;
 use crate::task::{Job, Reply};
-use seaworthy_checker::violation::Facts;
+use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_node::ServerOffer;
 use seaworthy_runner::Caveat;
 use seaworthy_runner::adapter::program::{Fx, page};
@@ -63,6 +63,10 @@ pub(crate) struct NodeState {
     pub(crate) standing: Standing,
     /// Whether its disk began with a `join`.
     pub(crate) has_joined: bool,
+    /// Whether it has answered the admin client during the bootstrap.
+    pub(crate) has_answered: bool,
+    /// Whether all commands of its `after_start` have ever succeeded.
+    pub(crate) was_ready: bool,
 
     /// Whether its latest start was on a new disk.
     pub(crate) is_new_disk: bool,
@@ -139,6 +143,10 @@ pub(crate) struct ClusterState {
     pub(crate) false_start: Option<(ProcessId, String)>,
     /// The different crashes before the cluster had served. They fail the run if the cluster serves later.
     pub(crate) early_crashes: Vec<(ProcessId, Facts)>,
+    /// Whether the liveness check has asked a bare quorum for service.
+    pub(crate) has_quorum_check: bool,
+    /// The first outage of a bare quorum. It fails the run at the end, unless the healed cluster fails too.
+    pub(crate) quorum_outage: Option<Violation>,
     pub(crate) commands: CommandLog,
     pub(crate) knowledge: Knowledge,
 }

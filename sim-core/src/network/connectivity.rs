@@ -47,6 +47,12 @@ impl Network {
         !self.send_limits.is_empty() || !self.redirects.is_empty() || self.links.iter().any(is_impaired)
     }
 
+    /// Returns whether a link is open, and neither held nor clogged, and its sender has no limit.
+    pub(crate) fn is_clear(&self, from: ProcessId, to: ProcessId, now: VirtualTime) -> bool {
+        let link = self.link(from, to);
+        link.open && !link.held && link.clogged_until <= now && self.send_limit(from).is_none()
+    }
+
     pub(crate) fn is_isolated(&self, process: ProcessId) -> bool {
         self.isolated[process.index()]
     }

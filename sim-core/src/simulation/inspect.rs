@@ -115,6 +115,11 @@ impl<P: Process, O: Observer<P::Facts, P::Note>> Simulation<P, O> {
         self.world.network.link(from, to).held
     }
 
+    /// Returns whether no cut, hold, clog or limit on sends keeps new messages from a link.
+    pub fn is_clear(&self, from: ProcessId, to: ProcessId) -> bool {
+        from.0.max(to.0) < self.world.count && self.world.network.is_clear(from, to, self.world.now)
+    }
+
     /// See [`LinkStatus::quality`].
     pub fn quality(&self, from: ProcessId, to: ProcessId) -> LinkQuality {
         self.world.network.link(from, to).quality

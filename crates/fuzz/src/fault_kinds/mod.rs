@@ -87,6 +87,8 @@ pub(crate) const fn of_step(step: &Step) -> &'static [FaultKind] {
         | Step::KillAt(_)
         | Step::Disarm(_)
         | Step::SetCrashMode(_) => &[Crashes],
+        // It is drawn only before a restart, and goes with it.
+        Step::AwaitService(_) => &[Crashes],
         Step::Pause(_)
         | Step::Resume(_)
         | Step::Stall(_)

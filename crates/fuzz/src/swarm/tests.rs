@@ -29,7 +29,10 @@ fn each_step(steps: &[Step], see: &mut impl FnMut(&Step)) {
 /// Verbs that are never drawn, and why.
 const NOT_DRAWN: [(&str, &[&str]); 11] = [
     ("adds something to a crash only for a program with files or sockets", &["kill", "kill_at"]),
-    ("needs a whole program", &["stall", "stall_randomly", "administer", "reset_connections"]),
+    (
+        "needs a whole program",
+        &["stall", "stall_randomly", "administer", "await_service", "reset_connections"],
+    ),
     ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
     (
         "belongs to the strategy `operations`",

@@ -16,6 +16,8 @@ named_enum! {
         SeveralLeaders "several_leaders" "several nodes claim to lead";
         /// A healed node answers only with errors, although it should serve.
         RefusingNode "refusing_node" "a healed node refuses calls";
+        /// The cluster has served while some voters were down, but one of the other nodes has not.
+        PartialService "partial_service" "a node does not serve while voters are down";
         /// A client has got an answer that a correct server rarely gives.
         SuspiciousAnswer "suspicious_answer" "an answer is suspicious";
         /// A node whose role has `may_exit` has exited while the cluster served.
@@ -48,6 +50,7 @@ impl WarningKind {
             | Self::MissingMessages
             | Self::SeveralLeaders
             | Self::RefusingNode
+            | Self::PartialService
             | Self::SuspiciousAnswer
             | Self::SupervisedExit
             | Self::EarlyExit

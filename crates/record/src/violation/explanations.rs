@@ -33,7 +33,10 @@ impl Facts {
                 *death = None;
                 message.truncate(quotes::without_fatal_line(message).len());
             }
-            Self::NoService { operation, .. } | Self::NotRestarted { operation, .. } => *operation = None,
+            Self::NoService { operation, .. }
+            | Self::NotRestarted { operation, .. }
+            | Self::NoQuorumService { operation, .. }
+            | Self::Stuck { operation, .. } => *operation = None,
             Self::RestoredOtherState { before, .. } => *before = None,
             Self::Undecided { applied, .. } => *applied = None,
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),

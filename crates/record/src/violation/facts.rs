@@ -297,6 +297,14 @@ rules! {
         NoService "no_service" Liveness { within: Span, error: String, operation: Option<String> }
         /// The restarted node did not serve `within` this time. `operation` last got `error`.
         NotRestarted "not_restarted" Liveness { within: Span, error: String, operation: Option<String> }
+        /// The other nodes did not serve `within` this time while the voters in `down` were away.
+        /// `operation` last got `error`.
+        NoQuorumService "no_quorum_service" Liveness {
+            down: Vec<ProcessId>, within: Span, error: String, operation: Option<String>
+        }
+        /// The node, or the cluster, did not serve `within` this time, although no fault was active.
+        /// `operation` last got `error`.
+        Stuck "stuck" Liveness { within: Span, error: String, operation: Option<String> }
         /// No node served an `operation` again `within` this time. It last got `error`, for this `key`.
         OperationFails "operation_fails" Liveness {
             operation: String, key: Option<String>, within: Span, error: String

@@ -137,6 +137,8 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
         | Facts::NoFirstWrite { error: text, .. }
         | Facts::NoService { error: text, .. }
         | Facts::NotRestarted { error: text, .. }
+        | Facts::NoQuorumService { error: text, .. }
+        | Facts::Stuck { error: text, .. }
         | Facts::OperationFails { error: text, .. }
         | Facts::WatchSilent { error: text, .. }
         | Facts::ClientAssertion { name: text, .. }

@@ -1,6 +1,6 @@
 //! The sentences of the checks from outside.
 
-use super::{Facts, RefusedWrite, Sighting, duration};
+use super::{Facts, RefusedWrite, Sighting, duration, node_list};
 use crate::raft::Stream;
 use seaworthy_text::time;
 use sim_core::ProcessId;
@@ -178,6 +178,15 @@ impl Facts {
                 after(" ", operation.as_deref()), duration(*within), last(error)),
             Self::NotRestarted { within, error, operation } => format!(
                 "{node} restarted, but did not serve{} within {}{}",
+                after(" ", operation.as_deref()), duration(*within), last(error)),
+            Self::NoQuorumService { down, within, error, operation } => format!(
+                "without {}, the cluster did not serve{} within {}{}\n\
+                 if the server need not survive that, set `fault_tolerance = {}` in its configuration\n\
+                 if its initial members begin to vote only later, add an `after_start` hook that waits",
+                node_list(down), after(" ", operation.as_deref()), duration(*within), last(error),
+                down.len().saturating_sub(1)),
+            Self::Stuck { within, error, operation } => format!(
+                "{node} did not serve{} within {}, although no fault was active{}",
                 after(" ", operation.as_deref()), duration(*within), last(error)),
             Self::OperationFails { operation, key, within, error } => format!(
                 "after healing, no node served {operation}{} within {}, although the cluster had served such \

@@ -50,10 +50,18 @@ pub(super) fn first_line(message: &str) -> &str {
 
 /// Returns whether violations of a rule quote the words of a program.
 const fn quotes_program(rule: RuleId) -> bool {
-    use RuleId::{CannotStart, NoFirstWrite, NoService, NotRestarted, OperationFails, Panicked, WatchSilent};
+    use RuleId::*;
     matches!(
         rule,
-        Panicked | CannotStart | NoFirstWrite | NoService | NotRestarted | OperationFails | WatchSilent
+        Panicked
+            | CannotStart
+            | NoFirstWrite
+            | NoService
+            | NotRestarted
+            | NoQuorumService
+            | Stuck
+            | OperationFails
+            | WatchSilent
     )
 }
 

@@ -460,6 +460,7 @@ impl Facts {
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
             | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
+            | NoQuorumService { .. } | Stuck { .. }
             | OperationFails { .. } | OperationHangs { .. } | SigtermIgnored { .. }
             | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }

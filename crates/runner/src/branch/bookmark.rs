@@ -148,8 +148,10 @@ impl Midpoint {
         let own = &self.scenario.steps;
         let (last, earlier) = own.split_last()?;
 
-        let has_same_options =
-            self.scenario == Scenario { steps: own.clone(), seed: Seed(driver.seed), ..scenario.clone() };
+        // No step depends on how the run ends.
+        let end = self.scenario.end.clone();
+        let has_same_options = self.scenario
+            == Scenario { steps: own.clone(), seed: Seed(driver.seed), end, ..scenario.clone() };
         // Later steps can add clients and keys.
         let has_same_parts =
             driver.memory.clients == self.memory.clients && driver.memory.keys == self.memory.keys;

@@ -114,6 +114,11 @@ pub trait ClusterKind: Send + Sync {
     /// Runs an administrative operation that the node offers.
     fn administer(&self, driver: &mut Driver<'_>, node: ProcessId, step: &Administer) -> Result<(), Halt>;
 
+    /// Waits until these nodes serve their clients, unless a fault could keep them from that.
+    fn await_service(&self, driver: &mut Driver<'_>, _nodes: &[ProcessId]) -> Result<(), Halt> {
+        Err(driver.impossible("only the nodes of a server can be asked for service"))
+    }
+
     // The fault model.
 
     /// Returns whether a property applies to such a cluster.

@@ -271,7 +271,7 @@ impl<'s> Driver<'s> {
     }
 
     /// Returns the random draws of a part of a step, or of a name such as `"drill"`, as [`Self::draws`] does.
-    pub(crate) fn draws_for(&mut self, part: &impl serde::Serialize) -> RandomStream {
+    pub fn draws_for(&mut self, part: &impl serde::Serialize) -> RandomStream {
         self.draws_of_json(&serde_json::to_string(part).expect("a step can be written as JSON"))
     }
 

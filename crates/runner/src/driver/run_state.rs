@@ -127,7 +127,7 @@ impl Driver<'_> {
     }
 
     /// Records what the threads of each running node do, to show why the run is stuck.
-    pub(crate) fn show_threads(&mut self) {
+    pub fn show_threads(&mut self) {
         for node in all_nodes(&self.sim) {
             if self.kinds[node].abilities().can_stall && !self.sim.is_paused(node) {
                 self.request(node, Request::ShowThreads);

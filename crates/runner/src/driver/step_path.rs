@@ -66,7 +66,7 @@ impl StepPath {
     }
 
     /// Returns the whole path.
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         self.parts.iter().map(Part::text).collect::<Vec<_>>().join(".")
     }
 }

@@ -185,6 +185,9 @@ steps! {
         "stop_clients" StopClients(ClientSet);
         /// Waits until clients have finished all their operations.
         "await_clients" AwaitClients(AwaitClients);
+        /// Waits until each of these nodes of a server serves a write and a read. The run fails if one is
+        /// stuck. The step does nothing while a fault could explain that.
+        "await_service" AwaitService(Nodes);
         /// Runs an administrative operation of a server, or one of the `Operations` of a Go program.
         "administer" Administer(Administer);
     }

@@ -199,7 +199,7 @@ impl<'a> Evidence<'a> {
 
     /// Returns the nodes whose goroutines are listed.
     fn stuck_nodes(&self) -> Vec<Goroutines<'a>> {
-        let nodes = Goroutines::at_end(self.run);
+        let nodes = Goroutines::at_failure(self.run, self.violation);
         if self.is_verbose || nodes.is_empty() {
             return nodes;
         }

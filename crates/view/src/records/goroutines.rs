@@ -4,6 +4,7 @@
 use crate::program::{frame_in_words, is_go, many_threads, stack, stalls};
 use crate::records::Records;
 use seaworthy_checker::record::{Frame, ProgramNote, Thread};
+use seaworthy_checker::violation::Violation;
 use seaworthy_text::escaped;
 use sim_core::ProcessId;
 use sim_core::order::sort_by_key;
@@ -94,13 +95,17 @@ impl<'a> Goroutines<'a> {
         Self { node, groups, others }
     }
 
-    /// Returns the goroutines of each node that the end of a failed run shows.
-    pub(crate) fn at_end(run: Records<'a>) -> Vec<Self> {
+    /// Returns the goroutines of each node that a failed run shows first after its violation.
+    pub(crate) fn at_failure(run: Records<'a>, violation: &Violation) -> Vec<Self> {
         let of_node = |(stamp, record): &'a (sim_core::Stamp, _)| match ProgramNote::of(record)? {
             (node, ProgramNote::Threads(threads)) => Some(Self::new(run, stamp.number, node, threads)),
             _ => None,
         };
-        run.lines.iter().filter_map(of_node).collect()
+
+        // A run that goes on after its violation shows them again at its end.
+        let later = || run.lines.iter().filter(|(stamp, _)| stamp.number > violation.record);
+        let first = later().find(|line| of_node(line).is_some()).map(|(stamp, _)| stamp.at);
+        later().filter(|(stamp, _)| Some(stamp.at) == first).filter_map(of_node).collect()
     }
 
     /// Returns a sentence about the goroutines that wait for a lock, and one about those that wait to send,

@@ -73,7 +73,7 @@ impl<'a> Records<'a> {
     #[must_use]
     pub fn gist(self, violation: &Violation, stalls: u64) -> Vec<String> {
         let mut lines = stack(self.stack_of(violation).unwrap_or_default(), GIST_MAX, 2);
-        let blocked = Goroutines::at_end(self).into_iter().map(|node| node.blocked());
+        let blocked = Goroutines::at_failure(self, violation).into_iter().map(|node| node.blocked());
         lines.extend(blocked.filter(|lines| !lines.is_empty()).take(GIST_MAX).flatten());
         lines.extend(files::failures(violation, self.up_to(violation.record)));
         let crashes = LossyCrash::before(violation, self.up_to(violation.record));

@@ -7,8 +7,8 @@ use crate::layout::Layout;
 use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::Cluster;
-use seaworthy_runner::adapter::Request;
-use seaworthy_runner::adapter::program::Notebook;
+use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
+use seaworthy_runner::adapter::{AnyProcess, Request};
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::small_map::SmallMap;
 use sim_core::{Fault, ProcessId, Span};
@@ -135,7 +135,8 @@ pub(super) fn reconnect(driver: &mut Driver<'_>) {
     driver.request(admin_client(driver), Request::Operate(Arc::new(Reconnect)));
 }
 
-fn admin_client(driver: &Driver<'_>) -> ProcessId {
+/// Returns the process of the admin client.
+pub(super) fn admin_client(driver: &Driver<'_>) -> ProcessId {
     ProcessId(driver.sim.count() - 1)
 }
 
@@ -162,6 +163,18 @@ pub(super) fn poll(
         |cluster: &ClusterState| nodes.iter().all(|node| cluster.leaders.replies.contains_key(node));
     driver.await_state(limit, &|sim| state_in(sim).is_some_and(have_all_replied))?;
     Ok(core::mem::take(&mut state(driver).leaders.replies))
+}
+
+/// Waits for the calls that are open or requested. Each ends at its time limit.
+pub(super) fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    let of_workload = driver.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.give_up);
+    for client in driver.memory.clients.all() {
+        let within = of_workload.plus(driver.open_calls.longest(client));
+        driver.await_state(within, &|sim| {
+            !sim.process(client).and_then(AnyProcess::client_status).is_some_and(ClientStatus::is_busy)
+        })?;
+    }
+    Ok(())
 }
 
 /// Moves some nodes to the end of a list, and otherwise keeps the order. A sort would be much more code.

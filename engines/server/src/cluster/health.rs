@@ -1,8 +1,9 @@
 //! Decides whether the machines and links of a cluster are so healthy that its servers have no excuse.
 
-use super::admin_client::{layout, state};
+use super::admin_client::{admin_client, layout, state};
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Property;
+use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::build::disks;
 use seaworthy_runner::internals::Driver;
@@ -33,6 +34,7 @@ pub(super) fn is_calm(step: &Step) -> bool {
                 | Step::StartClients(_)
                 | Step::StopClients(_)
                 | Step::AwaitClients(_)
+                | Step::AwaitService(_)
         )
 }
 
@@ -72,11 +74,40 @@ pub(super) fn is_without_faults(
 
     let sim = &driver.sim;
     up.extend(ProcessId::all(sim.count()).skip(driver.scenario.nodes.into()));
-    let is_healthy = |from, to| {
-        let has_recovered = sim.is_open(from, to) && !sim.is_held(from, to) && !sim.has_backed_off(from, to);
-        has_recovered && is_good_link(&sim.quality(from, to), server)
-    };
+    let is_healthy = |from, to| carries_well(sim, server, from, to) && !sim.has_backed_off(from, to);
     up.iter().all(|from| !sim.is_paused(*from) && up.iter().all(|to| from == to || is_healthy(*from, *to)))
+}
+
+/// Returns the members that form a healthy cluster now, if each other member is down, paused or cut off from
+/// them. Their links with the admin client are healthy too, and none has damage or a disk error.
+pub(super) fn healthy_group(driver: &mut Driver<'_>, server: &ConnectedServer) -> Option<Vec<ProcessId>> {
+    let members = state(driver).members();
+    let layout = layout(driver);
+    let admin_client = admin_client(driver);
+
+    let sim = &driver.sim;
+    let mut running = members.clone();
+    running.retain(|node| sim.is_up(*node) && !sim.is_paused(*node));
+    let is_linked = |one, other| one == other || sim.is_open(one, other) || sim.is_open(other, one);
+    let neighbours = |node| Vec::from_iter(running.iter().copied().filter(|other| is_linked(node, *other)));
+
+    let mut groups = running.iter().copied().map(neighbours);
+    let group = groups.find(|group| layout.is_majority(group, &members))?;
+    let is_apart = group.iter().all(|node| neighbours(*node) == group);
+
+    let ends = || group.iter().copied().chain([admin_client]);
+    let is_connected = ends().all(|from| ends().all(|to| from == to || carries_well(sim, server, from, to)));
+    let has_disk_error = group.iter().any(|node| driver.has_failed_disk(*node));
+    if !is_apart || !is_connected || has_disk_error {
+        return None;
+    }
+
+    let is_healthy = group.iter().all(|it| has_healthy_disk(driver, server, *it) && runs_freely(driver, *it));
+    is_healthy.then_some(group)
+}
+
+fn carries_well(sim: &Cluster<'_>, server: &ConnectedServer, from: ProcessId, to: ProcessId) -> bool {
+    sim.is_clear(from, to) && is_good_link(&sim.quality(from, to), server)
 }
 
 fn has_healthy_disk(driver: &mut Driver<'_>, server: &ConnectedServer, node: ProcessId) -> bool {

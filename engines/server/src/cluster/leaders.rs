@@ -4,19 +4,34 @@
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::admin_client::{layout, poll, reachable, state, supervise};
+use super::admin_client::{layout, poll, reachable, state, state_in, supervise};
 use crate::node::has_silent_node;
 use crate::server::ConnectedServer;
 use crate::task::Reply;
+use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_runner::{Cluster, Evaluator};
-use sim_core::{Span, VirtualTime};
+use sim_core::order::sort_by_key;
+use sim_core::{ProcessId, Span, VirtualTime};
 
 /// Returns whether the events name the leaders. If some node prints none, a client that can ask does better.
-pub(super) fn come_from_events(sim: &Cluster<'_>, server: &ConnectedServer) -> bool {
+fn come_from_events(sim: &Cluster<'_>, server: &ConnectedServer) -> bool {
     let must_ask = has_silent_node(sim.notebook()) && server.offer.offers(ClientOperation::Leader);
     server.offer.prints_events && !must_ask
+}
+
+/// Returns the nodes that are up, and lead by their events or by the last poll. The latest comes first.
+pub(super) fn current(sim: &Cluster<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
+    if come_from_events(sim, server) {
+        let recorded = sim.observer().judge.cluster();
+        let mut leaders = Vec::from_iter(recorded.those(NodeState::leads));
+        sort_by_key(&mut leaders, |node| u64::MAX - recorded.nodes[node.index()].term);
+        return leaders;
+    }
+
+    let claimants = state_in(sim).into_iter().flat_map(|cluster| &cluster.leaders.claimants);
+    claimants.copied().filter(|node| sim.is_up(*node)).collect()
 }
 
 /// Finds the leaders among the reachable voters. All steps of one instant share an answer.

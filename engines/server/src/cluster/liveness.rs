@@ -3,18 +3,18 @@
 //! each kind of call must succeed again, each lease must expire, and each watch must report a new write.
 //!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
+//!
+//! If the scenario asks for it, bare quorums must serve before everything is healed (`quorum/`).
 
-use super::admin_client::{knowledge, layout, state, with_obstacle};
-use super::damage;
+use super::admin_client::{await_clients, knowledge, layout, state, with_obstacle};
 use super::outage::rule_on;
 use super::service::{Breach, Outage, Service, wait_limit};
+use super::{damage, quorum};
 use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Facts, Property, node_list};
-use seaworthy_runner::adapter::AnyProcess;
-use seaworthy_runner::adapter::program::ClientStatus;
 use seaworthy_runner::internals::{Driver, Halt, Liveness};
 use seaworthy_scenario::Core;
 use seaworthy_text::escaped;
@@ -28,11 +28,12 @@ const WAIVED_DIVISOR: u64 = 8;
 /// A node whose disk has failed gets this many of the longest election timeouts for an answer.
 const FAILED_TIMEOUTS: u64 = 4;
 
+const HEAL_EVERYTHING: &str = "end: heal everything, then check liveness";
+
 pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -> Result<(), Halt> {
-    if let Core::Quorum(_) = liveness.live.core {
-        liveness.note_all_healed("no client sees which servers form one");
-    }
-    liveness.driver.annotate(MarkKind::Liveness, "end: heal everything, then check liveness");
+    let asks_quorums = liveness.live.core != Core::All;
+    let caption = if asks_quorums { "end: check bare quorums first" } else { HEAL_EVERYTHING };
+    liveness.driver.annotate(MarkKind::Liveness, caption);
     liveness.driver.direct(Directive::Settled(false));
     knowledge(liveness.driver).workload = None;
 
@@ -45,9 +46,15 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     down.retain(|node| !liveness.driver.sim.is_up(*node) || failed.contains(node));
 
     liveness.driver.heal_wall_clocks();
-    let earlier_stragglers = ask_failed_nodes(liveness, server, &healed, &failed)?;
+    let mut stragglers = ask_failed_nodes(liveness, server, &healed, &failed)?;
     liveness.crash_after_disk_errors(&failed)?;
-    let stragglers = liveness.heal_all(healed)?.max(earlier_stragglers);
+    if asks_quorums {
+        let checked = quorum::check(liveness, server, &healed, stragglers)?;
+        down.extend(checked.killed);
+        stragglers = checked.stragglers;
+        liveness.driver.annotate(MarkKind::Liveness, HEAL_EVERYTHING);
+    }
+    stragglers = stragglers.max(liveness.heal_all(healed)?);
 
     let driver = &mut *liveness.driver;
     await_clients(driver)?;
@@ -86,6 +93,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
         Err(Outage::Unserved { node, error }) => (node, error),
     };
 
+    quorum::forget_outage(driver);
     let cluster = state(driver);
     let has_open_setup = !cluster.commands.open_setups.is_empty() && cluster.false_start.is_none();
     let mut exemptions = Vec::from_iter((!has_quorum).then_some(Exemption::UncertainQuorum));
@@ -145,18 +153,6 @@ fn kill_damaged(driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt
         if driver.sim.is_up(process) && !driver.damages.of(process).is_empty() {
             driver.inject(&Fault::Kill { process })?;
         }
-    }
-    Ok(())
-}
-
-/// Waits for the calls that are open or requested. Each ends at its time limit.
-fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
-    let of_workload = driver.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.give_up);
-    for client in driver.memory.clients.all() {
-        let within = of_workload.plus(driver.open_calls.longest(client));
-        driver.await_state(within, &|sim| {
-            !sim.process(client).and_then(AnyProcess::client_status).is_some_and(ClientStatus::is_busy)
-        })?;
     }
     Ok(())
 }

@@ -10,6 +10,7 @@ mod health;
 mod leaders;
 mod liveness;
 mod outage;
+mod quorum;
 mod service;
 mod shutdown;
 mod start;
@@ -20,7 +21,6 @@ use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
 use admin_client::{knowledge, layout, reachable, state, state_in, supervise};
-use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
@@ -29,7 +29,6 @@ use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
-use sim_core::order::sort_by_key;
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -44,19 +43,6 @@ pub(crate) struct ThroughClients {
 impl ThroughClients {
     pub(crate) const fn new(server: Arc<ConnectedServer>, engine: Arc<dyn Engine>) -> Self {
         Self { server, engine }
-    }
-
-    /// Returns the nodes that are up, and lead by their events or by the last poll. The latest comes first.
-    fn leaders(&self, sim: &Cluster<'_>) -> Vec<ProcessId> {
-        if leaders::come_from_events(sim, &self.server) {
-            let recorded = sim.observer().judge.cluster();
-            let mut leaders = Vec::from_iter(recorded.those(NodeState::leads));
-            sort_by_key(&mut leaders, |node| u64::MAX - recorded.nodes[node.index()].term);
-            return leaders;
-        }
-
-        let claimants = state_in(sim).into_iter().flat_map(|cluster| &cluster.leaders.claimants);
-        claimants.copied().filter(|node| sim.is_up(*node)).collect()
     }
 }
 
@@ -126,15 +112,15 @@ impl ClusterKind for ThroughClients {
     }
 
     fn leads(&self, sim: &Cluster<'_>, node: ProcessId) -> bool {
-        self.leaders(sim).contains(&node)
+        leaders::current(sim, &self.server).contains(&node)
     }
 
     fn leader(&self, sim: &Cluster<'_>) -> Option<ProcessId> {
-        self.leaders(sim).first().copied()
+        leaders::current(sim, &self.server).first().copied()
     }
 
     fn drop_replaced_leaders(&self, sim: &Cluster<'_>, nodes: &mut Vec<ProcessId>) {
-        let latest = self.leaders(sim).into_iter().find(|node| nodes.contains(node));
+        let latest = leaders::current(sim, &self.server).into_iter().find(|node| nodes.contains(node));
         *nodes = Vec::from_iter(latest);
     }
 
@@ -215,6 +201,12 @@ impl ClusterKind for ThroughClients {
         administration::administer(driver, node, step)
     }
 
+    fn await_service(&self, driver: &mut Driver<'_>, nodes: &[ProcessId]) -> Result<(), Halt> {
+        let has_asked = quorum::ask_if_healthy(driver, &self.server, nodes, None)?;
+        driver.result.add_effect(has_asked);
+        Ok(())
+    }
+
     fn has_property(&self, _: Property) -> bool {
         true
     }
@@ -238,11 +230,14 @@ impl ClusterKind for ThroughClients {
     }
 
     fn check_last(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        start::check_early_crash(driver)
+        start::check_early_crash(driver)?;
+        quorum::report_outage(driver)
     }
 
     fn deferred_violations(&self, driver: &mut Driver<'_>) -> Vec<Violation> {
-        start::early_crashes(driver)
+        let mut violations = start::early_crashes(driver);
+        violations.extend(state(driver).quorum_outage.take());
+        violations
     }
 
     fn why_drills_are_skipped(&self) -> &'static str {
@@ -258,6 +253,8 @@ impl ClusterKind for ThroughClients {
     }
 
     fn calls(&self, sim: &Cluster<'_>) -> Activity {
-        state_in(sim).map(|it| it.knowledge.tallies.activity(&self.server.offer)).unwrap_or_default()
+        let Some(cluster) = state_in(sim) else { return Activity::default() };
+        let calls = cluster.knowledge.tallies.activity(&self.server.offer);
+        Activity { quorum_checks: cluster.has_quorum_check.into(), ..calls }
     }
 }

@@ -147,6 +147,7 @@ pub(super) fn finish_bootstrap(driver: &mut Driver<'_>, server: &ConnectedServer
         Ok(()) => {
             for node in nodes {
                 state(driver).node(node).standing = Standing::Member;
+                state(driver).node(node).has_answered = true;
             }
             driver.annotate(MarkKind::Check, "waited until the cluster serves");
         }
@@ -196,7 +197,7 @@ fn await_first_write(
     must_serve: bool,
 ) -> Result<(), Halt> {
     let within = wait_limit(driver, server);
-    let mut service = Service::new(driver, server, nodes, within);
+    let mut service = Service::new(driver, server, nodes.clone(), within);
     let written = service.await_write();
     let has_written = written.is_ok();
     let answered = match written {
@@ -215,6 +216,9 @@ fn await_first_write(
 
     let served = answered.and_then(|()| {
         state(service.driver).note_service();
+        for node in nodes {
+            state(service.driver).node(node).has_answered = true;
+        }
         service.try_further_operations()
     });
 

@@ -39,6 +39,8 @@ pub(crate) enum Incident {
     IgnoredSigterm,
     /// The cluster or one of its nodes has not served in time.
     Outage,
+    /// The cluster serves while some voters are down, but one of the other nodes does not.
+    PartialOutage,
     /// A healed cluster serves, but a kind of call fails or hangs, a watch is silent, or a lease never ends.
     BrokenPromise,
     /// A healed node that has served before gives only errors for a kind of call that another one serves.
@@ -164,6 +166,8 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         Outage if has(InterruptedSetup) => Unchecked(InterruptedSetup),
         Outage | BrokenPromise => inconclusive_or(&[FailedCommand, UnsupportedCall, FalseStart], Fail),
 
+        // Its clients can use the other nodes, and no server promises that each node serves then.
+        PartialOutage => Warn(WarningKind::PartialService),
         Refusal if has(Follower) => Expected,
         Refusal => Warn(WarningKind::RefusingNode),
     }

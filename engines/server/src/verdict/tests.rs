@@ -5,7 +5,7 @@ use super::Incident::*;
 use super::NoVerdictReason::{FailedCommand, FalseStart, NoMajority, UnsupportedCall};
 use super::Ruling::*;
 use super::*;
-use WarningKind::{AfterDiskFault, EarlyExit, RefusingNode, SlowShutdown, SupervisedExit};
+use WarningKind::{AfterDiskFault, EarlyExit, PartialService, RefusingNode, SlowShutdown, SupervisedExit};
 use std::path::Path;
 
 const EARLY: &[Phase] = &[
@@ -20,7 +20,7 @@ const CRASHES: &[Incident] = &[Panic, BusError, Crash];
 const ON_PURPOSE: &[Incident] = &[Exit, Panic, BusError, SurvivedPanic, FailedAssertion, FailedPreparation];
 const OUTAGES: &[Incident] = &[Outage, BrokenPromise];
 
-const INCIDENTS: [Incident; 13] = [
+const INCIDENTS: [Incident; 14] = [
     Exit,
     Panic,
     BusError,
@@ -32,6 +32,7 @@ const INCIDENTS: [Incident; 13] = [
     Limit,
     IgnoredSigterm,
     Outage,
+    PartialOutage,
     BrokenPromise,
     Refusal,
 ];
@@ -124,6 +125,8 @@ const ROWS: &[Row] = &[
     ("The cluster or a node is unavailable, an operation fails, a watch stays silent or a lease never ends.",
         OUTAGES, ALWAYS, Nothing, Fail),
 
+    ("A [bare quorum](#a-bare-quorum) serves, but one of its nodes does not.",
+        &[PartialOutage], ALWAYS, Nothing, Warn(PartialService)),
     ("A healed node refuses an operation, and there is no evidence that followers serve that operation.",
         &[Refusal], ALWAYS, AnyOf(&[Follower]), Expected),
     ("A healed node refuses an operation, although the node served calls earlier.",

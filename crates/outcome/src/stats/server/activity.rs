@@ -42,6 +42,9 @@ pub struct Activity {
     /// The server's own assertions.
     #[serde(skip_serializing_if = "AssertionCounts::is_empty")]
     pub assertions: AssertionCounts,
+    /// The number of runs in which the cluster had to serve with some voters down.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub quorum_checks: u64,
 }
 
 /// The calls of one operation.
@@ -121,9 +124,11 @@ impl Activity {
             sizes,
             settings,
             assertions,
+            quorum_checks,
         } = next;
 
         self.runs = self.runs.saturating_add(*runs);
+        self.quorum_checks = self.quorum_checks.saturating_add(*quorum_checks);
         add_counts(&mut self.faults, faults);
         add_counts(&mut self.sizes, sizes);
         add_counts(&mut self.settings, settings);
@@ -147,6 +152,7 @@ impl Activity {
     pub fn is_plausible(&self, runs: u64) -> bool {
         let mut counts = self.faults.values().chain(self.sizes.values()).chain(self.settings.values());
         self.runs <= runs
+            && self.quorum_checks <= self.runs
             && self.assertions.is_plausible(self.runs)
             && self.faults_by_role.values().flat_map(BTreeMap::values).all(|count| *count <= self.runs)
             && counts.all(|count| *count <= self.runs)
@@ -252,6 +258,7 @@ impl Activity {
             ("never called under faults, trials aside", Vec::from_iter(calm).join(", ")),
             ("not offered by the client", self.not_offered.join(", ")),
             ("cluster sizes", sizes.join(", ")),
+            ("runs that had to serve with a bare quorum", format!("{} of {}", self.quorum_checks, self.runs)),
             ("runs with each fault", met.join(", ")),
             ("faults in no run", Vec::from_iter(missed.iter().map(|(name, _)| *name)).join(", ")),
         ];
@@ -293,6 +300,6 @@ mod tests {
         assert_eq!(sum.lines()[1], "never called under faults, trials aside: Lease");
 
         sum.merge(&run("Lease"));
-        assert!(sum.lines()[1].starts_with("runs with each fault"));
+        assert!(sum.lines()[1].starts_with("runs that had to serve"));
     }
 }

@@ -69,6 +69,15 @@ impl Liveness<'_, '_> {
 
         let mut draws = self.driver.draws_for(&"the end");
         for node in outside {
+            if core.killed.contains(&node) {
+                // Its peers see either refused connections or silence.
+                if draws.coin() {
+                    self.driver.inject(&Fault::Isolate { process: node, in_flight })?;
+                }
+                self.driver.inject(&Fault::Kill { process: node })?;
+                continue;
+            }
+
             if draws.coin() {
                 self.driver.inject(&Fault::Crash { process: node })?;
             }

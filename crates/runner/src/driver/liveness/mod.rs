@@ -29,7 +29,7 @@ use core::{EVERY_NODE, NodeFacts, Survey};
 use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
-use seaworthy_scenario::{Connectivity, Core as Asked, Live};
+use seaworthy_scenario::{Connectivity, Core as Asked, Live, Quorum};
 use sim_core::record::{FaultKind, MarkKind};
 use sim_core::{EventKind, Fault, ProcessId, Span};
 use std::sync::Arc;
@@ -75,6 +75,13 @@ impl Driver<'_> {
         let now = self.sim.now();
         self.sim.observer_mut().stats.recovered(now);
     }
+
+    /// Returns whether a node runs and had a disk error, or its next sync will fail.
+    #[must_use]
+    pub fn has_failed_disk(&self, node: ProcessId) -> bool {
+        let has_failed = running(&self.sim, node).is_some_and(RunningNode::has_disk_error);
+        has_failed || (self.sim.is_up(node) && self.sim.sync_will_fail(node))
+    }
 }
 
 /// A liveness check in progress.
@@ -111,6 +118,18 @@ impl<'r, 's> Liveness<'r, 's> {
     /// Heals these nodes and all their links. Returns how long messages and writes may still be slow.
     pub fn heal_all(&mut self, nodes: Vec<ProcessId>) -> Result<Span, Halt> {
         self.heal_with_stragglers(&Core::full(nodes))
+    }
+
+    /// Does the same for the nodes of a quorum, and kills the voters in `down`.
+    pub fn heal_quorum(&mut self, nodes: Vec<ProcessId>, down: Vec<ProcessId>) -> Result<Span, Halt> {
+        let instead = Some("a server must serve only if its quorum is fully connected");
+        let core = Core { killed: down, instead, ..Core::full(nodes) };
+        if let Asked::Quorum(Quorum { connectivity }) = self.live.core
+            && connectivity != Connectivity::Full
+        {
+            self.deviations.healed_instead = healed_instead(&core, connectivity);
+        }
+        self.heal_with_stragglers(&core)
     }
 
     /// Heals a core. Returns how long the messages and writes that are slow now may still be in progress.
@@ -194,10 +213,7 @@ impl<'r, 's> Liveness<'r, 's> {
     /// Returns the running nodes whose next sync will fail, or that had a disk error.
     #[must_use]
     pub fn nodes_with_failed_disks(&self) -> Vec<ProcessId> {
-        let sim = &self.driver.sim;
-        let has_failed = |node| running(sim, node).is_some_and(RunningNode::has_disk_error);
-        let will_fail = |node| sim.is_up(node) && sim.sync_will_fail(node);
-        all_nodes(sim).filter(|node| has_failed(*node) || will_fail(*node)).collect()
+        all_nodes(&self.driver.sim).filter(|node| self.driver.has_failed_disk(*node)).collect()
     }
 
     /// Crashes nodes whose disks have failed: they may stop by themselves later, when others rely on them.

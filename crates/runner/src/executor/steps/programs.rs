@@ -1,4 +1,5 @@
-//! Steps that a node carries out in its own way: its operations, and the shutdown of a whole program.
+//! Steps that a node carries out in its own way: its operations, its service, and the shutdown of a whole
+//! program.
 
 use super::marks::mark_kind;
 use crate::adapter::Request;
@@ -7,7 +8,7 @@ use crate::executor::Executor;
 use crate::kind::running;
 use crate::observers::Cluster;
 use seaworthy_outcome::{Caveat, WarningKind};
-use seaworthy_scenario::{Administer, RestartWith, Step};
+use seaworthy_scenario::{Administer, Nodes, RestartWith, Step};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
@@ -33,6 +34,11 @@ impl Executor<'_> {
         self.driver.annotate(mark_kind(step), format_args!("administer node {node}: {name}"));
         self.driver.operated.may_have_begun_transfer = true;
         self.driver.cluster_kind().administer(&mut self.driver, node, administer)
+    }
+
+    pub(super) fn await_service(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        let nodes = self.nodes(step, &nodes.nodes)?;
+        self.driver.cluster_kind().await_service(&mut self.driver, &nodes)
     }
 }
 

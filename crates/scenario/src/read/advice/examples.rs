@@ -19,6 +19,7 @@ const STEPS: &[(&str, &str)] = &[
     ("start_clients", "\"client 0\""),
     ("stop_clients", "\"client 0\""),
     ("await_clients", "{ \"within\": \"10s\" }"),
+    ("await_service", "\"all\""),
     ("isolate", "\"leader\""),
     ("reconnect", "\"isolated\""),
     ("cut", "{ \"between\": 0, \"and\": [1, 2] }"),

@@ -8,6 +8,7 @@ mod inference;
 mod machine;
 mod predicates;
 mod promises;
+mod quorums;
 mod requests;
 mod script;
 mod server_work;

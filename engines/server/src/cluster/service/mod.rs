@@ -7,6 +7,7 @@
 //! | `setup.rs` | for the setup of a new cluster |
 //! | `healed.rs` | for all that a healed cluster must do, in order, and whether it has settled |
 //! | `after_start.rs` | for the `after_start` hooks |
+//! | `each_node.rs` | for one write and one read, of a cluster that may lack some voters and of each node |
 //! | `failed_disks.rs` | the nodes whose disks have failed, before they are restarted |
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `catch_up.rs` | until reads that may lag show the latest writes |
@@ -18,6 +19,7 @@
 mod after_start;
 mod attempt;
 mod catch_up;
+mod each_node;
 mod failed_disks;
 mod healed;
 mod operations;
@@ -27,6 +29,7 @@ mod read_back;
 mod refusals;
 mod setup;
 
+pub(super) use each_node::NodeService;
 pub(super) use promises::Breach;
 
 use super::admin_client::{
@@ -422,7 +425,21 @@ impl<'r, 's> Service<'r, 's> {
 /// Returns how long healthy servers may take to serve. A back-off grows with the outage before it, which is
 /// no longer than the run.
 pub(super) fn wait_limit(driver: &Driver<'_>, server: &ConnectedServer) -> Span {
-    let back_off = Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX);
+    wait_limit_with(Span::from_nanos(driver.sim.now().nanos()).min(BACK_OFF_MAX), server)
+}
+
+/// Returns how long a healthy group may take to serve while the members in `away` do not. Only a timeout or a
+/// keep-alive shows that a silent one is gone, and those take about as long as the longest back-off.
+pub(super) fn wait_limit_without(driver: &Driver<'_>, server: &ConnectedServer, away: &[ProcessId]) -> Span {
+    let is_silent = |node: &ProcessId| driver.sim.is_up(*node) || driver.sim.is_isolated(*node);
+    if away.iter().any(is_silent) {
+        wait_limit_with(BACK_OFF_MAX, server)
+    } else {
+        wait_limit(driver, server)
+    }
+}
+
+fn wait_limit_with(back_off: Span, server: &ConnectedServer) -> Span {
     let for_commands = server.server.time_for(&Occasion::AfterStart);
     server
         .election_timeout_max()

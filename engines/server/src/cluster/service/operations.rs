@@ -233,7 +233,7 @@ impl Service<'_, '_> {
 
     /// Asks a node until it serves, or has answered with `errors_max` errors. It is an outage only if every
     /// call times out.
-    fn await_answer(
+    pub(super) fn await_answer(
         &mut self,
         demand: &mut Demand,
         node: ProcessId,
@@ -353,7 +353,7 @@ impl Service<'_, '_> {
     }
 }
 
-fn probe_key() -> Key {
+pub(super) fn probe_key() -> Key {
     (PROBE_KEY, Some(PROBE_KEY_NAME.into()))
 }
 

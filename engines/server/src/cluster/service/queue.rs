@@ -175,7 +175,7 @@ impl Service<'_, '_> {
     }
 
     /// Acknowledges the message of a dequeue, if the client can. Returns whether there is a message.
-    fn consume(&mut self, dequeued: &Served, node: ProcessId) -> Result<bool, Outage> {
+    pub(super) fn consume(&mut self, dequeued: &Served, node: ProcessId) -> Result<bool, Outage> {
         let Some(message) = dequeued.value() else { return Ok(false) };
         if self.driver.sim.observer().judge.would_cover_missing(&message) {
             return Ok(knowledge(self.driver).backlog.withhold(message));

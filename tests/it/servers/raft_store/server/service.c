@@ -36,6 +36,7 @@ static bool hangs(const Json *task) {
     }
     if (!is_after_failover()) return false;
 
+    if (bug.hangs_until_restart && own_index == 1 && !storage.has_restarted) return true;
     if (is_plain_write(task)) {
         const char *key = json_text(task, "key");
         if (bug.all_writes_hang) return true;

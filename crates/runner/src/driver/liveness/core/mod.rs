@@ -85,6 +85,8 @@ pub struct Core {
     pub(crate) connectivity: Connectivity,
     /// Why the core is not the requested one, if it is not.
     pub(super) instead: Option<&'static str>,
+    /// The other nodes that are killed and keep their files. The rest may lose power.
+    pub(super) killed: Vec<ProcessId>,
 }
 
 impl Survey {
@@ -304,7 +306,7 @@ impl Core {
     pub(super) fn full(nodes: Vec<ProcessId>) -> Self {
         let pairs = nodes.iter().flat_map(|from| nodes.iter().map(move |to| (*from, *to)));
         let links = pairs.filter(|(from, to)| from != to).collect();
-        Self { nodes, links, connectivity: Connectivity::Full, instead: None }
+        Self { nodes, links, connectivity: Connectivity::Full, instead: None, killed: Vec::new() }
     }
 
     pub(super) fn contains(&self, node: ProcessId) -> bool {

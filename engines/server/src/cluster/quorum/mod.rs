@@ -1,0 +1,246 @@
+//! Checks that a bare quorum serves, and that no node is stuck before a restart could hide it.
+//!
+//! The liveness check can begin with two rounds. Each keeps as many voters down as the server tolerates,
+//! heals everything else, and asks for a write and a read. The second round takes other voters than the
+//! first. `choice/` says which voters, and when the check is left out.
+//!
+//! An outage of a bare quorum fails the run only at its end. A cluster that does not serve with all its nodes
+//! either is thus reported as that, and not as one without fault tolerance.
+
+mod choice;
+mod stuck;
+
+pub(super) use stuck::ask_if_healthy;
+
+use super::admin_client::{await_clients, knowledge, layout, state, with_obstacle};
+use super::leaders;
+use super::outage::rule_on;
+use super::service::{NodeService, Outage, Service, wait_limit_without};
+use crate::commands::Occasion;
+use crate::server::ConnectedServer;
+use crate::state::Past;
+use crate::tallies::last_error;
+use crate::verdict::{Incident, Ruling, Status, rule};
+use choice::{LeftOut, NodeFacts, Survey};
+use seaworthy_checker::violation::{Facts, Property, Violation, node_list};
+use seaworthy_runner::Caveat;
+use seaworthy_runner::internals::{Driver, Halt, Liveness, all_nodes};
+use sim_core::record::MarkKind;
+use sim_core::{ProcessId, RandomStream, Span};
+
+/// The first round takes the leader in one of this many runs, and the second spares it in as many.
+const LEADER_ODDS: u64 = 3;
+
+/// What the rounds leave for the check of the healed cluster.
+pub(super) struct Checked {
+    /// The nodes that were down in a round.
+    pub(super) killed: Vec<ProcessId>,
+    /// How long messages and writes from before the healing may still be slow.
+    pub(super) stragglers: Span,
+}
+
+/// Lets two bare quorums of the `healed` nodes serve in turn, if the cluster promises that.
+pub(super) fn check(
+    liveness: &mut Liveness<'_, '_>,
+    server: &ConnectedServer,
+    healed: &[ProcessId],
+    stragglers: Span,
+) -> Result<Checked, Halt> {
+    let stream = liveness.driver.draws_for(&"bare quorums");
+    let checked = Checked { killed: Vec::new(), stragglers };
+    let mut rounds = Rounds { liveness, server, healed, stream, checked };
+    if let Some(why) = rounds.run()? {
+        rounds.liveness.note_all_healed(why);
+    }
+    Ok(rounds.checked)
+}
+
+/// Fails the run if a bare quorum has not served.
+pub(super) fn report_outage(driver: &mut Driver<'_>) -> Result<(), Halt> {
+    state(driver).quorum_outage.take().map_or(Ok(()), |violation| Err(Halt::Failed(violation.into())))
+}
+
+/// Forgets that a bare quorum has not served, because the whole cluster does not serve either.
+pub(super) fn forget_outage(driver: &mut Driver<'_>) {
+    state(driver).quorum_outage = None;
+}
+
+/// The rounds of one liveness check.
+struct Rounds<'a, 'r, 's> {
+    liveness: &'a mut Liveness<'r, 's>,
+    server: &'a ConnectedServer,
+    /// The members, except the damaged ones that stay down until the end.
+    healed: &'a [ProcessId],
+    stream: RandomStream,
+    checked: Checked,
+}
+
+impl Rounds<'_, '_, '_> {
+    /// Runs both rounds. Returns the reason if it runs none.
+    fn run(&mut self) -> Result<Option<&'static str>, Halt> {
+        if let Some(why) = why_not_asked(self.liveness.driver) {
+            return Ok(Some(why));
+        }
+
+        let takes_leader = self.stream.one_in(LEADER_ODDS);
+        let first = match self.draw(takes_leader, &[])? {
+            Ok(down) => down,
+            Err(left_out) => return Ok(Some(left_out.reason())),
+        };
+
+        // A fault that was only armed may happen while these nodes are asked.
+        ask_if_healthy(self.liveness.driver, self.server, &first, self.liveness.live.within)?;
+        let failed = self.liveness.nodes_with_failed_disks();
+        self.liveness.crash_after_disk_errors(&failed)?;
+        if !survey(self.liveness.driver, self.server).tolerates(&first) {
+            return Ok(Some(LeftOut::Damage.reason()));
+        }
+
+        state(self.liveness.driver).has_quorum_check = true;
+        let Some(mut spared) = self.round(&first)? else { return Ok(None) };
+
+        // A restart would hide that a node is stuck, so those that have not served stay up.
+        spared.extend(first);
+        let takes_leader = !self.stream.one_in(LEADER_ODDS);
+        if let Ok(second) = self.draw(takes_leader, &spared)? {
+            self.round(&second)?;
+        }
+        Ok(None)
+    }
+
+    fn draw(
+        &mut self,
+        takes_leader: bool,
+        spared: &[ProcessId],
+    ) -> Result<Result<Vec<ProcessId>, LeftOut>, Halt> {
+        let driver = &mut *self.liveness.driver;
+        let mut leader = None;
+        if takes_leader && self.server.offer.names_leader() {
+            leaders::find_leaders(driver, self.server)?;
+            leader = leaders::current(&driver.sim, self.server).first().copied();
+        }
+        Ok(survey(driver, self.server).draw(leader, spared, &mut self.stream))
+    }
+
+    /// Keeps some voters down, and asks the other nodes. Returns those of them that have not served, or
+    /// `None` if none has.
+    fn round(&mut self, down: &[ProcessId]) -> Result<Option<Vec<ProcessId>>, Halt> {
+        let (killed, quorum): (Vec<_>, Vec<_>) = self.healed.iter().partition(|node| down.contains(node));
+        let driver = &mut *self.liveness.driver;
+        let caption = format!("end: the cluster must serve without {}", node_list(down));
+        driver.annotate(MarkKind::Liveness, caption);
+        state(driver).past = Past::Faulty;
+        for node in killed.iter().copied() {
+            state(driver).node(node).supervised_exit = None;
+        }
+
+        self.checked.killed.extend(&killed);
+        let stragglers = self.liveness.heal_quorum(quorum.clone(), killed)?;
+        self.checked.stragglers = self.checked.stragglers.max(stragglers);
+
+        let driver = &mut *self.liveness.driver;
+        await_clients(driver)?;
+        let usual = wait_limit_without(driver, self.server, down).plus(self.checked.stragglers);
+        let within = self.liveness.live.within.unwrap_or(usual);
+
+        let mut service = Service::new(driver, self.server, quorum.clone(), within);
+        let written = service.hurry(Service::await_write);
+        let probe = match written.and_then(|probe| service.await_read(&probe).map(|()| probe)) {
+            Ok(probe) => probe,
+            Err(Outage::Halted(halt)) => return Err(halt),
+            Err(Outage::Unserved { error, .. }) => {
+                let operation = service.last_operation;
+                note_outage(driver, Unserved { within, error, operation }, down)?;
+                return Ok(None);
+            }
+        };
+        service.driver.note_recovery();
+
+        let mut unserving = Vec::new();
+        for node in quorum {
+            if let NodeService::Refuses(error) | NodeService::Silent(error) =
+                service.ask_node(node, &probe)?
+            {
+                warn_of_partial_service(service.driver, node, down, &error);
+                unserving.push(node);
+            }
+        }
+        Ok(Some(unserving))
+    }
+}
+
+/// A wait that has run out.
+struct Unserved {
+    within: Span,
+    /// The last error of the client.
+    error: String,
+    /// The operation of its last task.
+    operation: Option<String>,
+}
+
+/// Returns why an outage would show nothing now, whichever nodes are down.
+fn why_not_asked(driver: &mut Driver<'_>) -> Option<&'static str> {
+    if driver.is_waived(Property::Convergence) {
+        return Some("a fault has waived `convergence`");
+    }
+    let cluster = state(driver);
+    let is_set_up = cluster.has_served() && cluster.commands.open_setups.is_empty();
+    (!is_set_up).then_some("the cluster has not finished its bootstrap")
+}
+
+fn survey(driver: &mut Driver<'_>, server: &ConnectedServer) -> Survey {
+    let layout = layout(driver);
+    let mut nodes = Vec::new();
+    for node in Vec::from_iter(all_nodes(&driver.sim)) {
+        let role = &layout[node].role;
+        let is_up = driver.sim.is_up(node);
+        let has_new_damage = driver.damages.affects(node);
+        let has_served = knowledge(driver).served.has_served(node);
+        let has_hook = server.server.has_command_on(&layout[node], &Occasion::AfterStart);
+        let own = state(driver).node(node);
+        nodes.push(NodeFacts {
+            standing: own.standing,
+            has_joined: own.has_joined,
+            is_established: (own.has_answered || has_served) && (own.was_ready || !has_hook),
+            votes: role.votes,
+            serves_clients: role.serves_clients,
+            suffers_faults: role.suffers_faults,
+            is_up,
+            is_damaged: own.is_damaged || has_new_damage,
+        });
+    }
+    Survey { nodes, tolerance: server.offer.fault_tolerance }
+}
+
+/// Notes that no node has served while the voters in `down` were away. The run goes on, unless the outage
+/// leaves it without a verdict.
+fn note_outage(driver: &mut Driver<'_>, unserved: Unserved, down: &[ProcessId]) -> Result<(), Halt> {
+    let Unserved { within, error, operation } = unserved;
+    let ruling = rule_on(driver, Incident::Outage, Vec::new(), Past::Faulty, &error);
+    let error = with_obstacle(driver, error);
+    let facts = Facts::NoQuorumService { down: down.to_vec(), within, error, operation };
+    if ruling != Ruling::Fail {
+        return Err(driver.failed(None, facts));
+    }
+
+    if state(driver).quorum_outage.is_none() {
+        let violation = Violation::of(facts, driver.now(), None).in_step(&driver.path.text());
+        state(driver).quorum_outage = Some(violation);
+        driver.annotate(MarkKind::Check, format!("no node has served without {}", node_list(down)));
+        driver.show_threads();
+    }
+    Ok(())
+}
+
+fn warn_of_partial_service(driver: &mut Driver<'_>, node: ProcessId, down: &[ProcessId], error: &str) {
+    let what = format!("node {node} did not serve in a bare quorum, although another node did");
+    let detail = format!(", without {}{}", node_list(down), last_error(error));
+    warn(driver, Incident::PartialOutage, node, what, &detail);
+}
+
+/// Gives the warning that an incident on a node calls for, if any.
+fn warn(driver: &mut Driver<'_>, incident: Incident, node: ProcessId, what: String, detail: &str) {
+    if let Ruling::Warn(kind) = rule(incident, state(driver).phase, &Status::default()) {
+        driver.warn(Caveat::of_server(kind, node, what).with_detail(detail));
+    }
+}
