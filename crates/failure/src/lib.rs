@@ -72,4 +72,4 @@ mod tests;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.
-pub const SIM_VERSION: u32 = 51;
+pub const SIM_VERSION: u32 = 52;

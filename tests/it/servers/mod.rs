@@ -25,6 +25,7 @@ mod moments;
 mod no_verdict;
 mod other_hosts;
 mod queues;
+mod quorums;
 mod raft_store;
 mod refusals;
 mod repetitions;

@@ -96,6 +96,11 @@ impl Scope {
             && self.duration_max.is_none_or(|max| duration::of_steps(trial) <= max)
     }
 
+    /// Returns whether a run may end with only a quorum healed.
+    pub(crate) fn allows_quorum_end(&self) -> bool {
+        fault_kinds::OF_QUORUM_ENDING.iter().all(|kind| self.allows(*kind))
+    }
+
     fn allows_steps(&self, steps: &[Step]) -> bool {
         // Every trial restarts the nodes that are down, which is no fault.
         steps.iter().filter(|step| !matches!(step, Step::Restart(_))).all(|step| {

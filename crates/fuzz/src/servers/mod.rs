@@ -31,12 +31,13 @@ use core::ops::RangeInclusive;
 use dealer::Dealer;
 use faults::Fault;
 use seaworthy_node::{Declaration, ServerOffer};
-use seaworthy_scenario::{Keep, Nodes, Scenario, Seed, Step, Target};
+use seaworthy_scenario::{Core, End, Keep, Live, Nodes, Quorum, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
 use victims::{Victims, one_of};
 
 /// One of this many runs ends with a kill of all nodes, so that the last reads show what their files hold.
-/// The other runs skip it, because a restart would hide a stuck node.
+/// The other runs skip it, because a restart can hide a stuck node: `await_service` asks no node while a
+/// fault is active.
 const FINAL_KILL_ONE_IN: u64 = 5;
 
 struct Drawing<'a> {
@@ -108,9 +109,17 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
 
     let back = drawing.absence(&mut stream_for(start_seed, "absence"));
     let steps = drawing.steps(back);
-    let mut scenario = Scenario { steps, ..drawing.scenario };
+    let has_quorum_end =
+        drawing.victims.may_lose_voter && dealer.deal_to_run("bare quorum", [true, false, false, false]);
+    let mut scenario = Scenario { steps, end: ending(has_quorum_end), ..drawing.scenario };
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
+}
+
+/// Returns the usual liveness check, or the one that begins with bare quorums.
+pub(crate) fn ending(has_quorum_end: bool) -> End {
+    let core = if has_quorum_end { Core::Quorum(Quorum::default()) } else { Core::All };
+    End::Live(Live { core, ..Live::default() })
 }
 
 impl<'a> Drawing<'a> {
@@ -164,6 +173,7 @@ impl<'a> Drawing<'a> {
         steps.splice(index..index, bootstrap);
 
         if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
+            steps.push(Step::AwaitService(Nodes { nodes: self.victims.target() }));
             steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
         }
         steps

@@ -14,6 +14,8 @@ pub(crate) struct Victims {
     pub(crate) all: Vec<u16>,
     /// The voters, if they all suffer faults. Otherwise none, because a spared one might lead.
     pub(crate) voters: Vec<u16>,
+    /// Whether the cluster must serve without one of those voters.
+    pub(crate) may_lose_voter: bool,
 }
 
 impl Victims {
@@ -25,7 +27,8 @@ impl Victims {
         let spares_voter = roles.iter().any(|role| role.votes && !role.suffers_faults);
         let all = select(&roles, &|role| role.suffers_faults);
         let voters = select(&roles, &|role| role.votes && !spares_voter);
-        Self { roles, all, voters }
+        let may_lose_voter = server.fault_tolerance.of(voters.len()) > 0;
+        Self { roles, all, voters, may_lose_voter }
     }
 
     /// Returns whether a voter can fail while the others form a quorum.

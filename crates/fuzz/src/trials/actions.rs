@@ -5,7 +5,8 @@
 //! A power loss on one node, a kill and a disk error hit the exact file operation. A stall or a full disk
 //! begins just before it, and may hit an earlier operation of the same instant or step.
 //!
-//! A stored trial names the steps of its earlier faults by their indexes. So add steps only at the end.
+//! A stored trial names the steps of its earlier faults by their indexes. So add steps only at the end, or
+//! raise `SIM_VERSION`.
 
 use super::discovery::OPERATION_LENGTH;
 use super::script::Script;
@@ -22,7 +23,7 @@ use seaworthy_scenario::{
 use sim_core::Span;
 
 /// One in this many trials restarts its node again after the recovery. The others skip that, because a
-/// restart costs time and can hide a stuck node.
+/// restart costs time. It can also hide a stuck node: `await_service` asks no node while a fault is active.
 const LAST_RESTART_ONE_IN: u64 = 4;
 
 /// What a trial does at its injection point.
@@ -269,6 +270,8 @@ impl Injection {
         // The first one does not mix kills and power losses, so that neither hides the bugs of the other.
         let kills = if repeated.is_some() && self.round == 0 { was_killed } else { script.stream.coin() };
         let restart = |script: &mut Script<'_>| {
+            // The restart would hide that the node is stuck.
+            script.add(Step::AwaitService(one(node)));
             if kills {
                 script.kill(node);
             } else {

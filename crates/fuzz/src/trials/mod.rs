@@ -40,6 +40,7 @@ pub use points::Moments;
 pub use reach::Reach;
 pub use survey::ObservedRun;
 
+use crate::servers::ending;
 use crate::{stream_for, within_model};
 use actions::Action;
 use core::fmt;
@@ -67,6 +68,8 @@ pub struct Trial {
     discovery: Option<Discovery>,
     /// Each one replaces the end of the steps so far.
     injections: Vec<Injection>,
+    /// Whether its liveness check begins with bare quorums, whatever that of its parent does.
+    has_quorum_end: bool,
     /// The number of events after which it ends without a verdict.
     events_max: Option<u64>,
 }
@@ -141,6 +144,7 @@ impl Trial {
             injection.write(&mut script)?;
         }
 
+        script.scenario.end = ending(self.has_quorum_end);
         script.scenario.events_max = script.scenario.events_max.into_iter().chain(self.events_max).min();
         script.scenario.origin = Origin::Trial(self.to_string()).into();
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;

@@ -32,6 +32,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
         let trial = Trial {
             discovery,
             injections: vec![Injection { action, round: stream.bits(), place }; stream.index(4)],
+            has_quorum_end: stream.coin(),
             events_max: stream.coin().then(|| stream.between(1, 999)),
         };
 
@@ -238,6 +239,7 @@ fn no_trial_hits_a_role_that_suffers_no_faults() {
                 let trial = Trial {
                     discovery: Some(discovery),
                     injections: vec![Injection { action: action.clone(), round: 0, place }],
+                    has_quorum_end: false,
                     events_max: None,
                 };
                 hit.extend(
@@ -287,6 +289,7 @@ fn an_interrupted_operation_is_repeated_after_calls_and_the_other_operations_and
         Step::Administer(_),
         Step::Administer(other),
         Step::Administer(again),
+        Step::AwaitService(_),
         kill,
         Step::Restart(_),
     ] = &steps[..]

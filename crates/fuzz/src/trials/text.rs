@@ -2,10 +2,11 @@
 //!
 //! The word begins with the kind of discovery run or `random`, and each injection follows after a `+`. An
 //! injection consists of its action, its round and its place: step, nanoseconds and node. A file operation
-//! adds its visit, action, path and line. The event limit comes last:
+//! adds its visit, action, path and line. `+quorum` asks for bare quorums at the end. The event limit comes
+//! last:
 //!
 //! ```text
-//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582+limit:200000
+//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582+quorum+limit:200000
 //! ```
 
 use super::actions::Action;
@@ -19,6 +20,7 @@ use sim_core::Span;
 
 const RANDOM: &str = "random";
 const ADMINISTER: &str = "administer:";
+const QUORUM: &str = "+quorum";
 
 /// The characters that get a percent sign. A `*` becomes `@`.
 const ENCODED: &AsciiSet =
@@ -90,6 +92,9 @@ impl fmt::Display for Trial {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.discovery.map_or(RANDOM, Discovery::name))?;
         self.injections.iter().try_for_each(|injection| write!(f, "+{injection}"))?;
+        if self.has_quorum_end {
+            f.write_str(QUORUM)?;
+        }
         self.events_max.map_or(Ok(()), |events| write!(f, "{}{events}", Origin::TRIAL_LIMIT))
     }
 }
@@ -102,13 +107,17 @@ impl FromStr for Trial {
             Some((rest, events)) => (rest, Some(number(events)?)),
             None => (text, None),
         };
-        let mut parts = text.split('+');
+        let without_quorum = text.strip_suffix(QUORUM);
+        let has_quorum_end = without_quorum.is_some();
+
+        let mut parts = without_quorum.unwrap_or(text).split('+');
         let name = parts.next().unwrap_or_default();
         let discovery = Discovery::ALL.into_iter().find(|discovery| discovery.name() == name);
         if (discovery.is_none() && name != RANDOM) || parts.clone().count() > INJECTIONS_MAX {
             return Err(TrialError::Malformed);
         }
-        Ok(Self { discovery, injections: parts.map(str::parse).collect::<Result<_, _>>()?, events_max })
+        let injections = parts.map(str::parse).collect::<Result<_, _>>()?;
+        Ok(Self { discovery, injections, has_quorum_end, events_max })
     }
 }
 

@@ -15,6 +15,7 @@ use super::Trial;
 use super::discovery::{Discovery, Phase};
 use super::points::{Kind, Moments, add};
 use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
+use crate::servers::victims::Victims;
 use crate::{Scope, limits_for, stream_for, within_model};
 use seaworthy_node::Declaration;
 use seaworthy_runner::Verdict;
@@ -25,6 +26,9 @@ use sim_core::RandomStream;
 /// Discovery runs get one part of the budget, and trials with a fault get this many. The ratio trades finding
 /// new injection points against trying the known ones.
 const TARGETED_PARTS: u64 = 4;
+
+/// One in this many trials ends with bare quorums, as many as of the random runs.
+const QUORUM_END_ONE_IN: u64 = 4;
 
 /// A trial without a verdict counts as one of this many parts of the budget. Its real cost is not stable. The
 /// charge is high, so that a chunk makes only a few of these trials.
@@ -144,8 +148,10 @@ impl Aiming {
 
             let Planned { seed, trial, .. } =
                 self.planned.last().expect("a plan has at least a discovery run");
-            let trial = Trial { events_max, ..trial.clone() };
-            match trial.scenario((field.draw)(seed.0), field.node) {
+            let drawn = (field.draw)(seed.0);
+            let has_quorum_end = draws_quorum_end(trial, &drawn, field);
+            let trial = Trial { has_quorum_end, events_max, ..trial.clone() };
+            match trial.scenario(drawn, field.node) {
                 Ok(scenario) if field.scope.admits(&scenario) => {
                     return Some(NextTrial { trial, scenario });
                 }
@@ -278,4 +284,12 @@ fn observe(
     let has_passed = run.outcome.verdict == Verdict::Passed;
     let (points, cost) = survey(run, trial, phases, may_be_parent && has_passed);
     (Moments { signatures, ..points }, Some(cost))
+}
+
+/// Returns whether a trial of the `drawn` scenario ends with bare quorums. Each trial draws that by itself,
+/// so that the trials of one parent differ.
+fn draws_quorum_end(trial: &Trial, drawn: &Scenario, field: &Field<'_>) -> bool {
+    let may_lose_voter = field.node.server().is_some_and(|server| Victims::of(drawn, server).may_lose_voter);
+    let mut stream = stream_for(drawn.seed.0, &format!("the end of {trial}"));
+    may_lose_voter && field.scope.allows_quorum_end() && stream.one_in(QUORUM_END_ONE_IN)
 }

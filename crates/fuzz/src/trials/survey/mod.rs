@@ -250,7 +250,9 @@ impl<'a> Survey<'a> {
         let step = step_starts.partition_point(|start| start.number < stamp.number).checked_sub(1)?;
         let is_sleep = matches!(scenario.steps.get(step)?, Step::Sleep(Sleep::For(_)));
         let elapsed = stamp.at.since(step_starts[step].at).nanos();
-        if !self.allows_fault(step, node) {
+        // After a fault in that step, it would wait in vain.
+        let awaits_service = matches!(scenario.steps[step], Step::AwaitService(_));
+        if awaits_service || !self.allows_fault(step, node) {
             return None;
         }
 

@@ -1,5 +1,7 @@
 //! Tests of what is drawn for a server.
 
+mod endings;
+
 use super::replace_workload;
 use crate::walk::for_each_step;
 use crate::{FaultKind, Scope, Strategy, draw_for, duration, within_model};
