@@ -160,7 +160,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     warnings.extend(abandoned(&summary.overlong, &replay));
     let measured =
         Measured { canary, states: args.coverage.then_some(&summary.states), profile: profile.as_ref() };
-    let searched = Searched { results: &results, extent, warnings, baseline: earlier, measured };
+    let is_shard = args.shard_count > 1;
+    let searched = Searched { results: &results, extent, is_shard, warnings, baseline: earlier, measured };
 
     let examination = Examination {
         args: &args.report,

@@ -88,6 +88,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
 
     flaws.extend(baseline.iter().flat_map(|baseline| baseline.flaws.clone()));
     let searched = Searched {
+        is_shard: false,
         results: &merged,
         extent,
         warnings: flaws.into_iter().map(Warning::OfResults).collect(),

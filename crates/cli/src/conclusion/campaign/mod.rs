@@ -35,6 +35,8 @@ use std::path::Path;
 pub(crate) struct Searched<'a> {
     pub(crate) results: &'a CampaignResults,
     pub(crate) extent: Extent,
+    /// Whether the results are those of one shard, which lacks the runs of the others on purpose.
+    pub(crate) is_shard: bool,
     /// The warnings that the results do not hold.
     pub(crate) warnings: Vec<Warning>,
     /// The results of `--baseline`.
@@ -85,7 +87,7 @@ impl<'a> CampaignConclusion<'a> {
         examination: &Examination<'a>,
         output: &mut Output,
     ) -> Result<Self, Failure> {
-        let Searched { results, extent, warnings: of_command, baseline, measured } = searched;
+        let Searched { results, extent, is_shard, warnings: of_command, baseline, measured } = searched;
         let Examination { args, accepted, written, .. } = *examination;
         let groups = groups(results, accepted);
         let failures = groups.iter().filter(|group| !group.shortest.lacks_verdict());
@@ -130,6 +132,10 @@ impl<'a> CampaignConclusion<'a> {
             written,
             replay: examination.replay.clone(),
         };
+        if !is_shard {
+            let missing = campaign.missing_runs();
+            campaign.conclusion.warnings.extend(missing);
+        }
         let warnings = campaign.warnings_of_results(examination.context.loss_warning());
         campaign.conclusion.warnings.extend(warnings);
         Ok(campaign)
@@ -138,8 +144,7 @@ impl<'a> CampaignConclusion<'a> {
     /// Returns the warnings that follow from the results. `lost` is the one about lost processes.
     fn warnings_of_results(&self, lost: Option<String>) -> Vec<Warning> {
         let Self { results, tally, known, kinds, .. } = self;
-        let mut warnings = Vec::from_iter(self.missing_runs());
-        warnings.extend(Warning::of_accepted(known, results.runs()));
+        let mut warnings = Warning::of_accepted(known, results.runs());
         if known.runs > results.runs_and_trials() / 2 {
             warnings.push(Warning::MostlyAccepted);
         }
@@ -177,6 +182,16 @@ impl<'a> CampaignConclusion<'a> {
             _ => false,
         };
         (!is_intended).then_some(Warning::MissingRuns(holes))
+    }
+
+    /// Returns whether even a quiet report shows the result.
+    pub(crate) fn needs_attention(&self) -> bool {
+        // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
+        let is_expected = |warning: &Warning| {
+            self.written.is_none() && warning.caveat().is_some_and(|it| it.kind == CaveatKind::NodeStayedDown)
+        };
+        let has_news = self.conclusion.warnings.iter().any(|it| it.is_urgent() && !is_expected(it));
+        has_news || !self.conclusion.has_passed()
     }
 
     /// Returns the kinds of failure.

@@ -1,6 +1,7 @@
 //! The report of a campaign as JUnit.
 //!
-//! It must not depend on the wall clock: resuming or merging a campaign does not change its report.
+//! Resuming or merging a campaign changes only the warnings about abandoned runs and damaged files. Nothing
+//! else may depend on the wall clock.
 
 use crate::conclusion::campaign::CampaignConclusion;
 use crate::conclusion::ranges;

@@ -1,6 +1,7 @@
 //! The page of a campaign: its kinds of failure, the accepted findings, and what its runs reached.
 //!
-//! It must not depend on the wall clock: resuming or merging a campaign does not change its page.
+//! Resuming or merging a campaign changes only the warnings about abandoned runs and damaged files. Nothing
+//! else may depend on the wall clock.
 
 use super::overview::overview;
 use super::reach;

@@ -11,7 +11,6 @@ use crate::terminal::output::Output;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::States;
-use seaworthy_runner::CaveatKind;
 use seaworthy_scenario::Expect;
 use seaworthy_text::escaped;
 use std::io;
@@ -25,7 +24,7 @@ pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> i
         print_failures(campaign, output)
     } else if campaign.results.runs() == 0 {
         print_no_runs(campaign, output)
-    } else if output.quiet && !has_news(campaign) {
+    } else if output.quiet && !campaign.needs_attention() {
         Ok(())
     } else {
         print_pass(campaign, output)
@@ -44,15 +43,6 @@ pub(in crate::reports) fn warning_lines(campaign: &CampaignConclusion<'_>, is_ve
     let mut lines = warnings::lines(all.iter().filter(|warning| !is_usual(warning)));
     lines.extend(campaign.caveats.usual_if_drawn());
     lines
-}
-
-/// Returns whether `--quiet` shows a campaign without failures.
-fn has_news(campaign: &CampaignConclusion<'_>) -> bool {
-    // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
-    let is_expected = |warning: &Warning| {
-        campaign.written.is_none() && warning.caveat().is_some_and(|it| it.kind == CaveatKind::NodeStayedDown)
-    };
-    campaign.conclusion.warnings.iter().any(|warning| warning.is_urgent() && !is_expected(warning))
 }
 
 /// Prints the warnings, and then the failures, which are the last lines on the screen.
