@@ -22,6 +22,9 @@ FAILED_PRECONDITION, UNAVAILABLE = 9, 14
 # A node gives these reasons before it proposes a write. After "lost leadership", which has the same status, the write may commit.
 REFUSALS = ("not leader", "Not being part of")
 
+# The status of a node that belongs to the Raft cluster of the store.
+MEMBER = 3
+
 UNKNOWN_INVOCATION = "inv_1gdJBtdVEcM942bjcDmb1c1khoaJe11Hbz"
 
 
@@ -68,7 +71,11 @@ class Restate:
         return found
 
     def leader(self) -> bool:
-        return self.grpc.call(STORE + "Status").number(3) == self.node.id
+        # The bootstrap waits for this answer, and so until the node votes.
+        status = self.grpc.call(STORE + "Status")
+        if status.number(1) != MEMBER:
+            raise OSError("the node has not joined the store")
+        return status.number(3) == self.node.id
 
     def remove(self, node: Node) -> None:
         """Removes a node from the store. There is no `join`: Restate rejects a known node with an empty disk."""
