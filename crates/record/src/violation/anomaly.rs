@@ -7,7 +7,7 @@ use crate::raft::Stream;
 impl Anomaly {
     /// The headline of each anomaly of a history that is not linearizable.
     const HEADLINES: [(Self, &str); 10] = [
-        (Self::RefusedWrite, "A write that the client reported as without effect has had one"),
+        (Self::RefusedWrite, RefusedWrite::HEADLINE),
         (Self::LostWrite, "A write is missing at the end"),
         (Self::InventedValue, "A call found a value that no client wrote to its key"),
         (Self::MissingWrite, "A call missed a write, which may be lost"),
@@ -27,6 +27,12 @@ impl Anomaly {
 }
 
 impl RefusedWrite {
+    /// The headline of each violation in which a client sees such a write.
+    pub(super) const HEADLINE: &str = "A write that the client reported as without effect has had one";
+
+    /// The rule that such a violation breaks.
+    pub(super) const RULE: &str = "A write that is refused, or whose comparison fails, has no effect.";
+
     /// Returns the end of a sentence about a value that only this call can have written.
     #[must_use]
     pub fn suspicion(&self) -> String {
@@ -44,6 +50,16 @@ impl RefusedWrite {
 }
 
 impl Facts {
+    /// Returns whether a client has seen a write that was refused, or whose comparison failed.
+    pub(super) const fn shows_refused_write(&self) -> bool {
+        match self {
+            Self::EntryInvented { refused, .. }
+            | Self::ValueInvented { refused, .. }
+            | Self::MessageInvented { refused, .. } => refused.is_some(),
+            _ => matches!(self.anomaly(), Some(Anomaly::RefusedWrite)),
+        }
+    }
+
     /// Returns the kind of a server's wrong answer, if the rule has several.
     #[must_use]
     pub const fn anomaly(&self) -> Option<Anomaly> {

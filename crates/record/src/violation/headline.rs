@@ -2,7 +2,7 @@
 
 use super::death::{Tense, death_phrase, is_panic};
 use super::kind::{Kind, word};
-use super::{Anomaly, Facts, Goal, Mark, RuleId, Violation, first_line};
+use super::{Anomaly, Facts, Goal, Mark, RefusedWrite, RuleId, Violation, first_line};
 use crate::raft::Stream;
 
 const ONE_VOTE: &str = "A node votes for at most one candidate in a term, also after a restart (Raft §5.2).";
@@ -280,6 +280,7 @@ impl Violation {
             (Some(_), Some(Facts::ServerAssertion { message, .. })) => {
                 first_line(&format!("{subject} failed the assertion `{message}`"))
             }
+            (Some(_), Some(facts)) if facts.shows_refused_write() => RefusedWrite::HEADLINE.to_string(),
             (None | Some((RuleId::Panicked, _)), _) => {
                 let line = self.with_subject(&self.first_line());
                 let mut letters = line.trim_end_matches(':').chars();
@@ -296,6 +297,9 @@ impl Violation {
     pub fn rule(&self) -> &'static str {
         if self.death_kind().is_some_and(|kind| !is_panic(kind)) {
             return "No process dies, exits, loops for ever or runs out of memory.";
+        }
+        if self.own_facts().is_some_and(Facts::shows_refused_write) {
+            return RefusedWrite::RULE;
         }
         let rule = self.kind().map(|kind| wording(&kind).1).filter(|rule| !rule.is_empty());
         rule.unwrap_or_else(|| self.property.rule())

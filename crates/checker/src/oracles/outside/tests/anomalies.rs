@@ -182,6 +182,29 @@ fn each_kind_of_wrong_answer_in_one_history_is_reported() {
 }
 
 #[test]
+fn the_value_of_a_refused_write_has_its_own_headline_and_the_signature_of_its_rule() {
+    let put = || servers().on_key(CALLER, 0, Action::Put(bytes("a")), Outcome::Refused);
+    let swap = || servers().calls(Action::Cas(Some(bytes("b")), bytes("a")), Outcome::Mismatch(None), None);
+    let append = || servers().requests(0, Request::Append(bytes("a")), Answer::Refused);
+    let runs = [
+        (put().gets("a", None), "not_linearizable refused_write"),
+        (put().requests(0, range("k", Some(2)), found("k0=a", None)), "value_invented"),
+        (put().watches(Stream::Keys, None, false).sees(entry(2, "k0", "a")), "entry_invented keys"),
+        (swap().watches(Stream::Keys, None, false).sees(entry(2, "k0", "a")), "entry_invented keys"),
+        (append().reads_log(true, &[(1, "a")]), "entry_invented log"),
+    ];
+    for (run, signature) in runs {
+        let found = run.verdict().unwrap();
+        assert_eq!(found.headline(), "A write that the client reported as without effect has had one");
+        assert!(found.rule().starts_with("A write that is refused"), "{found}");
+        assert!(found.signature().as_str().ends_with(signature), "{}", found.signature());
+    }
+
+    let invented = servers().reads_log(true, &[(1, "a")]).verdict().unwrap();
+    assert!(invented.headline().ends_with("returned an entry that no client wrote"), "{invented}");
+}
+
+#[test]
 fn the_value_of_a_refused_write_names_that_write_and_suspects_both_sides() {
     let refused = || servers().on_key(CALLER, 0, Action::Put(bytes("a")), Outcome::Refused);
     let runs = [
