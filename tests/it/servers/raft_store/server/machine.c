@@ -134,7 +134,8 @@ static void transact(const Entry *entry, Buffer *result) {
     }
     buffer_print(result, "}");
 
-    if (writes->first && conditions_hold(json_field(task, "conditions"), snapshot)) {
+    bool may_write = bug.condition_ignored || conditions_hold(json_field(task, "conditions"), snapshot);
+    if (writes->first && may_write) {
         history.revision++;
         for (const Json *write = writes->first; write; write = write->next) {
             history_add_to_revision(write->name, write->text);
