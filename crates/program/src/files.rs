@@ -2,6 +2,7 @@
 
 use crate::site::Frame;
 use serde::{Deserialize, Serialize};
+use sim_core::CrashPoint;
 use sim_core::disk::tree::Survival;
 
 /// A storage operation on a file or a directory of a program.
@@ -15,9 +16,31 @@ pub struct FileOperation {
     pub path: String,
     /// The line that asked for it, if that is in the program's own code.
     pub at: Option<Frame>,
+    /// Where in it the program is killed or loses power, if it is. Only the record of its beginning has this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub crash: Option<CrashPoint>,
 }
 
 impl FileOperation {
+    /// Returns an operation without a source line, at which no crash happens.
+    #[must_use]
+    pub fn new(number: u64, action: FileAction, path: impl Into<String>) -> Self {
+        Self { number, action, path: path.into(), at: None, crash: None }
+    }
+
+    /// Returns whether it removes or renames its path, which therefore comes back if a crash undoes it.
+    #[must_use]
+    pub const fn takes_name_away(&self) -> bool {
+        matches!(self.action, FileAction::Remove | FileAction::Rename(_))
+    }
+
+    /// Returns whether its file is a pid file or a socket by its name, and so means nothing after a restart.
+    #[must_use]
+    pub fn is_on_process_file(&self) -> bool {
+        let end = self.path.rsplit(['/', '.']).next().unwrap_or_default();
+        ["pid", "pidfile", "sock", "socket"].contains(&end)
+    }
+
     /// Returns whether its file has the name or the extension of a lock file.
     #[must_use]
     pub fn is_on_lock_file(&self) -> bool {
@@ -64,6 +87,39 @@ pub struct UnsyncedOperation {
     pub survival: Survival,
     /// Why it was not durable.
     pub why: Unsynced,
+    /// What would have prevented its loss on ext4, besides the order of the journal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub safeguard: Option<Safeguard>,
+    /// Whether it directly follows the Raft event `commit`. It then stores only the commit index or the state
+    /// machine, and Raft does not require either to be durable.
+    #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    pub is_optional: bool,
+}
+
+impl UnsyncedOperation {
+    /// The number of operations that the record of a crash lists without a gap. After those, it has only the
+    /// first loss that each further [`Safeguard`] would have prevented.
+    pub const LISTED_MAX: usize = 32;
+
+    /// Returns an operation that is not optional, and that no safeguard protects.
+    #[must_use]
+    pub const fn new(operation: FileOperation, survival: Survival, why: Unsynced) -> Self {
+        Self { operation, survival, why, safeguard: None, is_optional: false }
+    }
+}
+
+/// A way in which ext4, with its default options, keeps more than the simulated disk with an ordered journal.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Safeguard {
+    /// With `auto_da_alloc`, a rename that replaces a file first writes the new file back.
+    FlushOnRename,
+    /// With `auto_da_alloc`, closing a file that was truncated to zero writes it back. XFS does that too.
+    FlushOnClose,
+    /// The journal is committed every 5 s.
+    PeriodicCommit,
+    /// A file grows only with its data, so a lost append leaves no zeros.
+    DataBeforeSize,
 }
 
 /// Why an operation was not durable at a crash. Only the last three are suspect.
@@ -103,4 +159,6 @@ pub enum Lookup {
     Missing,
     /// It lists the directory that lacks the file.
     Listing,
+    /// It finds a path that it had removed or renamed, in a listing or by its name.
+    Leftover,
 }

@@ -17,7 +17,7 @@ mod stalls;
 pub mod tracing;
 
 pub use engine::{Death, Input, Instance, Module, Output};
-pub use files::{FileAction, FileOperation, Lookup, Unsynced, UnsyncedOperation, WantedFile};
+pub use files::{FileAction, FileOperation, Lookup, Safeguard, Unsynced, UnsyncedOperation, WantedFile};
 pub use sim_core::DeathKind;
 pub use site::{Frame, Site, Thread};
 pub use stalls::{PlannedStall, RandomLines, RandomStalls, Stall, StallKind, Stalls};

@@ -55,4 +55,9 @@ impl Notebook {
             pending.note_message();
         }
     }
+
+    /// Notes that a process prints a Raft event, which shows what its next changes store.
+    pub fn note_event(&mut self, printer: ProcessId, is_commit: bool) {
+        self.pending.get_or_default(printer).note_event(is_commit);
+    }
 }

@@ -7,7 +7,7 @@ use seaworthy_program::{FileAction, Lookup, UnsyncedOperation, WantedFile};
 use sim_core::disk::tree::{Inode, Survival};
 use sim_core::small_map::{SmallMap, SmallSet};
 
-/// The most damaged files that are remembered, and the most missing ones.
+/// The most damaged files that are remembered, the most missing ones, and the most leftovers.
 const FILES_MAX: usize = 256;
 
 #[derive(Clone, Debug, Default)]
@@ -16,6 +16,8 @@ pub(crate) struct Losses {
     damaged: SmallMap<Inode, UnsyncedOperation>,
     /// The paths that a crash has removed.
     missing: SmallMap<String, UnsyncedOperation>,
+    /// The paths that a crash has brought back.
+    leftovers: SmallMap<String, UnsyncedOperation>,
     /// The directories that the program has listed since its last crash.
     listed: SmallSet<String>,
     /// The missing file that the current system call has not found. That call may be about to replace it.
@@ -43,7 +45,7 @@ impl Losses {
     /// Adds a lost or torn operation. `file` is the one that has other contents because of it, if any.
     pub(crate) fn add(&mut self, loss: &UnsyncedOperation, file: Option<Inode>) {
         let action = &loss.operation.action;
-        if let FileAction::Remove | FileAction::Rename(_) = action {
+        if loss.operation.takes_name_away() {
             // Without the crash, this path would be missing too.
             self.missing.remove(&loss.operation.path);
         }
@@ -59,6 +61,17 @@ impl Losses {
             }
             _ => {}
         }
+    }
+
+    /// Adds a lost removal or rename whose path is back.
+    pub(crate) fn add_leftover(&mut self, loss: &UnsyncedOperation) {
+        if self.leftovers.len() < FILES_MAX {
+            self.leftovers.insert(loss.operation.path.clone(), loss.clone());
+        }
+    }
+
+    pub(crate) fn has_leftovers(&self) -> bool {
+        !self.leftovers.is_empty()
     }
 
     pub(crate) fn is_damaged(&self, file: Inode) -> bool {
@@ -89,15 +102,25 @@ impl Losses {
             return;
         }
 
-        for (path, loss) in self.missing.iter() {
-            if path.rsplit_once('/').is_some_and(|(parent, _)| parent == directory.trim_end_matches('/')) {
-                self.wanted.push(WantedFile {
-                    path: path.clone(),
-                    lookup: Lookup::Listing,
-                    loss: loss.clone(),
-                });
+        let is_inside = |path: &str| {
+            path.rsplit_once('/').is_some_and(|(parent, _)| parent == directory.trim_end_matches('/'))
+        };
+        for (lookup, all) in [(Lookup::Listing, &self.missing), (Lookup::Leftover, &self.leftovers)] {
+            for (path, loss) in all.iter().filter(|(path, _)| is_inside(path)) {
+                self.wanted.push(WantedFile { path: path.clone(), lookup, loss: loss.clone() });
             }
         }
+    }
+
+    /// Notes that a path names something.
+    pub(crate) fn note_find(&mut self, path: String) {
+        let loss = self.leftovers.remove(&path);
+        self.wanted.extend(loss.map(|loss| WantedFile { path, lookup: Lookup::Leftover, loss }));
+    }
+
+    /// Notes that the program changes a path, which is therefore no leftover any more.
+    pub(crate) fn note_change(&mut self, path: &str) {
+        self.leftovers.remove(path);
     }
 
     /// Notes that a path names nothing.

@@ -9,7 +9,7 @@
 use crate::state::{Phase, state};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Note, ProgramNote};
+use seaworthy_checker::record::{FileOperation, Note, ProgramNote};
 use seaworthy_linux::{Clock, FileRecord, Files, Host, Notebook, Sockets};
 use seaworthy_program::{Death, DeathKind, Stalls};
 use seaworthy_runner::adapter::program::{self, Fx, die, page};
@@ -35,7 +35,7 @@ impl Host for MachineHost {
         let note = match record {
             FileRecord::Began(operation) => {
                 program::visit_site(&operation, fx);
-                ProgramNote::File(operation)
+                ProgramNote::File(FileOperation { crash: fx.next_crash_point(), ..operation })
             }
             FileRecord::Failed(operation) => {
                 let process = fx.id();

@@ -233,3 +233,28 @@ fn the_ledger_keeps_what_a_server_wrote_before_a_power_loss() {
     let output = project.ends(RUN, 1, &["failed the assertion `False,True, 0`"]);
     assert_eq!(output, project.ends(RUN, 1, &[]));
 }
+
+#[test]
+#[ignore = "slow"]
+fn only_an_assertion_about_a_restart_gets_a_guess_and_never_about_the_commit_index() {
+    needs!(native_engine);
+    let first = r#": > /log; : > /hint; sync /log /hint
+        echo 'EVENT {"event":"role","role":"leader","term":1}'
+        echo 'EVENT {"event":"append","index":1,"term":1,"command":"a"}'; echo a >> /log
+        echo 'EVENT {"event":"commit","index":1}'; echo 1 >> /hint"#;
+    let steps = r#"{ "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }"#;
+
+    for (message, is_blamed) in [("an entry survives a restart", true), ("a snapshot is current", false)] {
+        let later = format!("read a < /log; read b < /hint; say always true true false '{message}'");
+        let script = format!("if [ $1 = True ]; then {later}; else {first}; fi");
+        let project = asserting(&format!("guess-{is_blamed}"), &script, steps);
+        project.set(&format!("{KEYS}\nevents = {{ prefix = 'EVENT ' }}"));
+
+        for (command, code) in [("run story.json --view none", 1), ("explain story.json --quick", 0)] {
+            let output = project.ends(command, code, &[message]);
+            let has_guess = output.contains("and later crashes") || output.contains("Before its crash");
+            assert_eq!((has_guess, output.contains("bytes to /log")), (is_blamed, is_blamed), "{output}");
+            assert!(!output.contains("/hint"), "{output}");
+        }
+    }
+}

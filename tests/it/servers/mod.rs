@@ -21,6 +21,7 @@ mod hooks;
 mod hosts;
 mod images;
 mod libraries;
+mod losses;
 mod moments;
 mod no_verdict;
 mod other_hosts;

@@ -2,6 +2,7 @@
 
 use crate::shrink::DiskTrial;
 use crate::words::counted;
+use seaworthy_checker::record::Safeguard;
 use seaworthy_checker::violation::node_list;
 use seaworthy_kv::Workload;
 use seaworthy_node::{Implementation, Program};
@@ -174,10 +175,8 @@ fn roles(scenario: &Scenario, blamed: Option<ProcessId>) -> Option<String> {
 fn disk(run: &ServerRun) -> String {
     let power = match run.power_losses {
         PowerLosses { count: 0, .. } => "no node loses power",
-        PowerLosses { without_journal: 0, leaves_zeros: true, .. } => {
-            "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
-             that may be harsher than ext4 and XFS"
-        }
+        PowerLosses { without_journal: 0, safeguard: Some(safeguard), .. } => without(safeguard),
+        PowerLosses { without_journal: 0, leaves_zeros: true, .. } => without(Safeguard::DataBeforeSize),
         PowerLosses { without_journal: 0, .. } => {
             "power is lost with an ordered journal and whole sectors, as on ext4 and XFS"
         }
@@ -196,6 +195,28 @@ fn disk(run: &ServerRun) -> String {
     match &run.disk_faults[..] {
         [] => format!("disk: {cause}{power}"),
         faults => format!("disk: {}; {cause}{power}", faults.join(", ")),
+    }
+}
+
+/// Describes a disk with an ordered journal that has lost what a safeguard of ext4 keeps.
+const fn without(safeguard: Safeguard) -> &'static str {
+    match safeguard {
+        Safeguard::FlushOnRename => {
+            "power is lost with an ordered journal and whole sectors, but a file loses its data after it has \
+             replaced another by a rename: ext4 prevents that unless it is mounted with `noauto_da_alloc`"
+        }
+        Safeguard::FlushOnClose => {
+            "power is lost with an ordered journal and whole sectors, but a file loses its data after it was \
+             truncated, rewritten and closed: ext4 (`auto_da_alloc`) and XFS make that rare"
+        }
+        Safeguard::PeriodicCommit => {
+            "power is lost with an ordered journal and whole sectors, but it undoes a change to a name or a \
+             size after more than 5 s: ext4 commits those sooner unless `commit` is raised"
+        }
+        Safeguard::DataBeforeSize => {
+            "power is lost with an ordered journal and whole sectors, but a file grows without its data: \
+             that may be harsher than ext4 and XFS"
+        }
     }
 }
 
@@ -271,7 +292,7 @@ fn clients_in_words(Workload { clients, server: work, .. }: &Workload) -> String
 
 #[cfg(test)]
 mod tests {
-    use super::{PowerLosses, ProcessId, Scenario, ServerRun, disk, roles};
+    use super::{PowerLosses, ProcessId, Safeguard, Scenario, ServerRun, disk, roles};
     use crate::report::role_counts;
 
     #[test]
@@ -286,6 +307,24 @@ mod tests {
         run.power_losses.in_last_check = true;
         let cause = "the last check cuts the power after a disk error";
         assert_eq!(disk(&run), format!("disk: full disk; {cause}; {harsh}"));
+    }
+
+    #[test]
+    fn a_disk_is_like_ext4_only_if_no_safeguard_prevents_its_losses() {
+        let sentence = |safeguard| {
+            let power_losses = PowerLosses { count: 1, safeguard, ..PowerLosses::default() };
+            disk(&ServerRun { power_losses, ..ServerRun::default() })
+        };
+        assert!(sentence(None).ends_with("as on ext4 and XFS"));
+
+        for (safeguard, option) in [
+            (Safeguard::FlushOnRename, "`noauto_da_alloc`"),
+            (Safeguard::FlushOnClose, "`auto_da_alloc`"),
+            (Safeguard::PeriodicCommit, "`commit`"),
+        ] {
+            let text = sentence(Some(safeguard));
+            assert!(text.contains(option) && !text.contains("as on ext4"), "{text}");
+        }
     }
 
     #[test]

@@ -32,8 +32,8 @@ pub use log_line::{LogLine, Severity};
 pub use note::Note;
 pub use outside::{Answer, ClientNote, Found, LeaseAction, Pair, Request, StreamEntry, Transaction};
 pub use program::{
-    FileAction, FileOperation, Frame, Lookup, Observation, ProgramNote, Recognition, Site, Stall, StallKind,
-    StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
+    FileAction, FileOperation, Frame, Lookup, Observation, ProgramNote, Recognition, Safeguard, Site, Stall,
+    StallKind, StateTexts, Thread, Unsynced, UnsyncedOperation, WantedFile,
 };
 pub use responses::{Response, ResponseTracker};
 pub use server_events::DeclaredEvents;

@@ -5,8 +5,8 @@ use crate::raft::Hash64;
 use crate::record::{Assertion, AssertionKind, ClientNote, DeclaredEvents};
 use crate::violation::{BrokenRule, Property};
 pub use seaworthy_program::{
-    FileAction, FileOperation, Frame, Lookup, Site, Stall, StallKind, Thread, Unsynced, UnsyncedOperation,
-    WantedFile,
+    FileAction, FileOperation, Frame, Lookup, Safeguard, Site, Stall, StallKind, Thread, Unsynced,
+    UnsyncedOperation, WantedFile,
 };
 use serde::{Deserialize, Serialize};
 use sim_core::disk::tree::Survival;
@@ -36,7 +36,7 @@ pub enum ProgramNote {
     Stack(Vec<Frame>),
     /// What the threads of a node do when the run fails.
     Threads(Vec<Thread>),
-    /// The node begins to change or to sync a file.
+    /// The node is about to change or to sync a file. A crash or a disk error can still prevent that.
     File(FileOperation),
     /// Such an operation returns a disk error.
     FileFailed(FileOperation),
@@ -242,7 +242,9 @@ impl Encode for ProgramNote {
             Self::FileFailed(operation) => digest.pair(9, operation.number),
             Self::Unsynced(all) => {
                 digest.word(8);
-                for UnsyncedOperation { operation, survival, .. } in all {
+                for UnsyncedOperation { operation, survival, .. } in
+                    all.iter().take(UnsyncedOperation::LISTED_MAX)
+                {
                     let left = match *survival {
                         Survival::Lost => 0,
                         Survival::Kept => 1,

@@ -184,7 +184,7 @@ mod tests {
     #[test]
     fn an_operation_must_match_each_field_of_a_site() {
         let at = Some(Frame { function: "(*WAL).cut".into(), file: "wal.go".into(), line: 582 });
-        let sync = FileOperation { number: 1, action: FileAction::Sync, path: "/data/wal/7.wal".into(), at };
+        let sync = FileOperation { at, ..FileOperation::new(1, FileAction::Sync, "/data/wal/7.wal") };
         let whole = json!({ "action": "sync", "path": "/data/wal/*.wal", "at": "wal.go:582" });
         let site: FileSite = from_value(whole.clone()).unwrap();
         assert_eq!(site.to_string(), "sync of /data/wal/*.wal at wal.go:582");

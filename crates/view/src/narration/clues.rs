@@ -1,14 +1,13 @@
 //! The facts about opaque servers that most likely lead to the cause of a violation: a lost file that a node
 //! has wanted, the node that answered a call, and an answer from a node that was cut off. They are no proof.
 
-use crate::program::crashes::LossyCrash;
+use crate::program::crashes::Losses;
 use crate::reader::redirects;
 use crate::records::Records;
 use crate::words::Words;
 use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{Anomaly, Facts, Violation};
+use seaworthy_checker::violation::Violation;
 use seaworthy_text::time;
-use sim_core::order::set_of;
 use sim_core::{ProcessId, Stamp};
 
 /// A few sentences, and the records of the faults that they are about.
@@ -23,39 +22,22 @@ pub(super) fn all(run: Records<'_>, violation: &Violation) -> Vec<Clue> {
     let clue = |line: String| Clue { text: format!("The {line}."), records: Vec::new() };
     let mut clues = Vec::from_iter(redirects(violation, &responses).into_iter().map(clue));
     clues.extend(answer_without_majority(run, violation, &words));
-
-    // A later call has found the write that a stale read misses, so no crash has lost it.
-    if violation.facts.as_deref().and_then(Facts::anomaly) != Some(Anomaly::StaleRead) {
-        clues.extend(lost_files(run, violation, &words));
-    }
+    clues.extend(lost_file(run, violation));
     clues
 }
 
-fn lost_files(run: Records<'_>, violation: &Violation, words: &Words) -> Vec<Clue> {
-    let mut crashes = LossyCrash::before(violation, run.up_to(violation.record));
-    crashes.retain(LossyCrash::is_connected);
+fn lost_file(run: Records<'_>, violation: &Violation) -> Option<Clue> {
+    let losses = Losses::before(violation, run.lines);
+    let mut text = losses.paragraph()?;
+    let restarts = losses.blamed_restarts().into_iter();
+    let mut records =
+        Vec::from_iter(restarts.flat_map(|(node, restart)| crash_and_restart(run, node, restart)));
 
-    let clue = |alike: &[LossyCrash<'_>]| {
-        let mut text = alike[0].paragraph();
-        let all = alike.iter().flat_map(LossyCrash::restarts);
-        let nodes = set_of(all.clone().map(|(node, _)| node));
-        let others = Vec::from_iter(nodes.into_iter().filter(|node| *node != alike[0].node));
-        if !others.is_empty() {
-            text += &format!(" Crashes also damage this file on {}.", words.names(&others));
-        }
-
-        let mut records =
-            Vec::from_iter(all.flat_map(|(node, restart)| crash_and_restart(run, node, restart)));
-        if let Some((restart, sentence)) = alike[0].earlier_tear(run.up_to(violation.record)) {
-            text += &format!(" {sentence}");
-            records.push(restart);
-        }
-        Clue { text, records }
-    };
-    crashes
-        .chunk_by(|one, next| one.worst().operation.path == next.worst().operation.path)
-        .map(clue)
-        .collect()
+    if let Some((restart, sentence)) = losses.blamed_tear() {
+        text += &format!(" {sentence}");
+        records.push(restart);
+    }
+    Some(Clue { text, records })
 }
 
 /// Returns the records of a crash and of the restart after it.

@@ -4,7 +4,7 @@
 use super::decisive::QuorumMessages;
 use super::suspects::{self, Suspect};
 use super::{ExplainOptions, Explainer, explainer};
-use crate::program::crashes::LossyCrash;
+use crate::program::crashes::Losses;
 use crate::program::files::failures;
 use crate::program::stalls::{self, Stalled};
 use crate::program::{past_leaders, stack, thread_noun};
@@ -157,9 +157,8 @@ impl<'a> Evidence<'a> {
         let failures = failures(self.violation, records);
         lines.extend((!failures.is_empty()).then(|| "File operations that failed:".to_string()));
         lines.extend(failures.iter().map(|line| format!("  {line}")));
-        for crash in LossyCrash::before(self.violation, records) {
-            lines.extend(crash.table(records, |restart| format!("event {}", number(restart))));
-        }
+        let losses = Losses::before(self.violation, self.run.lines);
+        lines.extend(losses.tables(records, self.is_verbose, |restart| format!("event {}", number(restart))));
 
         lines.extend(self.stuck_nodes().iter().flat_map(|node| node.lines(self.is_verbose)));
         lines

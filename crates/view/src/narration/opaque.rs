@@ -17,7 +17,7 @@ use crate::words::Words;
 use crate::words::phrase::Phrase;
 use seaworthy_checker::record::{ClientNote, Directive, Note, ProgramNote, Record, Role, StepResult};
 use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::time;
+use seaworthy_text::{inert, time};
 use sim_core::order::{set_of, sort_by_key};
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
@@ -256,12 +256,17 @@ fn about_files(
     ends: &mut SmallMap<ProcessId, bool>,
 ) -> Option<String> {
     let (stamp, record) = &lines[0];
+    let stopped = || words.outcomes.stopped_by(*stamp).map(|text| inert(&text, words.ascii));
     match record {
         Record::Crashed { .. } if words.kills.is_exit(*stamp) => None,
-        Record::Crashed { .. } if words.kills.has(*stamp) => Some("its files keep all writes".to_string()),
+        Record::Crashed { .. } if words.kills.has(*stamp) => Some(match stopped() {
+            Some(operation) => format!("{operation}, and its files keep all earlier writes"),
+            None => "its files keep all writes".to_string(),
+        }),
         Record::Crashed { process, synced_lost, operation, .. } => {
             ends.insert(*process, *synced_lost == 0);
-            operation.map(|number| format!("the power fails at file operation {number}"))
+            let when = stopped().map(|operation| format!(", when {operation}")).unwrap_or_default();
+            operation.map(|number| format!("the power fails at file operation {number}{when}"))
         }
 
         Record::Booted { process, .. } => {

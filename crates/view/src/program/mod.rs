@@ -5,6 +5,7 @@
 
 pub(crate) mod crashes;
 pub(crate) mod files;
+pub(crate) mod outcomes;
 pub(crate) mod stalls;
 
 use crate::text::many;

@@ -145,6 +145,7 @@ impl<'a> Records<'a> {
             words.past_leaders = past_leaders(self.lines);
         }
         words.kills = crate::kills::Kills::among(self.lines, self.is_opaque());
+        words.outcomes = crate::program::outcomes::Outcomes::among(self.lines);
         words.exchanges = words.reader.exchanges(self.lines, ascii);
         words.learn_commands(self.past, self.lines);
         words

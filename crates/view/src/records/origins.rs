@@ -71,7 +71,6 @@ impl<'a> Action<'a> {
             (_, Record::Sent { id, facts, .. }) => {
                 format!("sends {} to {}", words.object(facts), words.name(id.to))
             }
-            (_, Record::Noted { note: Note::Program(note), .. }) => words.program_note(note),
             (stamp, record) => words.phrase(*stamp, record).spell(words),
         };
         format!("{} {does}", words.name(self.node))

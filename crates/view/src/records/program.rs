@@ -2,7 +2,7 @@
 
 use super::Records;
 use super::goroutines::Goroutines;
-use crate::program::crashes::{LossyCrash, other_losses};
+use crate::program::crashes::Losses;
 use crate::program::{files, recognition_in, stack, stalls};
 use seaworthy_checker::record::{Frame, ProgramNote, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
@@ -76,12 +76,7 @@ impl<'a> Records<'a> {
         let blocked = Goroutines::at_failure(self, violation).into_iter().map(|node| node.blocked());
         lines.extend(blocked.filter(|lines| !lines.is_empty()).take(GIST_MAX).flatten());
         lines.extend(files::failures(violation, self.up_to(violation.record)));
-        let crashes = LossyCrash::before(violation, self.up_to(violation.record));
-        let mut losses: Vec<String> =
-            crashes.iter().filter(|it| it.is_suspect()).map(LossyCrash::sentence).collect();
-        losses.dedup();
-        lines.extend(losses);
-        lines.extend(other_losses(&crashes));
+        lines.extend(Losses::before(violation, self.lines).gist());
         lines.extend(self.last_stalls(violation, stalls));
         lines
     }

@@ -1,22 +1,17 @@
-//! The clues to a server's failure: the node that answered, the lost file, and the lines of its log.
+//! The clues to a server's failure: the node that answered, and the lines of its log.
 
 use super::servers::lost_log;
 use super::trace::{Trace, isolate, p};
 use crate::Records;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{
-    Answer, Bytes, ClientNote, FileAction, FileOperation, Hash64, Lookup, MessageFacts, Observation,
-    ProgramNote, Request, Unsynced, UnsyncedOperation, WantedFile,
-};
+use seaworthy_checker::record::{Answer, Bytes, ClientNote, MessageFacts, ProgramNote, Request};
 use sim_core::Observer as _;
-use sim_core::disk::tree::Survival;
 use sim_core::tcp::SegmentKind;
 
 const CLIENT: u16 = 3;
-const WRITE: FileAction = FileAction::Write { offset: 1, bytes: 9 };
 
 /// Returns three servers that have just started.
-fn started() -> Trace {
+pub(super) fn started() -> Trace {
     let mut trace = Trace::new(3);
     trace.lines.extend(lost_log().0.lines.into_iter().take(4));
     trace.at(1_000);
@@ -72,66 +67,6 @@ fn another_node_has_answered_only_if_the_traffic_shows_it() {
 fn a_node_that_is_cut_off_is_blamed_only_for_its_own_answer() {
     assert!(explain_read(2, &[(CLIENT, 2), (2, CLIENT)]).contains("node 2 has been cut off"));
     assert!(!explain_read(2, &[(CLIENT, 0), (0, CLIENT)]).contains("has been cut off"));
-}
-
-fn lost(number: u64, action: FileAction, path: &str) -> UnsyncedOperation {
-    let operation = FileOperation { number, action, path: path.into(), at: None };
-    UnsyncedOperation { operation, survival: Survival::Lost, why: Unsynced::NoSync }
-}
-
-/// Returns the short report of a failure, before which each node makes these notes.
-fn gist_after(notes: &[ProgramNote]) -> Vec<String> {
-    let mut trace = started();
-    for node in 0..3 {
-        for note in notes {
-            trace.note(node, note.clone().into());
-        }
-    }
-
-    let (_, mut violation) = lost_log();
-    violation.record = trace.lines.len() as u64;
-    violation.node = None;
-    Records::whole(3, &trace.lines).gist(&violation, 0)
-}
-
-#[test]
-fn a_changed_file_comes_first_a_scratch_file_last_and_a_shared_loss_takes_one_line() {
-    let files = [
-        (lost(1, FileAction::Create, "/data/a.sock"), Lookup::Missing),
-        (lost(2, FileAction::MakeDirectory, "/tmp/scratch"), Lookup::Missing),
-        (lost(3, FileAction::MakeDirectory, "/data/empty"), Lookup::Missing),
-        (lost(4, FileAction::Create, "/data/id"), Lookup::Missing),
-        (lost(5, WRITE, "/data/log"), Lookup::Read),
-    ];
-
-    let mut unsynced = Vec::new();
-    let mut observed = Vec::new();
-    for (loss, lookup) in files {
-        let path = loss.operation.path.clone();
-        unsynced.push(loss.clone());
-        observed.push(Observation::Wants(WantedFile { path: path.clone(), lookup, loss }));
-        let calls = ProgramNote::SystemCalls { count: 1, hash: Hash64(0), observed: observed.clone() };
-        let gist = gist_after(&[ProgramNote::Unsynced(unsynced.clone()), calls]);
-
-        assert!(gist.len() <= 2 && !gist.concat().contains("a.sock"), "{gist:?}");
-        if unsynced.len() > 1 {
-            assert!(gist[0].contains(&path) && gist[0].ends_with("likewise on nodes 1 and 2"), "{gist:?}");
-        }
-    }
-}
-
-#[test]
-fn a_removed_file_that_comes_back_is_blamed_only_if_the_node_uses_it_again() {
-    for (next, expected) in [
-        (FileAction::Resize(7), "node 0 removes /2.blk"),
-        (FileAction::Resize(0), "node 0 writes 9 bytes to /index"),
-        (FileAction::Remove, "node 0 writes 9 bytes to /index"),
-    ] {
-        let crash =
-            ProgramNote::Unsynced(vec![lost(1, FileAction::Remove, "/2.blk"), lost(2, WRITE, "/index")]);
-        let gist = gist_after(&[crash, ProgramNote::File(lost(3, next, "/2.blk").operation)]);
-        assert!(gist[0].starts_with(expected) && gist.concat().contains("/index"), "{gist:?}");
-    }
 }
 
 #[test]

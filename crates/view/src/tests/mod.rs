@@ -5,6 +5,8 @@ mod explaining;
 mod golden;
 mod inert;
 mod kept;
+mod losses;
+mod outcomes;
 mod overview;
 mod programs;
 mod selection;

@@ -6,12 +6,10 @@ use crate::cluster::Standing;
 use crate::{About, ExplainOptions, Keeper, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    Answer, Bytes, ClientNote, Directive, FileAction, FileOperation, Frame, Hash64, NodeRules, Note,
-    Observation, ProgramNote, Recognition, Record, Request, Site, Stall, StallKind, StepResult, Unsynced,
-    UnsyncedOperation,
+    Answer, Bytes, ClientNote, Directive, Frame, Hash64, NodeRules, Note, Observation, ProgramNote,
+    Recognition, Record, Request, Site, Stall, StallKind, StepResult,
 };
 use seaworthy_checker::violation::Violation;
-use sim_core::disk::tree::Survival;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, InFlight, Observer as _, Span};
 
@@ -135,54 +133,6 @@ fn an_explanation_leaves_out_a_step_without_effect() {
 
     let text = Records::whole(3, &trace.lines).narrative(Some(&violation));
     assert!(text.contains("isolate node 2") && !text.contains("crash node 1"), "{text}");
-}
-
-#[test]
-fn the_lost_file_of_a_failure_is_the_one_that_it_names_and_no_scratch_file() {
-    let write = || FileAction::Write { offset: 0, bytes: 9 };
-    let operations = [
-        (write(), "/MANIFEST-1"),
-        (write(), "/debug.txt"),
-        (FileAction::Create, "/0.tmp"),
-        (FileAction::Allocate(64), "/0.tmp"),
-    ];
-    let lost = (1..).zip(operations).map(|(number, (action, path))| UnsyncedOperation {
-        operation: FileOperation { number, action, path: path.into(), at: None },
-        survival: Survival::Lost,
-        why: Unsynced::NoSync,
-    });
-
-    let (mut trace, mut violation) = lost_log();
-    trace.note(2, ProgramNote::Unsynced(lost.collect()).into());
-    violation.record = trace.lines.len() as u64;
-    for (what, path) in [("corrupted [file=MANIFEST-1]", "/MANIFEST-1"), ("a write is lost", "/debug.txt")] {
-        violation.what = what.into();
-        let gist = Records::whole(3, &trace.lines).gist(&violation, 0);
-        assert!(gist[0].starts_with(&format!("node 2 writes 9 bytes to {path} ")), "{gist:?}");
-    }
-}
-
-#[test]
-fn a_failure_that_names_no_damaged_file_lists_each_that_may_be_its_cause() {
-    let files = [("/a.conf", Survival::Kept), ("/data/log", Survival::Lost), ("/data/hint", Survival::Lost)];
-    let unsynced = (1..).zip(files).map(|(number, (path, survival))| UnsyncedOperation {
-        operation: FileOperation { number, action: FileAction::Create, path: path.into(), at: None },
-        survival,
-        why: Unsynced::NoSync,
-    });
-
-    let (mut trace, mut violation) = lost_log();
-    trace.note(2, ProgramNote::Unsynced(unsynced.collect()).into());
-    violation.record = trace.lines.len() as u64;
-    for (what, expected) in [
-        ("the log lacks an entry", [false, true, true]),
-        ("cannot start with a.conf", [false, true, true]),
-        ("cannot open /data/log: no such file", [false, true, false]),
-    ] {
-        violation.what = what.into();
-        let gist = Records::whole(3, &trace.lines).gist(&violation, 0).concat();
-        assert_eq!(files.map(|(path, _)| gist.contains(path)), expected, "{gist}");
-    }
 }
 
 #[test]

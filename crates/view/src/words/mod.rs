@@ -8,6 +8,7 @@ mod program;
 
 use crate::commands::Command;
 use crate::past::Past;
+use crate::program::outcomes::Outcomes;
 use crate::reader::{self, Exchanges, Reader};
 use crate::selection::is_stall;
 use crate::text::{many, milliseconds};
@@ -50,6 +51,7 @@ pub(super) struct Words {
     /// See [`past_leaders`](crate::program::past_leaders).
     pub(super) past_leaders: BTreeSet<u64>,
     pub(super) kills: crate::kills::Kills,
+    pub(super) outcomes: Outcomes,
     pub(super) exchanges: Exchanges,
     /// The commands in words, by their hashes.
     commands: BTreeMap<Hash64, String>,
@@ -80,6 +82,7 @@ impl Words {
             shows_logs: true,
             past_leaders: BTreeSet::new(),
             kills: crate::kills::Kills::default(),
+            outcomes: Outcomes::default(),
             exchanges: Exchanges::default(),
             commands: BTreeMap::new(),
             heartbeats: BTreeSet::new(),
@@ -277,7 +280,10 @@ impl Words {
             Record::Booted { life: 1, .. } => "starts".to_string(),
             Record::Booted { .. } => "restarts".to_string(),
             Record::Crashed { writes_lost, synced_lost, operation, .. } => {
-                crashed(self.kills.verb(stamp), *writes_lost, *synced_lost, *operation)
+                let when = if self.outcomes.prevents_operation(stamp) { "before" } else { "at" };
+                let point = operation.map(|number| format!(" {when} storage operation {number}"));
+                let verb = self.kills.verb(stamp);
+                format!("{verb}{}{}", point.unwrap_or_default(), lost_writes(*writes_lost, *synced_lost))
             }
             Record::Paused { .. } => "is paused".to_string(),
             Record::Resumed { .. } => "resumes".to_string(),
@@ -326,8 +332,8 @@ impl Words {
             Record::Noted { note: Note::Role { role, term }, .. } if self.restores_role(stamp) => {
                 format!("is now {} in term {term}", role.name())
             }
-            Record::Noted { process, note } => return self.note(*process, note),
-            Record::Declared { note } => return self.note(ProcessId(0), note),
+            Record::Noted { process, note } => return self.note(stamp, *process, note),
+            Record::Declared { note } => return self.note(stamp, ProcessId(0), note),
             // Next to the caption of its step, a fault would read like a second step.
             Record::Injected { fault } if self.full => format!("injected: {}", self.fault(fault)),
             Record::Injected { fault } => self.fault(fault),
@@ -373,11 +379,9 @@ pub(super) struct HeartbeatCounts {
     pub(super) until: VirtualTime,
 }
 
-fn crashed(verb: &str, writes_lost: u32, synced_lost: u32, operation: Option<u64>) -> String {
-    let mut text = verb.to_string();
-    if let Some(operation) = operation {
-        let _ = write!(text, " at storage operation {operation}");
-    }
+/// Returns what follows the verb of a crash that may have lost writes.
+fn lost_writes(writes_lost: u32, synced_lost: u32) -> String {
+    let mut text = String::new();
     if writes_lost > 0 {
         // Whether they reached the disk shows only at the restart.
         let _ = write!(text, " ({} pending)", many(u64::from(writes_lost), "write"));

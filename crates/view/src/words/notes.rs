@@ -8,7 +8,7 @@ use seaworthy_checker::record::{
 };
 pub use seaworthy_checker::violation::configuration;
 use seaworthy_text::inert;
-use sim_core::ProcessId;
+use sim_core::{ProcessId, Stamp};
 use std::fmt::Write as _;
 
 /// A write without a term and entries.
@@ -16,7 +16,8 @@ pub(crate) const NOTHING: &str = "nothing";
 
 impl Words {
     /// Describes a note, as what its process does.
-    pub(crate) fn note(&self, process: ProcessId, note: &Note) -> Phrase {
+    pub(crate) fn note(&self, stamp: Stamp, process: ProcessId, note: &Note) -> Phrase {
+        let stores = if self.outcomes.is_unissued(stamp) { "begins to store" } else { "stores" };
         let text = match note {
             Note::Apply { index, command, .. } if !self.shows_logs => {
                 format!("applies index {index}: {}", self.command(*command))
@@ -68,7 +69,7 @@ impl Words {
             Note::Truncate { from } => format!("truncates its log from index {from}"),
             Note::Persist { write, hard, log } => {
                 let contents = persisted(hard.as_ref(), log.as_ref());
-                format!("stores in write {}: {}", write.0, contents.as_deref().unwrap_or(NOTHING))
+                format!("{stores} in write {}: {}", write.0, contents.as_deref().unwrap_or(NOTHING))
             }
             Note::Commit { index } => format!("commits index {index}"),
             Note::Apply { index, term, command, effect, .. } => {
@@ -107,11 +108,11 @@ impl Words {
                 format!("installs a snapshot up to index {} (term {})", facts.index, facts.term)
             }
             Note::PersistSnapshot { write, index } => {
-                format!("stores in write {}: snapshot up to index {index}", write.0)
+                format!("{stores} in write {}: snapshot up to index {index}", write.0)
             }
             Note::Compacted { base } => format!("compacts its log up to index {base}"),
             Note::PersistCompacted { write, base } => {
-                format!("stores in write {}: log compacted up to index {base}", write.0)
+                format!("{stores} in write {}: log compacted up to index {base}", write.0)
             }
             Note::RecoveredBase { base } => format!("finds its log compacted up to index {base}"),
 
@@ -141,7 +142,7 @@ impl Words {
                 many(*repaired_frames, "write")
             ),
 
-            Note::Program(note) => self.program_note(note),
+            Note::Program(note) => self.program_note(stamp, note),
             Note::AwaitsSession { waits: true } => "waits for a session".to_string(),
             Note::AwaitsSession { waits: false } => "stops waiting for a session".to_string(),
             Note::Submitted { number, .. } => format!("submits call {number}"),

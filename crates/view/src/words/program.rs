@@ -5,10 +5,11 @@ use crate::program::{clipped, files, frame_in_words, many_threads, stall_in_word
 use crate::text::many;
 use seaworthy_checker::record::{Assertion, Observation, ProgramNote};
 use seaworthy_text::{inert, quoted};
+use sim_core::Stamp;
 
 impl Words {
     /// Describes the note of a program, as what its node does.
-    pub(crate) fn program_note(&self, note: &ProgramNote) -> String {
+    pub(crate) fn program_note(&self, stamp: Stamp, note: &ProgramNote) -> String {
         let text = match note {
             ProgramNote::Printed(line) if self.full => return format!("prints {}", quoted(line, self.ascii)),
             ProgramNote::Printed(line) => match self.reader.log_line(line) {
@@ -45,9 +46,9 @@ impl Words {
             ProgramNote::Threads(threads) => {
                 format!("has {}", many_threads(threads.len() as u64, threads.first()))
             }
-            ProgramNote::File(operation) => files::in_words(operation),
+            ProgramNote::File(operation) => self.outcomes.in_words(stamp, operation),
             ProgramNote::FileFailed(operation) => {
-                format!("gets a disk error as it {}", files::in_words(operation))
+                format!("gets a disk error as it {}", files::attempt(operation))
             }
             ProgramNote::Unsynced(all) => format!("finds that its crash {}", files::losses(all)),
         };

@@ -52,9 +52,11 @@ impl Holders {
 
 impl<H: Host> Files<H> {
     pub(super) fn close(&mut self, handle: Handle, fx: Fx<'_, '_, H>) {
-        if let Some(open) = self.open.remove(&handle)
-            && self.holders.remove(open.inode)
-        {
+        let Some(open) = self.open.remove(&handle) else { return };
+        if open.flags.access.writes() {
+            Self::pending(fx).note_close(open.inode);
+        }
+        if self.holders.remove(open.inode) {
             self.note_lost_name(open.inode, fx);
         }
     }

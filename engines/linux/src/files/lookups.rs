@@ -1,4 +1,4 @@
-//! Notices when a program reads or looks for a file that a crash has lost or damaged.
+//! Notices when a program reads or looks for a file that a crash has lost, damaged or brought back.
 //!
 //! The engine must resolve each path name by name, with [`Query::Find`]. It does so also for a call that
 //! replaces the file, so a miss counts only if no such change follows it.
@@ -47,6 +47,9 @@ impl<H: Host> Files<H> {
         for (inode, loss) in unsynced {
             if loss.survival != Survival::Kept && !matches!(loss.operation.action, FileAction::Allocate(_)) {
                 losses.add(loss, changed_name(loss).map_or(Some(*inode), find));
+                if loss.operation.takes_name_away() && find(&loss.operation.path) == Some(*inode) {
+                    losses.add_leftover(loss);
+                }
             }
         }
         H::notebook(fx).losses.insert(id, losses);
@@ -66,6 +69,7 @@ impl<H: Host> Files<H> {
     /// Records a change to the disk.
     pub(super) fn on_change(inode: Inode, operation: &FileOperation, fx: Fx<'_, '_, H>) {
         let Some(losses) = Self::losses(fx) else { return };
+        losses.note_change(&operation.path);
         match &operation.action {
             FileAction::Create | FileAction::MakeDirectory => {
                 losses.note_new_name(&operation.path);
@@ -94,8 +98,14 @@ impl<H: Host> Files<H> {
             (Query::Read { .. } | Query::Load { .. }, Ok(_)) if losses.is_damaged(inode) => {
                 losses.note_read(inode, paths::of_inode(tree, inode));
             }
-            (Query::List(_), Ok(_)) if losses.has_missing_files() => {
+            (Query::List(_), Ok(_)) if losses.has_missing_files() || losses.has_leftovers() => {
                 losses.note_listing(&paths::of_inode(tree, inode));
+            }
+            (Query::Find(path), Ok(_)) if losses.has_leftovers() => {
+                if let Ok(ResolvedPath { entry: Some(entry), .. }) = ResolvedPath::name_at(tree, inode, path)
+                {
+                    losses.note_find(paths::of_entry(tree, &entry));
+                }
             }
             (Query::Find(path), Err(Errno::NotFound)) => {
                 losses.confirm_miss();

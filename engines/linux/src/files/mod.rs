@@ -28,17 +28,15 @@ pub use calls::{Access, FileCall, Flags, Handle, Query, SyncCall, Update, Whence
 use crate::errno::Errno;
 use crate::host::{FileRecord, Fx, Host};
 use crate::memory::{MemoryFiles, View, is_in_memory};
+use crate::pending::{self, Effect, PendingOperations};
 use core::marker::PhantomData;
 use freeing::Holders;
 use seaworthy_program::{FileAction, FileOperation, Frame};
 use sim_core::disk::tree::{Attributes, Change, ErrorCursor, Inode, Tree};
 use sim_core::small_map::SmallMap;
-use sim_core::{DiskError, FileId, WriteId};
+use sim_core::{CrashPoint, DiskError, FileId, WriteId};
 use std::collections::BTreeMap;
 use syncs::RunningSync;
-
-/// The most operations in the record of a crash.
-const REPORTED_MAX: usize = 32;
 
 /// A program may give up with less free space than this, or less than one of this many parts of its data.
 const LITTLE_SPACE: u64 = 16 << 20;
@@ -126,15 +124,15 @@ impl<H: Host> Files<H> {
         let id = fx.id();
         // Only a kill leaves changes pending.
         if fx.tree().oldest_pending().is_some() {
-            return H::notebook(fx).pending.get_or_default(id).note_kill();
+            return Self::pending(fx).note_kill();
         }
 
         let pending = H::notebook(fx).pending.remove(&id).unwrap_or_default();
         let unsynced = pending.after_crash(fx.tree().last_crash());
         if !unsynced.is_empty() {
             Self::remember_losses(&unsynced, fx);
-            let first = unsynced.into_iter().take(REPORTED_MAX).map(|(_, operation)| operation);
-            H::record(FileRecord::Unsynced(first.collect()), fx);
+            let all = unsynced.into_iter().map(|(_, operation)| operation);
+            H::record(FileRecord::Unsynced(pending::listed(all)), fx);
         }
     }
 
@@ -217,11 +215,16 @@ impl<H: Host> Files<H> {
         error.into()
     }
 
-    fn record(&self, inode: Inode, action: FileAction, path: String, fx: Fx<'_, '_, H>) -> FileOperation {
-        let operation = FileOperation { number: fx.next_operation(), action, path, at: self.at.clone() };
+    fn pending<'a>(fx: Fx<'a, '_, H>) -> &'a mut PendingOperations {
         let id = fx.id();
+        H::notebook(fx).pending.get_or_default(id)
+    }
+
+    fn record(&self, inode: Inode, action: FileAction, path: String, fx: Fx<'_, '_, H>) -> FileOperation {
+        let operation =
+            FileOperation { at: self.at.clone(), ..FileOperation::new(fx.next_operation(), action, path) };
         let oldest = fx.tree().oldest_pending().unwrap_or(operation.number);
-        H::notebook(fx).pending.get_or_default(id).add(&operation, inode, oldest);
+        Self::pending(fx).add(&operation, inode, oldest);
         H::record(FileRecord::Began(operation.clone()), fx);
         operation
     }
@@ -245,10 +248,18 @@ impl<H: Host> Files<H> {
 
         let (action, path) = describe(self.view(fx.tree()), inode, &change);
         let operation = self.record(inode, action, path, fx);
-        Self::on_change(inode, &operation, fx);
+        let is_prevented = fx.has_stopped() || fx.next_crash_point() == Some(CrashPoint::Before);
+        let effect = Effect::of(fx.tree(), inode, &change);
         let owner = change.owner(inode);
         let before = fx.tree().write_backs();
-        fx.change(inode, change).map_err(|error| self.fail(operation, error, fx))?;
+        if let Err(error) = fx.change(inode, change) {
+            return Err(self.fail(operation, error, fx));
+        }
+
+        if !is_prevented {
+            Self::on_change(inode, &operation, fx);
+            Self::pending(fx).note_effect(operation.number, inode, effect);
+        }
         self.report_write_back(before, owner, fx);
         Ok(())
     }

@@ -3,12 +3,14 @@
 mod clock;
 mod crashes;
 mod files;
+mod losses;
 mod sockets;
 
 use crate::{
     Access, Clock, Errno, FileAnswer, FileCall, FileRecord, FileResult, Files, Flags, Handle, Host, Notebook,
     Query, SocketAnswer, SocketCall, SocketEvent, Sockets, SyncCall, Update,
 };
+use seaworthy_program::WantedFile;
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{
     CrashKeeps, CrashMode, Digest, DiskError, DiskView, Effects, Encode, Fault, FileId, Label, Observer,
@@ -58,6 +60,9 @@ enum Call {
     ReadClock,
     Skip(u64),
     SetLimit(u64),
+    WriteBackAfter(Span),
+    PrintEvent { is_commit: bool },
+    TakeWanted,
 }
 
 /// A process that makes the calls of a test, and keeps their results.
@@ -71,6 +76,7 @@ struct Machine {
     /// The events of its sockets except `Data`, and the bytes of those.
     events: Vec<(u64, SocketEvent<'static>)>,
     received: Vec<u8>,
+    wanted: Vec<WantedFile>,
 }
 
 impl Machine {
@@ -111,6 +117,7 @@ impl Process for Machine {
     fn boot(_: ProcessId, life: u32, is_strict: &bool, _: &DiskView<'_>, fx: &mut Effects<'_, Self>) -> Self {
         let (files, is_new) = Files::mount(FileId(0), *is_strict, fx);
         assert_eq!(is_new, life == 1);
+        Files::<TestHost>::track_losses(fx);
         Files::<TestHost>::report_crash(fx);
         Self {
             files,
@@ -120,6 +127,7 @@ impl Process for Machine {
             socket_result: None,
             events: Vec::new(),
             received: Vec::new(),
+            wanted: Vec::new(),
         }
     }
 
@@ -133,6 +141,9 @@ impl Process for Machine {
             Call::Socket(number, call) => self.socket_result = Some(self.sockets.call(number, call, fx)),
             Call::ReadClock => _ = self.clock.read(fx),
             Call::SetLimit(bytes) => fx.set_tree_limit(bytes),
+            Call::WriteBackAfter(age) => fx.write_back_after(age),
+            Call::PrintEvent { is_commit } => TestHost::notebook(fx).note_event(FIRST, is_commit),
+            Call::TakeWanted => self.wanted = Files::<TestHost>::take_wanted(fx),
             Call::Skip(nanos) => self.clock.skip(nanos),
         }
     }

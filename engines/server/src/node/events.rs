@@ -1,9 +1,11 @@
 //! Picks the Raft events out of the lines that a node prints. The judge checks their records.
 
 use super::blame_table;
+use crate::machine::MachineHost;
 use crate::server::EventLines;
 use seaworthy_checker::external::{FoundOnDisk, Header, What};
 use seaworthy_checker::record::{Members, Note, ProgramNote};
+use seaworthy_linux::Host as _;
 use seaworthy_runner::adapter::program::{Fx, Notebook, admit_event, page};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -70,6 +72,8 @@ pub fn take_event(line: &str, fx: Fx<'_, '_>) -> bool {
         fx.note(ProgramNote::Printed(line.trim_end().into()).into());
     }
     fx.note(ProgramNote::Event(text.into()).into());
+    let node = fx.id();
+    MachineHost::notebook(fx).note_event(node, matches!(what, Ok(What::Commit { .. })));
 
     // Steps and views get the same records of roles and terms as for any other node.
     match what {

@@ -13,6 +13,7 @@ use super::contents::{PAGE, position, split, within};
 use super::errors::SyncErrors;
 use super::journal::Commit;
 use super::{Change, Inode, PendingChange, Tree};
+use crate::Span;
 use crate::disk::crash::{Crash, Losses, SurvivingPart};
 use crate::disk::{CrashMode, Durability, FsyncMode, Journal, Operation, SyncOutcome, WriteKind};
 use core::ops::Range;
@@ -52,6 +53,8 @@ pub struct Fate {
     pub survival: Survival,
     /// Whether the process had asked for a sync that covers it.
     pub had_sync: bool,
+    /// How long before the crash it was made. Only a tree that writes old changes back knows that.
+    pub age: Option<Span>,
 }
 
 impl Tree {
@@ -226,7 +229,8 @@ impl Tree {
             let count = if is_claimed { &mut losses.synced } else { &mut losses.unsynced };
             *count += u32::from(survival != Survival::Kept);
             let had_sync = is_claimed || covered.iter().any(|covered| covered[index]);
-            self.last_crash.push(Fate { operation: one.number, survival, had_sync });
+            let age = self.next_due.zip(one.due).map(|(of_crash, own)| of_crash.since(own));
+            self.last_crash.push(Fate { operation: one.number, survival, had_sync, age });
         }
 
         for (directory, _) in self.attributes.iter().filter(|(_, attributes)| attributes.is_in_memory) {

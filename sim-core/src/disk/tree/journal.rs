@@ -1,4 +1,5 @@
-//! The ordered journal of ext4 and XFS: what both promise with their default options.
+//! The ordered journal of ext4 and XFS: what both promise with their default options. Each of them keeps more
+//! in some cases, which reports name.
 //!
 //! - The journal has all changes except writes: names, truncations and allocations. A crash keeps them up to
 //!   some time, across all files.

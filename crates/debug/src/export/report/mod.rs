@@ -49,12 +49,14 @@ const DISK: &str = "\
     - A write is durable once a sync of its file has ended, or once Linux would have written it back by \
       itself.\n\
     - A creation, a rename or a removal is durable once its directory is synced. For a server, `fsync` on a \
-      file also persists that file's creation and renames, as on ext4 and XFS.\n\
+      file also persists that file's creation and renames, which ext4 and XFS do too.\n\
     - A power loss may keep all, some or none of the other changes, and may cut a write short, which is \
       called a *torn* write. A rename is atomic, but can survive without the file's contents.\n\
-    - With an *ordered journal*, as on ext4 and XFS, creations, renames, removals and truncations survive in \
-      order, and writes tear only between sectors. Without one, changes to different files survive in any \
-      combination.\n\
+    - With an *ordered journal*, which ext4 and XFS have, creations, renames, removals and truncations \
+      survive in order, and writes tear only between sectors. Without one, changes to different files \
+      survive in any combination.\n\
+    - By default, ext4 keeps more than that: it commits its journal every 5 s, and its option \
+      `auto_da_alloc` writes back a file that replaces another by a rename or a truncation.\n\
     - A kill or an exit keeps unsynced changes readable, but does not make them durable.\n\
     - After a failed sync, a second sync need not persist the data, as on Linux.";
 

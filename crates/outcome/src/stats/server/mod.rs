@@ -17,7 +17,7 @@ pub use log::LogExcerpt;
 pub use observer::ServerObserver;
 
 use faults::Kind;
-use seaworthy_checker::record::Response;
+use seaworthy_checker::record::{Response, Safeguard};
 use seaworthy_scenario::Name;
 use serde::Serialize;
 use sim_core::{ProcessId, VirtualTime};
@@ -58,6 +58,7 @@ impl ServerRun {
         let of_synced_data = [Kind::LyingSync, Kind::DamagedFile, Kind::LostFile].map(Kind::name);
         self.power_losses.without_journal > 0
             || self.power_losses.leaves_zeros
+            || self.power_losses.safeguard.is_some()
             || self.activity.faults.keys().any(|fault| of_synced_data.contains(&fault.as_str()))
     }
 }
@@ -74,6 +75,9 @@ pub struct PowerLosses {
     /// Whether one left a file that has grown without its data.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub leaves_zeros: bool,
+    /// Another safeguard of ext4 that would have prevented one of their losses, if any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub safeguard: Option<Safeguard>,
     /// Whether the liveness check caused one, on a node whose disk had failed.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub in_last_check: bool,

@@ -7,7 +7,7 @@ use super::{Activity, AssertionCounts, PowerLosses, ServerRun};
 use crate::stats::DISK_FAULTS;
 use seaworthy_checker::record::{
     ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, Response, ResponseTracker,
-    StepResult, UnsyncedOperation,
+    Safeguard, StepResult, UnsyncedOperation,
 };
 use seaworthy_scenario::Scenario;
 use sim_core::disk::tree::Survival;
@@ -230,18 +230,24 @@ impl ServerObserver {
     }
 
     /// Notes what a crash has done. The restart shows that, also if it is part of the liveness check.
-    fn note_loss(&mut self, UnsyncedOperation { operation, survival, .. }: &UnsyncedOperation) {
+    fn note_loss(&mut self, UnsyncedOperation { operation, survival, safeguard, .. }: &UnsyncedOperation) {
         self.kinds.extend(match survival {
             Survival::Kept => None,
             Survival::Lost => Some(Kind::LostWrite),
             Survival::Torn { .. } | Survival::Sectors { .. } => Some(Kind::TornWrite),
         });
 
-        self.run.power_losses.leaves_zeros |= matches!(survival, Survival::Torn { is_padded: true, .. });
+        let losses = &mut self.run.power_losses;
+        losses.leaves_zeros |= matches!(survival, Survival::Torn { is_padded: true, .. });
+        if *safeguard == Some(Safeguard::DataBeforeSize) {
+            losses.leaves_zeros = true;
+        } else {
+            losses.safeguard = losses.safeguard.into_iter().chain(*safeguard).min();
+        }
         if let Survival::Torn { bytes: kept @ 1.., .. } = *survival
             && let FileAction::Write { offset, bytes } = operation.action
         {
-            self.run.power_losses.tears_sector |= kept < bytes && !(offset + kept).is_multiple_of(SECTOR);
+            losses.tears_sector |= kept < bytes && !(offset + kept).is_multiple_of(SECTOR);
         }
     }
 

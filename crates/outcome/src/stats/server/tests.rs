@@ -2,7 +2,8 @@
 
 use super::*;
 use seaworthy_checker::record::{
-    Answer, ClientNote, FileAction, FileOperation, ProgramNote, Record, Unsynced, UnsyncedOperation,
+    Answer, ClientNote, FileAction, FileOperation, ProgramNote, Record, Safeguard, Unsynced,
+    UnsyncedOperation,
 };
 use seaworthy_scenario::Scenario;
 use sim_core::disk::tree::Survival;
@@ -94,13 +95,30 @@ fn a_fault_before_the_first_answer_is_one_while_the_cluster_forms() {
 fn only_a_tear_between_the_ends_of_a_sector_counts_as_inside_it() {
     let tears_sector = |kept| {
         let action = FileAction::Write { offset: 500, bytes: 100 };
-        let operation = FileOperation { number: 1, action, path: "/log".into(), at: None };
+        let operation = FileOperation::new(1, action, "/log");
         let survival = Survival::Torn { bytes: kept, is_padded: true };
-        let note =
-            ProgramNote::Unsynced(vec![UnsyncedOperation { operation, survival, why: Unsynced::NoSync }]);
+        let note = ProgramNote::Unsynced(vec![UnsyncedOperation::new(operation, survival, Unsynced::NoSync)]);
         observed([Record::Noted { process: NODE, note: note.into() }]).power_losses.tears_sector
     };
     assert_eq!([0, 11, 12, 13].map(tears_sector), [false, true, false, true]);
+}
+
+#[test]
+fn a_loss_that_a_safeguard_of_ext4_prevents_makes_the_disk_harsh() {
+    let run = |safeguard| {
+        let operation = FileOperation::new(1, FileAction::Write { offset: 0, bytes: 9 }, "/state.new");
+        let loss = UnsyncedOperation::new(operation, Survival::Lost, Unsynced::NoSync);
+        let note = ProgramNote::Unsynced(vec![UnsyncedOperation { safeguard, ..loss }]);
+        observed([Record::Noted { process: NODE, note: note.into() }])
+    };
+    assert!(!run(None).has_harsh_disk());
+
+    let renamed = run(Some(Safeguard::FlushOnRename));
+    assert!(renamed.has_harsh_disk());
+    assert_eq!(renamed.power_losses.safeguard, Some(Safeguard::FlushOnRename));
+
+    let zeros = run(Some(Safeguard::DataBeforeSize));
+    assert!(zeros.has_harsh_disk() && zeros.power_losses.leaves_zeros);
 }
 
 #[test]

@@ -20,7 +20,7 @@ pub(crate) use links::{LinkTraffic, MessageGroup};
 use disks::Disks;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
-    ClientNote, FileAction, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
+    ClientNote, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
 };
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{RunStats, ServerObserver, Situations};
@@ -291,7 +291,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                 }
                 self.stats.stalls += u64::from(matches!(**note, ProgramNote::Stalled(_)));
                 if let ProgramNote::Unsynced(all) = &**note {
-                    let removals = all.iter().filter(|it| it.operation.action == FileAction::Remove);
+                    let removals = all.iter().filter(|it| it.operation.takes_name_away());
                     self.removed.insert(*process, removals.map(|it| it.operation.path.clone()).collect());
                 }
 

@@ -46,7 +46,7 @@ impl Shortener {
             self.shorten_head(words, record, sentences);
         }
         if let (Record::Noted { process, note }, Some(sentence)) = (record, sentences.last_mut()) {
-            remove_implied(words, *process, note, &mut sentence.phrases);
+            remove_implied(words, stamp, *process, note, &mut sentence.phrases);
         }
     }
 
@@ -101,7 +101,7 @@ impl Shortener {
                 let Some(phrases) = phrases.map(|last| &mut last.phrases) else { return false };
 
                 let applies = |index: u64| Phrase::Text(format!("applies up to index {index}"));
-                let commits = words.note(process, &Note::Commit { index: *index });
+                let commits = words.note(stamp, process, &Note::Commit { index: *index });
                 phrases.pop_if(|last| *last == applies(index.saturating_sub(1)));
                 let both = phrases.pop_if(|last| *last == commits);
                 let both = both.map(|_| Phrase::Text(format!("commits and applies up to index {index}")));
@@ -186,9 +186,9 @@ impl Shortener {
 }
 
 /// Removes the phrases that a note implies: a role or a vote has its term, and a candidate votes for itself.
-fn remove_implied(words: &Words, process: ProcessId, note: &Note, phrases: &mut Vec<Phrase>) {
+fn remove_implied(words: &Words, stamp: Stamp, process: ProcessId, note: &Note, phrases: &mut Vec<Phrase>) {
     let mut remove = |implied: Note| {
-        let implied = words.note(process, &implied);
+        let implied = words.note(stamp, process, &implied);
         phrases.retain(|phrase| *phrase != implied);
     };
     if let Some(term) = implied_term(note) {

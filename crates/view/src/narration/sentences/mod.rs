@@ -248,7 +248,7 @@ pub(super) fn describe(
             }
             ProgramNote::Continued(_) => begin(words.sentence(stamp, record), Some(*process), true),
             _ => {
-                add(words, sentences, stamp, record, Phrase::Text(words.program_note(note)));
+                add(words, sentences, stamp, record, Phrase::Text(words.program_note(stamp, note)));
                 // The other nodes start too.
                 if all_begin && stamp.at == VirtualTime::ZERO {
                     sentences.push(Sentence::new(stamp, record, String::new(), None, false));

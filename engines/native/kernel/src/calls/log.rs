@@ -59,6 +59,8 @@ impl Current<'_> {
     /// Gives the world the line of a call that has ended. `shown` comes from [`Self::show_arguments`].
     #[cold]
     pub(crate) fn log_call(&mut self, call: &Call, mut shown: Vec<String>, result: Option<u64>) {
+        // A call at which its node goes down never returns, and may have had no effect.
+        let result = if self.world.has_stopped() { None } else { result };
         let success = result.filter(|result| error_of(*result).is_none());
         for (index, (name, format)) in call.parameters().iter().enumerate() {
             if let (Format::Output(pointee), Some(count)) = (format, success) {

@@ -5,8 +5,8 @@ use crate::disk::tree::{Attributes, Change, Coverage, Entry, ErrorCursor, Inode,
 use crate::record::Capture;
 use crate::simulation::world::{DynObserver, MOUNTED, World};
 use crate::{
-    DiskError, FileId, Latency, LocalTime, OperationFault, Process, ProcessId, Record, Reply, Span, TimerId,
-    VirtualTime, WriteId,
+    CrashPoint, DiskError, FileId, Latency, LocalTime, OperationFault, Process, ProcessId, Record, Reply,
+    Span, TimerId, VirtualTime, WriteId,
 };
 
 /// What a process can do while it handles an event: send messages, write files, set timers. Each call takes
@@ -242,6 +242,18 @@ impl<P: Process> Effects<'_, P> {
     #[must_use]
     pub fn next_operation(&self) -> u64 {
         self.world.disks[self.process.index()].operations + 1
+    }
+
+    /// Returns where in the next storage operation the process is killed or loses power, if it is.
+    ///
+    /// A kill does not count at the sync of a synchronous write, because that sync still completes.
+    #[must_use]
+    pub fn next_crash_point(&self) -> Option<CrashPoint> {
+        let next = self.next_operation();
+        let disk = &self.world.disks[self.process.index()];
+        let bound_sync = disk.tree.as_ref().and_then(|tree| tree.bound_sync);
+        let is_completed = disk.faults.is_kill && bound_sync.is_some_and(|(number, _)| number == next);
+        if is_completed { None } else { disk.crash_point(next) }
     }
 
     /// Changes a file or a directory. The change is durable once a later [`Self::sync_only`] covers it.
