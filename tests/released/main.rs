@@ -1,4 +1,4 @@
-//! What worked with earlier versions must keep working. `second/` to `sixth/` have what those versions added.
+//! What worked with earlier versions must keep working. `second/` to `seventh/` have what those versions added.
 //! The rest is of the first (commit 499fc97, `sim_version` 7):
 //!
 //! - `api/`: every public item, checked by the compiler.
@@ -19,6 +19,8 @@ mod files;
 mod fourth;
 mod program;
 mod second;
+#[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
+mod seventh;
 #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
 mod sixth;
 mod third;

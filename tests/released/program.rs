@@ -76,6 +76,8 @@ pub(crate) enum Version {
     Fifth,
     #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
     Sixth,
+    #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
+    Seventh,
 }
 
 impl Version {
@@ -89,6 +91,8 @@ impl Version {
             Self::Fifth => "tests/released/fifth/files",
             #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
             Self::Sixth => "tests/released/sixth/files",
+            #[cfg(all(target_os = "linux", target_arch = "x86_64", feature = "mutations"))]
+            Self::Seventh => "tests/released/seventh/files",
         })
     }
 
