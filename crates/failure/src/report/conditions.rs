@@ -148,6 +148,12 @@ impl<'a> Conditions<'a> {
         for (at, (_, text)) in times.iter().zip(steps) {
             lines.push(format!("  {at:>width$}  {}", escaped(text)));
         }
+        if self.run.activity.quorum_checks > 0 {
+            lines.push(format!(
+                "  {:>width$}  keep some voters down, heal the rest, and ask for service",
+                "then"
+            ));
+        }
         if self.was_healed {
             lines.push(format!(
                 "  {:>width$}  heal all faults, start all undamaged nodes, and check the cluster",
