@@ -156,7 +156,11 @@ fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
             if environment::seed().is_none() {
                 scenario.attachments.set(NamedRun::only(capsule.digest.digest));
             }
-            Scenario { events_max: Some(capsule.events_max), expect: Expect::Pass, ..scenario }
+            // A limit that the scenario did not have would replace that for floods.
+            if Limits::of(&scenario).events_max != capsule.events_max {
+                scenario.events_max = Some(capsule.events_max);
+            }
+            Scenario { expect: Expect::Pass, ..scenario }
         }
     };
 

@@ -277,7 +277,10 @@ impl Recording {
     pub fn saved(&self) -> Scenario {
         let expect = self.outcome.violation().map_or(Expect::Pass, |found| Expect::Violation(found.property));
         let mut scenario = Scenario { expect, seed: Seed(self.seed), ..self.scenario.clone() };
-        if seaworthy_runner::Limits::of(&scenario) != self.limits {
+        // With a limit of its own, a run that has ended as a flood would go on.
+        if self.outcome.lacks_verdict() {
+            scenario.events_max = seaworthy_runner::Limits::chosen_by(&self.scenario);
+        } else if seaworthy_runner::Limits::of(&scenario) != self.limits {
             scenario.events_max = Some(self.limits.events_max);
         }
         scenario

@@ -25,12 +25,12 @@ impl Limits {
         Self { events_max: self.events_max.min(own) }
     }
 
-    /// Returns the limit of events that a scenario sets itself, and not the search whose trial it is. On a
-    /// server, such a limit replaces that for a flood of messages.
+    /// Returns the limit of events that a user has set in a scenario, and not a search. On a server, such a
+    /// limit replaces that for a flood of messages.
     #[doc(hidden)]
     #[must_use]
     pub fn chosen_by(scenario: &Scenario) -> Option<u64> {
-        scenario.events_max.filter(|events| scenario.origin.trial_limit() != Some(*events))
+        if scenario.origin.is_drawn() { None } else { scenario.events_max }
     }
 }
 

@@ -14,8 +14,9 @@ use crate::fingerprint::Divergence;
 use crate::recordings::Recordings;
 use crate::shrink::run_reproduction;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
-use seaworthy_checker::violation::{Hindrance, Property, Violation};
+use seaworthy_checker::violation::{Hindrance, Property, RuleId, Violation};
 use seaworthy_fuzz::trials::LastOperations;
+use seaworthy_runner::build::abilities;
 use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict};
 use seaworthy_scenario::{Expect, FileSite, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
@@ -343,7 +344,13 @@ impl Capsule {
     }
 
     fn expecting_nothing(&self, scenario: &Scenario) -> Scenario {
-        Scenario { expect: Expect::Pass, ..scenario.clone() }
+        let mut scenario = Scenario { expect: Expect::Pass, ..scenario.clone() };
+        // A server's livelock may be from a version in which no flood ended a run before its event limit.
+        if self.violation.rule_id() == Some(RuleId::EventLimit) && abilities(&scenario).is_opaque {
+            scenario.events_max = Some(self.limits().within(&scenario).events_max);
+            scenario.origin = Origin::Shrunk.into();
+        }
+        scenario
     }
 
     pub(super) fn breaks(&self, outcome: &Outcome) -> bool {

@@ -165,6 +165,9 @@ pub(crate) fn shrink_within(
     let run = Recorded::read(&scenario, seed, limits, recordings)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
 
+    // A busy server may need its own limit, or its candidates would end as floods.
+    let events_max = if abilities(&scenario).is_opaque { Limits::chosen_by(&scenario) } else { None };
+
     // The steps of a candidate are generated, and need not have an effect.
     scenario.check_steps &= violation.is_failed_step();
     scenario.origin = Origin::Shrunk.into();
@@ -204,7 +207,7 @@ pub(crate) fn shrink_within(
             Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
     }
 
-    original.shortest(&mut reducer, Scenario { events_max: None, ..scenario }, run)
+    original.shortest(&mut reducer, Scenario { events_max, ..scenario }, run)
 }
 
 /// The run that is being shrunk.

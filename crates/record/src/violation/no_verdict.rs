@@ -44,7 +44,7 @@ impl Hindrance {
         }
     }
 
-    /// Returns whether a count has cut the run short, which cannot have caused any violation before it.
+    /// Returns whether a counter has ended the run. Earlier violations still count then.
     #[must_use]
     pub const fn is_count(self) -> bool {
         matches!(self, Self::TrialLimit | Self::MessageFlood | Self::EventFlood)

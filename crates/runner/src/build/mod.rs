@@ -101,7 +101,8 @@ pub fn cluster<'w>(
     let observer = Observers { judge: Judge::new(scenario.nodes), requests, stats, idle, caller: observer };
     let mut sim = Simulation::new(&settings, configs, seed, observer);
     if let Some(allowance) = allowance {
-        *sim.notebook_mut::<Notebook>().page_mut() = EventMeter::new(allowance.for_events(scenario.nodes));
+        let for_events = allowance.for_events(scenario.nodes, value_size(scenario));
+        *sim.notebook_mut::<Notebook>().page_mut() = EventMeter::new(for_events);
     }
     if let Some(replicas) = test_code::replicas(scenario)? {
         *sim.notebook_mut() = SharedModel::with(Some(replicas));
@@ -140,8 +141,11 @@ pub fn cluster<'w>(
 /// Returns how many messages two processes of a server's run may exchange.
 fn message_allowance(scenario: &Scenario, kinds: &Kinds) -> Allowance {
     let heartbeats = kinds.declarations().filter_map(|node| Some(node.fixed_timing()?.0));
-    let value_size = scenario.workload.as_ref().map_or(0, |workload| workload.server.value_size);
-    Allowance::of_messages(Span::from_nanos(heartbeats.min().unwrap_or(0)), value_size)
+    Allowance::of_messages(Span::from_nanos(heartbeats.min().unwrap_or(0)), value_size(scenario))
+}
+
+fn value_size(scenario: &Scenario) -> u32 {
+    scenario.workload.as_ref().map_or(0, |workload| workload.server.value_size)
 }
 
 /// Returns the links of a link rule or a pin. Before the run, targets can only be numbers, `all` and clients.

@@ -18,7 +18,7 @@ use crate::unavailable::Unavailable;
 use drills::Drills;
 use requests::Requests;
 use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::{Property, RuleId};
+use seaworthy_checker::violation::{Hindrance, Property, RuleId};
 use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, WarningKind, gather};
 use seaworthy_scenario::{End, Live, Scenario};
 use seaworthy_text::escaped;
@@ -94,7 +94,7 @@ pub(crate) fn conclude(
     let no_verdict = verdict::no_verdict(driver)
         .or_else(|| verdict::flood(driver))
         .or_else(|| verdict::trial_limit(driver, failure.as_ref()?));
-    if no_verdict.is_none() {
+    if no_verdict.as_ref().is_none_or(|finding| finding.hindrance().is_some_and(Hindrance::is_count)) {
         for violation in verdict::failing_warnings(driver, is_complete) {
             driver.direct(Directive::Found(violation));
         }

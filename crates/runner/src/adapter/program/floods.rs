@@ -32,6 +32,9 @@ const EVENT_BURST: u64 = 200_000;
 /// An event counts once more for each multiple of this in its length, which bounds the memory of a burst.
 const BYTES_PER_EVENT: u64 = 500;
 
+/// How often a node may print the value of each call in one burst.
+const PRINTS_PER_VALUE: u64 = 4;
+
 /// A flood that has ended a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Flood {
@@ -77,14 +80,16 @@ impl Allowance {
         Self { per_second: 0, burst: PING_PONG_BURST, ..self }
     }
 
-    /// Returns the events of one node, which may report its messages with all others.
-    pub(crate) fn for_events(self, nodes: u16) -> Self {
+    /// Returns the events of one node, which may report its messages with all others. It may also print each
+    /// value of `value_size` bytes, when it stores or applies that value.
+    pub(crate) fn for_events(self, nodes: u16, value_size: u32) -> Self {
         let links = u64::from(nodes);
+        let for_values = PRINTS_PER_VALUE * (u64::from(value_size) / BYTES_PER_EVENT);
         Self {
             per_second: self.per_second * links,
             per_call: self.per_call * links,
             burst: EVENT_BURST,
-            ..self
+            burst_per_call: self.burst_per_call + for_values,
         }
     }
 
@@ -188,7 +193,7 @@ mod tests {
     const NODE: ProcessId = ProcessId(1);
 
     fn meter() -> EventMeter {
-        EventMeter::new(Allowance::of_messages(Span::from_millis(100), 0).for_events(3))
+        EventMeter::new(Allowance::of_messages(Span::from_millis(100), 0).for_events(3, 0))
     }
 
     /// Returns how many of `count` events are admitted, if one is printed every `gap` nanoseconds.
@@ -212,6 +217,15 @@ mod tests {
     fn events_over_many_steps_flood_only_above_the_rate() {
         assert_eq!(admitted(&mut meter(), 300_000, 30, 100_000), 300_000);
         assert!(admitted(&mut meter(), 300_000, 30, 10_000) < 250_000);
+    }
+
+    #[test]
+    fn a_node_that_catches_up_may_print_each_large_value() {
+        let size = 300_000;
+        let mut meter =
+            EventMeter::new(Allowance::of_messages(Span::from_millis(100), size).for_events(3, size));
+        meter.calls = 1_000;
+        assert_eq!(admitted(&mut meter, 2_000, size as usize, 0), 2_000);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! Each pair has two [buckets](Bucket), so the size of the cluster does not matter. One counts all messages,
 //! and finds a high rate. The other finds an endless exchange at any rate: it counts the messages of a long
 //! *chain*, in which each is sent at the instant at which the previous one arrives. Time does not drain it.
+//! A chain may pass through any processes, as a request does that the nodes forward in a circle.
 
 use crate::adapter::program::{Allowance, Bucket, Flood, Progress};
 use seaworthy_checker::record::{ClientNote, Note, ProgramNote, Record};
@@ -18,8 +19,6 @@ const CHAIN_MIN: u64 = 1_000;
 struct Pair {
     all: Bucket,
     chained: Bucket,
-    /// For each direction: when the last message arrived, and the length of its chain.
-    arrivals: [Option<(VirtualTime, u64)>; 2],
 }
 
 /// Counts the messages of a run.
@@ -30,6 +29,8 @@ pub(crate) struct MessageMeter {
     allowance: Allowance,
     calls: u64,
     pairs: BTreeMap<[ProcessId; 2], Pair>,
+    /// For each process: when the last message arrived, and the length of its chain.
+    arrivals: BTreeMap<ProcessId, (VirtualTime, u64)>,
     /// The length of the chain of each answer that is on its way.
     chains: BTreeMap<MessageId, u64>,
     pub(crate) flood: Option<Flood>,
@@ -45,7 +46,15 @@ impl MessageMeter {
         Interest::of(&[RecordKind::Sent, RecordKind::Delivered, RecordKind::Dropped, RecordKind::Noted]);
 
     pub(crate) const fn new(nodes: u16, allowance: Allowance) -> Self {
-        Self { nodes, allowance, calls: 0, pairs: BTreeMap::new(), chains: BTreeMap::new(), flood: None }
+        Self {
+            nodes,
+            allowance,
+            calls: 0,
+            pairs: BTreeMap::new(),
+            arrivals: BTreeMap::new(),
+            chains: BTreeMap::new(),
+            flood: None,
+        }
     }
 
     #[inline(never)]
@@ -66,7 +75,7 @@ impl MessageMeter {
 
     fn deliver(&mut self, now: VirtualTime, id: MessageId) {
         let chain = self.chains.remove(&id).unwrap_or(1);
-        self.pairs.entry(ends(id)).or_default().arrivals[usize::from(id.from < id.to)] = Some((now, chain));
+        self.arrivals.insert(id.to, (now, chain));
     }
 
     fn send(&mut self, now: VirtualTime, id: MessageId) {
@@ -76,8 +85,8 @@ impl MessageMeter {
 
         let progress = Progress { now, calls: self.calls };
         let pair = self.pairs.entry(ends(id)).or_default();
-        let chain = match pair.arrivals[usize::from(id.to < id.from)] {
-            Some((arrived, chain)) if arrived == now => chain + 1,
+        let chain = match self.arrivals.get(&id.from) {
+            Some((arrived, chain)) if *arrived == now => chain + 1,
             _ => 1,
         };
         if chain > 1 {

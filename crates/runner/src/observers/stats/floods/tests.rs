@@ -70,6 +70,15 @@ fn a_high_rate_is_a_flood_and_a_long_run_is_none() {
 }
 
 #[test]
+fn a_message_that_circles_among_three_nodes_is_a_flood() {
+    let mut traffic = Traffic::new();
+    for (index, from) in (0..400_000).zip((0..3).cycle()) {
+        traffic.send(from, (from + 1) % 3, index * MILLISECOND, MILLISECOND);
+    }
+    assert!(traffic.flood().unwrap().contains("immediate replies"));
+}
+
+#[test]
 fn a_quiet_past_does_not_delay_the_end_of_a_flood() {
     let mut traffic = Traffic::new();
     for _ in 0..30_000 {
