@@ -16,7 +16,7 @@ pub struct FileOperation {
     pub path: String,
     /// The line that asked for it, if that is in the program's own code.
     pub at: Option<Frame>,
-    /// Where in it the program is killed or loses power, if it is. Only the record of its beginning has this.
+    /// The crash point, if a kill or a power loss hits it. Only the record of its beginning has this.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub crash: Option<CrashPoint>,
 }

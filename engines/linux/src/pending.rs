@@ -69,6 +69,8 @@ enum Purpose {
     RaftState,
     /// A `commit`. No message has followed that event yet.
     Commit,
+    /// The same, and the program has begun to store it in this file.
+    CommitIn(Inode),
 }
 
 #[derive(Clone, Debug)]
@@ -79,7 +81,7 @@ struct Pending {
     has_sent: bool,
     is_optional: bool,
     is_append: bool,
-    /// The first write-back that covers it, if it is an append.
+    /// The first write-back that covers it.
     flush: Option<Flush>,
 }
 
@@ -106,10 +108,12 @@ impl PendingOperations {
             return;
         }
 
-        let is_optional = self.purpose == Purpose::Commit;
-        if !is_optional {
-            self.purpose = Purpose::Unknown;
-        }
+        // Further files, renames and removals are rather the work of a snapshot.
+        let moves_name =
+            matches!(operation.action, FileAction::Rename(_) | FileAction::Link(_) | FileAction::Remove);
+        let is_optional = !moves_name && [Purpose::Commit, Purpose::CommitIn(inode)].contains(&self.purpose);
+        self.purpose = if is_optional { Purpose::CommitIn(inode) } else { Purpose::Unknown };
+
         let pending = Pending {
             operation: operation.clone(),
             inode,
@@ -146,10 +150,18 @@ impl PendingOperations {
         }
     }
 
-    /// Marks the appends to a file from the operation `first` on. Only appends have delayed allocations.
+    /// Marks the changes to a file from the operation `first` on, if the file has grown since. It then has
+    /// delayed allocations, for which ext4 writes back all its pages.
     fn flush(&mut self, inode: Inode, first: u64, flush: Flush) {
+        let grows = |pending: &Pending| {
+            pending.is_append || matches!(pending.operation.action, FileAction::Resize(1..))
+        };
+        if !self.by_number.range(first..).any(|(_, pending)| pending.inode == inode && grows(pending)) {
+            return;
+        }
+
         for (_, pending) in self.by_number.range_mut(first..) {
-            if pending.inode == inode && pending.is_append {
+            if pending.inode == inode {
                 pending.flush.get_or_insert(flush);
             }
         }
@@ -170,7 +182,7 @@ impl PendingOperations {
         }
         self.sent = self.last_number().unwrap_or(self.sent);
 
-        if self.purpose == Purpose::Commit {
+        if matches!(self.purpose, Purpose::Commit | Purpose::CommitIn(_)) {
             self.purpose = Purpose::Unknown;
         }
     }
@@ -235,7 +247,7 @@ impl PendingOperations {
                 _ if fate.survival == Survival::Kept => None,
                 FileAction::Write { offset, .. } => {
                     let leaves_zeros = is_padded || (pending.is_append && *survivor > offset);
-                    flush.map(|it| it.safeguard).or(leaves_zeros.then_some(Safeguard::DataBeforeSize))
+                    flush.map(|it| it.safeguard).or_else(|| leaves_zeros.then_some(Safeguard::DataBeforeSize))
                 }
                 FileAction::Allocate(_) => None,
                 _ if pending.operation.is_on_process_file() => None,

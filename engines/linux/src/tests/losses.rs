@@ -57,6 +57,17 @@ fn ext4_keeps_the_data_of_a_file_whose_rename_replaces_another_and_survives() {
 }
 
 #[test]
+fn ext4_keeps_the_data_of_a_replacement_whose_size_was_set_first() {
+    let mut world = with_state(World::new());
+    let new = world.create("new");
+    world.update(new, Update::Resize(3)).unwrap();
+    world.write(new, b"new").unwrap();
+    rename(&mut world, "new", "state");
+    world.sync(Handle::ROOT).unwrap();
+    assert_eq!(safeguards(world), [Safeguard::FlushOnRename]);
+}
+
+#[test]
 fn ext4_keeps_nothing_for_a_rename_that_a_crash_prevents_or_for_a_later_write() {
     let mut world = with_state(World::new());
     let new = world.create("new");
@@ -146,6 +157,20 @@ fn a_write_is_optional_only_if_it_directly_follows_a_commit() {
     }
     let optional = Vec::from_iter(losses(&mut world).iter().map(|loss| loss.is_optional));
     assert_eq!(optional, [false, true, false, false, false]);
+}
+
+#[test]
+fn a_snapshot_after_a_commit_is_not_optional() {
+    let mut world = World::new();
+    let [commit, snapshot] = ["commit", "snapshot"].map(|path| world.create(path));
+    world.sync(Handle::ROOT).unwrap();
+
+    world.sim.request(FIRST, Call::PrintEvent { is_commit: true });
+    world.write(commit, b"7").unwrap();
+    world.write(snapshot, b"state").unwrap();
+    world.sim.request(FIRST, Call::PrintEvent { is_commit: true });
+    rename(&mut world, "snapshot", "done");
+    assert_eq!(Vec::from_iter(losses(&mut world).iter().map(|loss| loss.is_optional)), [true, false, false]);
 }
 
 #[test]
