@@ -439,7 +439,7 @@ fn own_fields(what: &What, header: &Header) -> Value {
             "last_index": last_index,
             "last_term": last_term,
             "applied": applied,
-            "snapshot_index": snapshot.as_ref().map(|it| it.index).or(lacks_snapshot.then_some(0)),
+            "snapshot_index": snapshot.as_ref().map(|it| it.index).or_else(|| lacks_snapshot.then_some(0)),
             "snapshot_term": snapshot.as_ref().map(|snapshot| snapshot.term),
             "snapshot_state": snapshot.as_ref().and_then(|snapshot| snapshot.state.as_deref()),
         }),

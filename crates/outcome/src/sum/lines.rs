@@ -131,18 +131,24 @@ fn waiver_lines(sum: &KindSum) -> Vec<CaveatLine> {
         CaveatLine { runs, share, ..CaveatLine::new(CaveatKind::Waiver, properties, sentence) }
     };
 
+    let all_properties = Vec::from_iter(sum.properties.keys().copied());
     let mut lines = Vec::new();
     for case in &sum.cases {
         let CaveatFacts::Waiver { because, .. } = &case.caveat.facts else { continue };
         // The other runs may have other numbers.
         let may_differ = case.runs > 1 && because.contains(|letter: char| letter.is_ascii_digit());
         let reason = format!("{}because {because}", if may_differ { "for example " } else { "" });
-        lines.push(line(case.runs, &reason, &case.caveat.properties, Some(case.example())));
+        // An earlier waiver may have taken some properties in the example, but not in the other runs.
+        let properties = if sum.cases.len() == 1 && sum.is_covered_by_cases() {
+            &all_properties
+        } else {
+            &case.caveat.properties
+        };
+        lines.push(line(case.runs, &reason, properties, Some(case.example())));
     }
 
     if !sum.is_covered_by_cases() {
-        let properties = Vec::from_iter(sum.properties.keys().copied());
-        lines.push(line(sum.runs, &format!("because of {}", causes(sum)), &properties, sum.example()));
+        lines.push(line(sum.runs, &format!("because of {}", causes(sum)), &all_properties, sum.example()));
     }
     lines
 }

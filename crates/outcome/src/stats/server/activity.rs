@@ -258,9 +258,9 @@ impl Activity {
             ("never called under faults, trials aside", Vec::from_iter(calm).join(", ")),
             ("not offered by the client", self.not_offered.join(", ")),
             ("cluster sizes", sizes.join(", ")),
-            ("runs that had to serve with a bare quorum", format!("{} of {}", self.quorum_checks, self.runs)),
             ("runs with each fault", met.join(", ")),
             ("faults in no run", Vec::from_iter(missed.iter().map(|(name, _)| *name)).join(", ")),
+            ("runs that had to serve with a bare quorum", format!("{} of {}", self.quorum_checks, self.runs)),
         ];
         let lists = lists.into_iter().filter(|(_, list)| !list.is_empty());
         lists
@@ -300,6 +300,6 @@ mod tests {
         assert_eq!(sum.lines()[1], "never called under faults, trials aside: Lease");
 
         sum.merge(&run("Lease"));
-        assert!(sum.lines()[1].starts_with("runs that had to serve"));
+        assert!(sum.lines()[1].starts_with("runs with each fault"));
     }
 }
