@@ -12,8 +12,6 @@ use super::{
     Property, Quorum, RefusedWrite, Response, SecondLeader, Sighting, SnapshotSource,
 };
 use crate::raft::{Effect, Hash64, ReadKind, Stream};
-use core::fmt;
-use core::str::FromStr;
 use serde::{Deserialize, Serialize};
 use sim_core::{DeathKind, PanicReport, ProcessId, Span, VirtualTime};
 
@@ -487,20 +485,5 @@ rules! {
 impl From<&PanicReport> for Facts {
     fn from(report: &PanicReport) -> Self {
         Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
-    }
-}
-
-impl fmt::Display for RuleId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.name())
-    }
-}
-
-impl FromStr for RuleId {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let rule = Self::ALL.iter().copied().find(|rule| rule.name() == text);
-        rule.ok_or_else(|| format!("there is no rule `{text}`"))
     }
 }

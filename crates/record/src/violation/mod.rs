@@ -13,7 +13,7 @@
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `kind.rs`, `anomaly.rs`, `quotes.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
 //! | `headline.rs` | the headline and the rule in words | yes |
-//! | `sentence.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
+//! | `sentence.rs`, `cause.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
@@ -24,6 +24,7 @@
 
 mod anomaly;
 mod as_value;
+mod cause;
 pub(crate) mod death;
 mod details;
 mod explanations;
@@ -42,6 +43,7 @@ mod phrases;
 mod promises;
 mod property;
 mod quotes;
+mod rule_names;
 mod sentence;
 mod signature;
 mod table;

@@ -5,8 +5,8 @@
 use super::death::{Tense, death_phrase};
 use super::phrases::{call_result, configuration_at, how, option, snapshot_at, treated, vote};
 use super::{
-    Data, Detail, DiskVote, Facts, Goal, Kept, LogChange, NodeAction, Quorum, Response, SecondLeader,
-    SnapshotSource, duration, node_list,
+    Data, Detail, DiskVote, Facts, Goal, Kept, LogChange, NodeAction, Response, SnapshotSource, duration,
+    node_list,
 };
 use crate::raft::ReadKind;
 use seaworthy_text::time;
@@ -471,31 +471,6 @@ impl Facts {
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }
             | VoterNeverCampaigns { .. } | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
-        }
-    }
-
-    /// Returns the cause, if it is known.
-    pub(super) fn cause(&self) -> Option<String> {
-        match self {
-            Self::TwoLeaders { term, why: Some(why), .. } => Some(match why {
-                SecondLeader::VotedTwice { voter, candidates: [first, second], restarted } => {
-                    let when = if *restarted { " after a restart" } else { "" };
-                    format!(
-                        "node {voter} voted twice in term {term}: for node {first}, then for node \
-                         {second}{when}"
-                    )
-                }
-                SecondLeader::TooFewVotes(leaders) => {
-                    let had = |(leader, votes): &(ProcessId, Quorum)| {
-                        format!("in term {term}, node {leader} had {}", votes.as_votes())
-                    };
-                    leaders.iter().map(had).collect::<Vec<_>>().join("; ")
-                }
-            }),
-            Self::NotLinearizable { applied, .. } | Self::Undecided { applied, .. } => {
-                applied.as_ref().map(|why| format!("in the order of the log, {why}"))
-            }
-            _ => None,
         }
     }
 }
