@@ -9,7 +9,8 @@ const SEARCH: &str = "fuzz --runs 8 --no-trials --max-fail 1 --no-shrink --no-ca
 impl Project {
     /// Adds a key to the server configuration of the Raft store.
     fn add_key(&self, key: &str) {
-        let file = std::fs::read_to_string(self.path().join("seaworthy.toml")).unwrap();
+        let file =
+            std::fs::read_to_string(self.path().join("seaworthy.toml")).expect("the project has its file");
         self.write("seaworthy.toml", &format!("{file}{key}\n"));
     }
 

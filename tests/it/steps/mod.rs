@@ -77,7 +77,7 @@ fn every_verb_has_an_example() {
     let elsewhere =
         ["sleep", "until", "assert", "always", "bind", "pick", "mark", "note", "choose", "if", "propose"];
     // These need a whole program. The tests of engines/go/go and of servers have one.
-    let of_programs = ["stall", "stall_randomly", "administer", "reset_connections"];
+    let of_programs = ["stall", "stall_randomly", "administer", "await_service", "reset_connections"];
     let shown: Vec<&str> = EXAMPLES.into_iter().flatten().map(|(verb, _)| *verb).chain(of_programs).collect();
     let missing: Vec<&str> =
         Step::verbs().filter(|verb| !shown.contains(verb) && !elsewhere.contains(verb)).collect();

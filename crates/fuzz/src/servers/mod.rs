@@ -31,7 +31,7 @@ use core::ops::RangeInclusive;
 use dealer::Dealer;
 use faults::Fault;
 use seaworthy_node::{Declaration, ServerOffer};
-use seaworthy_scenario::{Core, End, Keep, Live, Nodes, Quorum, Scenario, Seed, Step, Target};
+use seaworthy_scenario::{AwaitService, Core, End, Keep, Live, Nodes, Quorum, Scenario, Seed, Step, Target};
 use sim_core::{Latency, RandomStream, Span};
 use victims::{Victims, one_of};
 
@@ -173,7 +173,7 @@ impl<'a> Drawing<'a> {
         steps.splice(index..index, bootstrap);
 
         if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
-            steps.push(Step::AwaitService(Nodes { nodes: self.victims.target() }));
+            steps.push(Step::AwaitService(AwaitService { nodes: self.victims.target() }));
             steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
         }
         steps

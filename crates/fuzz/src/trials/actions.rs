@@ -17,8 +17,8 @@ use crate::shares::Percent;
 use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
-    Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
-    Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
+    AwaitService, Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames,
+    KillAt, Name, Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
 };
 use sim_core::Span;
 
@@ -271,7 +271,7 @@ impl Injection {
         let kills = if repeated.is_some() && self.round == 0 { was_killed } else { script.stream.coin() };
         let restart = |script: &mut Script<'_>| {
             // The restart would hide that the node is stuck.
-            script.add(Step::AwaitService(one(node)));
+            script.add(Step::AwaitService(AwaitService { nodes: Target::node(node) }));
             if kills {
                 script.kill(node);
             } else {

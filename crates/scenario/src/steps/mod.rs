@@ -187,7 +187,7 @@ steps! {
         "await_clients" AwaitClients(AwaitClients);
         /// Waits until each of these nodes of a server serves a write and a read. The run fails if one is
         /// stuck. The step does nothing while a fault could explain that.
-        "await_service" AwaitService(Nodes);
+        "await_service" AwaitService(AwaitService);
         /// Runs an administrative operation of a server, or one of the `Operations` of a Go program.
         "administer" Administer(Administer);
     }

@@ -226,3 +226,27 @@ fn one_node(c: &mut Checker, key: &str, target: &Target) {
     c.target_at(key, target);
     c.under(key, |c| c.only_one(target));
 }
+
+/// The nodes that must serve: a target, or an object with `nodes`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(remote = "Self", deny_unknown_fields)]
+#[schemars(rename = "AwaitService", transform = target_with_example)]
+pub struct AwaitService {
+    /// The nodes.
+    pub nodes: Target,
+}
+
+shorthand!(
+    AwaitService,
+    "a target, or an object with `nodes`",
+    Target,
+    |nodes| AwaitService { nodes },
+    |full| { Some(&full.nodes) }
+);
+
+fn target_with_example(schema: &mut schemars::Schema) {
+    or_target(schema);
+    schema.insert("examples".to_owned(), serde_json::json!(["all"]));
+}
+
+on_nodes!(AwaitService, nodes);

@@ -31,7 +31,7 @@ fn the_nodes_are_asked_before_a_final_kill() {
     let mut count = 0;
     for scenario in drawn(&offering_everything()) {
         if let [.., before, Step::Kill(killed)] = &scenario.steps[..] {
-            assert_eq!(*before, Step::AwaitService(killed.clone()));
+            assert!(matches!(before, Step::AwaitService(asked) if asked.nodes == killed.nodes));
             count += 1;
         }
     }

@@ -105,7 +105,7 @@ impl Executor<'_> {
 
             // operations.rs, replace.rs, servers.rs
             Step::Administer(administer) => self.administer(step, administer),
-            Step::AwaitService(nodes) => self.await_service(step, nodes),
+            Step::AwaitService(awaited) => self.await_service(step, awaited),
             Step::RestartWith(restart) => self.restart_with(step, restart),
             Step::Redirect(redirect) => self.redirect(step, redirect),
             Step::Backup(nodes) => self.for_each_node(step, nodes, Driver::back_up),

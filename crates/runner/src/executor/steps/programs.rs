@@ -8,7 +8,7 @@ use crate::executor::Executor;
 use crate::kind::running;
 use crate::observers::Cluster;
 use seaworthy_outcome::{Caveat, WarningKind};
-use seaworthy_scenario::{Administer, Nodes, RestartWith, Step};
+use seaworthy_scenario::{Administer, AwaitService, RestartWith, Step};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
@@ -36,8 +36,8 @@ impl Executor<'_> {
         self.driver.cluster_kind().administer(&mut self.driver, node, administer)
     }
 
-    pub(super) fn await_service(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
-        let nodes = self.nodes(step, &nodes.nodes)?;
+    pub(super) fn await_service(&mut self, step: &Step, awaited: &AwaitService) -> Result<(), Halt> {
+        let nodes = self.nodes(step, &awaited.nodes)?;
         self.driver.cluster_kind().await_service(&mut self.driver, &nodes)
     }
 }

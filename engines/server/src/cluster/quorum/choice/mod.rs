@@ -100,8 +100,8 @@ impl Survey {
         are_voters && has_unreliable && has_endpoint && self.losses_max().is_ok_and(|max| away.len() <= max)
     }
 
-    /// Draws as many voters as may be down, in ascending order. The unreliable ones are always among them, and
-    /// otherwise none of those in `spared`.
+    /// Draws as many voters as may be down, in ascending order. They include the unreliable ones, and no
+    /// others of those in `spared`.
     ///
     /// Voters that are down come first, because the others may have got into a state that only a further
     /// node repairs. The `leader` comes next.

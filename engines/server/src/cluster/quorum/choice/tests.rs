@@ -1,3 +1,5 @@
+//! Tests which voters are down in each kind of cluster.
+
 use super::*;
 use FaultTolerance::{Minority, Undeclared, Voters};
 use std::collections::BTreeSet;
