@@ -131,7 +131,7 @@ impl<'a> Conditions<'a> {
                 lines.push("the last steps:".to_string());
                 lines.extend(self.listed(&Vec::from(self.run.last_steps.clone())));
             }
-        } else if steps.is_empty() {
+        } else if steps.is_empty() && self.run.activity.quorum_checks == 0 {
             lines.push("steps: none".to_string());
         } else {
             lines.push("steps:".to_string());

@@ -181,10 +181,9 @@ impl Facts {
                 after(" ", operation.as_deref()), duration(*within), last(error)),
             Self::NoQuorumService { down, within, error, operation } => format!(
                 "without {}, the cluster did not serve{} within {}{}\n\
-                 if the server need not survive that, set `fault_tolerance = {}` in its configuration\n\
-                 if its initial members begin to vote only later, add an `after_start` hook that waits",
+                 if the server need not survive that, {} in its configuration",
                 node_list(down), after(" ", operation.as_deref()), duration(*within), last(error),
-                down.len().saturating_sub(1)),
+                if down.len() > 1 { "lower `fault_tolerance`" } else { "set `fault_tolerance = 0`" }),
             Self::Stuck { within, error, operation } => format!(
                 "{node} did not serve{} within {}, although no fault was active{}",
                 after(" ", operation.as_deref()), duration(*within), last(error)),

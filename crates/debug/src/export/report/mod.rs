@@ -16,7 +16,7 @@ use crate::recording::Recording;
 use commands::Commands;
 use markdown::{Markdown, SECTION_MAX, code, lines_of};
 use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_checker::violation::{Hindrance, Property, Violation};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{Conditions, below_verdict, clipped, finding, remarks, title};
 use seaworthy_failure::words::full_seed_of;
@@ -193,6 +193,12 @@ impl<'a> Report<'a> {
         }
 
         match (outcome.verdict, self.violation) {
+            (Verdict::Withheld, Some(found)) if found.hindrance().is_some_and(Hindrance::is_count) => {
+                out.paragraph(
+                    "**This run has no verdict.** It was cut short, because its nodes were far busier than \
+                     their work explains. That suggests a livelock in the server, but does not prove one.",
+                );
+            }
             (Verdict::Withheld, _) => out.paragraph(
                 "**This run has no verdict.** The simulator, the test client or the test's configuration may \
                  be at fault, so this report is no evidence of a bug in the server.",

@@ -46,7 +46,7 @@ impl LeftOut {
     pub(super) const fn reason(self) -> &'static str {
         match self {
             Self::UncertainMembers => "it is uncertain which nodes vote",
-            Self::NoTolerance => "the cluster need not survive the loss of a voter",
+            Self::NoTolerance => "with its `fault_tolerance` and its present voters, none may be down",
             Self::Damage => "a smaller quorum would need a damaged node",
             Self::NoVictim => "the cluster needs each voter that may suffer faults",
         }
