@@ -158,3 +158,20 @@ fn a_flood_of_events_ends_the_run_in_one_step_or_in_many() {
         &[],
     );
 }
+
+#[test]
+fn only_a_users_own_event_limit_replaces_that_for_floods() {
+    use seaworthy::scenario::Origin;
+    use seaworthy::{Limits, Scenario};
+
+    let chosen = |origin: Origin| {
+        let mut scenario = Scenario::new("limited", 3);
+        scenario.events_max = Some(4_000_000);
+        scenario.origin = origin.into();
+        Limits::chosen_by(&scenario)
+    };
+    assert_eq!(chosen(Origin::Written), Some(4_000_000));
+    // The search of a Rust test writes its limit into each scenario.
+    assert_eq!(chosen(Origin::Drawn("portfolio".into())), None);
+    assert_eq!(chosen(Origin::Trial("restart+limit:4000000".into())), None);
+}

@@ -86,8 +86,8 @@ fn the_followers_of_a_bare_quorum_may_refuse() {
 
 #[test]
 fn a_later_failure_does_not_hide_the_outage_of_a_bare_quorum() {
-    let fake = Fake::new(KEYS, |it| match it.operation.as_str() {
-        "Get" if it.is_reconnected => Return("invented"),
+    let fake = Fake::new("Put Get State", |it| match it.operation.as_str() {
+        "State" => when(it.node == 0, Return("another state")),
         _ => when(is_in_first_round(it), Hang),
     });
     let rules = Vec::from_iter(fake.run(ONE_DOWN).unwrap().violations.iter().map(|it| it.rule_id()));
