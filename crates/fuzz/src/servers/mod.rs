@@ -36,8 +36,8 @@ use sim_core::{Latency, RandomStream, Span};
 use victims::{Victims, one_of};
 
 /// One of this many runs ends with a kill of all nodes, so that the last reads show what their files hold.
-/// The other runs skip it, because a restart can hide a stuck node: `await_service` asks no node while a
-/// fault is active.
+/// The other runs skip it, because a restart can hide a stuck node: `await_service` skips its check
+/// under most faults.
 const FINAL_KILL_ONE_IN: u64 = 5;
 
 struct Drawing<'a> {

@@ -23,7 +23,7 @@ use seaworthy_scenario::{
 use sim_core::Span;
 
 /// One in this many trials restarts its node again after the recovery. The others skip that, because a
-/// restart costs time. It can also hide a stuck node: `await_service` asks no node while a fault is active.
+/// restart costs time. It can also hide a stuck node: `await_service` skips its check under most faults.
 const LAST_RESTART_ONE_IN: u64 = 4;
 
 /// What a trial does at its injection point.

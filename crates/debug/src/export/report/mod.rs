@@ -195,8 +195,8 @@ impl<'a> Report<'a> {
         match (outcome.verdict, self.violation) {
             (Verdict::Withheld, Some(found)) if found.hindrance().is_some_and(Hindrance::is_count) => {
                 out.paragraph(
-                    "**This run has no verdict.** It was cut short, because its nodes were far busier than \
-                     their work explains. That suggests a livelock in the server, but does not prove one.",
+                    "**This run has no verdict.** It was cut short, because it reached a limit on its \
+                     events or messages. That can mean a livelock in the server, but does not prove one.",
                 );
             }
             (Verdict::Withheld, _) => out.paragraph(
