@@ -67,7 +67,7 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
     assert!(!output.contains("waived"), "{output}");
     three.ends("run members.json", 0, &["waived, because the members change"]);
     let reason = "waived in 2 runs, because the members change, and the servers print no `config`";
-    three.ends("fuzz members.json --runs 2 --jobs 1", 0, &[reason, "(such as seed 0x"]);
+    three.ends("fuzz members.json --seeds 0..2 --jobs 1", 0, &[reason, "(such as seed 0x"]);
 
     let wipe =
         r#"{ "name": "wipe", "nodes": 3, "steps": [{ "crash": 1 }, { "wipe": 1 }, { "restart": 1 }] }"#;
