@@ -85,7 +85,7 @@ impl Calls {
         if server.is_some() {
             replace_workload(scenario, seed, steps);
         } else {
-            calls.link(scenario);
+            calls.remember();
             spread(scenario, seed, steps);
             scenario.retry_after = Some(scenario.raft.election_timeout.0);
         }

@@ -1,17 +1,14 @@
 //! The check at the end of a property test of a cluster.
 
-use super::repeats::Repeats;
-use super::seeds::DrawnFrom;
 use super::speed;
-use super::summary::Summary;
 use crate::capsule::Capsule;
 use crate::execute::{CaveatKind, Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fuzz::{FaultKind, Scope};
 use crate::scenario::{Expect, Scenario, Validator};
 use crate::stored::{Fitted, Stored};
-use crate::testing::command::command_of;
+use crate::testing::case::{Summary, TestCase};
 use crate::testing::environment::NamedRun;
-use crate::testing::failure::{Failure, needs_test, run_name};
+use crate::testing::failure::{Failure, needs_test};
 use crate::testing::replay::Source;
 use crate::testing::{FOLDER, environment, files, inspection, used_seeds, warnings};
 use core::fmt::Display;
@@ -43,9 +40,10 @@ pub fn check(scenario: &Scenario) -> Result<(), TestCaseError> {
 /// See [`check`].
 #[track_caller]
 pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
-    let result = run_case(scenario, folder);
+    let case = TestCase::of(scenario);
+    let result = run_case(scenario, &case, folder);
     if result.is_err()
-        && let Some(summary) = Summary::of(scenario)
+        && let Some(summary) = case.summary.upgrade()
     {
         summary.note_failure();
     }
@@ -53,19 +51,21 @@ pub fn check_in(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError>
 }
 
 #[track_caller]
-fn run_case(scenario: &Scenario, folder: &Path) -> Result<(), TestCaseError> {
-    let (scenario, source) = to_run(scenario)?;
-    if !Repeats::has_passed(&scenario) {
-        run_new_case(scenario.clone(), source, folder)?;
-        Repeats::note_pass(&scenario);
+fn run_case(given: &Scenario, case: &TestCase, folder: &Path) -> Result<(), TestCaseError> {
+    let run = PlannedRun::of(given, case)?;
+    let Some(repeats) = &case.repeats else { return run_new_case(&run, case, folder) };
+    if !repeats.has_passed(&run.scenario) {
+        run_new_case(&run, case, folder)?;
+        repeats.note_pass(&run.scenario);
     }
     Ok(())
 }
 
 #[track_caller]
-fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Result<(), TestCaseError> {
-    let scope = scenario.attachments.get::<Scope>().cloned();
-    match (&scope, source) {
+fn run_new_case(run: &PlannedRun, case: &TestCase, folder: &Path) -> Result<(), TestCaseError> {
+    let mut scenario = run.scenario.clone();
+    let mut source = run.source;
+    match (&case.search_scope, source) {
         (Some(scope), Source::Seed(seed)) => scenario = explored(scope, seed, scenario),
         // A test that draws its scenario in another way has the line `seaworthy replay`, where that works.
         (None, _) if !needs_test(&scenario) => source = Source::File,
@@ -74,6 +74,7 @@ fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Re
 
     let failure = Failure {
         scenario: &scenario,
+        case,
         limits: Limits::of(&scenario),
         recordings: Recordings::default(),
         source,
@@ -82,54 +83,63 @@ fn run_new_case(mut scenario: Scenario, mut source: Source, folder: &Path) -> Re
         caller: Location::caller(),
     };
 
-    conclude(&failure, Run::unchecked(&scenario).run())
+    conclude(&failure, run.capsule.as_deref(), Run::unchecked(&scenario).run())
 }
 
 /// Confirms the result of a case, and reports its failure or counts its pass.
+/// `replayed` is the capsule that the scenario comes from, if any.
 pub(super) fn conclude(
     failure: &Failure<'_>,
+    replayed: Option<&Capsule>,
     result: Result<Outcome, Unavailable>,
 ) -> Result<(), TestCaseError> {
-    let Failure { scenario, source, .. } = *failure;
-    let scope = scenario.attachments.get::<Scope>();
     let no_verdict = |why| failed(failure.of_no_verdict(&why));
     let outcome = result.map_err(no_verdict)?;
+    if let Some(capsule) = replayed.filter(|capsule| !capsule.files.is_empty()) {
+        files::say_which_run(capsule, environment::file().as_deref(), &outcome);
+    }
     failure.confirm(&outcome).map_err(no_verdict)?;
     speed::count_case(&outcome);
 
     if outcome.verdict.as_expected() {
         failure.check_determinism(&outcome).map_err(failed)?;
-        let expected = failure.number.expected().or_else(|| scenario.attachments.get().copied());
+        let expected = failure.number.expected().or_else(|| recorded_run(replayed?));
         failure.check_nearby(&outcome, expected).map_err(failed)?;
-        print_warnings(scenario, source, scope, &outcome);
+        print_warnings(failure, &outcome);
         return Ok(());
     }
 
     if outcome.verdict == Verdict::Undecided
-        && let Some(summary) = Summary::of(scenario)
+        && let Some(summary) = failure.case.summary.upgrade()
     {
         summary.note_undecided(&outcome, || failure.of_outcome(&outcome));
-        print_warnings(scenario, source, scope, &outcome);
+        print_warnings(failure, &outcome);
         return Ok(());
     }
 
     Err(failed(failure.of_outcome(&outcome)))
 }
 
+/// Returns the run that a capsule has recorded, unless `SEAWORTHY_SEED` asks for another one.
+fn recorded_run(capsule: &Capsule) -> Option<NamedRun> {
+    environment::seed().is_none().then(|| NamedRun::only(capsule.digest.digest))
+}
+
 /// Prints the warnings of a case that passed, and adds the case to the summary of its search.
-pub(super) fn print_warnings(scenario: &Scenario, source: Source, scope: Option<&Scope>, outcome: &Outcome) {
+pub(super) fn print_warnings(run: &Failure<'_>, outcome: &Outcome) {
+    let Failure { scenario, case, source, .. } = *run;
     // A search leaves Raft's fault model in a few runs. That is news only to a user who has asked for it.
-    let faults = scope.and_then(|scope| scope.faults.as_ref());
+    let faults = case.search_scope.as_ref().and_then(|scope| scope.faults.as_ref());
     let has_asked = source == Source::File || faults.is_some_and(|it| it.contains(&FaultKind::DataLoss));
     // Any other scenario may have steps that proptest has drawn.
     let is_from_file = scenario.location_of("steps[0]").is_some();
 
-    let summary = Summary::of(scenario);
+    let summary = case.summary.upgrade();
     if let Some(summary) = &summary {
-        summary.add(scenario, outcome);
+        summary.add(scenario, case, outcome);
     }
 
-    warnings::print(run_name(scenario.seed, scenario), scenario, outcome, |caveat| match caveat.kind() {
+    warnings::print(case.run_name(scenario.seed), scenario, outcome, |caveat| match caveat.kind() {
         CaveatKind::IdleStep => !is_from_file,
         _ if summary.is_some() && Summary::covers(outcome, caveat) => true,
         kind => kind.is_warning() && !has_asked,
@@ -145,45 +155,55 @@ fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
     found
 }
 
-/// Returns the scenario in a file, with the code of the scenario `test`.
-fn of_file(path: &Path, test: &Scenario) -> Result<Scenario, TestCaseError> {
-    let mut scenario = match files::load(path, test).map_err(failed)? {
-        Stored::Scenario(scenario) => *scenario,
-        Stored::Capsule(capsule) => {
-            let mut scenario = capsule.scenario.clone();
-            scenario.attachments.set(Capsule::clone(&capsule));
-            // `SEAWORTHY_SEED` asks for another run than that of the capsule.
-            if environment::seed().is_none() {
-                scenario.attachments.set(NamedRun::only(capsule.digest.digest));
-            }
-            // A limit that the scenario did not have would replace that for floods.
-            if Limits::of(&scenario).events_max != capsule.events_max {
-                scenario.events_max = Some(capsule.events_max);
-            }
-            Scenario { expect: Expect::Pass, ..scenario }
-        }
-    };
-
-    match files::prepare(&mut scenario, test).map_err(failed)? {
-        Fitted::Ready => Ok(scenario),
-        Fitted::Skipped(reason) => Err(failed(format!("the file of SEAWORTHY_FILE cannot run: {reason}"))),
-    }
+/// The run that a case makes.
+pub(super) struct PlannedRun {
+    /// A valid scenario, to which the case is attached.
+    pub(super) scenario: Scenario,
+    /// What replays it.
+    pub(super) source: Source,
+    /// The capsule that it comes from, if `SEAWORTHY_FILE` names one.
+    pub(super) capsule: Option<Box<Capsule>>,
 }
 
-/// Returns the valid scenario to run, and what replays it: the given one, or that of `SEAWORTHY_FILE`.
-#[track_caller]
-pub(super) fn to_run(given: &Scenario) -> Result<(Scenario, Source), TestCaseError> {
-    inspection::open_file(given);
-    if let Some(path) = environment::file() {
-        return Ok((of_file(&path, given)?, Source::File));
+impl PlannedRun {
+    /// Returns the run of the given scenario, or that of `SEAWORTHY_FILE`.
+    #[track_caller]
+    pub(super) fn of(given: &Scenario, case: &TestCase) -> Result<Self, TestCaseError> {
+        inspection::open_file(given, case);
+        if let Some(path) = environment::file() {
+            return Self::of_file(&path, given, case);
+        }
+
+        if let Err(error) = Validator::of(given) {
+            let replay = case.drawn_from.map(|seed| format!("\nreplay: {}", case.command.with_seed(seed)));
+            return Err(failed(format!("{error}{}", replay.unwrap_or_default())));
+        }
+        let source = case.drawn_from.map_or(Source::File, Source::Seed);
+        Ok(Self { scenario: given.clone().with_valid_labels(), source, capsule: None })
     }
 
-    let seed = given.attachments.get().map(|DrawnFrom(seed)| *seed);
-    if let Err(error) = Validator::of(given) {
-        let replay = seed.map(|seed| format!("\nreplay: {}", command_of(given).with_seed(seed)));
-        return Err(failed(format!("{error}{}", replay.unwrap_or_default())));
+    /// Returns the run in a file, with the code of a test whose own scenario is `test`.
+    fn of_file(path: &Path, test: &Scenario, case: &TestCase) -> Result<Self, TestCaseError> {
+        let (mut scenario, capsule) = match files::load(path, test, case).map_err(failed)? {
+            Stored::Scenario(scenario) => (*scenario, None),
+            Stored::Capsule(mut capsule) => {
+                files::attach(&mut capsule, test, case);
+                let mut scenario = Scenario { expect: Expect::Pass, ..capsule.scenario.clone() };
+                // A limit that the scenario did not have would replace that for floods.
+                if Limits::of(&scenario).events_max != capsule.events_max {
+                    scenario.events_max = Some(capsule.events_max);
+                }
+                (scenario, Some(capsule))
+            }
+        };
+
+        match files::prepare(&mut scenario, test, case).map_err(failed)? {
+            Fitted::Ready => Ok(Self { scenario, source: Source::File, capsule }),
+            Fitted::Skipped(reason) => {
+                Err(failed(format!("the file of SEAWORTHY_FILE cannot run: {reason}")))
+            }
+        }
     }
-    Ok((given.clone().with_valid_labels(), seed.map_or(Source::File, Source::Seed)))
 }
 
 /// Returns the error of a case. proptest appends a full stop, which must not end up in the command to paste.

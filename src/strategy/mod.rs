@@ -27,11 +27,9 @@ mod calls;
 mod check;
 mod compat;
 mod faults;
-mod repeats;
 mod search;
 mod seeds;
 mod speed;
-mod summary;
 mod values;
 
 #[doc(inline)]

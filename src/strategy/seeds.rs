@@ -78,7 +78,3 @@ pub(super) fn draw_seed(runner: &mut TestRunner, choose: impl FnOnce(u64, &TestR
 pub(super) fn rng_of(seed: u64) -> TestRng {
     TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4))
 }
-
-/// Says that a scenario, and all arguments after it, were drawn from this seed.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct DrawnFrom(pub(super) u64);

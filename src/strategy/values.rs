@@ -3,8 +3,7 @@
 //! A strategy cannot leave its thread, but a scenario can. So the thread remembers how it has drawn the calls
 //! of its last scenario.
 
-use crate::scenario::{Operation, Scenario};
-use crate::shrink::SimplerCalls;
+use crate::scenario::Operation;
 use core::cell::Cell;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
@@ -40,14 +39,14 @@ impl DrawnCalls {
         Ok(operation)
     }
 
-    /// Lets a shrink of the scenario simplify these calls, until the thread draws the next ones.
-    pub(super) fn link(self, scenario: &mut Scenario) {
+    /// Lets [`simplify`] find these calls, until the thread draws the next ones.
+    pub(super) fn remember(self) {
         LAST.set(self);
-        scenario.attachments.set(SimplerCalls(simplify));
     }
 }
 
-fn simplify(operation: &Operation, fails: &mut dyn FnMut(Operation) -> bool) {
+/// Proposes simpler values for a call, if it is among the last that the thread has drawn.
+pub(super) fn simplify(operation: &Operation, fails: &mut dyn FnMut(Operation) -> bool) {
     let calls = LAST.take();
     if let Some(call) = calls.0.iter().find(|call| call.operation == *operation) {
         call.simplify(fails);

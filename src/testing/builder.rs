@@ -1,15 +1,13 @@
 //! Describes what a test runs: the cluster, and the code of the user in it.
 
+use super::case::{CallTypes, TestCase};
 use super::cluster::{CALLER, Cluster};
-use super::command::TestCommand;
-use super::failure::SkipsShrinking;
-use super::files::CallTypes;
 use super::machine::{Machine, Model, Store};
 use super::replicas::{ClockCheck, ReplicasOf};
 use super::view::View;
 use super::warnings::HeldWarnings;
 use super::{environment, folder, inspection, replay, used_seeds};
-use crate::execute::{Invariant, Recorder, UserCode, assign_roles, fit};
+use crate::execute::{Invariant, Recorder, assign_roles, fit};
 use crate::fuzz::OptionsChange;
 use crate::node::{Implementation, ServerOffer};
 use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
@@ -50,44 +48,27 @@ pub struct Builder<M = Store> {
 pub(crate) struct Settings {
     pub(crate) nodes: Option<u16>,
     pub(crate) options: Option<OptionsChange>,
-    pub(crate) code: UserCode,
-    pub(super) call_types: Option<CallTypes>,
-    clock_check: Option<ClockCheck>,
+    /// What all cases of the test have in common.
+    pub(crate) case: TestCase,
     seed: u64,
     bug: Option<String>,
     changes: Vec<ScenarioChange>,
-    command: TestCommand,
-    skips_shrinking: bool,
 }
 
 impl Settings {
-    /// Gives a scenario the injected bug, the code and the changes of the test.
-    pub(crate) fn complete(&self, scenario: &mut Scenario) {
+    /// Gives a scenario the injected bug and the changes of the test, and attaches its case.
+    pub(crate) fn complete(&self, scenario: &mut Scenario, case: TestCase) {
         scenario.mutation.clone_from(&self.bug);
         for change in &self.changes {
             change(scenario);
         }
-        self.attach(scenario);
+        scenario.test_code = case.code.names();
+        case.attach_to(scenario);
     }
 
     /// Returns what the client offers, if the nodes are servers.
     pub(crate) fn server(&self) -> Option<&ServerOffer> {
-        self.code.node.as_ref()?.declaration().server()
-    }
-
-    fn attach(&self, scenario: &mut Scenario) {
-        scenario.test_code = self.code.names();
-        scenario.attachments.set(self.code.clone());
-        scenario.attachments.set(self.command.clone());
-        if let Some(types) = self.call_types {
-            scenario.attachments.set(types);
-        }
-        if let Some(check) = self.clock_check {
-            scenario.attachments.set(check);
-        }
-        if self.skips_shrinking {
-            scenario.attachments.set(SkipsShrinking);
-        }
+        self.case.code.node.as_ref()?.declaration().server()
     }
 }
 
@@ -112,9 +93,9 @@ impl Builder {
 
     /// Replicates your state machine on every node.
     pub fn machine<M: Machine>(mut self) -> Builder<M> {
-        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| None)));
-        self.settings.call_types = Some(CallTypes::of::<M::Command, M::Query>());
-        self.settings.clock_check = Some(ClockCheck::of::<M>());
+        self.settings.case.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| None)));
+        self.settings.case.call_types = Some(CallTypes::of::<M::Command, M::Query>());
+        self.settings.case.clock_check = Some(ClockCheck::of::<M>());
         self.of_type()
     }
 
@@ -128,8 +109,9 @@ impl<M: Machine> Builder<M> {
     /// Checks that the answers of your state machine are linearizable for this model.
     /// Without one, replicas need only agree.
     pub fn model<T: Model<M>>(mut self) -> Self {
-        self.settings.code.machine = Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Arc::new(T::default())))));
-        self.settings.code.has_model = true;
+        self.settings.case.code.machine =
+            Some(|| Box::new(ReplicasOf::<M>::new(|| Some(Arc::new(T::default())))));
+        self.settings.case.code.has_model = true;
         self
     }
 }
@@ -152,7 +134,7 @@ impl<M> Builder<M> {
     /// Sets whether a failure is shrunk before it is reported, as it is by default. For a server that can
     /// take minutes. `SEAWORTHY_SHRINK` replaces the choice.
     pub const fn shrink(mut self, shrinks: bool) -> Self {
-        self.settings.skips_shrinking = !shrinks;
+        self.settings.case.skips_shrinking = !shrinks;
         self
     }
 
@@ -183,7 +165,7 @@ impl<M> Builder<M> {
 
     /// Runs your Raft on every node, in place of the built-in one. See [`node`](crate::node).
     pub fn raft(mut self, implementation: Implementation) -> Self {
-        self.settings.code.node = Some(implementation);
+        self.settings.case.code.node = Some(implementation);
         self
     }
 
@@ -197,7 +179,7 @@ impl<M> Builder<M> {
     /// Injects the bug that an environment variable names, if it is set. The replay line then sets it too.
     pub fn bug_from_env(mut self, variable: &str) -> Self {
         let Some(name) = environment::variable(variable) else { return self };
-        self.settings.command.set(variable, &name);
+        self.settings.case.command.set(variable, &name);
         self.bug(&name)
     }
 
@@ -212,7 +194,7 @@ impl<M> Builder<M> {
         name: &str,
         holds: impl Fn(&View<'_, M>) -> bool + Send + Sync + 'static,
     ) -> Self {
-        self.settings.code.invariants.push(Invariant {
+        self.settings.case.code.invariants.push(Invariant {
             name: name.to_string(),
             holds: Arc::new(move |cluster| holds(&View::new(cluster))),
         });
@@ -280,46 +262,48 @@ impl<M> Builder<M> {
     /// After all files have run, if one is invalid or fails, or if none could run.
     #[track_caller]
     pub fn check_folder(&self, folder: impl AsRef<Path>) {
-        let mut test = Scenario { mutation: self.settings.bug.clone(), ..Scenario::new("folder", 1) };
-        self.settings.attach(&mut test);
-        inspection::open_file(&test);
+        let case = &self.settings.case;
+        let mutation = self.settings.bug.clone();
+        let test = Scenario { mutation, test_code: case.code.names(), ..Scenario::new("folder", 1) };
+        inspection::open_file(&test, case);
 
         let path = environment::file().unwrap_or_else(|| folder.as_ref().to_path_buf());
-        if let Some(message) = folder::failures(&path, &test) {
+        if let Some(message) = folder::failures(&path, &test, case) {
             panic!("{message}");
         }
     }
 
     #[track_caller]
     fn start_with(&self, seed: u64) -> Cluster<M> {
+        let case = &self.settings.case;
         let server = self.settings.server();
         let nodes = self.settings.nodes.or_else(|| server?.sizes.first().copied()).unwrap_or(3);
         let mut scenario = Scenario::new(environment::scenario_name(), nodes);
-        if server.is_some_and(|offer| offer.stores_values() || self.settings.code.service.is_some()) {
+        if server.is_some_and(|offer| offer.stores_values() || case.code.service.is_some()) {
             // A client that comes later would change the start of the servers.
             scenario.steps.push(Recorder::declaration(&CALLER.parse().expect("this is a name"), server));
         }
         if let Some(change) = &self.settings.options {
             change(&mut scenario.raft);
         }
-        self.settings.complete(&mut scenario);
-        if let Some(node) = &self.settings.code.node {
+        self.settings.complete(&mut scenario, case.clone());
+        if let Some(node) = &case.code.node {
             assign_roles(&mut scenario, node.declaration(), &crate::node::NodeRole::usual_count);
         }
         scenario.seed = Seed(seed);
-        inspection::open_file(&scenario);
+        inspection::open_file(&scenario, case);
 
         let validator = match Validator::of(&scenario) {
             Ok(validator) => validator,
             Err(error) => panic!("{error}"),
         };
-        if let Some(node) = &self.settings.code.node {
+        if let Some(node) = &case.code.node {
             scenario = match fit(&scenario, node.declaration()) {
                 Ok(fitted) => fitted,
                 Err(reason) => panic!("this cluster cannot run: {reason}"),
             };
         }
-        Cluster::start(scenario.with_valid_labels(), validator)
+        Cluster::start(scenario.with_valid_labels(), case.clone(), validator)
     }
 }
 

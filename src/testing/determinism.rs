@@ -3,7 +3,7 @@
 //! Code is accused only if two runs of one scenario differ, and a `duplicate` only if its node alone is
 //! deterministic.
 
-use super::replicas::ClockCheck;
+use super::case::TestCase;
 use crate::execute::{Limits, Outcome, Run, UserCode, build};
 use crate::record::{Note, Record};
 use crate::report::clipped;
@@ -31,9 +31,13 @@ type Records = Vec<(Stamp, Record)>;
 
 /// Returns the lines that name a test's Raft or state machine as not deterministic, if this passing run is
 /// due for a check and shows that.
-pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) -> Option<Vec<String>> {
-    let clock_check = scenario.attachments.get::<ClockCheck>();
-    if let Some([before, after]) = clock_check.and_then(|check| check.run_if_due(scenario)) {
+pub(super) fn finding(
+    scenario: &Scenario,
+    case: &TestCase,
+    limits: Limits,
+    outcome: &Outcome,
+) -> Option<Vec<String>> {
+    if let Some([before, after]) = case.clock_check.and_then(|check| check.run_if_due(scenario)) {
         return Some(vec![
             "your state machine is not deterministic: the same calls give another result a moment later"
                 .to_string(),
@@ -44,7 +48,7 @@ pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) ->
         ]);
     }
 
-    let code = scenario.attachments.get::<UserCode>()?;
+    let code = &case.code;
     let has_code = code.node.is_some() || scenario.test_code.machine;
     // `confirm` replays the runs of native servers, and accuses no code.
     if !has_code || build::abilities(scenario).may_diverge || !is_due() {
@@ -58,9 +62,10 @@ pub(super) fn finding(scenario: &Scenario, limits: Limits, outcome: &Outcome) ->
         return two_runs(scenario, code, limits);
     }
 
+    let mut copying = case.clone();
+    copying.code.node = Some(code.node.as_ref()?.with_dropped_copies());
     let mut with_copies = scenario.clone();
-    let node = Some(code.node.as_ref()?.with_dropped_copies());
-    with_copies.attachments.set(UserCode { node, ..code.clone() });
+    copying.attach_to(&mut with_copies);
     if repeats(&with_copies) {
         return None;
     }

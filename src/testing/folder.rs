@@ -1,6 +1,7 @@
 //! Runs scenario files and capsules with the code of a test.
 
-use super::command::{TestCommand, command_of};
+use super::case::TestCase;
+use super::command::TestCommand;
 use super::environment::{NEARBY, NamedRun};
 use super::explanation::{ExplainedRun, conditions};
 use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
@@ -46,9 +47,8 @@ struct FileFailure {
     digest: Option<u64>,
 }
 
-/// Runs the files at a path with the code and the injected bug of the scenario `test`.
-/// Returns the message if they fail.
-pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
+/// Runs the files at a path with the code and the injected bug of a test. Returns the message if they fail.
+pub(super) fn failures(path: &Path, test: &Scenario, case: &TestCase) -> Option<String> {
     // An invalid variable is reported also if no capsule needs it.
     environment::nearby_runs();
 
@@ -60,7 +60,7 @@ pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
         if build::abilities(test).is_opaque {
             environment::warn(&format!("checking file {} of {}: {}", index + 1, files.len(), shown(file)));
         }
-        match check_file(file, test) {
+        match check_file(file, test, case) {
             Ok(FileResult::Passed) => passed += 1,
             Ok(FileResult::Skipped(reason)) => {
                 environment::warn(&format!("skipped {}: {reason}", file.display()))
@@ -85,12 +85,12 @@ pub(super) fn failures(path: &Path, test: &Scenario) -> Option<String> {
     }
 
     message.extend(offers.iter().cloned());
-    message.push(format!("replay: {}", command(test, *digest).with_file(first)));
+    message.push(format!("replay: {}", command(case, *digest).with_file(first)));
     Some(message.join("\n"))
 }
 
-fn command(test: &Scenario, digest: Option<u64>) -> TestCommand {
-    let mut command = command_of(test);
+fn command(case: &TestCase, digest: Option<u64>) -> TestCommand {
+    let mut command = case.command.clone();
     if let Some(runs) = environment::nearby_runs() {
         command.set(NEARBY, &runs.to_string());
     }
@@ -104,15 +104,20 @@ fn shown(path: &Path) -> String {
     escaped(&path.to_string_lossy())
 }
 
-fn check_file(path: &Path, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
-    match load(path, test)? {
-        Stored::Scenario(scenario) => Ok(check_scenario(path, *scenario, test)?),
-        Stored::Capsule(capsule) => check_capsule(path, *capsule, test),
+fn check_file(path: &Path, test: &Scenario, case: &TestCase) -> Result<FileResult, Box<dyn Error>> {
+    match load(path, test, case)? {
+        Stored::Scenario(scenario) => Ok(check_scenario(path, *scenario, test, case)?),
+        Stored::Capsule(capsule) => check_capsule(path, *capsule, test, case),
     }
 }
 
-fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Result<FileResult, Unavailable> {
-    if let Fitted::Skipped(reason) = prepare(&mut scenario, test)? {
+fn check_scenario(
+    path: &Path,
+    mut scenario: Scenario,
+    test: &Scenario,
+    case: &TestCase,
+) -> Result<FileResult, Unavailable> {
+    if let Fitted::Skipped(reason) = prepare(&mut scenario, test, case)? {
         return Ok(FileResult::Skipped(reason));
     }
 
@@ -120,7 +125,7 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
     let recordings = &Recordings::default();
     recordings.confirm(&scenario, Limits::of(&scenario), &outcome)?;
     if outcome.verdict.as_expected()
-        && let Some(lines) = determinism::finding(&scenario, Limits::of(&scenario), &outcome)
+        && let Some(lines) = determinism::finding(&scenario, case, Limits::of(&scenario), &outcome)
     {
         return Ok(FileResult::Failed(FileFailure { lines, ..FileFailure::default() }));
     }
@@ -133,8 +138,8 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
         let digest = Some(outcome.digest);
         let mut lines = report::verdict_lines(&scenario, &outcome);
         let finding = lines.split_off(1);
-        lines.extend(explanation(finding, path, &scenario, Limits::of(&scenario), recordings, digest)?);
-        let command = command_of(test).seeded(environment::seed());
+        lines.extend(explanation(finding, path, &scenario, case, Limits::of(&scenario), recordings, digest)?);
+        let command = case.command.clone().seeded(environment::seed());
         let offers = command.inspection_lines(Tool::all_for(&outcome), Some(path));
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest }));
     }
@@ -146,12 +151,13 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
             finding,
             path,
             &found.scenario,
+            case,
             Limits::of(&scenario),
             &found.recordings,
             expected,
         )?);
         let offers =
-            command_of(test).seeded(Some(found.outcome.seed)).inspection_lines(Tool::ALL, Some(path));
+            case.command.clone().seeded(Some(found.outcome.seed)).inspection_lines(Tool::ALL, Some(path));
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest: expected }));
     }
 
@@ -161,8 +167,13 @@ fn check_scenario(path: &Path, mut scenario: Scenario, test: &Scenario) -> Resul
 
 /// Replays a capsule. Nearby runs follow if the run of a server or a Go program changed, if the capsule's
 /// events became impossible, or if a single-run capsule from another version passes.
-fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<FileResult, Box<dyn Error>> {
-    attach(&mut capsule, test);
+fn check_capsule(
+    path: &Path,
+    mut capsule: Capsule,
+    test: &Scenario,
+    case: &TestCase,
+) -> Result<FileResult, Box<dyn Error>> {
+    attach(&mut capsule, test, case);
     let recordings = &Recordings::default();
     let Regression { standing, mut reason, replayed, mut search } =
         capsule.regress_with(recordings, || search_nearby(&capsule))?;
@@ -193,15 +204,15 @@ fn check_capsule(path: &Path, mut capsule: Capsule, test: &Scenario) -> Result<F
     failure.lines.push(format!("{} {}", standing.verdict().word(), capsule.violation.label()));
     failure.lines.extend(reason.lines().take(1).map(|line| format!("  {line}")));
 
-    let own = explanation_with_finding(path, &capsule, recordings)?;
+    let own = explanation_with_finding(path, &capsule, case, recordings)?;
     if !own.is_empty() {
         let tools = Tool::for_finding(&capsule.violation);
         failure.lines.extend(own);
-        failure.offers = command_of(test).inspection_lines(tools, Some(path));
+        failure.offers = case.command.inspection_lines(tools, Some(path));
     } else if replayed.answer != Answer::Fixed
         && let Some((scenario, outcome)) = capsule.failing_run(&replayed, search.as_ref(), recordings)?
     {
-        failure.add_new_run(&scenario, &outcome, capsule.limits())?;
+        failure.add_new_run(&scenario, case, &outcome, capsule.limits())?;
     } else if let Some(violation) = search.as_ref().and_then(|search| search.found.as_ref()?.violation()) {
         failure.lines.extend(report::finding(violation));
     }
@@ -213,11 +224,13 @@ impl FileFailure {
     fn add_new_run(
         &mut self,
         scenario: &Scenario,
+        case: &TestCase,
         outcome: &Outcome,
         limits: Limits,
     ) -> Result<(), Unavailable> {
         let failure = Failure {
             scenario,
+            case,
             limits,
             recordings: Recordings::default(),
             source: Source::File,
@@ -225,7 +238,7 @@ impl FileFailure {
             folder: Path::new(FOLDER),
             caller: Location::caller(),
         };
-        inspection::open_failure(scenario, limits, &failure.recordings);
+        inspection::open_failure(scenario, case, limits, &failure.recordings);
 
         let written = failure.shrink_and_write(outcome)?;
         self.lines.extend(written.lines);
@@ -268,6 +281,7 @@ fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
 fn explanation_with_finding(
     path: &Path,
     capsule: &Capsule,
+    case: &TestCase,
     recordings: &Recordings,
 ) -> Result<Vec<String>, Unavailable> {
     let scenario = page::shown_run(capsule);
@@ -277,7 +291,7 @@ fn explanation_with_finding(
     };
     let conditions = conditions(&scenario, &outcome, capsule.milder_disk());
     let finding = [report::finding(violation), conditions].concat();
-    explanation(finding, path, &scenario, capsule.limits(), recordings, None)
+    explanation(finding, path, &scenario, case, capsule.limits(), recordings, None)
 }
 
 /// Writes the report of a failing run. Returns its `finding` with what explains it, and the path of the
@@ -286,15 +300,16 @@ fn explanation(
     finding: Vec<String>,
     path: &Path,
     scenario: &Scenario,
+    case: &TestCase,
     limits: Limits,
     recordings: &Recordings,
     digest: Option<u64>,
 ) -> Result<Vec<String>, Unavailable> {
-    inspection::open_failure(scenario, limits, recordings);
+    inspection::open_failure(scenario, case, limits, recordings);
     let run = ExplainedRun::of(scenario, limits, recordings)?;
     let mut lines = run.lines(finding, "the run");
 
-    let replay = command(scenario, digest).with_file(path);
+    let replay = command(case, digest).with_file(path);
     let name = format!("{}-{:016x}.html", scenario.name, run.outcome.digest);
     lines.push(file_line("report", run.write_page(Path::new(FOLDER).join(name), scenario, replay)));
     Ok(lines)

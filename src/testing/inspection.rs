@@ -7,7 +7,8 @@
 //! The file runs with the code of the test's first run, unless the printed command names a later run. After a
 //! failed `assert!`, the run ends at the assertion.
 
-use super::command::{TestCommand, command_of, is_only_test};
+use super::case::TestCase;
+use super::command::{TestCommand, is_only_test};
 use super::explanation::ExplainedRun;
 use super::{environment, files, replay, used_seeds};
 use crate::capsule::Capsule;
@@ -42,26 +43,32 @@ static TERMINAL: Mutex<()> = Mutex::new(());
 
 type ToolResult = Result<(), Box<dyn Error>>;
 
-/// Opens the file that a variable names, if any, with the code of the scenario `test`. That ends the program.
-pub(crate) fn open_file(test: &Scenario) {
+/// Opens the file that a variable names, if any, with the code of a test. That ends the program.
+pub(crate) fn open_file(test: &Scenario, case: &TestCase) {
     if let Some((tool, Some(path))) = environment::tool()
         && !replay::is_named_run_later()
     {
-        end_with(|| InspectedRun::of_file(&path, test)?.open(tool, &Recordings::default()));
+        end_with(|| InspectedRun::of_file(&path, test, case)?.open(tool, &Recordings::default()));
     }
 }
 
 /// Opens a failed run, if a variable asks for the first failure. That ends the program.
-pub(super) fn open_failure(scenario: &Scenario, limits: Limits, recordings: &Recordings) {
+pub(super) fn open_failure(scenario: &Scenario, case: &TestCase, limits: Limits, recordings: &Recordings) {
     if let Some((tool, None)) = environment::tool() {
-        end_with(|| InspectedRun::new(scenario.clone(), limits).open(tool, recordings));
+        end_with(|| InspectedRun::new(scenario.clone(), case, limits).open(tool, recordings));
     }
 }
 
 /// Does the same for a run that only the test has found wrong, so that its scenario alone would pass.
-pub(super) fn open_failed_assertion(scenario: &Scenario, limits: Limits, outcome: &Outcome, kept: &Kept) {
+pub(super) fn open_failed_assertion(
+    scenario: &Scenario,
+    case: &TestCase,
+    limits: Limits,
+    outcome: &Outcome,
+    kept: &Kept,
+) {
     let Some((tool, None)) = environment::tool() else { return };
-    let mut run = InspectedRun::new(scenario.clone(), limits);
+    let mut run = InspectedRun::new(scenario.clone(), case, limits);
     if tool == Tool::Explain {
         end_with(|| run.explain(outcome, kept, &[]));
     }
@@ -95,6 +102,7 @@ fn end_with(tool: impl FnOnce() -> ToolResult) -> ! {
 /// The run that a tool shows.
 struct InspectedRun<'a> {
     scenario: Scenario,
+    case: &'a TestCase,
     limits: Limits,
     file: Option<&'a Path>,
     /// Its capsule. If that has a minimal reproduction, this is its run.
@@ -102,33 +110,33 @@ struct InspectedRun<'a> {
 }
 
 impl<'a> InspectedRun<'a> {
-    const fn new(scenario: Scenario, limits: Limits) -> Self {
-        Self { scenario, limits, file: None, capsule: None }
+    const fn new(scenario: Scenario, case: &'a TestCase, limits: Limits) -> Self {
+        Self { scenario, case, limits, file: None, capsule: None }
     }
 
-    fn of_file(path: &'a Path, test: &Scenario) -> Result<Self, Box<dyn Error>> {
+    fn of_file(path: &'a Path, test: &Scenario, case: &'a TestCase) -> Result<Self, Box<dyn Error>> {
         if !path.exists() {
             let advice = "if the test has failed elsewhere, its `replay:` line writes the file here";
             return Err(format!("{}: the package has no such file\n  {advice}", shown(path)).into());
         }
 
         let file = Some(path);
-        match files::load(path, test)? {
+        match files::load(path, test, case)? {
             Stored::Capsule(mut capsule) => {
-                files::attach(&mut capsule, test);
+                files::attach(&mut capsule, test, case);
                 if environment::shrinks() == Some(false) {
                     capsule.story = None;
                 }
                 let scenario = page::shown_run(&capsule);
-                Ok(Self { scenario, limits: capsule.limits(), file, capsule: Some(capsule) })
+                Ok(Self { scenario, case, limits: capsule.limits(), file, capsule: Some(capsule) })
             }
             Stored::Scenario(mut scenario) => {
                 let seed = used_seeds::replacement().map_or(scenario.seed, Seed);
-                if let Fitted::Skipped(reason) = files::prepare(&mut scenario, test)? {
+                if let Fitted::Skipped(reason) = files::prepare(&mut scenario, test, case)? {
                     return Err(format!("{} cannot run: {reason}", shown(path)).into());
                 }
                 let limits = Limits::of(&scenario);
-                Ok(Self { scenario: scenario.seeded(seed), limits, file, capsule: None })
+                Ok(Self { scenario: scenario.seeded(seed), case, limits, file, capsule: None })
             }
         }
     }
@@ -216,7 +224,7 @@ impl<'a> InspectedRun<'a> {
         }
         print(&self.heading())?;
 
-        let mut console = TestConsole { file: self.file, command: command_of(&self.scenario) };
+        let mut console = TestConsole { file: self.file, command: &self.case.command };
         match session::run(debugger, &mut console)? {
             Ending::Clean => Ok(()),
             Ending::Refused => Err("the debugger has refused a command".into()),
@@ -226,7 +234,7 @@ impl<'a> InspectedRun<'a> {
 
 struct TestConsole<'a> {
     file: Option<&'a Path>,
-    command: TestCommand,
+    command: &'a TestCommand,
 }
 
 impl Console for TestConsole<'_> {

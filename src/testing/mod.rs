@@ -30,6 +30,7 @@
 
 mod arguments;
 mod builder;
+pub(crate) mod case;
 pub(crate) mod cluster;
 pub(crate) mod command;
 mod determinism;

@@ -4,8 +4,8 @@
 //! the same errors.
 
 use super::builder::Builder;
+use super::case::CallTypes;
 use super::environment;
-use super::files::CallTypes;
 use super::own_test::{self, OwnTest};
 use super::service::{self, Service, ServiceModel};
 use crate::WarningKind;
@@ -413,8 +413,8 @@ impl Builder {
         let offer = self.settings.server().expect("a `ServiceModel` needs a server: call `server` first");
         assert!(offer.offers(ClientOperation::Execute), "a `ServiceModel` needs a client with `execute`");
 
-        self.settings.call_types = Some(CallTypes::of::<S::Command, S::Query>());
-        self.settings.code.service = Some(service::check::<S>);
+        self.settings.case.call_types = Some(CallTypes::of::<S::Command, S::Query>());
+        self.settings.case.code.service = Some(service::check::<S>);
         self.of_type()
     }
 }

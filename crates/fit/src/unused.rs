@@ -8,13 +8,10 @@ use seaworthy_scenario::{End, Scenario, Step, UnusedKeys, changed_fields};
 
 const CLIENT_READS: &str = "on a server, whose client decides how it reads";
 
-/// The keys that fitting has removed from a scenario, or has replaced.
-struct Removed(UnusedKeys);
-
-/// Attaches to a fitted scenario the keys that it has lost.
+/// Notes in a fitted scenario the keys that it has lost.
 pub(crate) fn note_removed(written: &Scenario, fitted: &mut Scenario, node: &Declaration) {
-    let mut removed = removed_from(fitted);
     let kept = fitted.raft_keys();
+    let removed = &mut fitted.source.0.removed_keys;
     for key in written.raft_keys().iter().filter(|key| !kept.contains(key)) {
         removed.add(key.path(), &ignores_raft_option(node));
     }
@@ -22,18 +19,13 @@ pub(crate) fn note_removed(written: &Scenario, fitted: &mut Scenario, node: &Dec
     if node.server().is_none() && written.workload.as_ref().is_some_and(|it| !it.server.is_none()) {
         removed.add("workload.server", &on(node, "is not a server"));
     }
-    fitted.attachments.set(Removed(removed));
-}
-
-fn removed_from(scenario: &Scenario) -> UnusedKeys {
-    scenario.attachments.get().map(|Removed(keys)| keys.clone()).unwrap_or_default()
 }
 
 /// Returns a sentence for each key of a scenario that has no effect on a node.
 /// `add_own` adds those that only the node itself knows of.
 #[must_use]
 pub fn unused(scenario: &Scenario, node: &Declaration, add_own: impl FnOnce(&mut UnusedKeys)) -> Vec<String> {
-    let mut unused = removed_from(scenario);
+    let mut unused = scenario.source.removed_keys.clone();
     add_own(&mut unused);
     of_abilities(scenario, node, &mut unused);
     if let Some(offer) = node.server() {

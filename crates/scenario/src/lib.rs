@@ -77,9 +77,9 @@ mod write;
 pub use answer::Answer;
 pub use bounds::{Count, IndexRef, TermRef};
 pub use clocks::{ClockOptions, Periodic, SetClock};
-#[doc(hidden)]
-pub use document::Validator;
 pub use document::{EVENTS_MAX, Expect, InvalidScenario, Origin, Past, Scenario, Unsaved};
+#[doc(hidden)]
+pub use document::{NullField, Source, UnusedKeys, Validator};
 pub use drill::Drill;
 pub use end::{Connectivity, Core, End, Live, Quorum};
 pub use initial::{InitialEntry, InitialMembers, InitialSnapshot, InitialState};
@@ -89,8 +89,6 @@ pub use network::{LinkRule, NetworkOptions, link_in_words};
 pub use node_key::NodeKey;
 pub use program::ProgramOptions;
 pub use raft::{RaftChange, RaftOptions};
-#[doc(hidden)]
-pub use read::NullField;
 pub use read::SIZE_MAX;
 pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
@@ -123,8 +121,8 @@ pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
 pub use target::{Client, NODES_MAX, Target};
 pub use test_code::TestCode;
 #[doc(hidden)]
-pub use test_code::{Attachments, Summarized};
+pub use test_code::{AttachedTest, Attachments, SimplerCalls};
 #[doc(hidden)]
 pub use texts::Texts;
 #[doc(hidden)]
-pub use unused::{RaftKey, UnusedKeys, changed_fields};
+pub use unused::{RaftKey, changed_fields};

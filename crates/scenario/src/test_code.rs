@@ -1,5 +1,6 @@
 //! The code of a Rust test that a scenario needs: by name in files, and attached to the scenario in memory.
 
+use crate::steps::Operation;
 use core::any::Any;
 use core::panic::{RefUnwindSafe, UnwindSafe};
 use schemars::JsonSchema;
@@ -43,28 +44,45 @@ impl TestCode {
     }
 }
 
-/// Values that a Rust test attaches to a scenario, at most one of each type. Every copy of the scenario has
-/// them, so that shrinking and reports run the same code. They are not in files, and do not count in
-/// comparisons.
+/// Proposes simpler values for a call of a Rust test. It gets the call, and a closure that returns whether
+/// the failure stays with another call in its place.
+pub type SimplerCalls = fn(&Operation, &mut dyn FnMut(Operation) -> bool);
+
+/// What the crates below the root package need from a Rust test. It erases that package's `TestCase`.
+pub trait AttachedTest: Any + Send + Sync {
+    /// Returns the runner's `UserCode`, whose type this crate cannot name.
+    fn code(&self) -> &dyn Any;
+
+    /// Returns the function that simplifies the scenario's calls, if proptest has drawn them.
+    fn simpler_calls(&self) -> Option<SimplerCalls>;
+
+    /// Returns whether `{:#?}` prints only one line for the scenario.
+    fn abbreviates_scenario(&self) -> bool;
+}
+
+/// Links a scenario to its Rust test, because proptest passes only the scenario to a check. Every copy of the
+/// scenario has the link, so that shrinking and reports run the same code. It is not in files, and does not
+/// count in comparisons.
 #[derive(Clone, Default)]
-pub struct Attachments(Vec<Arc<dyn Any + Send + Sync>>);
+pub struct Attachments(Option<Arc<dyn AttachedTest>>);
 
 impl Attachments {
-    /// Returns the value of this type.
+    /// Returns a link to a test.
     #[must_use]
-    pub fn get<T: Any>(&self) -> Option<&T> {
-        self.0.iter().find_map(|value| value.downcast_ref())
+    pub fn of(test: Arc<dyn AttachedTest>) -> Self {
+        Self(Some(test))
     }
 
-    /// Attaches the values of `other`. They hide earlier ones of their types.
-    pub fn include(&mut self, other: &Self) {
-        self.0.splice(..0, other.0.iter().cloned());
+    /// Returns the test, if one has made the scenario.
+    #[must_use]
+    pub fn test(&self) -> Option<&dyn AttachedTest> {
+        self.0.as_deref()
     }
 
-    /// Attaches a value, in place of an earlier one of its type.
-    pub fn set<T: Any + Send + Sync>(&mut self, value: T) {
-        self.0.retain(|other| !other.is::<T>());
-        self.0.push(Arc::new(value));
+    /// Returns the function that simplifies the scenario's calls, if its test has one.
+    #[must_use]
+    pub fn simpler_calls(&self) -> Option<SimplerCalls> {
+        self.test()?.simpler_calls()
     }
 }
 
@@ -76,11 +94,6 @@ impl PartialEq for Attachments {
 
 impl Eq for Attachments {}
 
-// The values are never changed, and programs pass scenarios to `catch_unwind`.
+// An attached test is never changed, and programs pass scenarios to `catch_unwind`.
 impl UnwindSafe for Attachments {}
 impl RefUnwindSafe for Attachments {}
-
-/// Marks a scenario that proptest does not shrink, and whose failure leaves a capsule. proptest then prints
-/// only a summary of it.
-#[derive(Clone, Copy, Debug)]
-pub struct Summarized;

@@ -2,11 +2,11 @@
 //! records of a run from outside, unlike a [`Machine`](crate::testing::Machine).
 
 use crate::execute::{Limits, Outcome, Run, Verdict};
-use crate::fuzz::Scope;
 use crate::record::{Hash64, MessageFacts, Note, Record};
 use crate::report::page;
 use crate::scenario::{Scenario, Step};
-use crate::strategy::check::{check, failed, print_warnings, to_run};
+use crate::strategy::check::{PlannedRun, check, failed, print_warnings};
+use crate::testing::case::TestCase;
 use crate::testing::explanation::ExplainedRun;
 use crate::testing::failure::Failure;
 use crate::testing::{FOLDER, used_seeds};
@@ -47,7 +47,8 @@ pub trait StateMachine: Clone + Debug + Default + PartialEq {
 /// snapshot, or has another state afterwards. If the run itself fails.
 #[track_caller]
 pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCaseError> {
-    let (ref scenario, source) = to_run(scenario)?;
+    let case = &TestCase::of(scenario);
+    let PlannedRun { ref scenario, source, .. } = PlannedRun::of(scenario, case)?;
     let mut replicas = Replicas::<M>::of(scenario);
     let outcome = Run::unchecked(scenario).observer(&mut replicas).run().map_err(failed)?;
 
@@ -58,6 +59,7 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
 
     let failure = Failure {
         scenario,
+        case,
         limits: Limits::of(scenario),
         recordings: Default::default(),
         source,
@@ -71,7 +73,7 @@ pub fn check_machine<M: StateMachine>(scenario: &Scenario) -> Result<(), TestCas
     let wrong = if is_excused { None } else { replicas.wrong };
     let Some(wrong) = wrong else {
         failure.check_nearby(&outcome, failure.number.expected()).map_err(failed)?;
-        print_warnings(scenario, source, scenario.attachments.get::<Scope>(), &outcome);
+        print_warnings(&failure, &outcome);
         return Ok(());
     };
 

@@ -2,11 +2,9 @@
 
 use crate::fuzz::{Strategy as Drawing, Timeline, draw_by, step_of};
 use crate::kv::{Mix, ReadMix, Workload};
-use crate::scenario::{
-    CountOf, If, Predicate, Propose, RaftOptions, Scenario, Seed, Step, Summarized, Target,
-};
-use crate::strategy::seeds::DrawnFrom;
+use crate::scenario::{CountOf, If, Predicate, Propose, RaftOptions, Scenario, Seed, Step, Target};
 use crate::strategy::{Disturbance, HORIZON, fault_plan, seeds};
+use crate::testing::case::TestCase;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use sim_core::{Digest, Span};
@@ -128,11 +126,11 @@ pub fn scenario_of(
 /// of disturbances and proposals, perhaps clients, and a liveness check. proptest does not shrink them,
 /// because `check` does.
 pub fn scenario() -> impl Strategy<Value = Scenario> {
-    whole(|nodes| proposals(nodes, HORIZON)).prop_map(summarized).no_shrink()
+    whole(|nodes| proposals(nodes, HORIZON)).prop_map(abbreviated).no_shrink()
 }
 
-fn summarized(mut scenario: Scenario) -> Scenario {
-    scenario.attachments.set(Summarized);
+fn abbreviated(mut scenario: Scenario) -> Scenario {
+    TestCase { abbreviates_scenario: true, ..TestCase::default() }.attach_to(&mut scenario);
     scenario
 }
 
@@ -143,7 +141,7 @@ pub fn shrinking_scenario(
 ) -> impl Strategy<Value = Scenario> {
     let scenarios = whole(move |nodes| proposals_up_to(100, commands.clone(), nodes, HORIZON));
     (seeds(), scenarios).prop_map(|(seed, mut scenario)| {
-        scenario.attachments.set(DrawnFrom(seed));
+        TestCase { drawn_from: Some(seed), ..TestCase::default() }.attach_to(&mut scenario);
         scenario
     })
 }
@@ -166,5 +164,5 @@ fn whole<P: Strategy<Value = Vec<Proposal>>>(
 /// Draws the scenarios of `seaworthy fuzz`, from the portfolio or from one strategy: all faults and options,
 /// with 1 to 7 nodes. proptest does not shrink them, because `check` does.
 pub fn drawn(by: Drawing) -> impl Strategy<Value = Scenario> {
-    any::<u64>().no_shrink().prop_map(move |seed| summarized(draw_by(by, seed).seeded(Seed(seed))))
+    any::<u64>().no_shrink().prop_map(move |seed| abbreviated(draw_by(by, seed).seeded(Seed(seed))))
 }

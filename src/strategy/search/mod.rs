@@ -4,12 +4,12 @@ mod timed;
 
 use super::blocks::Blocks;
 use super::calls::Calls;
-use super::repeats::Repeats;
-use super::seeds::{DrawnFrom, draw_seed};
-use super::summary::Summary;
+use super::seeds::draw_seed;
+use super::values;
 use crate::fuzz::{self, FaultKind, Scope};
 use crate::node::{Declaration, Implementation};
-use crate::scenario::{Operation, RaftOptions, Scenario, Summarized};
+use crate::scenario::{Operation, RaftOptions, Scenario};
+use crate::testing::case::{Repeats, Summary, TestCase};
 use crate::testing::machine::to_json;
 use crate::testing::warnings::HeldWarnings;
 use crate::testing::{Builder, Cluster, Machine, Store, files};
@@ -70,7 +70,7 @@ impl<M> Builder<M> {
         let scope = Scope {
             nodes: self.settings.nodes.map(|count| vec![count]),
             options: self.settings.options.clone(),
-            faults: (!self.settings.code.names().is_empty()).then(within_model),
+            faults: (!self.settings.case.code.names().is_empty()).then(within_model),
             ..Scope::default()
         };
         Search {
@@ -184,14 +184,15 @@ impl<M> Strategy for Search<M> {
 
 impl<M> Search<M> {
     fn node(&self) -> Option<&Declaration> {
-        self.builder.settings.code.node.as_ref().map(Implementation::declaration)
+        self.builder.settings.case.code.node.as_ref().map(Implementation::declaration)
     }
 
     fn next_seed(&self, runner: &mut TestRunner) -> u64 {
         self.warnings.hold();
         draw_seed(runner, |drawn, runner| {
             // The seed of a replayed capsule draws its calls again, so that their values can shrink.
-            let replayed = self.builder.settings.code.machine.and_then(|_| files::seed_of_replayed_capsule());
+            let replayed =
+                self.builder.settings.case.code.machine.and_then(|_| files::seed_of_replayed_capsule());
             replayed.unwrap_or_else(|| self.blocks.next_seed(drawn, self.node(), runner))
         })
     }
@@ -204,21 +205,26 @@ impl<M> Search<M> {
 
         let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
         scenario.events_max = Some(node.map_or(fuzz::LIMITS, fuzz::limits_for).events_max);
-        if settings.code.machine.is_some() || settings.code.service.is_some() {
+        if settings.case.code.machine.is_some() || settings.case.code.service.is_some() {
             self.calls.add_to(&mut scenario, node, runner).map_err(|error| located(&error))?;
         }
         Ok(scenario)
     }
 
-    /// Gives a drawn scenario the changes and the code of the test, and links it to this search.
+    /// Gives a drawn scenario the changes of the test, and attaches a case that links it to this search.
     fn complete(&self, mut scenario: Scenario) -> Scenario {
-        let seed = scenario.seed.0;
-        self.builder.settings.complete(&mut scenario);
-        scenario.attachments.set(DrawnFrom(seed));
-        scenario.attachments.set(Summarized);
-        scenario.attachments.set(self.scope.clone());
-        scenario.attachments.set(self.repeats.clone());
-        self.summary.link(&mut scenario);
+        let settings = &self.builder.settings;
+        let has_machine_calls = settings.case.code.machine.is_some() && settings.server().is_none();
+        let case = TestCase {
+            drawn_from: Some(scenario.seed.0),
+            search_scope: Some(self.scope.clone()),
+            repeats: Some(self.repeats.clone()),
+            summary: self.summary.link(),
+            simpler_calls: has_machine_calls.then_some(values::simplify),
+            abbreviates_scenario: true,
+            ..settings.case.clone()
+        };
+        settings.complete(&mut scenario, case);
         scenario
     }
 }

@@ -11,8 +11,9 @@ use crate::fuzz::trials::{Aiming, Field, Moments, NextTrial, ObservedRun, Reach,
 use crate::node::Declaration;
 use crate::scenario::{Expect, Scenario};
 use crate::strategy::blocks::cases;
-use crate::strategy::check::{check, conclude, to_run};
+use crate::strategy::check::{PlannedRun, check, conclude};
 use crate::strategy::seeds::rng_of;
+use crate::testing::case::TestCase;
 use crate::testing::failure::Failure;
 use crate::testing::replay::Source;
 use crate::testing::{FOLDER, environment, used_seeds};
@@ -102,7 +103,7 @@ impl<M> TimedSearch<'_, M> {
             let drawn = search.scenario_of(search.next_seed(&mut self.runner));
             let Some((trial, node)) = trial.zip(search.node()) else { return check(&drawn) };
             let mut scenario = trial.scenario(drawn, node)?;
-            scenario.attachments.set(trial);
+            TestCase { trial: Some(trial), ..TestCase::of(&scenario) }.attach_to(&mut scenario);
             return check(&scenario);
         }
 
@@ -140,7 +141,7 @@ impl<M> TimedSearch<'_, M> {
                 while !self.deadline.is_due()
                     && let Some(NextTrial { trial, mut scenario }) = aiming.next(&field)
                 {
-                    scenario.attachments.set(trial);
+                    TestCase { trial: Some(trial), ..TestCase::of(&scenario) }.attach_to(&mut scenario);
                     self.run_one(&scenario, &mut |run| aiming.add_trial(run, &field))?;
                 }
                 known.merge(aiming.learned());
@@ -187,14 +188,15 @@ impl<M> TimedSearch<'_, M> {
         scenario: &Scenario,
         learn: &mut dyn FnMut(ObservedRun<'_>),
     ) -> Result<(), TestCaseError> {
-        let (scenario, source) = to_run(scenario)?;
+        let case = &TestCase::of(scenario);
+        let PlannedRun { scenario, source, capsule } = PlannedRun::of(scenario, case)?;
         // A trial is a case of its own, because its replay makes no other run.
         if let Source::Seed(seed) = source {
             used_seeds::note_drawn(seed);
         }
         let limits = Limits::of(&scenario);
         let recordings = Recordings::default();
-        let shared_steps = scenario.attachments.get().map_or(0, Trial::shared_steps);
+        let shared_steps = case.trial.as_ref().map_or(0, Trial::shared_steps);
 
         let deadline = self.deadline;
         let watching = Watcher::abandon_when(move || deadline.is_due());
@@ -215,6 +217,7 @@ impl<M> TimedSearch<'_, M> {
         self.deadline.has_run = true;
         let failure = Failure {
             scenario: &scenario,
+            case,
             limits,
             recordings,
             source,
@@ -222,7 +225,7 @@ impl<M> TimedSearch<'_, M> {
             folder: Path::new(FOLDER),
             caller: Location::caller(),
         };
-        conclude(&failure, result)
+        conclude(&failure, capsule.as_deref(), result)
     }
 }
 

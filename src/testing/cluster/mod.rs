@@ -14,6 +14,7 @@ mod waits;
 pub use calls::CallError;
 
 use super::arguments::{IntoNodes, IntoStep};
+use super::case::TestCase;
 use super::machine::Store;
 use super::used_seeds::Registration;
 use super::view::{NodeView, View};
@@ -54,6 +55,7 @@ pub struct Cluster<M = Store> {
     recorder: Option<Recorder>,
     /// The result of a run that is over and has not failed.
     finished: Option<Finished>,
+    case: TestCase,
     validator: Validator,
     draws: RandomStream,
     timeout: Span,
@@ -83,7 +85,7 @@ const IS_OVER: &str = "the run of this cluster is over: it has failed, or a step
 
 impl<M> Cluster<M> {
     #[track_caller]
-    pub(super) fn start(scenario: Scenario, validator: Validator) -> Self {
+    pub(super) fn start(scenario: Scenario, case: TestCase, validator: Validator) -> Self {
         // From now on, a panic of the test is remembered for the report.
         sim_core::take_last_panic();
 
@@ -102,6 +104,7 @@ impl<M> Cluster<M> {
         let mut cluster = Self {
             recorder: Some(recorder),
             finished: None,
+            case,
             validator,
             draws,
             timeout,
@@ -279,6 +282,7 @@ impl<M> Cluster<M> {
     fn ended(&self, scenario: Scenario) -> DrivenRun {
         DrivenRun {
             scenario,
+            case: self.case.clone(),
             recordings: Recordings::default(),
             source: self.registration.source(),
             number: self.registration.number,

@@ -11,6 +11,7 @@
 use crate::execute::{Limits, Outcome};
 use crate::report::clipped;
 use crate::scenario::Scenario;
+use crate::testing::case::TestCase;
 use crate::testing::failure::{FOLDER, Failure};
 use crate::testing::notice::Notice;
 use crate::testing::replay::{RunNumber, Source};
@@ -23,6 +24,7 @@ use std::path::Path;
 /// The run of a driven cluster that is over.
 pub(super) struct DrivenRun {
     pub(super) scenario: Scenario,
+    pub(super) case: TestCase,
     pub(super) recordings: Recordings,
     pub(super) source: Source,
     pub(super) number: RunNumber,
@@ -79,6 +81,7 @@ impl DrivenRun {
     pub(super) fn failure(&self) -> Failure<'_> {
         Failure {
             scenario: &self.scenario,
+            case: &self.case,
             limits: Limits::of(&self.scenario),
             recordings: self.recordings.clone(),
             source: self.source,

@@ -12,7 +12,7 @@ pub(super) use harness::is_only_test;
 
 use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
 use crate::report::{Shell, Tool, Variables, argument, quoted};
-use crate::scenario::{Scenario, Seed};
+use crate::scenario::Seed;
 use build::Build;
 use harness::Selection;
 use std::path::Path;
@@ -109,11 +109,6 @@ impl TestCommand {
         words.extend(arguments.iter().map(|word| quoted(word)));
         words.join(" ")
     }
-}
-
-/// Returns the command that runs the test of a scenario.
-pub(crate) fn command_of(scenario: &Scenario) -> TestCommand {
-    scenario.attachments.get().cloned().unwrap_or_default()
 }
 
 /// Returns the arguments of `cargo test` with which the current test can start a tool in its package.

@@ -3,11 +3,9 @@
 use super::{Failure, absolute, needs_test};
 use crate::capsule::{Capsule, RustTest};
 use crate::execute::Outcome;
-use crate::fuzz::Scope;
-use crate::fuzz::trials::Trial;
 use crate::report::{Replay, Tool, argument};
 use crate::scenario::Seed;
-use crate::testing::command::{TestCommand, arguments_for, command_of};
+use crate::testing::command::{TestCommand, arguments_for};
 use crate::testing::environment::{self, FILE, NamedRun, TRIAL};
 use crate::testing::replay::Source;
 use crate::testing::used_seeds;
@@ -58,8 +56,8 @@ impl Failure<'_> {
     }
 
     fn command(&self) -> TestCommand {
-        let mut command = command_of(self.scenario);
-        if let Some(trial) = self.scenario.attachments.get::<Trial>() {
+        let mut command = self.case.command.clone();
+        if let Some(trial) = &self.case.trial {
             command.set(TRIAL, &trial.to_string());
         }
         // A search skips the copies of a replayed case. Only proptest can skip those of other tests.
@@ -75,7 +73,7 @@ impl Failure<'_> {
     ///
     /// They lead the test only as far as the code of this run, which may depend on its seed and its position.
     pub(super) fn offers_for_file(&self, file: &Path, outcome: &Outcome) -> Vec<String> {
-        let mut command = command_of(self.scenario);
+        let mut command = self.case.command.clone();
         if self.source != Source::File {
             let run = self.number.note_failure(self.source, outcome.digest);
             if run.number > 1 {
@@ -113,8 +111,8 @@ impl Failure<'_> {
     }
 
     /// Returns the seed of the test, unless it has a search, whose cases all have the same code.
-    fn seed_outside_search(&self) -> Option<u64> {
-        if self.scenario.attachments.get::<Scope>().is_some() { None } else { self.seed() }
+    const fn seed_outside_search(&self) -> Option<u64> {
+        if self.case.search_scope.is_some() { None } else { self.seed() }
     }
 }
 

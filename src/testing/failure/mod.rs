@@ -5,15 +5,15 @@ mod lines;
 mod regression;
 mod shrinking;
 
+use super::case::TestCase;
 use super::environment::NamedRun;
 use super::explanation::{ExplainedRun, conditions};
-use super::files::{say_which_run, stored_files_line};
+use super::files::stored_files_line;
 use super::replay::{self, RunNumber, Source};
 use super::{determinism, environment, inspection};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fingerprint::Fingerprint;
-use crate::fuzz::trials::Trial;
 use crate::report::page::Heading;
 use crate::report::{self, Replay, Tool, page};
 use crate::scenario::{Scenario, Seed};
@@ -35,12 +35,10 @@ pub use crate::stored::FOLDER;
 /// The number of server runs between two lines of progress.
 pub(super) const PROGRESS_EVERY: u32 = 10;
 
-/// Says that the failure of a scenario is reported without shrinking.
-pub(super) struct SkipsShrinking;
-
 /// A run that has failed a test.
 pub(crate) struct Failure<'a> {
     pub(crate) scenario: &'a Scenario,
+    pub(crate) case: &'a TestCase,
     pub(crate) limits: Limits,
     /// The runs of a native server that need not be made again.
     pub(crate) recordings: Recordings,
@@ -87,16 +85,12 @@ thread_local! {
 }
 
 impl Failure<'_> {
-    /// Replays the run of a native server if its verdict needs that. First prints a violation, and the files
-    /// that differ from those of the attached capsule.
+    /// Replays the run of a native server if its verdict needs that. First prints its violation.
     ///
     /// # Errors
     ///
     /// If the replay differs. The run then has no verdict.
     pub(crate) fn confirm(&self, outcome: &Outcome) -> Result<(), Unavailable> {
-        if let Some(capsule) = self.scenario.attachments.get::<Capsule>().filter(|it| !it.files.is_empty()) {
-            say_which_run(capsule, environment::file().as_deref(), outcome);
-        }
         if let Some(violation) = outcome.violation()
             && outcome.verdict.is_failure()
             && needs_replay(self.scenario, outcome)
@@ -115,7 +109,7 @@ impl Failure<'_> {
     ///
     /// The message, if the test's Raft or state machine is not deterministic.
     pub(crate) fn check_determinism(&self, outcome: &Outcome) -> Result<(), String> {
-        match determinism::finding(self.scenario, self.limits, outcome) {
+        match determinism::finding(self.scenario, self.case, self.limits, outcome) {
             Some(lines) => Err(format!("{}\nreplay: {}", lines.join("\n"), self.line_without_file())),
             None => Ok(()),
         }
@@ -138,7 +132,7 @@ impl Failure<'_> {
 
     /// Shrinks a run that has not met its expectation, writes capsule and report, and returns the message.
     pub(crate) fn of_outcome(&self, outcome: &Outcome) -> String {
-        inspection::open_failure(self.scenario, self.limits, &self.recordings);
+        inspection::open_failure(self.scenario, self.case, self.limits, &self.recordings);
         let without_file = |finding: String| {
             let offers = self.offers_for_test(Tool::all_for(outcome), None).join("\n");
             format!("{finding}\n{offers}\nreplay: {}", self.line_with_digest(outcome.digest))
@@ -189,7 +183,7 @@ impl Failure<'_> {
 
     /// Returns the message about a run that has no verdict.
     pub(crate) fn of_no_verdict(&self, why: &Unavailable) -> String {
-        inspection::open_failure(self.scenario, self.limits, &self.recordings);
+        inspection::open_failure(self.scenario, self.case, self.limits, &self.recordings);
         let offer = self.offers_for_test(&[Tool::Explain], None).concat();
         format!("{why}\n{offer}\nreplay: {}", self.line_without_file())
     }
@@ -291,7 +285,7 @@ impl Failure<'_> {
     pub(crate) fn write_whole_run(&self, run: &ExplainedRun) -> String {
         let ExplainedRun { outcome, kept, .. } = run;
         let violation = outcome.violation().expect("the run has a violation");
-        inspection::open_failed_assertion(self.scenario, self.limits, outcome, kept);
+        inspection::open_failed_assertion(self.scenario, self.case, self.limits, outcome, kept);
 
         let name = match self.source {
             Source::WholeTest(seed) => format!("{}-{}.json", environment::scenario_name(), Seed(seed)),
@@ -337,7 +331,7 @@ impl Failure<'_> {
             Source::File => self.scenario.seed,
         };
 
-        format!("FAIL {}  {}", escaped(&property), run_name(seed, self.scenario))
+        format!("FAIL {}  {}", escaped(&property), self.case.run_name(seed))
     }
 }
 
@@ -345,14 +339,6 @@ fn finding(violation: &Violation) -> Vec<String> {
     let mut lines = report::finding(violation);
     lines.extend(violation.cause.iter().map(|cause| format!("  cause: {}", report::clipped(cause))));
     lines
-}
-
-/// Names a run by its seed, and by the trial that is attached to its scenario, if there is one.
-pub(crate) fn run_name(seed: Seed, scenario: &Scenario) -> String {
-    match scenario.attachments.get::<Trial>() {
-        Some(trial) => format!("seed {seed} ({}={trial})", environment::TRIAL),
-        None => format!("seed {seed}"),
-    }
 }
 
 /// Returns whether a scenario runs code that the program `seaworthy` does not have.

@@ -2,7 +2,7 @@
 
 #![expect(clippy::disallowed_types, reason = "the wall clock bounds only a shrink that no seed can repeat")]
 
-use super::{Failure, PROGRESS_EVERY, SkipsShrinking};
+use super::{Failure, PROGRESS_EVERY};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Outcome, Unavailable};
 use crate::report::{self, page};
@@ -39,9 +39,8 @@ impl Failure<'_> {
         capsule: &mut Capsule,
         outcome: &Outcome,
     ) -> Result<Findings, Unavailable> {
-        let skips = self.scenario.attachments.get::<SkipsShrinking>().is_some();
         let mut is_steady = true;
-        if environment::shrinks().unwrap_or(!skips) && !capsule.lacks_verdict() {
+        if environment::shrinks().unwrap_or(!self.case.skips_shrinking) && !capsule.lacks_verdict() {
             is_steady = self.shrink(capsule, outcome)?;
         }
 

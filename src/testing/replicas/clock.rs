@@ -24,7 +24,7 @@ thread_local! {
 
 /// The check for the machine of a test. It gets a scenario, and the wait for the next second.
 #[derive(Clone, Copy)]
-pub(in crate::testing) struct ClockCheck(fn(&Scenario, Duration) -> Option<[String; 2]>);
+pub(crate) struct ClockCheck(fn(&Scenario, Duration) -> Option<[String; 2]>);
 
 impl ClockCheck {
     pub(in crate::testing) fn of<M: Machine>() -> Self {

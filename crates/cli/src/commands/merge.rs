@@ -64,7 +64,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     match (&mut written, &args.scenario) {
         (Some(own), Some(path)) => {
             let file = files::read(path, output)?;
-            own.attachments.clone_from(&file.attachments);
+            own.source.clone_from(&file.source);
             if !is_source(file, own)? {
                 return Err(Failure::file(path, "the campaign ran another scenario"));
             }

@@ -37,8 +37,6 @@ pub(crate) use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, functions_of_lines, run_reproduction, up_to};
-#[doc(hidden)]
-pub use simplify::values::SimplerCalls;
 
 use crate::recordings::Recordings;
 use crate::words::counted;

@@ -161,11 +161,11 @@ impl Start {
             return None;
         }
 
-        // The attachments of a test must not outlive it.
-        let Scenario { schema, name, shows, expect, events_max, origin, attachments, end, .. } =
-            Scenario::new("start", 1);
-        let own = Scenario { seed: Seed(driver.seed), ..Scenario::clone(&driver.scenario) };
-        let mut scenario = Scenario { schema, name, shows, expect, events_max, origin, attachments, ..own };
+        // A start outlives the test, so it must not keep the test's code.
+        let empty = Scenario::new("start", 1);
+        let own = Scenario::clone(&driver.scenario).seeded(Seed(driver.seed)).with_unsaved_of(&empty);
+        let Scenario { schema, name, shows, expect, events_max, end, .. } = empty;
+        let mut scenario = Scenario { schema, name, shows, expect, events_max, ..own };
         let run = hash_of(&scenario.to_json());
 
         let first = steps.first().filter(|first| driver.kinds.cluster.restart_before_start(first).is_some());
@@ -221,7 +221,7 @@ impl Kept for Start {
 impl Checkpoint {
     /// Copies the cluster of a run, unless the real machine refuses that.
     fn of(executor: &mut Executor<'_>, records: Records) -> Option<Self> {
-        // The repeater has the scenario of this run, with its attachments.
+        // The repeater has the scenario of this run, with the code of its test.
         let repeater = executor.driver.sim.notebook_mut::<Notebook>().repeater.take();
         let point = BranchPoint::of(executor);
         executor.driver.set_repeater(repeater);

@@ -115,7 +115,7 @@ pub fn named_implementation(label: &str) -> Result<Implementation, Unavailable> 
 #[must_use]
 pub fn node_of(scenario: &Scenario) -> Option<Implementation> {
     let label = scenario.implementation.as_deref()?;
-    let attached = scenario.attachments.get::<UserCode>().and_then(|code| code.node.as_ref());
+    let attached = UserCode::of(scenario).and_then(|code| code.node.as_ref());
     let is_named = |node: &&Implementation| label.split('@').next() == Some(node.declaration().name());
     attached.filter(is_named).cloned().or_else(|| seaworthy_node::find(label))
 }

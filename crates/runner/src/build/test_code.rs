@@ -14,7 +14,7 @@ pub(super) fn replicas(scenario: &Scenario) -> Result<Option<Box<dyn Replicas>>,
         return Ok(None);
     }
 
-    let code = scenario.attachments.get::<UserCode>();
+    let code = UserCode::of(scenario);
     if let Some(name) = first_missing(needed, &code.map(UserCode::names).unwrap_or_default()) {
         let command = if cfg!(windows) {
             r#"cargo test --config "env.SEAWORTHY_FILE='FILE'" NAME"#

@@ -44,6 +44,12 @@ pub struct Invariant {
 }
 
 impl UserCode {
+    /// Returns the code of the test that has made a scenario, if one has.
+    pub(crate) fn of(scenario: &Scenario) -> Option<&Self> {
+        let code = scenario.attachments.test()?.code();
+        Some(code.downcast_ref().expect("the code of a test is a `UserCode`"))
+    }
+
     /// Returns what a scenario says if it needs all of this code.
     #[must_use]
     pub fn names(&self) -> TestCode {
@@ -64,7 +70,7 @@ pub(crate) struct Invariants {
 
 impl Invariants {
     pub(crate) fn of(scenario: &Scenario) -> Self {
-        let attached = scenario.attachments.get::<UserCode>().into_iter().flat_map(|code| &code.invariants);
+        let attached = UserCode::of(scenario).into_iter().flat_map(|code| &code.invariants);
         let all: Vec<Invariant> =
             attached.filter(|one| scenario.test_code.invariants.contains(&one.name)).cloned().collect();
         Self { due: if all.is_empty() { u64::MAX } else { 0 }, all }
@@ -101,7 +107,7 @@ impl Driver<'_> {
     /// Checks the commands and queries to a server at the end of a run, if its test has a model. Returns
     /// whether the search for an order has given up.
     pub(crate) fn check_service_calls(&mut self) -> bool {
-        let Some(check) = self.scenario.attachments.get::<UserCode>().and_then(|code| code.service) else {
+        let Some(check) = UserCode::of(&self.scenario).and_then(|code| code.service) else {
             return false;
         };
         if !self.scenario.test_code.model || self.is_waived(Property::Linearizability) {

@@ -4,11 +4,16 @@ mod check;
 mod origin;
 mod past;
 mod roles;
+mod source;
+mod unused_keys;
 
 pub(crate) use check::check;
 pub use check::{InvalidScenario, Validator};
 pub use origin::{Origin, Unsaved};
 pub use past::Past;
+pub use source::{NullField, Source};
+pub(crate) use source::{Nulls, SourceFile};
+pub use unused_keys::UnusedKeys;
 
 use crate::clocks::ClockOptions;
 use crate::end::End;
@@ -23,7 +28,7 @@ use crate::steps::round::InRounds;
 use crate::steps::{Pin, Step, Verb};
 use crate::storage::StorageOptions;
 use crate::target::NODES_MAX;
-use crate::test_code::{Attachments, Summarized, TestCode};
+use crate::test_code::{AttachedTest, Attachments, TestCode};
 use core::fmt;
 use schemars::JsonSchema;
 use seaworthy_kv::Workload;
@@ -33,9 +38,17 @@ use sim_core::Span;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A scenario for a Raft cluster: its nodes, what happens to them, and what must hold.
+///
+/// A scenario is data, and each field is a key of its file. There are three exceptions, which are not saved
+/// and do not count in comparisons: [`origin`](Self::origin), a hidden record of the text that it was read
+/// from, and a hidden link to the Rust test that has made it. A clone has all three, and so does a scenario
+/// that is built with `..other`. One that is read back from a file lacks the code of the test.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(title = "Seaworthy scenario")]
+#[schemars(
+    title = "Seaworthy scenario",
+    description = "A scenario for a Raft cluster: its nodes, what happens to them, and what must hold."
+)]
 pub struct Scenario {
     /// The JSON schema of this file, for editors. Ignored.
     #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
@@ -179,6 +192,11 @@ pub struct Scenario {
     /// Where it comes from. A scenario that is read from a file is always [`Origin::Written`].
     #[serde(skip)]
     pub origin: Unsaved<Origin>,
+    /// Its written form, for reports.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub source: Unsaved<Source>,
+    /// The Rust test that has made it, if any.
     #[doc(hidden)]
     #[serde(skip)]
     pub attachments: Attachments,
@@ -188,7 +206,7 @@ impl fmt::Debug for Scenario {
     /// Writes the scenario as a file. proptest prints its failing input with `{:#?}`, which is one line for a
     /// drawn scenario.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if f.alternate() && self.attachments.get::<Summarized>().is_some() {
+        if f.alternate() && self.attachments.test().is_some_and(AttachedTest::abbreviates_scenario) {
             return write!(f, "Scenario {{ seed: {}, nodes: {}, .. }}", self.seed, self.nodes);
         }
         f.write_str(self.to_text().trim_end())
@@ -235,7 +253,20 @@ impl Scenario {
             builtin_only: None,
             test_code: TestCode::default(),
             origin: Origin::Written.into(),
+            source: Unsaved::default(),
             attachments: Attachments::default(),
+        }
+    }
+
+    /// Returns the scenario with all the fields of `other` that no file has.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_unsaved_of(self, other: &Self) -> Self {
+        Self {
+            origin: other.origin.clone(),
+            source: other.source.clone(),
+            attachments: other.attachments.clone(),
+            ..self
         }
     }
 

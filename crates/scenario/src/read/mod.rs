@@ -8,7 +8,6 @@ mod nulls;
 mod step_line;
 mod syntax;
 
-pub use nulls::NullField;
 pub use step_line::{index_of_step, line_of_step};
 
 use crate::document::{Scenario, check};
@@ -177,7 +176,7 @@ impl Scenario {
             return Err(whole_file(&name, &too_large(bytes.len() as u64)));
         }
         let text = text_of(&name, bytes)?;
-        Ok(Self::parse_with(&name, text, extra)?.with_source(name, text))
+        Ok(Self::parse_with(&name, text, extra)?.with_source_file(name, text))
     }
 
     /// Reads a scenario from `text`; `name` stands for the file in errors.

@@ -1,8 +1,9 @@
 //! Finds each `null` that looks like an expectation, but is read as an absent field and so checks nothing.
 
 use super::step_line::has_same_shape;
-use crate::{Scenario, Step};
+use crate::document::{NullField, Nulls, Scenario};
 use jsonc_parser::ast::Value;
+use std::sync::Arc;
 
 /// The step or predicate, its field, and what to write in place of `null`.
 const MISLEADING: [(&str, &str, &str); 9] = [
@@ -17,31 +18,13 @@ const MISLEADING: [(&str, &str, &str); 9] = [
     ("reads", "outcome", r#"write "pending" for no result, or leave it out"#),
 ];
 
-/// The misleading nulls of the text that a scenario was read from.
-struct Nulls {
-    steps: Vec<Step>,
-    found: Vec<NullField>,
-}
-
-/// A field that is `null` in a file, and checks nothing.
-#[doc(hidden)]
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NullField {
-    /// The path of its step: `steps[3].then[0]`.
-    pub step: String,
-    /// The name of the field.
-    pub field: &'static str,
-    /// What to write instead.
-    pub advice: &'static str,
-}
-
 impl Scenario {
     /// Remembers the misleading nulls of the text that the scenario was just read from.
     pub(super) fn remember_nulls(&mut self, tree: &Value<'_>) {
         let mut found = Vec::new();
         find_in_steps(field_of(tree, "steps"), "steps", &mut found);
         if !found.is_empty() {
-            self.attachments.set(Nulls { steps: self.steps.clone(), found });
+            self.source.0.nulls = Some(Arc::new(Nulls { steps: self.steps.clone(), found }));
         }
     }
 
@@ -49,7 +32,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn null_fields(&self) -> &[NullField] {
-        match self.attachments.get::<Nulls>() {
+        match &self.source.nulls {
             Some(nulls) if has_same_shape(&nulls.steps, &self.steps) => &nulls.found,
             _ => &[],
         }

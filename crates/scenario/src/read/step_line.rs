@@ -1,23 +1,17 @@
 //! Finds the line of a step in the text of a scenario.
 
 use super::{lexical, syntax, without_mark};
+use crate::document::SourceFile;
 use crate::path::{Path, Segment};
 use crate::{Scenario, Step};
-
-/// The file that a scenario was read from.
-struct SourceFile {
-    path: String,
-    text: String,
-    name: String,
-    steps: Vec<Step>,
-}
+use std::sync::Arc;
 
 impl Scenario {
     /// Remembers the file that the scenario was just read from.
-    pub(super) fn with_source(mut self, path: String, text: &str) -> Self {
-        let source =
+    pub(super) fn with_source_file(mut self, path: String, text: &str) -> Self {
+        let file =
             SourceFile { path, text: text.to_owned(), name: self.name.clone(), steps: self.steps.clone() };
-        self.attachments.set(source);
+        self.source.0.file = Some(Arc::new(file));
         self
     }
 
@@ -25,7 +19,7 @@ impl Scenario {
     /// was not read from a file, or has gained or lost steps since.
     #[must_use]
     pub fn location_of(&self, step: &str) -> Option<String> {
-        let file = self.attachments.get::<SourceFile>()?;
+        let file = self.source.file.as_ref()?;
         let is_same = file.name == self.name && has_same_shape(&file.steps, &self.steps);
         if !is_same {
             return None;

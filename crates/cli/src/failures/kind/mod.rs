@@ -184,7 +184,7 @@ impl<'a> Examination<'a> {
 
         // Results do not hold the positions of the steps.
         if let Some(written) = self.written {
-            run.scenario.attachments.clone_from(&written.attachments);
+            run.scenario.source.clone_from(&written.source);
         }
         let is_bug_of_file = campaign.scenario.as_ref().is_some_and(|file| file.mutation.is_some());
         if !is_bug_of_file && run.drop_needless_bug(self.stop) {

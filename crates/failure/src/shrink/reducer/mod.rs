@@ -326,7 +326,7 @@ impl Reducer {
         let read = Scenario::parse("the minimal reproduction", &reproduction.to_json())
             .ok()
             .filter(|read| *read == reproduction)?;
-        let read = Scenario { origin: reproduction.origin, attachments: reproduction.attachments, ..read };
+        let read = read.with_unsaved_of(&reproduction);
 
         let once = Recorded::read(&read, read.seed.0, self.limits, &self.recordings).ok()?;
         let again = determinism::replay(&read, self.limits, &once.outcome).run().ok()?;

@@ -13,7 +13,6 @@ mod script;
 use super::Size;
 use super::plan::{self, Plan};
 use super::reducer::Reducer;
-use super::simplify::values::SimplerCalls;
 use log::CallLog;
 use script::Item;
 use seaworthy_checker::violation::{RuleId, Violation};
@@ -123,7 +122,7 @@ impl<'a> Search<'a> {
     }
 
     fn simplify_values(&mut self) {
-        let Some(SimplerCalls(simplify)) = self.cluster.attachments.get() else { return };
+        let Some(simplify) = self.cluster.attachments.simpler_calls() else { return };
         for (position, item) in self.script.clone().into_iter().enumerate() {
             let Item::Call { id, client, operation } = item else { continue };
             simplify(&operation, &mut |operation| {
@@ -151,17 +150,7 @@ fn clusters(reducer: &Reducer, scenario: &Scenario) -> Vec<Scenario> {
 
 /// Returns a scenario without steps that has only the code and the options of another one.
 fn without_faults(scenario: &Scenario) -> Scenario {
-    let Scenario { name, nodes, raft, implementation, mutation, test_code, attachments, origin, .. } =
-        scenario.clone();
-    let end = plan::over();
-    Scenario {
-        raft,
-        implementation,
-        mutation,
-        test_code,
-        attachments,
-        origin,
-        end,
-        ..Scenario::new(name, nodes)
-    }
+    let Scenario { name, nodes, raft, implementation, mutation, test_code, .. } = scenario.clone();
+    let empty = Scenario::new(name, nodes).with_unsaved_of(scenario);
+    Scenario { raft, implementation, mutation, test_code, end: plan::over(), ..empty }
 }

@@ -2,18 +2,11 @@
 
 use crate::shrink::plan::{Plan, TimedStep};
 use crate::shrink::reducer::Reducer;
-use seaworthy_scenario::{
-    Call, Crash, CrashAt, DeliverOne, MemberChanges, Nodes, Operation, Propose, Step, Target,
-};
-
-/// Proposes simpler values for a call of a Rust test, which attaches this to its scenario. The function gets
-/// the call, and a closure that returns whether the failure stays with another call in its place.
-#[derive(Clone, Copy, Debug)]
-pub struct SimplerCalls(pub fn(&Operation, &mut dyn FnMut(Operation) -> bool));
+use seaworthy_scenario::{Call, Crash, CrashAt, DeliverOne, MemberChanges, Nodes, Propose, Step, Target};
 
 /// Simplifies the commands and queries of a Rust test.
 pub(crate) fn simpler_calls(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    let Some(SimplerCalls(simplify)) = plan.header.attachments.get().copied() else { return false };
+    let Some(simplify) = plan.header.attachments.simpler_calls() else { return false };
     let events = plan.events.clone();
     for (index, event) in events.iter().enumerate() {
         let Step::Call(call) = &event.step else { continue };

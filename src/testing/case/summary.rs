@@ -1,19 +1,19 @@
 //! The summary of a search on a server: how many runs passed, and what they did.
 //!
 //! proptest has no hook for the end of a test, but it drops the strategy then. So the strategy owns the
-//! summary and prints it when it is dropped. Its scenarios hold a weak link, through which `check` adds their
+//! summary and prints it when it is dropped. Its cases hold a weak link, through which `check` adds their
 //! runs. Without that link, each run prints its own warnings.
 //!
 //! The summary of any search also counts the runs in which a check gave up, and fails the test if they are
 //! too many.
 
+use super::TestCase;
 use crate::WarningKind;
 use crate::execute::{Activity, Caveat, Outcome};
-use crate::fuzz::trials::{Reach, Trial};
+use crate::fuzz::trials::Reach;
 use crate::report;
 use crate::scenario::Scenario;
 use crate::testing::environment;
-use crate::testing::failure::run_name;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::{counted, runs_and_trials};
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ const SITES_SHOWN: usize = 20;
 
 /// The runs of one search and of its clones.
 #[derive(Default)]
-pub(super) struct Summary(Mutex<Runs>);
+pub(crate) struct Summary(Mutex<Runs>);
 
 #[derive(Default)]
 struct Runs {
@@ -51,21 +51,14 @@ struct Runs {
 }
 
 impl Summary {
-    /// Lets `check` find the summary.
-    pub(super) fn link(self: &Arc<Self>, scenario: &mut Scenario) {
+    /// Returns the link through which `check` adds a run.
+    pub(crate) fn link(self: &Arc<Self>) -> Weak<Self> {
         // A process that proptest has forked exits without dropping anything.
-        if !environment::is_forked() {
-            scenario.attachments.set(Arc::downgrade(self));
-        }
-    }
-
-    /// Returns the summary of the search that has drawn a scenario, unless it is printed already.
-    pub(super) fn of(scenario: &Scenario) -> Option<Arc<Self>> {
-        scenario.attachments.get::<Weak<Self>>()?.upgrade()
+        if environment::is_forked() { Weak::new() } else { Arc::downgrade(self) }
     }
 
     /// Counts a run that did not fail. If its nodes are servers, adds its activity.
-    pub(super) fn add(&self, scenario: &Scenario, outcome: &Outcome) {
+    pub(crate) fn add(&self, scenario: &Scenario, case: &TestCase, outcome: &Outcome) {
         let mut runs = self.runs();
         if !runs.counted.insert((outcome.seed, outcome.digest)) {
             return;
@@ -73,42 +66,42 @@ impl Summary {
 
         let Some(run) = &outcome.happened.server else { return };
         runs.node = report::node(scenario).to_string();
-        let about_node = outcome.caveats.iter().filter(|caveat| caveat.kind().is_about_node());
+        let about_node = outcome.caveats.iter().filter(|warning| warning.kind().is_about_node());
         runs.unchecked = about_node.map(ToString::to_string).collect();
-        let is_trial = scenario.attachments.get::<Trial>().is_some();
+        let is_trial = case.trial.is_some();
         let activity = run.activity.clone();
         runs.activity.merge(&if is_trial { activity.into_calm() } else { activity });
         runs.trials += u64::from(is_trial);
 
         if is_unserved(outcome) {
-            let caveat = run.untested.first().map(|what| format!(": {what}")).unwrap_or_default();
+            let warning = run.untested.first().map(|what| format!(": {what}")).unwrap_or_default();
             runs.unserved += 1;
-            runs.example.get_or_insert_with(|| run_name(scenario.seed, scenario) + &caveat);
+            runs.example.get_or_insert_with(|| case.run_name(scenario.seed) + &warning);
         }
     }
 
     /// Notes that a check has given up in a run. `message` describes it, if it is the first.
-    pub(super) fn note_undecided(&self, outcome: &Outcome, message: impl FnOnce() -> String) {
+    pub(crate) fn note_undecided(&self, outcome: &Outcome, message: impl FnOnce() -> String) {
         let mut runs = self.runs();
         runs.undecided.insert((outcome.seed, outcome.digest));
         runs.first_undecided.get_or_insert_with(message);
     }
 
-    pub(super) fn note_reach(&self, reach: Reach) {
+    pub(crate) fn note_reach(&self, reach: Reach) {
         self.runs().reach = Some(reach);
     }
 
     /// Notes that a case has failed. Its message is then all that the test prints.
-    pub(super) fn note_failure(&self) {
+    pub(crate) fn note_failure(&self) {
         self.runs().has_failed = true;
     }
 
     /// Returns whether a summary stands for this warning of a run: it holds for every run, or only repeats
     /// that no call was served.
-    pub(super) fn covers(outcome: &Outcome, caveat: &Caveat) -> bool {
+    pub(crate) fn covers(outcome: &Outcome, warning: &Caveat) -> bool {
         let is_repeated =
-            caveat.warning_kind() == Some(WarningKind::UnservedOperation) && is_unserved(outcome);
-        outcome.happened.server.is_some() && (caveat.kind().is_about_node() || is_repeated)
+            warning.warning_kind() == Some(WarningKind::UnservedOperation) && is_unserved(outcome);
+        outcome.happened.server.is_some() && (warning.kind().is_about_node() || is_repeated)
     }
 
     fn runs(&self) -> MutexGuard<'_, Runs> {
