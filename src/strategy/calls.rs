@@ -1,11 +1,10 @@
 //! Adds calls of a user's state machine or server to a drawn scenario.
 
-use super::values::DrawnCalls;
 use crate::fuzz::{replace_workload, spread};
 use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
 use crate::scenario::{Call, Operation, ReadKind, Scenario, Step};
-use crate::testing::environment;
-use core::cell::Cell;
+use crate::testing::drawn_calls::DrawnCalls;
+use crate::testing::{RunningTest, environment};
 use core::ops::RangeInclusive;
 use proptest::prelude::*;
 use proptest::test_runner::{Reason, TestRunner};
@@ -24,11 +23,6 @@ const SERVER_CLIENTS: u64 = 3;
 
 /// The events that each call adds to the limit of a run, for each node.
 const EVENTS_PER_CALL: u64 = 500;
-
-thread_local! {
-    /// Whether the running test has said that it makes no query.
-    static HAS_WARNED: Cell<bool> = const { Cell::new(false) };
-}
 
 /// The calls to draw.
 #[derive(Clone, Default)]
@@ -102,7 +96,8 @@ impl Calls {
         }
 
         // A server run reports this as a warning.
-        if self.queries.is_none() && server.is_none() && !HAS_WARNED.replace(true) {
+        let lacks_queries = self.queries.is_none() && server.is_none();
+        if lacks_queries && !RunningTest::with(|test| test.has_warned_of_queries.replace(true)) {
             environment::warn(
                 "the search makes no query, so `Machine::query` is not tested: add `.queries(STRATEGY)`",
             );

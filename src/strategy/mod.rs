@@ -30,7 +30,6 @@ mod faults;
 mod search;
 mod seeds;
 mod speed;
-mod values;
 
 #[doc(inline)]
 pub use crate::fuzz::FaultKind;

@@ -1,8 +1,7 @@
 //! Tells a long search in an unoptimised build how to become fast.
 
 use crate::execute::Outcome;
-use crate::testing::environment;
-use core::cell::Cell;
+use crate::testing::{RunningTest, environment};
 use seaworthy_runner::IS_OPTIMISED;
 use std::sync::Once;
 
@@ -14,18 +13,16 @@ const CASES_PER_SERVER_RUN: u32 = 20;
 
 const ADVICE: &str = "this is a debug build of the simulator; `cargo test --release` is many times faster";
 
-thread_local! {
-    /// The cases of the running test.
-    static CASES: Cell<u32> = const { Cell::new(0) };
-}
-
 /// Counts a case. The first long search of a test program prints the advice.
 pub(super) fn count_case(outcome: &Outcome) {
     static ADVISED: Once = Once::new();
 
     let weight = if outcome.happened.server.is_some() { CASES_PER_SERVER_RUN } else { 1 };
-    CASES.set(CASES.get().saturating_add(weight));
-    if !IS_OPTIMISED && CASES.get() >= CASES_OF_LONG_SEARCH {
+    let cases = RunningTest::with(|test| {
+        test.weighted_cases.update(|cases| cases.saturating_add(weight));
+        test.weighted_cases.get()
+    });
+    if !IS_OPTIMISED && cases >= CASES_OF_LONG_SEARCH {
         ADVISED.call_once(|| environment::warn(ADVICE));
     }
 }

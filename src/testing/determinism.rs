@@ -3,6 +3,7 @@
 //! Code is accused only if two runs of one scenario differ, and a `duplicate` only if its node alone is
 //! deterministic.
 
+use super::RunningTest;
 use super::case::TestCase;
 use crate::execute::{Limits, Outcome, Run, UserCode, build};
 use crate::record::{Note, Record};
@@ -10,7 +11,6 @@ use crate::report::clipped;
 use crate::scenario::Scenario;
 use crate::text::time;
 use crate::view::diff::{self, Row, Side};
-use core::cell::Cell;
 use sim_core::Stamp;
 
 /// The first cases of a test run twice, and then one in [`PERIOD`].
@@ -21,11 +21,6 @@ const PERIOD: u64 = 64;
 const RUNS_MAX: usize = 8;
 
 pub(super) const ADVICE: &str = "look for hash maps, clocks, random numbers and global state";
-
-thread_local! {
-    /// The passing runs of the running test that had its code.
-    static CASES: Cell<u64> = const { Cell::new(0) };
-}
 
 type Records = Vec<(Stamp, Record)>;
 
@@ -73,7 +68,7 @@ pub(super) fn finding(
 }
 
 fn is_due() -> bool {
-    let earlier = CASES.replace(CASES.get() + 1);
+    let earlier = RunningTest::with(|test| test.passes_with_code.replace(test.passes_with_code.get() + 1));
     earlier < FIRST_CASES || earlier.is_multiple_of(PERIOD)
 }
 

@@ -7,9 +7,9 @@
 //! A test may make several runs, of which the earlier ones have always passed. So runs have numbers.
 
 use super::environment::{self, NamedRun};
+use super::{RunningTest, edit};
 use crate::execute::{Limits, Outcome, Run, build};
 use crate::scenario::{Scenario, Seed};
-use core::cell::Cell;
 use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
 use seaworthy_failure::recordings::Recordings;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ pub(crate) enum Source {
 
 /// The runs of a test, or of proptest's current case.
 #[derive(Default)]
-struct Runs {
+pub(super) struct Runs {
     total: u64,
     by_seed: BTreeMap<u64, u64>,
     /// The first failure of each source. proptest then tries simpler inputs, but a replay meets this one.
@@ -37,15 +37,8 @@ struct Runs {
     has_compared: bool,
 }
 
-thread_local! {
-    static RUNS: Cell<Runs> = Cell::default();
-}
-
 fn with_runs<T>(action: impl FnOnce(&mut Runs) -> T) -> T {
-    let mut runs = RUNS.take();
-    let result = action(&mut runs);
-    RUNS.set(runs);
-    result
+    RunningTest::with(|test| edit(&test.runs, action))
 }
 
 /// Counts the runs from 1 again, because proptest has drawn a new case.

@@ -4,21 +4,20 @@
 //! the test harness captures, where `--nocapture` shows it. A test of many seeds holds its lines back until
 //! it has passed, so that a failure stands alone.
 
-use super::environment;
+use super::{RunningTest, edit, environment};
 use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
 use crate::record::Cause;
 use crate::scenario::Scenario;
 use crate::text::escaped;
 use crate::violation::RuleId;
 use crate::{ServerWarning, WarningKind};
-use core::cell::Cell;
 use core::fmt::Display;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 
 /// What tells the warnings of two runs apart, without their nodes and times.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Subject {
+pub(super) enum Subject {
     Kind(CaveatKind),
     Waiver(Cause),
     Note(Option<RuleId>),
@@ -75,18 +74,9 @@ fn is_of_node(caveat: &Caveat) -> bool {
 /// Those of them that a test of this program has shown, each with its node.
 static SHOWN_OF_NODES: Mutex<BTreeSet<(Option<String>, String)>> = Mutex::new(BTreeSet::new());
 
-thread_local! {
-    /// What the running test has printed, and whether as news. A test of many runs prints each subject once.
-    static PRINTED: Cell<BTreeSet<(Subject, bool)>> = const { Cell::new(BTreeSet::new()) };
-
-    static HELD: Cell<Weak<HeldLines>> = const { Cell::new(Weak::new()) };
-}
-
-/// Returns what collects the warnings of this thread.
+/// Returns what collects the warnings of the running test.
 fn holder() -> Option<Arc<HeldLines>> {
-    let held = HELD.take();
-    HELD.set(held.clone());
-    held.upgrade()
+    RunningTest::with(|test| edit(&test.held_warnings, |held| held.upgrade()))
 }
 
 /// The warnings of a test of many seeds. Dropping the last clone prints them, unless the test has failed.
@@ -94,18 +84,18 @@ fn holder() -> Option<Arc<HeldLines>> {
 pub(crate) struct HeldWarnings(Arc<HeldLines>);
 
 impl HeldWarnings {
-    /// Collects the warnings of this thread from now on, unless something else does.
+    /// Collects the warnings of the running test from now on, unless something else does.
     pub(crate) fn hold(&self) {
         // A process that proptest has forked exits without dropping anything.
         if holder().is_none() && !environment::is_forked() {
-            HELD.set(Arc::downgrade(&self.0));
+            RunningTest::with(|test| test.held_warnings.set(Arc::downgrade(&self.0)));
         }
     }
 }
 
 /// The lines about some runs, each with the name of its run.
 #[derive(Debug, Default)]
-struct HeldLines(Mutex<Vec<(String, Lines)>>);
+pub(super) struct HeldLines(Mutex<Vec<(String, Lines)>>);
 
 impl Drop for HeldLines {
     fn drop(&mut self) {
@@ -192,14 +182,14 @@ fn new_lines<'a>(
     scenario: &Scenario,
     outcome: &Outcome,
 ) -> Vec<String> {
-    let mut printed = PRINTED.take();
+    let mut printed = RunningTest::with(|test| test.printed_warnings.take());
     let mut all = Vec::new();
     for caveat in caveats {
         let subject = || Subject::of(caveat, scenario);
         let is_new = !printed.contains(&(subject(), true)) && printed.insert((subject(), as_news));
         all.push((caveat, is_new));
     }
-    PRINTED.set(printed);
+    RunningTest::with(|test| test.printed_warnings.set(printed));
 
     // The impact after a waiver is printed with that waiver.
     let is_about_waiver =

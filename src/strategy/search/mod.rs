@@ -5,14 +5,13 @@ mod timed;
 use super::blocks::Blocks;
 use super::calls::Calls;
 use super::seeds::draw_seed;
-use super::values;
 use crate::fuzz::{self, FaultKind, Scope};
 use crate::node::{Declaration, Implementation};
 use crate::scenario::{Operation, RaftOptions, Scenario};
 use crate::testing::case::{Repeats, Summary, TestCase};
 use crate::testing::machine::to_json;
 use crate::testing::warnings::HeldWarnings;
-use crate::testing::{Builder, Cluster, Machine, Store, files};
+use crate::testing::{Builder, Cluster, Machine, Store, drawn_calls, files};
 #[cfg(feature = "servers")]
 use crate::testing::{Service, ServiceModel};
 use core::fmt;
@@ -220,7 +219,7 @@ impl<M> Search<M> {
             search_scope: Some(self.scope.clone()),
             repeats: Some(self.repeats.clone()),
             summary: self.summary.link(),
-            simpler_calls: has_machine_calls.then_some(values::simplify),
+            simpler_calls: has_machine_calls.then_some(drawn_calls::simplify),
             abbreviates_scenario: true,
             ..settings.case.clone()
         };

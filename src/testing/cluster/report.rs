@@ -11,12 +11,12 @@
 use crate::execute::{Limits, Outcome};
 use crate::report::clipped;
 use crate::scenario::Scenario;
+use crate::testing::RunningTest;
 use crate::testing::case::TestCase;
 use crate::testing::failure::{FOLDER, Failure};
 use crate::testing::notice::Notice;
 use crate::testing::replay::{RunNumber, Source};
 use crate::violation::Property;
-use core::cell::Cell;
 use core::panic::Location;
 use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
@@ -43,7 +43,7 @@ pub(super) enum Cause {
 
 /// The failures of proptest's current case.
 #[derive(Default)]
-struct Case {
+pub(in crate::testing) struct CaseFailures {
     /// The replay line and the notice of the first failure, which a replay meets too.
     first: Option<(String, Notice)>,
     #[cfg_attr(not(feature = "strategy"), expect(dead_code, reason = "only proptest has cases"))]
@@ -52,13 +52,15 @@ struct Case {
     has_run_failed: bool,
 }
 
-thread_local! {
-    static CASE: Cell<Option<Case>> = const { Cell::new(None) };
+impl CaseFailures {
+    /// Takes the failures out of the running test. Returns `None` if no case is open.
+    fn take() -> Option<Self> {
+        RunningTest::with(|test| test.case_failures.take())
+    }
 
-    /// Where the last cluster that has failed outside a case was started.
-    static FAILED_AT: Cell<Option<&'static Location<'static>>> = const { Cell::new(None) };
-
-    static HAS_ADVISED: Cell<bool> = const { Cell::new(false) };
+    fn put_back(self) {
+        RunningTest::with(|test| test.case_failures.set(Some(self)));
+    }
 }
 
 impl Cause {
@@ -94,7 +96,7 @@ impl DrivenRun {
     /// Ends the test with the report, or with a summary and the replay line if the report comes later.
     #[track_caller]
     pub(super) fn fail(self, cause: Cause) -> ! {
-        if let Some(case) = CASE.take() {
+        if let Some(case) = CaseFailures::take() {
             let summary = cause.summary();
             let replay = self.defer(case, cause);
             // proptest appends a full stop, which must not end up in the command to paste.
@@ -112,8 +114,8 @@ impl DrivenRun {
     /// Reports a panic of the test, now or at the end of its case.
     pub(super) fn report_panic(self, reason: String) {
         let cause = Cause::Panic(reason);
-        match CASE.take() {
-            Some(case) if case.has_run_failed => CASE.set(Some(case)),
+        match CaseFailures::take() {
+            Some(case) if case.has_run_failed => case.put_back(),
             Some(case) => drop(self.defer(case, cause)),
             None if self.has_failed_before() => {}
             None => eprintln!("{}", self.report_without_panic(&cause)),
@@ -123,17 +125,17 @@ impl DrivenRun {
     /// Prints a further failure outside a case. proptest may be shrinking, or the test may now end.
     fn print_repetition(&self, cause: &Cause) {
         eprintln!("again: {}\nreplay: {}", cause.summary(), self.replay_line(cause));
-        if !HAS_ADVISED.replace(true) {
+        if !RunningTest::with(|test| test.has_advised_seeds.replace(true)) {
             eprintln!("to get only one report from a property test, make `seeds()` its first argument");
         }
     }
 
     fn has_failed_before(&self) -> bool {
-        FAILED_AT.replace(Some(self.started_at)) == Some(self.started_at)
+        RunningTest::with(|test| test.failed_cluster.replace(Some(self.started_at))) == Some(self.started_at)
     }
 
     /// Makes this the failure that its case reports. Returns the replay line.
-    fn defer(self, case: Case, cause: Cause) -> String {
+    fn defer(self, case: CaseFailures, cause: Cause) -> String {
         sim_core::mute_panics(true);
         let (replay, notice) = case.first.unwrap_or_else(|| {
             let replay = self.replay_line(&cause);
@@ -144,7 +146,7 @@ impl DrivenRun {
         });
 
         let first = Some((replay.clone(), notice));
-        CASE.set(Some(Case { first, last: Some((self, cause)), has_run_failed: true }));
+        CaseFailures { first, last: Some((self, cause)), has_run_failed: true }.put_back();
         replay
     }
 
@@ -178,8 +180,8 @@ impl DrivenRun {
 /// Ends the test with a message that is complete. Within a case, proptest prints only the last one.
 #[track_caller]
 pub(super) fn fail_with(message: &str) -> ! {
-    let Some(case) = CASE.take() else { panic!("{message}") };
-    CASE.set(Some(Case { last: None, has_run_failed: true, ..case }));
+    let Some(case) = CaseFailures::take() else { panic!("{message}") };
+    CaseFailures { last: None, has_run_failed: true, ..case }.put_back();
     sim_core::mute_panics(true);
     panic!("at {}: {message}\n", Location::caller());
 }
@@ -208,19 +210,19 @@ pub(crate) struct OpenCase(());
 impl OpenCase {
     /// Opens a case, unless one is open.
     pub(crate) fn new() -> Option<Self> {
-        let open = CASE.take();
+        let open = CaseFailures::take();
         let new = open.is_none().then(|| Self(()));
-        CASE.set(Some(open.unwrap_or_default()));
+        open.unwrap_or_default().put_back();
         new
     }
 
     /// Notes that the test runs again, and names the first failure if its shrinking takes long.
     pub(crate) fn begin_run(&self) {
-        let Some(mut case) = CASE.take() else { return };
+        let Some(mut case) = CaseFailures::take() else { return };
         if let Some((_, notice)) = &mut case.first {
             notice.print_if_due();
         }
-        CASE.set(Some(Case { has_run_failed: false, ..case }));
+        CaseFailures { has_run_failed: false, ..case }.put_back();
     }
 }
 
@@ -231,7 +233,7 @@ impl Drop for OpenCase {
         let was_muted = sim_core::mute_panics(false);
         let uncaught = (was_muted && std::thread::panicking()).then(sim_core::take_last_panic).flatten();
 
-        if let Some(Case { last: Some((run, cause)), .. }) = CASE.take() {
+        if let Some(CaseFailures { last: Some((run, cause)), .. }) = CaseFailures::take() {
             let report = run.report_without_panic(&cause);
             // The message of our own panic has the replay line.
             match report.rsplit_once("\nreplay: ") {

@@ -10,7 +10,7 @@ use super::environment::NamedRun;
 use super::explanation::{ExplainedRun, conditions};
 use super::files::stored_files_line;
 use super::replay::{self, RunNumber, Source};
-use super::{determinism, environment, inspection};
+use super::{RunningTest, determinism, environment, inspection};
 use crate::capsule::{self, Capsule};
 use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fingerprint::Fingerprint;
@@ -19,7 +19,7 @@ use crate::report::{self, Replay, Tool, page};
 use crate::scenario::{Scenario, Seed};
 use crate::text::escaped;
 use crate::violation::{Facts, Property, RuleId, Violation};
-use core::cell::{Cell, OnceCell};
+use core::cell::OnceCell;
 use core::fmt::Display;
 use core::panic::Location;
 use lines::program;
@@ -71,17 +71,11 @@ pub(super) struct WrittenFailure {
 }
 
 /// A failure that the running test has reported.
-struct ReportedFailure {
+pub(super) struct ReportedFailure {
     identity: Identity,
     digest: u64,
     capsule: PathBuf,
     message: String,
-}
-
-thread_local! {
-    /// The failures of the running test. proptest calls a failing test many times, and each failure is shrunk
-    /// only once.
-    static REPORTED: Cell<Vec<ReportedFailure>> = const { Cell::new(Vec::new()) };
 }
 
 impl Failure<'_> {
@@ -155,7 +149,7 @@ impl Failure<'_> {
             property: violation.property,
         };
 
-        let mut reported = REPORTED.take();
+        let mut reported = RunningTest::with(|test| test.reported_failures.take());
         let message =
             match reported.iter().find(|earlier| earlier.identity == identity && earlier.capsule.exists()) {
                 Some(earlier) if earlier.digest == outcome.digest => earlier.message.clone(),
@@ -177,7 +171,7 @@ impl Failure<'_> {
                     Err(error) => format!("FAIL {violation}\n{error}"),
                 },
             };
-        REPORTED.set(reported);
+        RunningTest::with(|test| test.reported_failures.set(reported));
         message
     }
 

@@ -7,8 +7,8 @@
 
 use super::texts::contrasted;
 use crate::scenario::{Call, Operation, Scenario, Step};
+use crate::testing::RunningTest;
 use crate::testing::machine::{ApplyContext, Machine, from_json};
-use core::cell::Cell;
 use core::time::Duration;
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -17,10 +17,6 @@ const WAIT_MAX: Duration = Duration::from_millis(100);
 
 /// The most cases of a test that are checked.
 const CHECKS_MAX: u32 = 2;
-
-thread_local! {
-    static CHECKS: Cell<u32> = const { Cell::new(0) };
-}
 
 /// The check for the machine of a test. It gets a scenario, and the wait for the next second.
 #[derive(Clone, Copy)]
@@ -36,11 +32,12 @@ impl ClockCheck {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
         let wait = Duration::from_secs(now.as_secs() + 1) - now;
         let has_calls = || scenario.steps.iter().any(|step| matches!(step, Step::Call(_)));
-        if wait > WAIT_MAX || CHECKS.get() == CHECKS_MAX || !has_calls() {
+        let checks = RunningTest::with(|test| test.clock_checks.get());
+        if wait > WAIT_MAX || checks == CHECKS_MAX || !has_calls() {
             return None;
         }
 
-        CHECKS.set(CHECKS.get() + 1);
+        RunningTest::with(|test| test.clock_checks.set(checks + 1));
         // The cluster may have applied the commands in another order, and only its panics can be replayed.
         sim_core::catch_panic(|| self.0(scenario, wait)).ok()?
     }

@@ -1,22 +1,18 @@
 //! Notes what the replicas do in one run, to explain its failure in the terms of the state machine.
 //!
-//! A panic leaves no replicas to ask, so the journal belongs to the thread. It is on only in
+//! A panic leaves no replicas to ask, so the journal belongs to the running test. It is on only in
 //! [`Journal::of`], and no run reads it.
 
 use super::fields::differences;
 use super::history::{Entry, History, Log};
 use super::texts::shown;
 use crate::adapter::AppliedAt;
+use crate::testing::RunningTest;
 use crate::testing::machine::{ApplyContext, Machine};
 use crate::text::short;
-use core::cell::Cell;
 use core::fmt::Debug;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
-
-thread_local! {
-    static CURRENT: Cell<Option<Journal>> = const { Cell::new(None) };
-}
 
 /// A replica before an action.
 #[derive(Clone, Copy)]
@@ -73,9 +69,9 @@ pub(in crate::testing) struct Journal {
 impl Journal {
     /// Returns the result and the journal of a run.
     pub(in crate::testing) fn of<T>(run: impl FnOnce() -> T) -> (T, Self) {
-        CURRENT.set(Some(Self::default()));
+        RunningTest::with(|test| test.journal.set(Some(Self::default())));
         let result = run();
-        (result, CURRENT.take().unwrap_or_default())
+        (result, RunningTest::with(|test| test.journal.take()).unwrap_or_default())
     }
 
     /// Returns whether the machine or its model has broken a rule, or panicked.
@@ -158,11 +154,11 @@ impl Journal {
 }
 
 fn write(note: impl FnOnce(&mut Journal)) {
-    let Some(mut journal) = CURRENT.take() else { return };
+    let Some(mut journal) = RunningTest::with(|test| test.journal.take()) else { return };
     if !journal.has_failed {
         note(&mut journal);
     }
-    CURRENT.set(Some(journal));
+    RunningTest::with(|test| test.journal.set(Some(journal)));
 }
 
 /// Lasts while the user's code runs, and notes its panic.

@@ -335,11 +335,9 @@ impl<M: Machine> Replicas for ReplicasOf<M> {
 #[cfg(test)]
 mod tests {
     use super::{AppliedAt, Facts, Machine, ProcessId, Replicas, ReplicasOf};
-    use core::cell::Cell;
+    use core::sync::atomic::{AtomicU8, Ordering};
 
-    thread_local! {
-        static HOUR: Cell<u8> = const { Cell::new(0) };
-    }
+    static HOUR: AtomicU8 = AtomicU8::new(0);
 
     /// Answers a query from outside its state.
     #[derive(Clone, Debug, Default, PartialEq)]
@@ -355,7 +353,7 @@ mod tests {
         }
 
         fn query(&self, (): &()) -> u8 {
-            HOUR.get()
+            HOUR.load(Ordering::Relaxed)
         }
 
         fn snapshot(&self) -> Vec<u8> {
@@ -376,7 +374,7 @@ mod tests {
         replicas.query(at, b"null");
         assert!(replicas.take_failure().is_none());
 
-        HOUR.set(1);
+        HOUR.store(1, Ordering::Relaxed);
         replicas.query(at, b"null");
         assert!(matches!(replicas.take_failure(), Some(Facts::AnswersDiffer { .. })));
     }

@@ -1,13 +1,13 @@
 //! Simplifies the values in the calls of a failure, with the strategies that have drawn them.
 //!
-//! A strategy cannot leave its thread, but a scenario can. So the thread remembers how it has drawn the calls
-//! of its last scenario.
+//! A strategy cannot leave its thread, but a scenario can. So the running test remembers how it has drawn the
+//! calls of its last scenario.
 
+use super::RunningTest;
 use crate::scenario::Operation;
-use core::cell::Cell;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
-use proptest::test_runner::{Reason, TestRng, TestRunner};
+use proptest::test_runner::{Config, Reason, TestRng, TestRunner};
 
 /// The most candidates for one call. A number of 64 bits needs up to 64.
 const CANDIDATES_MAX: usize = 512;
@@ -19,16 +19,12 @@ struct DrawnCall {
     rng: TestRng,
 }
 
-thread_local! {
-    static LAST: Cell<DrawnCalls> = Cell::default();
-}
-
 /// The calls of one scenario.
 #[derive(Default)]
-pub(super) struct DrawnCalls(Vec<DrawnCall>);
+pub(crate) struct DrawnCalls(Vec<DrawnCall>);
 
 impl DrawnCalls {
-    pub(super) fn draw(
+    pub(crate) fn draw(
         &mut self,
         strategy: &BoxedStrategy<Operation>,
         runner: &mut TestRunner,
@@ -39,25 +35,25 @@ impl DrawnCalls {
         Ok(operation)
     }
 
-    /// Lets [`simplify`] find these calls, until the thread draws the next ones.
-    pub(super) fn remember(self) {
-        LAST.set(self);
+    /// Lets [`simplify`] find these calls, until the test draws the next ones.
+    pub(crate) fn remember(self) {
+        RunningTest::with(|test| test.drawn_calls.set(self));
     }
 }
 
-/// Proposes simpler values for a call, if it is among the last that the thread has drawn.
-pub(super) fn simplify(operation: &Operation, fails: &mut dyn FnMut(Operation) -> bool) {
-    let calls = LAST.take();
+/// Proposes simpler values for a call, if it is among the last that the test has drawn.
+pub(crate) fn simplify(operation: &Operation, fails: &mut dyn FnMut(Operation) -> bool) {
+    let calls = RunningTest::with(|test| test.drawn_calls.take());
     if let Some(call) = calls.0.iter().find(|call| call.operation == *operation) {
         call.simplify(fails);
     }
-    LAST.set(calls);
+    calls.remember();
 }
 
 impl DrawnCall {
     /// Searches for the simplest value that fails, in the order in which proptest does.
     fn simplify(&self, fails: &mut dyn FnMut(Operation) -> bool) {
-        let mut runner = TestRunner::new_with_rng(super::cases(1), self.rng.clone());
+        let mut runner = TestRunner::new_with_rng(Config::with_cases(1), self.rng.clone());
         let Ok(mut tree) = self.strategy.new_tree(&mut runner) else { return };
 
         let mut has_failed = true;
