@@ -35,6 +35,7 @@
 #[doc(hidden)]
 pub mod cli;
 mod compat;
+mod listed;
 pub mod prelude;
 #[cfg(feature = "strategy")]
 pub mod strategy;
@@ -43,26 +44,24 @@ pub mod testing;
 #[cfg(feature = "cli")]
 #[doc(inline)]
 pub use cli::main_with as main;
-pub use seaworthy_checker::{external, linear, oracles, record, violation};
 #[cfg(feature = "servers")]
-pub use seaworthy_client as client;
+pub use listed::client;
+pub use listed::{fuzz, kv, node, scenario};
+pub use seaworthy_checker::{external, linear, oracles, record, violation};
 #[doc(inline)]
 pub use seaworthy_failure::{SIM_VERSION, capsule, shrink};
-pub use seaworthy_fuzz as fuzz;
-pub use seaworthy_kv as kv;
-pub use seaworthy_node as node;
 pub use seaworthy_runner::{
     Caveat, CaveatFacts, CaveatKind, IdleReason, IdleStep, Limits, Outcome, Run, ServerWarning, Unavailable,
     Verdict, WarningKind, adapt, skip_reason,
 };
-pub use seaworthy_scenario::{self as scenario, Scenario};
+pub use seaworthy_scenario::Scenario;
 pub use sim_core;
 
 // For the program, and for programs that build their own simulation or views.
 #[doc(hidden)]
-pub use seaworthy_checker::cluster_state;
+pub use listed::{debug, execute, score, text, view};
 #[doc(hidden)]
-pub use seaworthy_debug as debug;
+pub use seaworthy_checker::cluster_state;
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub use seaworthy_failure::parallel;
@@ -70,19 +69,9 @@ pub use seaworthy_failure::parallel;
 pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
 #[doc(hidden)]
 pub use seaworthy_runner::adapter;
-#[doc(hidden)]
-pub use seaworthy_score as score;
-#[doc(hidden)]
-pub use seaworthy_text as text;
-#[doc(hidden)]
-pub use seaworthy_view as view;
 
+#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use compat::*;
-
-/// Runs scenarios: the runner, and what operates it.
+pub use compat::campaign;
 #[doc(hidden)]
-pub mod execute {
-    pub use seaworthy_operate::{Ended, Recorder, explore};
-    pub use seaworthy_runner::*;
-}
+pub use compat::{chain, foreign, inevitable, ledger, mirror};

@@ -162,7 +162,7 @@ pub use storage::{Durable, HardState, LogWrite, Snapshot, SnapshotMeta, Write};
 pub use types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
 
 #[doc(hidden)]
-pub use compat::*;
+pub use compat::{BadMembership, Membership, ROUND_OVER};
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

@@ -94,10 +94,11 @@ pub use {
 // These are rarely needed.
 #[cfg(feature = "serde")]
 #[doc(hidden)]
+pub use compat::{Coming, Honesty, Kept, Planned, Stream, What, When};
+#[doc(hidden)]
 pub use trace::old_marks;
 #[doc(hidden)]
 pub use {
-    compat::*,
     digest::{Checkpoint, Checkpoints},
     panics::{catch, catch as catch_panic, mute_panics, take_last_panic},
     ratio::RatioError,

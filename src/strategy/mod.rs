@@ -37,7 +37,10 @@ pub use crate::testing::FOLDER;
 pub use blocks::cases;
 pub use check::{check, check_in};
 #[doc(hidden)]
-pub use compat::*;
+pub use compat::{
+    Proposal, StateMachine, check_machine, drawn, proposals, proposals_of, raft_options, scenario,
+    scenario_of, shrinking_scenario, workload,
+};
 pub use faults::{Disturbance, HORIZON, LASTING_MIN, disturbance, fault_plan, play};
 pub use search::{Search, search};
 pub use seeds::seeds;

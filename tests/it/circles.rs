@@ -27,7 +27,7 @@ fn is_in_word(letter: char) -> bool {
 }
 
 /// Splits Rust code into words, `::` and single signs, without its comments, strings and characters.
-fn tokens(mut text: &str) -> Vec<&str> {
+pub(crate) fn tokens(mut text: &str) -> Vec<&str> {
     let mut tokens = Vec::new();
     while let Some(first) = text.chars().next() {
         if let Some(len) = comment_len(text).or_else(|| literal_len(text)) {

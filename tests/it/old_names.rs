@@ -1,6 +1,8 @@
-//! Old names are defined in the `compat.rs` of their crate, and no product code uses them.
+//! Old names are defined in the `compat.rs` of their crate, and no product code uses them. Only the lists
+//! that export them may name them.
 
 use crate::tidy::texts;
+use regex::Regex;
 use std::collections::BTreeSet;
 
 fn is_name(c: char) -> bool {
@@ -75,16 +77,19 @@ fn uses(files: &[(String, String)]) -> Vec<String> {
     found
 }
 
-/// Returns the path and code of every file of the libraries and the program.
+/// Returns the path and code of every file of the libraries and the program, without the lists that export
+/// old names.
 fn product() -> Vec<(String, String)> {
     let is_product = |path: &str| {
         ["src/", "crates/", "engines/", "sim-core/src/", "raft-node/src/"]
             .iter()
             .any(|root| path.starts_with(root))
             && !path.contains("test")
+            && path != "src/listed.rs"
     };
     let files = texts(&[".rs"]).into_iter().filter(|(path, _)| is_product(path));
-    files.map(|(path, text)| (path, code(&text))).collect()
+    let export = Regex::new(r"pub use (crate::)?compat::[^;]*;").expect("the pattern is valid");
+    files.map(|(path, text)| (path, export.replace_all(&code(&text), "").into_owned())).collect()
 }
 
 #[test]

@@ -142,7 +142,8 @@ fn no_code_asks_whether_a_node_is_a_program() {
         "declaration().program()",
     ];
     assert_no_line("ask `Abilities` for what the code depends on", |path, lines| {
-        !path.ends_with("compat.rs") && questions.iter().any(|question| lines[0].contains(question))
+        let is_old_name = path.ends_with("compat.rs") || lines[0].starts_with("pub use crate::compat::");
+        !is_old_name && questions.iter().any(|question| lines[0].contains(question))
     });
 }
 

@@ -1,5 +1,6 @@
 //! Rules for this repository that no other tool checks.
 
+use crate::circles::tokens;
 use crate::support::root;
 use std::path::{Path, PathBuf};
 
@@ -83,6 +84,40 @@ fn every_file_begins_with_its_documentation() {
     for (path, text) in texts(&[".rs"]) {
         assert!(text.starts_with("//!") || text.starts_with("#!["), "{path} does not begin with `//!`");
     }
+}
+
+/// Returns the path of each `pub use` that has a glob, except that of proptest's prelude.
+fn public_globs(text: &str) -> Vec<String> {
+    let code = tokens(text);
+    let mut globs = Vec::new();
+    for at in (0..code.len()).filter(|at| code[*at..].starts_with(&["pub", "use"])) {
+        let tree = code[at + 2..].split(|token| *token == ";").next().unwrap_or_default();
+        // The end of a macro's repetition, `$(...)*`, is no glob.
+        let has_glob = tree.windows(2).any(|pair| matches!(pair, ["::" | "{" | ",", "*"]));
+        if has_glob && tree.concat() != "proptest::prelude::*" {
+            globs.push(tree.concat());
+        }
+    }
+    globs
+}
+
+#[test]
+fn a_public_glob_is_found_in_any_part_of_a_use_tree() {
+    assert_eq!(public_globs("pub use a::*; pub use b::{\n    B,\n    *,\n};"), ["a::*", "b::{B,*,}"]);
+    let others =
+        "use a::*; pub(crate) use b::*; pub use c::C; pub use proptest::prelude::*; // pub use d::*;";
+    assert_eq!(public_globs(others), [""; 0]);
+}
+
+#[test]
+fn public_re_exports_list_their_names() {
+    let mut found = Vec::new();
+    for (path, text) in texts(&[".rs"]) {
+        if text.contains("pub use") && !path.starts_with("tests/") && !path.starts_with("crates/failure/") {
+            found.extend(public_globs(&text).iter().map(|glob| format!("{path}: {glob}")));
+        }
+    }
+    assert!(found.is_empty(), "list the names, so that a new item is public only on purpose: {found:#?}");
 }
 
 /// The crates below the root package, from the bottom, each with the others that it may use.

@@ -9,7 +9,10 @@ pub(crate) mod root {
 
     /// Errors in files, which are now in `seaworthy-text`.
     pub mod diagnostics {
-        pub use seaworthy_text::diagnostics::{FileError as ScenarioError, *};
+        pub use seaworthy_text::diagnostics::{
+            Excerpt, FileError as ScenarioError, FileError, Problem, did_you_mean, is_within_one_typo,
+            nearest,
+        };
     }
 }
 

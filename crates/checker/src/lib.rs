@@ -62,6 +62,6 @@ pub mod violation;
 pub use seaworthy_record::{inference, record};
 
 #[doc(hidden)]
-pub use compat::root::*;
+pub use compat::root::{diagnostics, foreign, mirror, text};
 #[doc(hidden)]
 pub use seaworthy_record::named_enum;

@@ -17,4 +17,9 @@
 //! assert_eq!(violation.headline(), "The cluster cannot agree on a leader");
 //! ```
 
-pub use seaworthy_record::violation::*;
+pub use seaworthy_record::violation::{
+    Anomaly, BrokenRule, Data, Detail, DiskVote, EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, FURTHER_LINES,
+    Facts, Goal, Hindrance, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction, Property, Quorum,
+    ROOT_CAUSE, RefusedWrite, Response, RuleId, SecondLeader, Sighting, Signature, SnapshotSource, Violation,
+    configuration, duration, node_list,
+};

@@ -36,7 +36,7 @@ mod tests;
 mod what_if;
 
 #[doc(hidden)]
-pub use crate::compat::root::*;
+pub use crate::compat::root::{Paper, Parting, Picture, Tape, Way};
 pub use branch::{Branch, FirstDifference};
 pub use find::{Direction, Goal};
 pub use help::{COMMANDS, STEPS};

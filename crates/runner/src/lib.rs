@@ -114,7 +114,10 @@ pub use {
 };
 
 #[doc(hidden)]
-pub use compat::root::*;
+pub use compat::root::{
+    Happened, KeptStart, Looking, Sight, Turn, UnknownMutation, run, run_logged, run_looked_at, run_redrawn,
+    unknown_mutation,
+};
 
 /// Whether this crate was compiled with optimisation. Without it, runs are many times slower.
 #[doc(hidden)]

@@ -111,12 +111,24 @@ pub use steps::predicate::{BoundNodes, PredicateWords};
 pub use steps::round::InRounds;
 
 #[doc(hidden)]
-pub use compat::*;
+pub use compat::Also;
 pub use seed::Seed;
 #[doc(hidden)]
 pub use shortest::shortest;
 pub use signed::{Drift, Jump};
-pub use steps::*;
+#[doc(hidden)]
+pub use steps::STEPS_MAX;
+pub use steps::{
+    Administer, Always, Assert, AwaitClients, AwaitService, Bind, Branch, Call, CallAnswer, CallOutcome,
+    Change, ClientSet, Clog, Compact, CompareAndSwap, Crash, CrashAt, CrashPoint, Cut, Deliver, DeliverOne,
+    DiskOperation, DropAfter, Ends, FailRead, FailWrite, Family, Fate, File, FilePlace, FileSite, FillDisk,
+    Frames, HandOver, Held, HeldLinks, Hold, HowMany, If, Isolate, Key, KeyValue, Keyed, KillAt, LeaveJoint,
+    LieAboutFsync, Links, LoseFile, MemberChange, MemberChanges, MessagePin, MisdirectWrite, Nodes,
+    Operation, OperationKind, OperationRef, Partition, Pending, Pick, Pin, Propose, Provoke, Reaction, Read,
+    ReadAnswer, ReadKind, ReadOutcome, Redirect, Repeat, Replace, ReportUnreachable, RestartWith, Rot,
+    SendSnapshot, SetCrashMode, SiteAction, Sleep, SlowDisk, StallRandomly, StallThread, Step, Stop, Tick,
+    TimeoutPin, TimerKind, Transfer, Transition, Trigger, Unpin, Until, Verb, Version, WITHIN_DEFAULT,
+};
 pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
 pub use target::{Client, NODES_MAX, Target};
 pub use test_code::TestCode;

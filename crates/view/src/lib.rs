@@ -74,7 +74,7 @@ mod tests;
 pub use chrome::{ChromeWriter, chrome};
 pub use cluster::{Cluster, Mark, Reach, Standing};
 #[doc(hidden)]
-pub use compat::*;
+pub use compat::{Inevitable, Teller, needs_no_caption, story, tells_itself};
 pub use document::{Content, Document};
 pub use json::printable;
 pub use keeper::{Keeper, Kept};

@@ -22,8 +22,9 @@ use super::replicas::ClockCheck;
 use crate::execute::UserCode;
 use crate::fuzz::Scope;
 use crate::fuzz::trials::Trial;
-use crate::scenario::{AttachedTest, Attachments, Scenario, Seed, SimplerCalls};
+use crate::scenario::{Attachments, Scenario, Seed};
 use core::any::Any;
+use seaworthy_scenario::{AttachedTest, SimplerCalls};
 use std::sync::Arc;
 
 /// The code and the settings of a test, and how it has drawn one scenario.

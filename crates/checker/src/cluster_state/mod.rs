@@ -17,7 +17,7 @@ pub use node::NodeState;
 pub use seaworthy_record::raft::{Difference, Differences, DiskState, LogCell, LogState};
 
 #[doc(hidden)]
-pub use crate::compat::cluster_state::*;
+pub use crate::compat::cluster_state::{DurableMirror, LogMirror, Mirror, NodeMirror};
 
 use crate::record::{Directive, Members, Note, Recognition, Record, Role};
 use core::hash::{Hash, Hasher};

@@ -20,4 +20,4 @@ pub use undeclared::Undeclared;
 pub use verdict::{Cause, Judged, judge, judge_while_reading};
 
 #[doc(hidden)]
-pub use crate::compat::external::*;
+pub use crate::compat::external::{Reign, Reigns};

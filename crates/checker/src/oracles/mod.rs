@@ -94,7 +94,7 @@ pub use seaworthy_record::{Lack, Needs, Reports};
 pub use violations::Violations;
 
 #[doc(hidden)]
-pub use crate::compat::oracles::*;
+pub use crate::compat::oracles::{Canon, Found, audit};
 #[doc(hidden)]
 pub use seaworthy_record::reference;
 

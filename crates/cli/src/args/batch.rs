@@ -120,7 +120,7 @@ pub(crate) struct ReportOptions {
     #[arg(long, help = STORE_FILES, conflicts_with = "no_capsule")]
     pub(crate) store_files: bool,
     /// Do not shrink failures; implies --no-harm
-    #[arg(long)]
+    #[arg(long, help_heading = "Search")]
     pub(crate) no_shrink: bool,
     /// Do not search for the client-visible impact of the broken rule, such as a lost write
     #[arg(long)]

@@ -68,7 +68,7 @@ pub use raft_node::{
 };
 
 #[doc(hidden)]
-pub use crate::compat::adapter::*;
+pub use crate::compat::adapter::{Found, Member, MemberConfig, Membership, found};
 
 use program::{ForeignConfig, ForeignMessage, ForeignProcess, Segment};
 use raft_node::{Entries, Message as Raft};

@@ -11,7 +11,7 @@ mod program;
 mod test_code;
 
 #[doc(hidden)]
-pub use crate::compat::build::*;
+pub use crate::compat::build::{UnknownMutation, is_program, planted, resolved, unknown_mutation};
 pub use crate::setup::{clients, disks};
 pub use crate::unavailable::Unavailable;
 pub use inside::Inside;

@@ -31,23 +31,34 @@ mod value;
 mod verb;
 
 pub(crate) use checker::Checker;
-pub use clients::*;
+pub use clients::{
+    AwaitClients, Call, CallAnswer, CallOutcome, ClientSet, CompareAndSwap, KeyValue, Keyed, Operation,
+    OperationKind,
+};
 pub use commands::Propose;
-pub use disks::*;
-pub use flow::*;
+pub use disks::{
+    DiskOperation, FailRead, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite,
+    Rot, SlowDisk,
+};
+#[doc(hidden)]
+pub use flow::STEPS_MAX;
+pub use flow::{Always, Assert, Bind, Branch, If, Pick, Repeat, Stop, Until};
 pub use key::Key;
-pub use links::*;
-pub use members::*;
-pub use messages::*;
-pub use operations::*;
-pub use pins::*;
-pub use processes::*;
-pub use provoke::*;
-pub use reads::*;
+pub(crate) use links::or_target;
+pub use links::{Clog, Cut, Ends, Held, HeldLinks, Hold, Isolate, Links, Partition};
+pub use members::{
+    Change, LeaveJoint, MemberChange, MemberChanges, ReportUnreachable, Tick, TimerKind, Transfer, Transition,
+};
+pub use messages::{Deliver, DeliverOne, DropAfter, HowMany, Pending, Unpin};
+pub use operations::{Administer, AwaitService, HandOver, Redirect, Replace, RestartWith, Version};
+pub use pins::{Fate, MessagePin, Pin, TimeoutPin};
+pub use processes::{Crash, CrashAt, CrashPoint, KillAt, OperationRef, SetCrashMode};
+pub use provoke::{Provoke, Reaction, Trigger};
+pub use reads::{Read, ReadAnswer, ReadKind, ReadOutcome};
 pub use sites::{FileSite, SiteAction};
 pub use sleep::Sleep;
-pub use snapshots::*;
-pub use stalls::*;
+pub use snapshots::{Compact, SendSnapshot};
+pub use stalls::{Frames, StallRandomly, StallThread};
 pub(crate) use value::{StepValue, on_nodes};
 pub use verb::Verb;
 
@@ -185,8 +196,8 @@ steps! {
         "stop_clients" StopClients(ClientSet);
         /// Waits until clients have finished all their operations.
         "await_clients" AwaitClients(AwaitClients);
-        /// Waits until each of these nodes of a server serves a write and a read. The run fails if one is
-        /// stuck. The step does nothing while a fault could explain that.
+        /// Waits until each of these nodes of a server answers a write and a read. A follower may refuse
+        /// them. The run fails if a node is stuck. The step does nothing while a fault could explain that.
         "await_service" AwaitService(AwaitService);
         /// Runs an administrative operation of a server, or one of the `Operations` of a Go program.
         "administer" Administer(Administer);

@@ -10,7 +10,7 @@ pub use html::html;
 pub use text::text;
 
 #[doc(hidden)]
-pub use crate::compat::in_diff::*;
+pub use crate::compat::in_diff::{TOLD, TOLD_MAX, Told};
 
 use crate::past::Past;
 use crate::records::Records;

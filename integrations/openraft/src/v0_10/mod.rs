@@ -12,7 +12,13 @@ mod responders;
 #[doc(no_inline)]
 pub use crate::{NoModel, TestNode, server};
 #[doc(no_inline)]
-pub use seaworthy::prelude::*;
+pub use proptest::prelude::*;
+#[doc(no_inline)]
+pub use seaworthy::prelude::{
+    ApplyContext, Builder, CallError, Cluster, FaultKind, Machine, Model, RaftOptions, Role, Scenario,
+    Search, Server, ServerCommand, ServerFile, ServerOperator, ServerRole, Service, ServiceModel, Span, View,
+    WarningKind, cases, check, json, millis, search, secs, seeds,
+};
 
 use crate::Stores;
 use openraft_0_10::RaftTypeConfig;

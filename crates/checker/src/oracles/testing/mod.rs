@@ -10,7 +10,7 @@ mod checks;
 mod cover;
 
 #[doc(hidden)]
-pub use crate::compat::testing::*;
+pub use crate::compat::testing::story;
 pub use cover::compacted;
 
 use super::Judge;

@@ -8,13 +8,16 @@ use crate::edition::Edition;
 use clap::{Command, CommandFactory};
 
 /// The commands that `-h` lists.
-const USUAL: &[&str] = &["init", "run", "fuzz", "explain", "replay", "regress", "manual"];
+const USUAL: &[&str] = &["init", "run", "fuzz", "replay", "explain", "regress", "manual"];
 
 /// The commands as `--help` groups them.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Run and search", &["init", "check-node", "exec", "run", "fuzz", "explore", "merge", "score"]),
-    ("Work on a failure", &["replay", "explain", "regress", "shrink", "debug", "show", "diff"]),
-    ("Check files", &["validate", "check-history", "check-events", "import"]),
+    ("Find and fix bugs", &["init", "run", "fuzz", "replay", "explain", "regress"]),
+    ("Study runs", &["shrink", "debug", "show", "diff", "explore", "merge", "score"]),
+    (
+        "Check a setup or a file",
+        &["check-node", "exec", "validate", "check-history", "check-events", "import"],
+    ),
     ("Look up", &["list", "mutations", "nodes", "schema", "manual", "man", "completions"]),
 ];
 

@@ -27,7 +27,10 @@ const USUAL: [(&str, &[&str]); 17] = [
 
 /// The groups of options that have no heading of their own.
 const GROUPS: [(&str, &[&str]); 4] = [
-    ("Search", &["seeds", "max-fail", "strategy", "interventions", "vary", "budget", "nearby", "jobs"]),
+    (
+        "Search",
+        &["seeds", "max-fail", "strategy", "no-trials", "interventions", "vary", "budget", "nearby", "jobs"],
+    ),
     (
         "Faults and checks",
         &["mutation", "beyond-model", "check-anyway", "check-steps", "strict", "no-accept"],
