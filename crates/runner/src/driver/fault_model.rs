@@ -7,6 +7,10 @@
 //! its disk is wiped, and it votes again in the same term: two leaders are then no bug of the node. So its
 //! restart waives `election_safety` with the rest of `NEEDS_DISKS`. A waived property is still watched, and
 //! its breach becomes a warning.
+//!
+//! A node that declares `clock_goes_back` must end its lease when it sees its clock go back, but the clock
+//! may catch up before the node reads it. A backward jump of more than twice the run's duration leaves no
+//! time for that, so it waives nothing.
 
 use crate::driver::cluster_kind::Confinement;
 use crate::driver::{Driver, Halt};
