@@ -9,6 +9,9 @@ use serde_json::Value;
 /// The line that ends a block. `<!-- figures: NAME -->` begins it.
 const END: &str = "<!-- end of figures -->";
 
+/// A share is rounded to a multiple of this percentage.
+const PERCENT_STEP: u64 = 5;
+
 /// A node that has a block of figures.
 struct Node {
     name: &'static str,
@@ -58,16 +61,22 @@ fn measure(job: &Job, node: &Node) -> Result<String> {
     let mut block = format!("Measured on `{label}` by `cargo xtask figures`:\n\n");
     if seeds > 0 {
         let [passed, known, skipped] = program.scenarios("scenarios", seeds, 1)?;
-        block += &format!(
-            "- `run scenarios --seeds 0..{seeds}`: {passed} example scenarios pass, {skipped} are skipped, "
-        );
-        block += &match known {
-            0 => "and none fails.\n".to_string(),
-            1 => "and 1 fails in a known way.\n".to_string(),
-            _ => format!("and {known} fail in a known way.\n"),
-        };
+        block += &format!("- `run scenarios --seeds 0..{seeds}`: {}\n", scenarios(passed, known, skipped));
     }
     Ok(block + &campaign(&report)?)
+}
+
+/// Describes the results of the example scenarios. The share is rounded, so that it stays true when a
+/// scenario is added.
+fn scenarios(passed: u64, known: u64, skipped: u64) -> String {
+    let total = (passed + known + skipped).max(1);
+    let percent = (skipped * 100 + total * PERCENT_STEP / 2) / (total * PERCENT_STEP) * PERCENT_STEP;
+    let others = match known {
+        0 => "The others pass.".to_string(),
+        1 => "One fails in a known way, and the others pass.".to_string(),
+        _ => format!("{known} fail in a known way, and the others pass."),
+    };
+    format!("about {percent}% of the example scenarios are skipped. {others}")
 }
 
 /// Describes a campaign, with a row for each accepted signature.
@@ -130,6 +139,15 @@ mod tests {
         let page = format!("a\n<!-- figures: x-y -->\nother\n{END}\n<!-- figures: x -->\nold\n\n{END}\nz\n");
         assert_eq!(with_block(&page, "x", "new\n").unwrap(), page.replace("old", "new"));
         assert!(with_block(&page.replacen(END, "", 1), "x-y", "").is_err());
+    }
+
+    #[test]
+    fn one_more_scenario_leaves_the_figures_true() {
+        let text =
+            "about 25% of the example scenarios are skipped. 2 fail in a known way, and the others pass.";
+        assert_eq!(scenarios(258, 2, 79), text);
+        assert_eq!(scenarios(259, 2, 79), text);
+        assert_eq!(scenarios(258, 2, 80), text);
     }
 
     #[test]
