@@ -1,0 +1,21 @@
+//! What a user of the seventh version (commit e44ff6f) wrote, following its guide for applications.
+//!
+//! A failure here means that the tests of users break: fix the crate, not these files. The stores are shared
+//! with `../stores`, because they implement openraft's traits, not ours.
+
+#![allow(clippy::unwrap_used, reason = "the stores are part of the tests")]
+#![allow(dead_code, reason = "the compiler alone checks some items, and the stores offer more than is used")]
+
+#[path = "../stores/bugs.rs"]
+mod bugs;
+#[path = "../stores/map.rs"]
+mod map;
+mod names;
+mod on_0_10;
+mod on_0_9;
+#[path = "../stores/v0_10.rs"]
+mod v0_10;
+#[path = "../stores/v0_9.rs"]
+mod v0_9;
+#[path = "../stores/wal.rs"]
+mod wal;
