@@ -10,7 +10,7 @@ use serde_json::Value;
 const END: &str = "<!-- end of figures -->";
 
 /// A share is rounded to a multiple of this percentage.
-const PERCENT_STEP: u64 = 5;
+const PERCENT_STEP: usize = 5;
 
 /// A node that has a block of figures.
 struct Node {
@@ -68,7 +68,7 @@ fn measure(job: &Job, node: &Node) -> Result<String> {
 
 /// Describes the results of the example scenarios. The share is rounded, so that it stays true when a
 /// scenario is added.
-fn scenarios(passed: u64, known: u64, skipped: u64) -> String {
+fn scenarios(passed: usize, known: usize, skipped: usize) -> String {
     let total = (passed + known + skipped).max(1);
     let percent = (skipped * 100 + total * PERCENT_STEP / 2) / (total * PERCENT_STEP) * PERCENT_STEP;
     let others = match known {
