@@ -95,3 +95,5 @@ mod tutorial;
 mod views;
 mod views_wording;
 mod waivers;
+#[cfg(all(unix, feature = "mutations"))]
+mod wording;

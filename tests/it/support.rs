@@ -211,7 +211,9 @@ pub(crate) fn kill(signal: &str, target: impl std::fmt::Display) -> bool {
 /// Asserts that a generated file of the repository has this text. With SEAWORTHY_BLESS=1, writes it.
 pub(crate) fn assert_current(path: &str, text: &str) {
     let file = root().join(path);
-    if std::env::var_os("SEAWORTHY_BLESS").is_some() {
+    // Other tests may be reading the file.
+    let is_current = std::fs::read_to_string(&file).is_ok_and(|found| found == text);
+    if !is_current && std::env::var_os("SEAWORTHY_BLESS").is_some() {
         std::fs::write(&file, text).expect("the file can be written");
     }
     let found = std::fs::read_to_string(file).expect("the file is readable");

@@ -12,14 +12,14 @@ const SCREEN: (usize, usize) = (80, 60);
 
 /// A command with its exit code and output, in which `…` stands for any text. Lines that start with the
 /// prompt of the debugger are also its input.
-struct Example<'a> {
+pub(crate) struct Example<'a> {
     /// The line of the command, without its prompt.
     line: &'a str,
     code: i32,
     lines: Vec<&'a str>,
 }
 
-fn examples(page: &str) -> Vec<Example<'_>> {
+pub(crate) fn examples(page: &str) -> Vec<Example<'_>> {
     let mut examples: Vec<Example<'_>> = Vec::new();
     for block in page.split("```console\n").skip(1) {
         for line in block.lines().take_while(|line| *line != "```") {
@@ -40,7 +40,7 @@ fn examples(page: &str) -> Vec<Example<'_>> {
 
 impl Example<'_> {
     /// Runs the command after the shell code `setup`, and returns both outputs in their order.
-    fn run(&self, setup: &str, directory: &Path) -> String {
+    pub(crate) fn run(&self, setup: &str, directory: &Path) -> String {
         let mut shell = shell(&format!("exec 2>&1\n{setup}\n{}", self.line));
         shell.current_dir(directory).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = shell.spawn().expect("the shell starts");
@@ -52,6 +52,17 @@ impl Example<'_> {
         let printed = text(&output.stdout);
         assert_eq!(output.status.code(), Some(self.code), "{}: {printed}", self.line);
         printed.split_inclusive('\n').filter(|line| !line.starts_with("this is a debug build")).collect()
+    }
+
+    /// Returns the page of this command with a new output. Later commands that copy a line of it follow.
+    pub(crate) fn with_output(&self, page: &str, printed: &str) -> String {
+        let start = self.line.as_ptr().addr() - page.as_ptr().addr() + self.line.len() + 1;
+        let end = start + self.lines.iter().map(|line| line.len() + 1).sum::<usize>();
+        let mut rest = page[end..].to_string();
+        for (before, now) in offers(self.lines.iter().copied()).zip(offers(printed.lines())) {
+            rest = rest.replace(&format!("$ {before}"), &format!("$ {now}"));
+        }
+        format!("{}{printed}{rest}", &page[..start])
     }
 
     fn assert_shown(&self, printed: &str) {
@@ -106,14 +117,7 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
 
         let printed = example.run(&width, &directory);
         assert_fits_a_screen(&printed);
-
-        let start = example.line.as_ptr().addr() - old.as_ptr().addr() + example.line.len() + 1;
-        let end = start + example.lines.iter().map(|line| line.len() + 1).sum::<usize>();
-        let mut rest = old[end..].to_string();
-        for (before, now) in offers(example.lines.iter().copied()).zip(offers(printed.lines())) {
-            rest = rest.replace(&format!("$ {before}"), &format!("$ {now}"));
-        }
-        page = format!("{}{printed}{rest}", &old[..start]);
+        page = example.with_output(&old, &printed);
     }
 
     assert_current("docs/tutorial.md", &page);
@@ -181,6 +185,7 @@ fn the_page_about_figure_8_shows_the_real_output_and_picture() {
         4,
         "a majority is overwritten, and the legend says so"
     );
+    assert!(picture.contains("(d)"), "{picture}");
     assert_current("docs/figure_8.svg", &picture);
     let with_bug = read(directory.join("bug.svg"));
     assert!(

@@ -2,6 +2,12 @@
 //!
 //! A test takes only Rust for granted, and on Unix `sh` with the utilities of POSIX. It states anything else
 //! with [`needs!`]. Add each such program to the task `tests`, so that the gate installs it.
+//!
+//! The tests of all packages also share [`assert_omits`].
+
+mod wording;
+
+pub use wording::assert_omits;
 
 use std::io::Write;
 use std::panic::Location;

@@ -43,6 +43,8 @@ mod summaries;
 mod trials;
 mod undecided;
 mod verdicts;
+#[cfg(feature = "mutations")]
+mod wording;
 
 use crate::support::{directory_with, printed, program, root};
 use std::fs::File;
