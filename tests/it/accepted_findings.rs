@@ -4,6 +4,7 @@ use crate::support::{directory_with, printed};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
+use test_host::assert_omits;
 
 /// Fails unless node 2 wins the first election: after a restart if node 0 wins, and after a pause if node 1
 /// does. Both failures have one signature.
@@ -262,7 +263,8 @@ fn evidence_of_every_run_and_results_without_evidence_prove_nothing() {
     }
     fs::write(directory.join("r"), format!("{head}\n{chunk}\n")).unwrap();
     let output = printed(&directory, "merge r --scenario two.json --no-capsule", 1);
-    assert!(output.contains("hold no evidence") && !output.contains("[[accept]]"), "{output}");
+    assert!(output.contains("hold no evidence"), "{output}");
+    assert_omits(&output, &["[[accept]]"]);
 }
 
 #[test]

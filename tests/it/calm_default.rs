@@ -1,9 +1,10 @@
 //! `fuzz` stays within Raft's fault model unless it is asked to leave it, and prints the shrunk finding.
 
+use crate::facts::Document;
 use crate::support::{directory_with, printed};
-use seaworthy::Run;
-use seaworthy::fuzz::{LIMITS, Strategy, Warnings, draw, draw_by, run_seed, within_model};
-use test_host::bulk;
+use seaworthy::fuzz::{LIMITS, Strategy, Tally, Warnings, draw, draw_by, run_seed, within_model};
+use seaworthy::{CaveatKind, Run};
+use test_host::{assert_omits, bulk};
 
 #[test]
 #[ignore = "slow"]
@@ -43,7 +44,7 @@ fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
 
     let fuzz = format!("fuzz --seeds {seed}..{}", seed + 1);
     let calm = printed(&directory, &format!("{fuzz} --results calm"), 0);
-    assert!(!calm.contains("waived") && !calm.contains("warning"), "{calm}");
+    assert_omits(&calm, &["waived", "warning"]);
     assert_eq!(calm, printed(&directory, &fuzz, 0));
     for command in [&format!("{fuzz} --beyond-model --results beyond"), "merge beyond"] {
         let output = printed(&directory, command, 0);
@@ -80,7 +81,8 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
     let failed = printed(&directory, &format!("{fuzz} --check-steps"), 1);
     assert!(failed.contains(" --check-steps --digest "), "{failed}");
     printed(&directory, "replay .seaworthy", 1);
-    assert!(!printed(&directory, "fuzz --seed 1 --runs 20 --format json", 0).contains("idle_steps"));
+    let tally: Tally = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally");
+    assert_eq!(tally.caveats.runs(CaveatKind::IdleStep), 0);
 }
 
 #[test]

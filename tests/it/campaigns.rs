@@ -5,7 +5,10 @@ use serde_json::Value;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
-use test_host::bulk;
+use test_host::{assert_omits, bulk};
+
+/// The advice for a campaign that has nothing left to run.
+pub(crate) const OTHER_SEED: &str = "use another --seed";
 
 fn fuzz(arguments: &[&str]) -> Output {
     program().arg("fuzz").args(arguments).output().expect("the program starts")
@@ -60,8 +63,9 @@ fn resumed_campaigns_give_the_same_report() {
     let again = fuzz(&rest);
     assert_eq!(again.status.code(), Some(4));
     let [out, error] = [&again.stdout, &again.stderr].map(|text| String::from_utf8_lossy(text));
-    assert!(!out.contains("PASS") && out.contains("700 runs"), "{out}");
-    assert!(error.contains("nothing to run: ") && error.contains("use another --seed"), "{error}");
+    assert!(out.contains("700 runs"), "{out}");
+    assert_omits(&out, &["PASS"]);
+    assert!(error.contains("nothing to run: ") && error.contains(OTHER_SEED), "{error}");
 }
 
 #[test]

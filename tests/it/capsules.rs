@@ -2,9 +2,13 @@
 
 use crate::support::{program, text};
 #[cfg(feature = "mutations")]
+use seaworthy::capsule::Capsule;
+#[cfg(feature = "mutations")]
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 use std::process::Output;
+#[cfg(feature = "mutations")]
+use test_host::assert_omits;
 
 fn seaworthy(arguments: &[&str]) -> Output {
     program().args(arguments).output().expect("the program starts")
@@ -68,7 +72,7 @@ fn capsule_of(name: &str, campaign: &[&str]) -> (PathBuf, String) {
 fn capsules_of_a_campaign_can_be_replayed_explained_and_shrunk() {
     let (path, out) = saved_capsule("whole", "truncate_on_any_append");
     assert!(out.contains(&format!("capsule: {}", as_text(&path))), "{out}");
-    assert!(out.contains("minimal reproduction: ") && !out.contains("a shorter one may exist"), "{out}");
+    assert!(out.contains("minimal reproduction: "), "{out}");
 
     let capsule = as_text(&path);
     expect(&["replay", capsule], 1, "reproduced: the digest is the same as in the capsule");
@@ -127,7 +131,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     let (path, _) = find_capsule("suite", "vote_not_persisted", &["--no-shrink"]);
     let suite = path.parent().expect("the file has a parent");
     let whole = std::fs::read_to_string(&path).expect("the file exists");
-    assert!(!whole.contains("\"story\""), "--no-shrink was given");
+    assert!(Capsule::parse(&whole).expect("it is valid").story.is_none(), "--no-shrink was given");
     let mut capsule: Value = serde_json::from_str(&whole).expect("JSON");
     let write = |name: &str, capsule: &Value| {
         std::fs::write(suite.join(name), capsule.to_string()).expect("the directory is writable");
@@ -192,7 +196,8 @@ fn failures_are_printed_if_no_capsule_is_written() {
     let fuzz = ["fuzz", "--seed", "7", "--runs", "99", "--mutation", "vote_not_persisted"];
     let with = |more: &[&'static str]| fuzz.iter().chain(more).copied().collect::<Vec<_>>();
     let out = expect(&with(&["--no-capsule"]), 1, "durable_vote");
-    assert!(!out.contains("capsule") && !directory.exists());
+    assert_omits(&out, &["capsule"]);
+    assert!(!directory.exists());
     expect(&with(&["--no-capsule", "--capsules", "x"]), 2, "cannot be used with");
     // A directory takes the place of the capsule.
     let (path, _) = find_capsule("taken", "vote_not_persisted", &["--no-shrink"]);

@@ -50,10 +50,8 @@ fn no_command_passes_if_the_only_node_of_the_project_cannot_start() {
         assert!(output.contains("mine, which is 'exit 9' in seaworthy.toml"), "{command}: {output}");
     }
     let listed = printed(&directory, "nodes", 0);
-    assert!(
-        listed.contains("mine  (default, in seaworthy.toml)") && !listed.contains("(default)"),
-        "{listed}"
-    );
+    assert!(listed.contains("mine  (default, in seaworthy.toml)"), "{listed}");
+    assert_eq!(listed.matches("(default").count(), 1, "{listed}");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //! `docs/campaigns.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
 //! commands that need Cargo or Slurm.
 
+use crate::campaigns::OTHER_SEED;
 use crate::support::{program, rest_after, root, text};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -203,7 +204,7 @@ fn a_slurm_task_with_nothing_to_run_succeeds_unless_its_shard_has_failed() {
     needs!("bash");
     let project = Project::new("resubmitted");
     for index in [0, 0, 2] {
-        assert!(!project.run(&slurm_task(index, "3"), 0).contains("another --seed"));
+        assert!(!project.run(&slurm_task(index, "3"), 0).contains(OTHER_SEED));
     }
     project.run("seaworthy merge campaign-7/*.ndjson; rm -r campaign-7", 0);
 

@@ -2,6 +2,7 @@
 
 use crate::support::{always_passes, directory_with, passes, play, printed, scenario};
 use seaworthy::violation::Property;
+use test_host::assert_omits;
 
 /// Returns the fields of a scenario with the production preset, more `options`, more `fields` and one drill.
 fn drill(name: &str, options: &str, fields: &str) -> String {
@@ -168,7 +169,7 @@ fn a_campaign_over_a_file_says_that_its_drills_were_skipped() {
         let directory = directory_with("skipped-drills", &[("s.json", &file)]);
         (printed(&directory, "fuzz s.json --seed 1 --runs 5", 0), directory)
     };
-    assert!(!fuzz(3).0.contains("skipped"));
+    assert_omits(&fuzz(3).0, &["skipped"]);
 
     let (report, directory) = fuzz(2);
     assert!(

@@ -8,6 +8,7 @@ use seaworthy::shrink::shrink;
 use seaworthy::view::{Keeper, Kept};
 use seaworthy::violation::Violation;
 use sim_core::Span;
+use test_host::assert_omits;
 
 fn failure(scenario: &Scenario) -> (Kept, Violation) {
     let mut keeper = Keeper::new(scenario.nodes, &[], usize::MAX);
@@ -39,13 +40,14 @@ fn the_request_behind_a_decisive_answer_is_decisive() {
     let events = decisive(&late_answer(), 10);
     assert!(events.contains("node 2 receives a heartbeat (term 1) from node 1"), "{events}");
     assert!(events.contains("starts read 2 (ReadIndex); sends a heartbeat (term 1)"), "{events}");
-    assert!(!events.contains("node 2 receives AppendEntries (term 3"), "{events}");
+    let later = "node 2 receives AppendEntries (term 3";
+    assert!(!events.contains(later) && explained(&late_answer()).contains(later), "{events}");
 }
 
 #[test]
 fn a_read_that_does_not_wait_is_not_called_unanswered() {
     let text = explained(&late_answer());
-    assert!(!text.contains("not answered"), "{text}");
+    assert_omits(&text, &["not answered"]);
 }
 
 #[test]

@@ -9,6 +9,7 @@ use seaworthy::shrink::shrink;
 use seaworthy::violation::{Property, RuleId};
 use seaworthy::{Limits, Outcome, Run, Scenario, Verdict};
 use serde_json::Value;
+use test_host::assert_omits;
 
 /// The rule of Figure 8 is broken, but a sole voter can lose nothing.
 const SOLE_VOTER: &str = r#""nodes": 2, "members": { "voters": [0], "learners": [1] },
@@ -51,7 +52,7 @@ fn with_check_only_a_run_goes_on_after_a_broken_rule() {
     assert_eq!(Harm::of(violation, &outcome), Some(Harm::LostWrite));
     let text = seaworthy::report::text(&with_check_only(STALE_LEADER), &outcome, "");
     assert!(text.contains("leader_completeness was broken, in a run with `check_only`"), "{text}");
-    assert!(!text.contains("a fault that Raft need not survive"), "{text}");
+    assert_omits(&text, &["a fault that Raft need not survive"]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Text from files stays text: whatever a file says, no command prints escape sequences, marks that turn text
 //! around, or forged lines.
 
-use crate::support::{program, text};
+use crate::support::{INTERNAL_ERROR, program, text};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
@@ -33,7 +33,7 @@ fn prints_text(arguments: &[&str]) -> (i32, String) {
     assert!(bad.is_empty(), "{arguments:?} prints {bad:?}: {printed:?}");
     let is_forged = |line: &&str| line.starts_with("FORGED") || line.starts_with("::error::FORGED");
     assert_eq!(printed.lines().find(is_forged), None, "{arguments:?}: {printed}");
-    assert!(!printed.contains("internal error"), "{arguments:?}: {printed}");
+    assert_ne!(output.status.code(), Some(INTERNAL_ERROR), "{arguments:?}: {printed}");
     (output.status.code().expect("it ends"), printed)
 }
 

@@ -4,6 +4,8 @@ use crate::support::{program, text};
 use std::io::Write;
 use std::process::{Output, Stdio};
 
+const NOT_UNDERSTOOD: &str = "not understood";
+
 /// Runs a command with this standard input.
 fn piped(arguments: &[&str], input: &str) -> Output {
     let mut child = program()
@@ -45,7 +47,7 @@ const ELECTION: &str = "=== RUN   TestVotes
 fn replies_marked_as_details_are_imported() {
     let (out, reported) = verdict(ELECTION);
     assert!(out.starts_with("PASS standard input  3 nodes, "), "{out}");
-    assert!(!reported.contains("not understood"), "{reported}");
+    assert!(!reported.contains(NOT_UNDERSTOOD), "{reported}");
     let refused = ELECTION.replace("VoteGranted:true", "VoteGranted:false");
     assert!(verdict(&refused).0.contains("with only the vote of node 1 (1 of 3 voters)"));
 }
@@ -95,7 +97,7 @@ fn the_json_of_go_test_is_read() {
 fn unknown_lines_are_counted_and_shown() {
     let log = ELECTION.replace("becomes Leader; term=1, log=[]", "is the boss of term 1\u{1b}]0;x");
     let (_, reported) = verdict(&log);
-    assert!(reported.contains("not understood: 1 of 9 lines of nodes"), "{reported}");
+    assert!(reported.contains(&format!("{NOT_UNDERSTOOD}: 1 of 9 lines of nodes")), "{reported}");
     assert!(reported.contains("\n  line 9: is the boss of term 1"), "{reported}");
     assert!(!reported.contains('\u{1b}'), "{reported:?}");
 }

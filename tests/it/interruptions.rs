@@ -9,7 +9,7 @@ use std::fs;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use test_host::{bulk, skipped};
+use test_host::{assert_omits, bulk, skipped};
 
 /// Creates an empty directory with a scenario that fails with some seeds: no leader is elected within 200 ms.
 fn directory(name: &str) -> PathBuf {
@@ -275,7 +275,7 @@ fn junit_reports_an_error_for_unfinished_campaigns() {
         let output = child.wait_with_output().expect("it ends");
         let report = fs::read_to_string(directory.join("report.xml")).expect("it was written");
         assert!(report.contains("errors=\"1\"") && report.contains(message), "{report}");
-        assert!(!text(&output.stdout).contains("PASS"));
+        assert_omits(&text(&output.stdout), &["PASS"]);
     }
 }
 

@@ -34,7 +34,7 @@ fn refused(bytes: &[u8], expected: &str) {
     assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(3), ""), "{error}");
     assert!(error.contains(expected), "{expected:?} is not in {error}");
     assert!(error.starts_with("error: standard input: line "), "{error}");
-    assert!(error.len() < 700 && !error.contains("panicked") && !error.contains("bug"), "{error}");
+    assert!(error.len() < 700 && !error.contains("panicked"), "{error}");
     assert!(error.chars().all(|c| c == '\n' || !c.is_control()), "{error:?}");
 }
 

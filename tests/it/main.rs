@@ -25,6 +25,7 @@ mod explaining;
 #[cfg(feature = "mutations")]
 mod explore;
 mod exported;
+mod facts;
 mod findings;
 #[cfg(feature = "mutations")]
 mod fresh_bugs;

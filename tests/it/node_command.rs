@@ -8,6 +8,10 @@ use std::fs;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
+use test_host::assert_omits;
+
+/// Begins each sentence about what has happened to the node's process.
+const THE_PROGRAM: &str = "the program";
 
 const HELLO: &str = r#"echo '{"protocol":1,"name":"mock","version":"1"}'"#;
 
@@ -142,7 +146,7 @@ fn a_broken_answer_is_a_finding_for_its_seed_and_the_campaign_goes_on() {
     let sometimes = r#"{ "choose": [{ "steps": [{ "campaign": 1 }] }, { "steps": [{ "sleep": "1ms" }] }] }"#;
     let mut failed_seeds = Vec::new();
     for (script, finding) in [
-        ("exit 7", "the program exited with code 7"),
+        ("exit 7", &*format!("{THE_PROGRAM} exited with code 7")),
         ("sleep 600 & echo $! >>pids; exit 0", "the program exited with code 0"),
         ("kill -s KILL $$", "the program was killed by a signal"),
         ("sleep 600 & echo $! >>pids; wait", "the program did not answer within --node-timeout"),
@@ -317,7 +321,7 @@ fn ctrl_c_is_no_finding_and_no_signal_leaves_a_process() {
         assert!(kill(signal, format!("-{}", child.id())));
         let output = child.wait_with_output().unwrap();
         assert_eq!(output.status.code(), code);
-        assert!(!text(&output.stderr).contains("the program"), "{}", text(&output.stderr));
+        assert!(!text(&output.stderr).contains(THE_PROGRAM), "{}", text(&output.stderr));
         mock.assert_no_process_is_left();
     }
 }
@@ -341,7 +345,7 @@ fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
         let (out, errors) = streams(child.wait_with_output(), code);
         assert!(began.elapsed() < Duration::from_secs(5), "{script}: {:?}", began.elapsed());
         let report: Value = serde_json::from_str(&out).unwrap();
-        assert!(report["failed"] == failed && !errors.contains("the program"), "{report}{errors}");
+        assert!(report["failed"] == failed && !errors.contains(THE_PROGRAM), "{report}{errors}");
         assert_eq!(report["runs_done"] == 0, script == hang, "the runs before the hang are kept: {report}");
         mock.assert_no_process_is_left();
     }
@@ -351,10 +355,8 @@ fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
 fn a_program_that_cannot_be_started_again_is_an_error_and_no_finding() {
     for command in ["run scenario.json", "fuzz scenario.json --runs 5"] {
         let (output, errors) = Mock::new("gone", "rm node.sh; exit 1", CAMPAIGN).run(command, 3);
-        assert!(
-            errors.contains("could not be started again") && !output.contains("FAIL"),
-            "{output}{errors}"
-        );
+        assert!(errors.contains("could not be started again"), "{output}{errors}");
+        assert_omits(&output, &["FAIL"]);
     }
 }
 

@@ -1,9 +1,13 @@
 //! The project file: short names for commands, and accepted failures.
 
 use crate::support::{directory_with, printed, program, shell, text};
+use seaworthy::violation::Property;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
+use test_host::assert_omits;
+
+const OF_STRANGER: &str = "another user";
 
 /// Fails in one way if node 0 wins the first election, in another if node 1 does, and passes if node 2 does.
 const LOTTERY: &str = r#"{ "name": "lottery", "nodes": 3, "end": { "stop": "only the election counts" }, "steps": [
@@ -131,15 +135,11 @@ fn an_accepted_violation_does_not_hide_a_second_one_in_its_run() {
         output.contains("the first violation is accepted, but this one is new: durable_vote: "),
         "{output}"
     );
-    assert!(
-        output.contains("signature = \"durable_vote: ") && !output.contains("minimal reproduction"),
-        "{output}"
-    );
+    assert!(output.contains("signature = \"durable_vote: "), "{output}");
+    assert_omits(&output, &["minimal reproduction"]);
     let report = fs::read_to_string(directory.join("report.xml")).unwrap();
-    assert!(
-        report.contains("type=\"durable_vote\"") && !report.contains("type=\"message_sanity\""),
-        "{report}"
-    );
+    let has = |property: Property| report.contains(&format!("type=\"{}\"", property.name()));
+    assert!(has(Property::DurableVote) && !has(Property::MessageSanity), "{report}");
 
     accept(&directory, &output);
     assert!(printed(&directory, "run hasty.json", 0).contains("\nKNOWN hasty  we know\n"));
@@ -153,7 +153,8 @@ fn an_injected_bug_is_found_although_its_signature_is_accepted() {
     let directory = project("mutation", &entry(keys));
     for command in ["fuzz lottery.json --seeds 0..20 --no-capsule", "run lottery.json --seeds 0..20"] {
         let output = printed(&directory, &format!("{command} --mutation vote_answered_before_durable"), 1);
-        assert!(output.contains("FAIL message_sanity") && !output.contains("[[accept]]"), "{output}");
+        assert!(output.contains("FAIL message_sanity"), "{output}");
+        assert_omits(&output, &["[[accept]]"]);
         // This bug needs a restart, so the failures are the node's own.
         let output = printed(&directory, &format!("{command} --mutation tamper_vote_forgotten"), 0);
         assert!(output.contains("accepted in "), "{output}");
@@ -362,7 +363,7 @@ fn a_link_does_not_make_a_file_of_a_stranger_trusted() {
             return;
         }
 
-        assert!(printed(&directory.join("below"), "run ../campaign.json", 2).contains("another user"));
+        assert!(printed(&directory.join("below"), "run ../campaign.json", 2).contains(OF_STRANGER));
         assert!(!directory.join("started").exists(), "{theirs}");
     }
 }
@@ -409,7 +410,7 @@ fn a_file_of_the_user_or_of_the_owner_of_the_checkout_is_read() {
             return;
         }
 
-        assert!(!printed(&directory.join("below"), "run ../campaign.json", 1).contains("another user"));
+        assert!(!printed(&directory.join("below"), "run ../campaign.json", 1).contains(OF_STRANGER));
         assert!(directory.join("started").exists(), "{given:?}");
     }
 }

@@ -18,7 +18,7 @@ fn one_scenario_takes_at_most_60_rows_at_any_width() {
     let some = all.iter().filter(|(_, scenario)| can_run(scenario)).step_by(bulk(11, 1));
     for ((path, _), width) in some.zip([40, 80, 120, 300].into_iter().cycle()) {
         let text = printed(root(), &format!("run scenarios/{} --width {width}", path.display()), 0);
-        assert!(rows(&text, width) <= 60 && !text.contains("as expected"), "{text}");
+        assert!(rows(&text, width) <= 60, "{text}");
         let last: Vec<_> = text.lines().rev().take(2).map(|line| line.split(' ').next().unwrap()).collect();
         assert_eq!(last, ["next:", "replay:"], "{text}");
     }
@@ -95,7 +95,7 @@ fn one_command_replays_a_seed_a_capsule_and_a_directory_with_one_verdict() {
     assert!(text.contains("\nFAIL expectation") && text.contains("  reproduced"), "{text}");
     for page in ["page.html", &capsule.replace(".json", ".html")] {
         let page = std::fs::read_to_string(directory.join(page)).unwrap();
-        assert!(page.contains(r#""verdict":"FAIL expectation""#) && !page.contains("as expected"));
+        assert!(page.contains(r#""verdict":"FAIL expectation""#));
     }
     for command in
         ["run small.json", "replay found", "regress found", &format!("replay {capsule} --junit r.xml")]

@@ -1,7 +1,7 @@
 //! Invalid, truncated and impossible traces: every format of `show` refuses them with a clear error, or shows
 //! what is there.
 
-use crate::support::{program, text};
+use crate::support::{INTERNAL_ERROR, program, text};
 use std::path::{Path, PathBuf};
 use std::process::Output;
 use std::sync::OnceLock;
@@ -35,10 +35,8 @@ fn show(path: &Path, format: &str) -> Output {
     let output =
         program().arg("show").arg(path).args(["--format", format]).output().expect("the program starts");
     let error = text(&output.stderr);
-    assert!(
-        error.len() < 700 && !error.contains("panicked at") && !error.contains("bug"),
-        "{format}: {error}"
-    );
+    assert_ne!(output.status.code(), Some(INTERNAL_ERROR), "{format}: {error}");
+    assert!(error.len() < 700 && !error.contains("panicked at"), "{format}: {error}");
     assert!(error.chars().all(|c| c == '\n' || !c.is_control()), "{error:?}");
     output
 }

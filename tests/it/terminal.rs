@@ -6,6 +6,8 @@ use crate::support::{program, root, text};
 use seaworthy::view::{Keeper, Mark, Standing, style_of};
 use std::process::Stdio;
 
+const FROM_LEADER: &str = "its leader";
+
 const FIRST: &str = "scenarios/leader_disconnect_reconnect_5.json";
 const CAPSULE: &str = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
 const FILES: &str = "tests/released/files";
@@ -182,7 +184,7 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
         let keeper = Keeper::new(scenario.nodes, &[], 1_000_000);
         let (outcome, keeper) = seaworthy::execute::run(&scenario, 0, Default::default(), keeper).unwrap();
         let text = keeper.finish().records().narrative(outcome.violation());
-        assert!(text.contains(cause) && !text.contains("its leader"), "{text}");
+        assert!(text.contains(cause) && !text.contains(FROM_LEADER), "{text}");
     }
 }
 
@@ -218,7 +220,7 @@ fn a_file_for_another_command_names_that_command() {
 fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
     for (bug, cause) in [
         ("equal_log_refused", "the last time although its term, its vote and its log allow it"),
-        ("rejections_ignored", "lacks entries, but gets only heartbeats"),
+        ("rejections_ignored", &*format!("lacks entries, but gets only heartbeats from {FROM_LEADER}")),
         ("leader_not_heard", "no leader stays"),
     ] {
         let scenario = crate::support::scenario(&format!(

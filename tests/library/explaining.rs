@@ -2,6 +2,7 @@
 #![expect(clippy::disallowed_types, reason = "users have hash maps")]
 
 use crate::queue::*;
+use crate::replaying::EVENTS;
 use crate::support::{assert_has, capsule, failure, found};
 use seaworthy::prelude::*;
 use std::collections::HashMap;
@@ -9,10 +10,12 @@ use std::error::Error;
 use std::hash::{BuildHasher, DefaultHasher, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+const NOT_DETERMINISTIC: &str = "not deterministic";
+
 /// Returns the lines below the heading of the commands, without their indexes.
 #[track_caller]
 fn commands(message: &str) -> Vec<&str> {
-    assert!(!message.contains("decisive events"), "{message}");
+    assert!(!message.contains(EVENTS), "{message}");
     let (_, rest) = message.split_once("the commands in log order:\n").unwrap_or_else(|| panic!("{message}"));
     let lines = rest.lines().take_while(|line| line.starts_with("  "));
     lines.map(|line| line.split_once(": ").map_or_else(|| line.trim(), |(_, command)| command)).collect()
@@ -128,7 +131,7 @@ fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
     });
     assert_has(
         &message,
-        &["the field `entries[", "missing", "cause: your state machine is not deterministic"],
+        &["the field `entries[", "missing", &format!("cause: your state machine is {NOT_DETERMINISTIC}")],
     );
     assert_eq!(commands(&message).len(), 3, "{message}");
 
@@ -181,7 +184,7 @@ fn a_field_that_equality_ignores_is_named_with_the_restore_that_lost_it() {
             "node 0 before: Queue { jobs: [0], length: 0 }",
         ],
     );
-    assert!(!message.contains("not deterministic"), "{message}");
+    assert!(!message.contains(NOT_DETERMINISTIC), "{message}");
 }
 
 #[test]

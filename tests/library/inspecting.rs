@@ -7,6 +7,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 use std::process::Command;
+use test_host::assert_omits;
 
 /// Drops the arguments before the name of the test, and the `--` after it. The test may be a slow one.
 const CARGO: &str = r#"#!/bin/sh
@@ -64,7 +65,7 @@ impl Shell {
             let pasted = |seed| format!("echo goto end | PROPTEST_RNG_SEED={seed} {}", line(message, label));
             let printed = self.run(&pasted(2), 0);
             assert_has(&printed, &[parts, &[own]].concat());
-            assert!(!printed.contains("shrink") && !printed.contains("warning: "), "{printed}");
+            assert_omits(&printed, &["shrink", "warning: "]);
             assert_eq!(self.run(&pasted(3), 0), printed);
         }
     }
@@ -163,7 +164,8 @@ fn the_program_names_the_lines_for_the_capsule_of_a_test_but_no_command_from_the
 
         let advice = refusal("explain");
         shell.assert_opens(&advice, &["The minimal reproduction"]);
-        assert!(!advice.contains("replay: "), "such a line would pass after the test is renamed");
+        // Such a line would pass after the test is renamed.
+        assert_omits(&advice, &["replay: "]);
         for verb in ["debug", "replay", "regress"] {
             assert_eq!(line(&refusal(verb), "debug: "), line(&advice, "debug: "));
         }

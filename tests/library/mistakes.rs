@@ -1,7 +1,7 @@
 //! A mistake in a test names its cause and its line.
 
 use crate::queue::{CORRECT, queue, search_of};
-use crate::support::{assert_has, failure, found};
+use crate::support::{CAPSULE, assert_has, failure, found};
 use seaworthy::Run;
 use seaworthy::prelude::*;
 use seaworthy::scenario::{Crash, Step, Target};
@@ -69,5 +69,5 @@ fn a_step_that_would_change_the_past_is_refused() {
     let mut cluster = Cluster::new(1);
     cluster.put("x", "1").unwrap();
     let message = failure(|| cluster.put("k1000000", "2").unwrap());
-    assert!(message.contains("rename it") && !message.contains("capsule"), "{message}");
+    assert!(message.contains("rename it") && !message.contains(CAPSULE), "{message}");
 }

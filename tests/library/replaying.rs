@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::Command;
 
 const COMMANDS: &str = "the commands in log order";
-const EVENTS: &str = "the decisive events";
+pub(crate) const EVENTS: &str = "the decisive events";
 
 /// Runs this test program in a new folder as `cargo test` would for the line, and returns what the failed
 /// test prints.

@@ -1,10 +1,11 @@
 //! A `Clone` or a `Default` that shares state is named as that, and harmless sharing is not accused.
 
-use crate::support::{assert_has, failure, found, runner};
+use crate::support::{CAPSULE, assert_has, failure, found, runner};
 use seaworthy::prelude::*;
 use std::error::Error;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
+use test_host::assert_omits;
 
 /// Every value has its own state, which is copied when it is written.
 const COPY_ON_WRITE: u8 = 0;
@@ -102,7 +103,8 @@ fn search<const SHARING: u8>(builder: Builder<Register<SHARING>>) -> Search<Regi
 fn assert_named(message: &str, parts: &[&str]) {
     assert_has(message, parts);
     assert_has(message, &["replay: SEAWORTHY_SEED="]);
-    assert!(!message.contains("FAIL") && !message.contains("capsule"), "{message}");
+    assert_omits(message, &["FAIL"]);
+    assert!(!message.contains(CAPSULE), "{message}");
 }
 
 #[test]

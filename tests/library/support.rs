@@ -5,6 +5,9 @@ use seaworthy::capsule::Capsule;
 use seaworthy::prelude::*;
 use std::path::{Path, PathBuf};
 
+/// The label of the line that names a capsule.
+pub(crate) const CAPSULE: &str = "capsule";
+
 /// Runs a test that must panic, and returns its message.
 #[track_caller]
 pub(crate) fn failure(test: impl FnOnce()) -> String {
@@ -52,7 +55,7 @@ pub(crate) fn line<'a>(message: &'a str, label: &str) -> &'a str {
 
 /// Returns the path of the capsule that a message names.
 pub(crate) fn capsule_path(message: &str) -> &Path {
-    Path::new(line(message, "capsule: "))
+    Path::new(line(message, &format!("{CAPSULE}: ")))
 }
 
 pub(crate) fn capsule(message: &str) -> Capsule {

@@ -3,6 +3,9 @@
 use seaworthy::record::Record;
 use seaworthy::{Outcome, Run, Scenario};
 
+/// Comes before the line that the advice offers.
+const WRITE: &str = "write ";
+
 fn text(fields: &str, steps: &str) -> String {
     let start = r#"{ "until": { "that": "single_leader", "bind": "old" } }"#;
     format!(r#"{{ "name": "guess", {fields}, "steps": [{start}, {steps}] }}"#)
@@ -12,7 +15,7 @@ fn text(fields: &str, steps: &str) -> String {
 fn to_write(fields: &str, steps: &str) -> String {
     let error = Scenario::parse("guess.json", &text(fields, steps)).expect_err(steps);
     let advice = error.problems()[0].advice().unwrap_or_default();
-    let line = advice.lines().find_map(|line| Some(line.split_once("write ")?.1));
+    let line = advice.lines().find_map(|line| Some(line.split_once(WRITE)?.1));
     line.unwrap_or_else(|| panic!("{}", error.render(false, 200))).to_owned()
 }
 
@@ -104,7 +107,7 @@ fn a_pin_with_a_count_drops_that_many_messages_of_all_links() {
 fn a_name_that_differs_by_a_whole_word_is_no_typo() {
     for step in [r#"{ "heal_disk": 0 }"#, r#"{ "until": "new_leader" }"#] {
         let error = Scenario::parse("guess.json", &text(THREE, step)).expect_err(step).render(false, 200);
-        assert!(!error.contains("write"), "{error}");
+        assert!(!error.contains(WRITE), "{error}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Files with several mistakes: all come at once, and none that only follows from another.
 
 use seaworthy::scenario::Scenario;
+use test_host::assert_omits;
 
 /// Asserts that the text has one problem at each `§`, and no other.
 #[track_caller]
@@ -129,7 +130,7 @@ fn a_line_to_write_never_lacks_a_value_that_was_left_out() {
     let text = r#"{ "name": "x", "nodes": 3, "steps": [{ "propose": { "frob": 1, "comand": "x" } }] }"#;
     let error = Scenario::parse("x.json", text).unwrap_err();
     assert_eq!(error.problems().len(), 2);
-    assert!(!error.render(false, 110).contains("help: write"), "{}", error.render(false, 110));
+    assert_omits(&error.render(false, 110), &["help: write"]);
 }
 
 #[test]

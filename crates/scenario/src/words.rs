@@ -285,16 +285,30 @@ mod tests {
 
     #[test]
     fn no_advice_drops_a_negation() {
-        for (step, opposite) in [
-            (r#"{ "assert": { "!committed": "x" } }"#, r#"write { "assert": { "committed""#),
-            (r#"{ "assert_not": "synced" }"#, r#"write { "assert": "synced" }"#),
-            (r#"{ "assert": { "leader_is_not": 0 } }"#, r#"write { "assert": { "leader_is""#),
-            (r#"{ "crash": "no leader" }"#, r#"write { "crash": "leader" }"#),
-            (r#"{ "crash": "-leader" }"#, "did you mean `leader`"),
-        ] {
+        let error = |step: &str| {
             let text = format!(r#"{{ "name": "negated", "nodes": 3, "steps": [{step}] }}"#);
-            let error = Scenario::parse("negated.json", &text).unwrap_err().render(false, 200);
-            assert!(!error.contains(opposite), "{error}");
+            Scenario::parse("negated.json", &text).unwrap_err().render(false, 200)
+        };
+        // The second word of each row is no negation, so it gets the advice.
+        for (step, negated, plain, advice) in [
+            (
+                r#"{ "assert": { "WORD": "x" } }"#,
+                "!committed",
+                "comitted",
+                r#"write { "assert": { "committed""#,
+            ),
+            (r#"{ "WORD": "synced" }"#, "assert_not", "asert", r#"write { "assert": "synced" }"#),
+            (
+                r#"{ "assert": { "WORD": 0 } }"#,
+                "leader_is_not",
+                "leadr_is",
+                r#"write { "assert": { "leader_is""#,
+            ),
+            (r#"{ "crash": "WORD" }"#, "no leader", "the leader", r#"write { "crash": "leader" }"#),
+            (r#"{ "crash": "WORD" }"#, "-leader", "leadr", "did you mean `leader`"),
+        ] {
+            let [negated, plain] = [negated, plain].map(|word| error(&step.replace("WORD", word)));
+            assert!(!negated.contains(advice) && plain.contains(advice), "{negated}{plain}");
         }
     }
 }

@@ -190,6 +190,8 @@ sequenceDiagram
         assert_eq!(drawn, expected);
     }
 
+    const LEFT_OUT: &str = "left out";
+
     #[test]
     fn what_is_outside_of_the_window_or_too_much_is_left_out() {
         let mut trace = Trace::elected();
@@ -197,12 +199,15 @@ sequenceDiagram
             trace.mark(&format!("step {step}"));
         }
         let drawn = mermaid(3, &trace.lines, None, None);
-        assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
+        assert!(
+            drawn.contains(&format!("earlier events are {LEFT_OUT}")) && !drawn.contains("RequestVote"),
+            "{drawn}"
+        );
         assert_eq!(drawn.matches("Note over").count(), SHOWN_MAX + 1);
         let window = 1..=trace.lines.len() as u64 - SHOWN_MAX as u64;
         let drawn = mermaid(3, &trace.lines, Some(&window), None);
         assert!(
-            !drawn.contains("left out") && !drawn.contains("step") && drawn.contains("RequestVote"),
+            !drawn.contains(LEFT_OUT) && !drawn.contains("step") && drawn.contains("RequestVote"),
             "{drawn}"
         );
     }
@@ -214,7 +219,8 @@ sequenceDiagram
             trace.beat(200_000 + 10_000 * beat, 1, 1);
         }
         let drawn = mermaid(3, &trace.lines, None, None);
-        assert!(!drawn.contains("left out") && drawn.contains("RequestVote"), "{drawn}");
+
+        assert!(!drawn.contains(LEFT_OUT) && drawn.contains("RequestVote"), "{drawn}");
     }
 
     #[test]

@@ -13,6 +13,7 @@ use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
+use test_host::assert_omits;
 
 /// A write reaches the leader and one follower. That follower loses its disk, and votes for the third node.
 const WIPED: &str = r#""raft": { "noop_on_election": true }, "steps": [LED, { "isolate": "g" }, WRITE,
@@ -292,7 +293,7 @@ fn results_without_the_sum_of_warnings_still_give_theirs() {
 fn a_cluster_prints_its_warnings_once() {
     let output = output_of_test("a_cluster_skips_a_drill", Path::new(""), false);
     assert_eq!(output.matches("`catch_up` was skipped").count(), 1, "{output}");
-    assert!(!output.contains("no client made a call"), "{output}");
+    assert_omits(&output, &["no client made a call"]);
 }
 
 #[test]

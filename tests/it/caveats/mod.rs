@@ -9,6 +9,7 @@ use seaworthy::Run;
 use seaworthy::capsule::Capsule;
 use seaworthy::execute::Limits;
 use std::fs;
+use test_host::assert_omits;
 
 #[test]
 #[ignore = "slow"]
@@ -48,12 +49,14 @@ fn a_random_campaign_counts_its_usual_warnings_in_one_line() {
     let short = printed(&directory, fuzz, 0);
     let usual = short.lines().find(|line| line.contains("usual for random scenarios: "));
     assert!(usual.is_some_and(|line| line.contains("no client made a call (")), "{short}");
-    assert!(!short.contains(" of 30 runs") && !short.contains("has no effect"), "{short}");
+    assert!(!short.contains(" of 30 runs"), "{short}");
+    assert_omits(&short, &["has no effect"]);
 
     for command in ["merge results -v", "merge results --format json"] {
+        let long = printed(&directory, command, 0);
         assert!(
-            printed(&directory, command, 0).contains("not checked: no client made a call ("),
-            "{command}"
+            long.contains("not checked: no client made a call (") && long.contains(" of 30 runs"),
+            "{long}"
         );
     }
 }

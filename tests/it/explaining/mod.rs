@@ -234,7 +234,8 @@ fn the_newest_capsule_and_its_seed_are_explained_alike_on_one_screen_with_the_fi
         verbose.lines().filter(|line| line.contains(" of 24")).map(|line| line.split_whitespace().next());
     let charted: Vec<_> = charted.map(|at| at.and_then(claims::micros)).collect();
     assert!(charted.len() > 2 && charted.iter().all(|at| at.is_some() && *at <= last), "{verbose}");
-    assert!(verbose.find("Likelihood") < verbose.find("Violation at "), "{verbose}");
+    let (before, _) = verbose.split_once("Violation at ").unwrap();
+    assert!(before.contains("Likelihood"), "{verbose}");
 }
 
 #[test]

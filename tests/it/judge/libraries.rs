@@ -1,11 +1,14 @@
 //! Event files of etcd-io/raft, hashicorp/raft and openraft, and the differences that a header declares.
 
+use crate::facts::Document;
 use crate::support::{program, root, text};
 use seaworthy::external::{Events, Header};
 use seaworthy::node::Difference;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::Stdio;
+
+const STILL_FAILS: &str = "fails even then";
 
 /// All differences that a file may declare, except `configuration_on_apply`, which replaces rules.
 fn exceptions() -> Vec<&'static str> {
@@ -104,8 +107,8 @@ impl File {
 
     #[track_caller]
     fn passes(&self) {
-        let printed = self.checked(&[], 0);
-        assert!(!printed.contains("note"), "{printed}");
+        let document = Document::parse(&self.checked(&["--format", "json"], 0));
+        assert_eq!(document.at::<Value>("/notes"), json!([]));
     }
 
     /// Expects a violation that no difference explains.
@@ -135,7 +138,7 @@ impl File {
             printed.contains(&format!("put \"differences\":{} into the header", json!(differences))),
             "{printed}"
         );
-        assert!(!printed.contains("even then"), "{printed}");
+        assert!(!printed.contains(STILL_FAILS), "{printed}");
         self.clone().declaring(differences).passes();
         printed
     }
@@ -393,7 +396,7 @@ fn the_advice_keeps_declared_differences_and_names_a_failure_that_remains() {
     let file = File::named("etcd_bootstrap").declaring(&["always_noop"]).lead("b", 2);
     let printed = file.checked(&[], 1);
     assert!(printed.contains(r#""differences":["always_noop","bootstraps"]"#), "{printed}");
-    assert!(printed.contains("Line 9 fails even then."), "{printed}");
+    assert!(printed.contains(&format!("Line 9 {STILL_FAILS}.")), "{printed}");
 
     let report: Value = serde_json::from_str(&file.checked(&["--format", "json"], 1)).unwrap();
     assert_eq!(report["undeclared_differences"], json!(["bootstraps"]));

@@ -120,7 +120,9 @@ fn the_violation_of_a_run_names_the_call_in_its_first_line() {
     let blame = out.lines().find(|line| line.contains("fits nowhere")).expect("a call is named").trim();
     let (call, rest) = blame.split_once(" fits nowhere: ").expect("it is in the line");
     assert!(rest.starts_with("the history is linearizable until it returns 1 at"), "{out}");
-    assert!(out.contains(&format!("not linearizable:\n  {blame}\n")) && !out.contains("  read 2"), "{out}");
+    assert!(out.contains(&format!("not linearizable:\n  {blame}\n")), "{out}");
+    let lists_read = |value: u8| out.contains(&format!("  read {value}"));
+    assert!(lists_read(1) && !lists_read(2), "{out}");
 
     let page = std::fs::read_to_string(&path).expect("the page is written");
     assert!(page.contains(blame) && page.contains(&format!("The {call} of client")));

@@ -7,6 +7,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use test_host::needs;
 
+const SKIP: &str = "SKIP";
+
 /// Replacements in the adapter, or else in its library.
 type Edits = &'static [(&'static str, &'static str)];
 
@@ -154,7 +156,7 @@ fn a_node_with_timers_and_an_empty_entry_passes() {
 #[test]
 fn the_built_in_node_passes_the_step_of_every_feature() {
     let checked = printed(crate::support::root(), "check-node", 0);
-    assert!(!checked.contains("SKIP"), "{checked}");
+    assert!(!checked.contains(SKIP), "{checked}");
     assert!(checked.lines().filter(|line| line.starts_with("PASS")).count() > 40, "{checked}");
 }
 
@@ -348,7 +350,8 @@ fn a_failure_has_a_command_that_shows_its_run_and_can_be_skipped() {
         explains("-v").contains("Point of no return") && !explains("--quick").contains("Point of no return")
     );
     assert!(
-        printed(&directory, "check-node --node my-raft --skip vote,own_vote", 0).contains("\nSKIP vote ")
+        printed(&directory, "check-node --node my-raft --skip vote,own_vote", 0)
+            .contains(&format!("\n{SKIP} vote "))
     );
     assert!(printed(&directory, "check-node --skip votes", 2).contains("did you mean `vote`"));
 }

@@ -10,6 +10,8 @@ use seaworthy::node::{
 use std::collections::BTreeMap;
 use test_host::bulk;
 
+const NOT_CHECKED: &str = "is not checked";
+
 type Raft = <Builtin as Node>::Message;
 
 /// A message with its number on its link.
@@ -386,7 +388,10 @@ fn the_entry_of_a_later_equal_proposal_does_not_fail_an_earlier_step() {
     let steps = r#"{ "propose": { "to": 1, "command": "a", "expect": "refused" } },
         { "propose": { "to": 0, "command": "a" } }, { "sleep": "100ms" }, { "transfer": { "to": 1 } }"#;
     let verdict = verdict_with_late_answers::<Queuing>("equal-commands", steps);
-    assert!(verdict.len() == 1 && verdict[0].starts_with("steps[2] `propose` is not checked"), "{verdict:?}");
+    assert!(
+        verdict.len() == 1 && verdict[0].starts_with(&format!("steps[2] `propose` {NOT_CHECKED}")),
+        "{verdict:?}"
+    );
 }
 
 #[test]
@@ -394,7 +399,7 @@ fn a_transfer_that_has_succeeded_leaves_later_refusals_to_their_own_steps() {
     let steps = r#"{ "transfer": { "to": 1 } }, { "sleep": "300ms" },
         { "propose": { "to": 0, "command": "a", "expect": "accepted" } }"#;
     let verdict = verdict_with_late_answers::<Slow>("transferred", steps);
-    assert!(verdict.len() == 1 && !verdict[0].contains("is not checked"), "{verdict:?}");
+    assert!(verdict.len() == 1 && !verdict[0].contains(NOT_CHECKED), "{verdict:?}");
 }
 
 #[test]

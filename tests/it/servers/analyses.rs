@@ -3,13 +3,15 @@
 use super::Project;
 use test_host::{bulk, needs};
 
+pub(super) const INVENTED_VALUE: &str = "no client wrote";
+
 #[test]
 #[ignore = "slow"]
 fn each_bug_fails_its_scenario_which_passes_without_it() {
     needs!(native_engine);
     let project = Project::raft_store("analyses", "", "");
     for (bug, options, headline) in [
-        ("answers_crossed", "", "a value that no client wrote"),
+        ("answers_crossed", "", &*format!("a value that {INVENTED_VALUE}")),
         ("no_entry_after_election", "", "The revision of the store went back"),
         ("dirty_read", "", "FAIL linearizability"),
         ("range_at_does_not_wait", "", "a wrong state for a revision"),

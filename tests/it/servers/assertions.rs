@@ -7,7 +7,7 @@ use crate::support::program;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::process::Stdio;
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 const KEYS: &str =
     "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start', '{{ restart }}']";
@@ -39,11 +39,13 @@ fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
     let output = project.ends(RUN, 1, &texts);
     assert_eq!(output, project.ends(RUN, 1, &texts));
     assert!(!output.contains("antithesis_assert"), "{output}");
-    assert!(!output.contains("Node 0 failed"), "a headline repeats the details: {output}");
+    let (report, _) = output.split_once("replay: ").unwrap();
+    assert_eq!(report.matches("failed the assertion").count(), 1, "a headline repeats it: {output}");
 
     project.ends("fuzz story.json --seed 1 --runs 1", 1, &[SIGNATURE, "minimal reproduction:"]);
     let explained = project.ends("explain --quick", 0, &texts);
-    assert!(explained.contains("fails the assertion") && !explained.contains("pause"), "{explained}");
+    assert!(explained.contains("fails the assertion"), "{explained}");
+    assert_omits(&explained, &["pause"]);
 
     project.accept(&SIGNATURE.replace("32", "64"));
     project.ends(RUN, 1, &[]);

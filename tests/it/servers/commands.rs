@@ -1,7 +1,7 @@
 //! The commands for failures and campaigns work on a native server.
 
 use super::Project;
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 /// Returns a project whose store loses a write in its scenario, after three steps that do not matter.
 fn careless(name: &str) -> Project {
@@ -24,7 +24,7 @@ fn a_failure_is_shrunk_explained_and_debugged() {
 
     let facts = ["node 0 crashes", "writes 248 bytes to /data/log", "serving 0 records"];
     let explanation = project.ends(&format!("explain {capsule} --quick"), 0, &facts);
-    assert!(!explanation.contains("pause"), "{explanation}");
+    assert_omits(&explanation, &["pause"]);
 
     let (_, session) = project.debug(capsule, "goto end\ngoroutines 0\n");
     assert!(session.contains("waits in `accept`"), "{session}");

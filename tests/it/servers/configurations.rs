@@ -171,7 +171,8 @@ fn a_failed_import_names_what_is_wrong_with_the_virtual_environment() {
     let packages = format!("env/lib/{}/site-packages", python.file_name().unwrap().to_str().unwrap());
     project.write(&format!("{packages}/zmq/__init__.py"), "import zmq.backend");
     let output = project.ends("check-node", 3, &["sees only `site-packages`"]);
-    assert!(!output.contains("conda") && !output.contains("adds a virtual environment"), "{output}");
+    let offer = "adds a virtual environment";
+    assert!(!output.contains("conda") && !output.contains(offer), "{output}");
 
     project.write("env/conda-meta/history", "");
     project.write("cache/backend.py", "");
@@ -179,4 +180,7 @@ fn a_failed_import_names_what_is_wrong_with_the_virtual_environment() {
     let link = project.path().join(packages).join("zmq/backend.py");
     std::os::unix::fs::symlink(project.path().join("cache/backend.py"), link).unwrap();
     project.ends("check-node", 3, &["conda keeps", "zmq/backend.py is a symbolic link", "not read own.pth"]);
+
+    project.set("client = ['python3', '-Sc', 'import zmq']");
+    project.ends("check-node", 3, &[offer]);
 }

@@ -1,8 +1,9 @@
 //! Every crash of a server counts, and so does a shutdown that never ends.
 
 use super::Project;
+use seaworthy::WarningKind;
 use seaworthy::violation::Violation;
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 /// Asserts that a scenario fails twice in the same way, and passes with an entry for its signature.
 #[track_caller]
@@ -191,7 +192,7 @@ fn a_mistake_in_the_configuration_is_called_that_and_gets_no_entry() {
         let project = Project::new("table-mistake", keys);
         project.write_scenario(r#""steps": []"#);
         let output = project.ends("run story.json", 3, &["a mistake in the server configuration"]);
-        assert!(!output.contains("[[accept]]") && !output.contains("limit of Seaworthy"), "{output}");
+        assert_omits(&output, &["[[accept]]", "limit of Seaworthy"]);
     }
 }
 
@@ -200,7 +201,7 @@ fn a_mistake_in_the_configuration_is_called_that_and_gets_no_entry() {
 fn a_node_may_take_a_while_to_exit() {
     needs!(native_engine);
     let project = Project::raft_store("slow-shutdown", "slow_shutdown", "");
-    assert!(!project.ends("run shutdown.json", 0, &[]).contains("SIGTERM"));
+    assert_eq!(project.document("run shutdown.json", 0).warned_nodes(WarningKind::SlowShutdown), []);
 }
 
 #[test]

@@ -1,7 +1,8 @@
 //! The Raft events that a server prints.
 
 use super::Project;
-use test_host::needs;
+use seaworthy::CaveatKind;
+use test_host::{assert_omits, needs};
 
 const ALL: &str = "tells = ['boot', 'role', 'term', 'vote', 'append', 'persist', 'commit', 'config']";
 
@@ -59,12 +60,11 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
     for project in [&all, &three] {
         for case in ["crash_in_election", "power"] {
             let output = project.ends(&format!("run {case}.json --seeds 0..3"), 0, &["they do not show"]);
-            assert!(!output.contains("waived"), "{output}");
+            assert_omits(&output, &["waived"]);
         }
     }
 
-    let output = all.ends("run members.json --seeds 0..3", 0, &[]);
-    assert!(!output.contains("waived"), "{output}");
+    assert_eq!(all.document("run members.json --seeds 0..3", 0).caveat_sums().runs(CaveatKind::Waiver), 0);
     three.ends("run members.json", 0, &["waived, because the members change"]);
     let reason = "waived in 2 runs, because the members change, and the servers print no `config`";
     three.ends("fuzz members.json --seeds 0..2 --jobs 1", 0, &[reason, "(such as seed 0x"]);
@@ -84,8 +84,7 @@ fn the_events_show_a_bug_after_a_node_has_joined_again() {
 
     project.switch("prints_events", "members");
     project.add_events(ALL);
-    let output = project.ends("run rejoined_node_keeps_identity.json", 0, &[]);
-    assert!(!output.contains("waived"), "{output}");
+    project.document("run rejoined_node_keeps_identity.json", 0).assert_no_caveat(CaveatKind::Waiver);
 }
 
 #[test]
@@ -154,10 +153,7 @@ fn a_malformed_or_missing_event_leaves_no_verdict() {
     for (line, message) in cases {
         let project = Project::printing("malformed", &[LEADS, line], "prefix = '>>'");
         project.ends("run story.json", 3, &["NO VERDICT", message]);
-
-        // The records have no logs, so no clue may describe one.
-        let explanation = project.ends("explain story.json", 0, &[message]);
-        assert!(!explanation.contains("had applied"), "{explanation}");
+        project.ends("explain story.json", 0, &[message]);
     }
 }
 

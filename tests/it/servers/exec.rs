@@ -3,7 +3,7 @@
 use super::Project;
 use crate::support::{program, text};
 use std::process::{Output, Stdio};
-use test_host::{needs, skips_until_night};
+use test_host::{assert_omits, needs, skips_until_night};
 
 /// Runs a script of the shell.
 fn script(project: &Project, options: &str, script: &str) -> Output {
@@ -93,7 +93,7 @@ fn each_print_is_passed_on_before_the_next_so_that_a_closed_pipe_ends_the_comman
     drop(endless.stdout.take());
     let output = endless.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(141));
-    assert!(!text(&output.stderr).contains("digest"));
+    assert_omits(&text(&output.stderr), &["digest"]);
 
     let calls = std::fs::read_to_string(project.path().join("calls")).unwrap();
     assert_eq!(calls.matches(" write(").count(), 1);

@@ -1,11 +1,17 @@
 //! The logs, the files and the traffic of servers, in a folder, in the debugger and in reports.
 
-use super::Project;
+use super::{PROBE, Project};
 use crate::support::{root, text};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
-use test_host::{lacks, needs, succeeds};
+use test_host::{assert_omits, lacks, needs, succeeds};
+
+/// The headings that only the report of a failure has.
+const FINDING: &str = "What went wrong";
+const RECIPE: &str = "Trying it on plain Linux";
+
+const CRASH: &str = "node 0 crashes";
 
 /// Returns a project whose store does not sync, and loses a write in its scenario.
 fn careless(name: &str) -> Project {
@@ -112,6 +118,8 @@ fn the_report_of_a_lost_write_has_the_calls_the_lost_bytes_and_a_recipe() {
         "\n/opt/store format /data\n",
         "\n/opt/store client\n",
         "\ncp -R crashes/node0-1/after/. /\n/opt/store serve /data off\n",
+        FINDING,
+        RECIPE,
         "- To crash a node",
         "node 0 | serving 0 records",
         r"PUT /keys/ship HTTP/1.1\r\n",
@@ -127,11 +135,11 @@ fn the_report_of_a_lost_write_has_the_calls_the_lost_bytes_and_a_recipe() {
         next.starts_with("The last file operations") && next.contains("to /data/log at offset"),
         "{next}"
     );
-    assert!(next.ends_with("node 0 crashes\n```\n"), "{next}");
+    assert!(next.ends_with(&format!("{CRASH}\n```\n")), "{next}");
 
     let (startup, _) = report.rsplit_once("waited until the cluster serves").unwrap();
     let (_, startup) = startup.split_once("## Logs").unwrap();
-    assert!(startup.contains("node 0 | formatted") && !startup.contains("Probe"), "{startup}");
+    assert!(startup.contains("node 0 | formatted") && !startup.contains(PROBE), "{startup}");
 }
 
 #[test]
@@ -157,7 +165,7 @@ fn the_report_has_the_network_and_linked_programs_and_no_indexes_of_steps() {
         "bin/sh\n",
     ];
     let whole = report(&project, "out", &texts);
-    assert!(!whole.contains("steps[0]"), "{whole}");
+    assert_omits(&whole, &["steps[0]"]);
 
     let request = whole.lines().find(|line| line.contains("GET /keys/a ")).unwrap();
     let record = request.split_whitespace().find_map(|word| word.strip_prefix('#')).unwrap();
@@ -190,7 +198,7 @@ roles.front = { count = 1, votes = true, serves_clients = true }"#;
         "````text\n```\n<b>front0\n````\n",
         "touch '/tmp/front0 is up'\n",
     ];
-    assert!(!report(&project, "out", &texts).contains("plain Linux"));
+    assert!(!report(&project, "out", &texts).contains(RECIPE));
 }
 
 #[test]
@@ -217,7 +225,7 @@ fn an_export_ends_with_its_event() {
     assert_eq!(read(&project, "early/node0.log"), "formatted\nserving 0 records\n");
     assert!(!project.path().join("early/crashes").exists());
     let early = report(&project, "early", &["run\n\n**This report covers only the start", "fails later"]);
-    assert!(!early.contains("What went wrong") && !early.contains("node 0 crashes"), "{early}");
+    assert!(!early.contains(FINDING) && !early.contains(CRASH), "{early}");
 
     let traffic = read(&project, "early/traffic.pcapng");
     assert!(traffic.contains("PUT /keys/ship") && !traffic.contains("GET /keys/ship"));

@@ -1,7 +1,9 @@
 //! Server faults: resets, paused clients, the time of day, bootstrap, and damage.
 
 use super::Project;
-use test_host::{bulk, needs};
+use test_host::{assert_omits, bulk, needs};
+
+const STAYED_DOWN: &str = "stayed down";
 
 /// Three stores whose clients only ever ask the first, which so stands for a cluster with a fixed leader.
 const THREE_NODES: &str = r#"client = ['sh', '-c', 'sed -u "s/10\.0\.0\.[23]/10.0.0.1/" | store client']
@@ -90,7 +92,7 @@ fn a_minority_with_lost_files_need_not_start_and_waives_nothing() {
     write_steps_for_three(&project, &format!(r#"{damage}, {PUT}, {{ "crash": 0 }}, {{ "restart": 0 }}"#));
 
     let output = passes_twice(&project, &["takes a write without the damaged node 1", "must serve without"]);
-    assert!(!output.contains("waived"), "{output}");
+    assert_omits(&output, &["waived"]);
     project.ends(&format!("{RUN} --mutation no_sync"), 1, &["linearizability"]);
 }
 
@@ -101,11 +103,11 @@ fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
     let project = led_by_last_node("needed");
     let lose = r#"{ "kill": 2 }, { "lose_file": { "nodes": 2, "file": "log" } }, { "restart": 2 }"#;
     write_steps_for_three(&project, &format!("{PUT}, {lose}"));
-    project.ends(RUN, 1, &["convergence", "the damaged node 2 stayed down"]);
+    project.ends(RUN, 1, &["convergence", &format!("the damaged node 2 {STAYED_DOWN}")]);
 
     write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": 1 }, { "restart": 1 }"#);
     let output = passes_twice(&project, &["the damaged node 1 stayed down"]);
-    assert!(!output.contains("waived"), "{output}");
+    assert_omits(&output, &["waived"]);
 }
 
 #[test]
@@ -120,7 +122,7 @@ fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
     let story =
         format!(r#"{{ "name": "story", "nodes": 3, "check_anyway": ["convergence"], "steps": [{damage}] }}"#);
     project.write("story.json", &story);
-    assert!(!project.ends(RUN, 0, &[]).contains("stayed down"));
+    assert!(!project.ends(RUN, 0, &[]).contains(STAYED_DOWN));
 }
 
 #[test]

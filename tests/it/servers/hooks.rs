@@ -2,7 +2,10 @@
 
 use super::Project;
 use super::causes::with_old;
+use seaworthy::CaveatKind;
 use test_host::needs;
+
+pub(super) const UNFINISHED: &str = "`after_start` has not succeeded";
 
 const RUN: &str = "run story.json --seed 1 --view full";
 
@@ -114,7 +117,7 @@ fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
         "end": { "live": { "within": "5s" } } }"#,
     );
 
-    for (seconds, text) in [("25", "`after_start` has not succeeded"), ("wrong", "`after_start` fails")] {
+    for (seconds, text) in [("25", UNFINISHED), ("wrong", "`after_start` fails")] {
         let command = format!(r#"['sleep', '{{{{ "{seconds}" if restart else 0 }}}}']"#);
         project.write("seaworthy.toml", &format!("{table}operator.after_start = [{command}]"));
         let output = project.ends("run story.json --seed 1", 1, &["no node served Delete", text]);
@@ -136,8 +139,11 @@ fn a_command_that_has_begun_no_longer_waits_for_its_output() {
         "end": { "live": { "within": "3s" } }"#,
     );
 
-    let output = project.ends("run story.json --seed 1", 0, &["`after_start` has not succeeded"]);
+    let output = project.ends("run story.json --seed 1", 0, &[UNFINISHED]);
     assert!(!output.contains("waits for the output"), "{output}");
+
+    project.set(&keys.replace("sleep 1;", "sleep 9999;"));
+    project.ends("run story.json --seed 1", 3, &["waits for the output `time`"]);
 }
 
 #[test]
@@ -319,7 +325,7 @@ fn a_setting_that_a_command_reads_is_used() {
     let project = Project::new("operator-setting", keys);
     project.ends("check-node --skip start,write,clients,restart", 0, &["PASS settings"]);
     project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": 2 }} }}, {}"#, administer("check")));
-    assert!(!project.ends("run story.json", 0, &[]).contains("has no effect"));
+    project.document("run story.json", 0).assert_no_caveat(CaveatKind::UnusedOption);
 }
 
 #[test]
@@ -371,5 +377,5 @@ fn the_steps_wait_for_the_commands_after_the_first_start() {
     project.ends("run story.json", 0, &[]);
 
     project.set(&format!("operator.after_start = [{{ run = ['false'], timeout = '1s' }}]\n{look}"));
-    project.ends("run story.json", 3, &["`after_start` has not succeeded", "exit with status 1"]);
+    project.ends("run story.json", 3, &[UNFINISHED, "exit with status 1"]);
 }

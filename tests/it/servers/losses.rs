@@ -1,6 +1,7 @@
 //! Reports state only what happened to a server's files, and blame a loss only on good evidence.
 
 use super::Project;
+use super::analyses::INVENTED_VALUE;
 use test_host::needs;
 
 /// The start of the sentence in which a summary blames a loss.
@@ -112,6 +113,6 @@ fn a_transaction_that_ignores_its_condition_is_no_write_of_no_client() {
         project.switch("condition_ignored", options);
         let headline = "A write that the client reported as without effect has had one";
         let output = project.ends("run story.json --seed 1", 1, &[headline]);
-        assert!(!output.contains("no client wrote"), "{output}");
+        assert!(!output.contains(INVENTED_VALUE), "{output}");
     }
 }

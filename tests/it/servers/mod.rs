@@ -11,6 +11,7 @@ mod crashes;
 mod events;
 mod exec;
 mod export;
+mod facts;
 mod faults;
 mod floods;
 mod gdb;
@@ -61,6 +62,9 @@ const TABLE: [(&str, &str); 5] = [
     ("arguments", "['serve', '/data', 'on']"),
     ("sizes", "[1]"),
 ];
+
+/// The start of the keys and values that the admin client writes.
+const PROBE: &str = "Probe";
 
 static STORE: LazyLock<PathBuf> = LazyLock::new(|| {
     let program = directory_with("servers", &[]).join("store");

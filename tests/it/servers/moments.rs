@@ -3,7 +3,7 @@
 use super::Project;
 use super::causes::capsule;
 use super::starts::{assert_copies_agree, digest};
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 const RUN: &str = "run story.json --seed 1";
 
@@ -25,7 +25,7 @@ fn a_crash_or_a_kill_counts_only_its_site_and_outlasts_restarts() {
             { "restart": 0 }, { "sleep": "100ms" }, PUT, { "reboot": 0 }, { "sleep": "100ms" }, PUT, TRY"#;
         write_steps(&project, &steps.replace("VERB", verb));
         let output = project.ends(&format!("{RUN} --view full"), 0, &["write of data/l*"]);
-        assert!(!output.contains("never fired"), "{output}");
+        assert_omits(&output, &["never fired"]);
     }
     assert_eq!(digest(&project, "--seed 2"), digest(&project, "--seed 2"));
 }

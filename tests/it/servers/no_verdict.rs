@@ -1,8 +1,8 @@
 //! A run without a verdict is reported like a failure, and ends no search. `troubled.c` causes such runs.
 
 use super::Project;
-use crate::support::{program, root};
-use test_host::{assert_compiles, c_compiler, needs, skipped, skips_until_night};
+use crate::support::{INTERNAL_ERROR, program, root};
+use test_host::{assert_compiles, assert_omits, c_compiler, needs, skipped, skips_until_night};
 
 const RESTART: &str = r#""steps": [{ "kill": 0 }, { "restart": 0 }, { "sleep": "40s" }]"#;
 
@@ -53,7 +53,7 @@ fn assert_reported(project: &Project, texts: &[&str]) -> String {
     let search = "fuzz story.json --seed 1 --runs 2";
     let output = project.ends(search, 3, texts);
     assert_eq!(output.matches("NO VERDICT").count(), 1, "{output}");
-    assert!(!output.contains("FAIL") && !output.contains("no_panic"), "{output}");
+    assert_omits(&output, &["FAIL", "no_panic"]);
 
     let capsule = after(&output, "capsule: ");
     let line = after(&output, "replay: ").split_once(' ').expect("it has a program").1;
@@ -244,8 +244,8 @@ fn a_panic_of_the_simulator_is_an_internal_error() {
         seaworthy.current_dir(project.path()).env("LD_PRELOAD", "./bad_read.so");
         let ended = seaworthy.args(command.split(' ')).output().unwrap();
         let output = String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap();
-        assert_eq!(ended.status.code(), Some(70), "{command}: {output}");
+        assert_eq!(ended.status.code(), Some(INTERNAL_ERROR), "{command}: {output}");
         assert!(output.contains("a bug in seaworthy") && output.contains("trap/src/"), "{output}");
-        assert!(!output.contains("FAIL") && !output.contains("NO VERDICT"), "{output}");
+        assert_omits(&output, &["FAIL", "NO VERDICT"]);
     }
 }

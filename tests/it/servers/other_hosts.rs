@@ -5,6 +5,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use test_host::needs;
 
+/// Ends the line in which `-v` counts the runs.
+const RUNS_MADE: &str = "of the server in all";
+
 const KEYS: &str =
     "program = './server'\narguments = ['serve', '/data', 'off']\nfolders = ['./lib', './store']";
 
@@ -108,7 +111,11 @@ fn a_library_that_moves_addresses_and_makes_more_calls_at_the_start_keeps_the_di
 
     build_library(&project, "UPDATED");
     project.ends(&replay, 1, &["reproduced: the digest is the same"]);
-    project.ends(&format!("explain {capsule} -v --quick"), 0, &[RECORDED, CHANGED, "made 1 run"]);
+    project.ends(
+        &format!("explain {capsule} -v --quick"),
+        0,
+        &[RECORDED, CHANGED, &format!("made 1 run {RUNS_MADE}")],
+    );
 }
 
 #[test]
@@ -163,7 +170,7 @@ fn stored_files_replay_a_failure_without_its_project_but_only_on_request() {
     assert!(found.copies().iter().all(|copy| !fs::read(copy).unwrap().starts_with(b"a secret")));
 
     let refusal = project.ends(&format!("replay {capsule} -v"), 3, &[&option]);
-    assert!(!refusal.contains("made "), "{refusal}");
+    assert!(!refusal.contains(RUNS_MADE), "{refusal}");
 
     let line =
         || project.ends(&format!("{replay} {option}"), 1, &["reproduced: the digest is the same", &option]);

@@ -2,6 +2,8 @@
 
 use super::Project;
 use crate::support::root;
+use seaworthy::WarningKind;
+use seaworthy::violation::Property;
 use test_host::needs;
 
 /// Keeps two messages across a restart, and ends while a connection holds one of them.
@@ -81,8 +83,11 @@ fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
     for (name, mode, fields) in
         [("steps", "correct", STEPS), ("timeout", "timeout", STEPS), ("work", "correct", WORKLOAD)]
     {
-        let output = broker(name, mode, fields).ends("run story.json --seed 1", 0, &["PASS"]);
-        assert!(!output.contains("messages are missing") && !output.contains("linearizability"), "{output}");
+        let document = broker(name, mode, fields).document("run story.json --seed 1", 0);
+        assert_eq!(document.warned_nodes(WarningKind::MissingMessages), [], "{name}");
+        for caveat in document.caveats() {
+            assert!(!caveat.properties.contains(&Property::Linearizability), "{caveat:?}");
+        }
     }
 }
 
@@ -141,8 +146,8 @@ fn a_queue_with_cumulative_acknowledgements_passes_only_if_its_client_declares_t
     undeclared.ends("check-node", 1, &["`Cumulative`"]);
 
     for mode in ["correct", "timeout"] {
-        let output = cumulative(mode, WORKLOAD).ends("run story.json --seeds 1..4 -v", 0, &["PASS"]);
-        assert!(!output.contains("messages are missing") && !output.contains("never became"), "{output}");
+        let sums = cumulative(mode, WORKLOAD).document("run story.json --seeds 1..4", 0).caveat_sums();
+        assert_eq!(sums.suspicions().count(), 0, "{sums:#?}");
     }
 }
 
@@ -183,8 +188,11 @@ fn a_message_that_a_proxy_holds_is_not_lost() {
         { "call": { "get": "queue", "expect": { "value": "a" } } }]"#;
     let project = behind_proxy("pool", "", steps);
 
-    let output = project.ends("run story.json --seed 1", 0, &["reset the connections"]);
-    assert!(!output.contains("messages are missing") && !output.contains("the last reads"), "{output}");
+    project.ends("run story.json --seed 1", 0, &["reset the connections"]);
+    let document = project.document("run story.json --seed 1", 0);
+    for kind in [WarningKind::MissingMessages, WarningKind::RefusingNode, WarningKind::UnfinishedCommand] {
+        assert_eq!(document.warned_nodes(kind), [], "{kind:?}");
+    }
 }
 
 #[test]

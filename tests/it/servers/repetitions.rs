@@ -4,7 +4,9 @@ use super::Project;
 use crate::support::{interruptible_program, kill, program};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
-use test_host::needs;
+use test_host::{assert_omits, needs};
+
+const NO_TIME: &str = "no time is left";
 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -60,7 +62,7 @@ fn the_provisional_verdict_is_no_part_of_the_result() {
 
         assert_eq!(output.status.code(), Some(1), "{messages}");
         assert_eq!(messages.matches("provisional verdict: the run with seed 0x1 violates ").count(), 1);
-        assert!(!messages.contains("FAIL") && !messages.contains("replay:"), "{messages}");
+        assert_omits(&messages, &["FAIL", "replay:"]);
         serde_json::from_slice::<serde_json::Value>(&output.stdout).unwrap();
     }
 }
@@ -104,8 +106,8 @@ fn a_time_limit_leaves_the_shrink_to_a_command_that_works_as_printed() {
     needs!(native_engine);
     let project = failing("late");
     project.ends("fuzz story.json --runs 1 --results all.jsonl --no-capsule", 1, &[]);
-    let output = project.ends("fuzz story.json --time 1us --results all.jsonl", 1, &["capsule: "]);
-    assert!(!output.contains("minimal reproduction:"), "{output}");
+    let output = project.ends("fuzz story.json --time 1us --results all.jsonl", 1, &["capsule: ", NO_TIME]);
+    assert_omits(&output, &["minimal reproduction:"]);
 
     let command = output.lines().find_map(|line| line.split_once("; to do that: ")).unwrap().1;
     project.ends(command.split_once(' ').unwrap().1, 0, &[]);
@@ -129,7 +131,7 @@ fn a_signal_during_a_shrink_is_not_taken_for_the_time_limit() {
 
     let rest = Vec::from_iter(messages).join("\n");
     child.wait().unwrap();
-    assert!(rest.contains("interrupted before it could shrink") && !rest.contains("no time"), "{rest}");
+    assert!(rest.contains("interrupted before it could shrink") && !rest.contains(NO_TIME), "{rest}");
 }
 
 #[test]

@@ -3,7 +3,9 @@
 use super::Project;
 use crate::support::{program, text};
 use serde_json::{Value, json};
-use test_host::needs;
+use test_host::{assert_omits, needs};
+
+const MILDER: &str = "milder disk";
 
 /// Keys with which the store syncs, unless its setting says otherwise.
 const WITH_SETTING: &str = "arguments = ['serve', '/data', '{{ settings.sync }}']\nversion = '1.2'\n\
@@ -34,7 +36,7 @@ fn a_failure_names_its_server_its_settings_its_steps_and_a_disk_like_ext4() {
 
     project.ends("run story.json", 1, &[server, "crash node 0", "without an ordered journal: harsher than"]);
     let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &[server, "crash node 0", mild]);
-    assert!(!output.contains("milder disk"), "{output}");
+    assert!(!output.contains(MILDER), "{output}");
     assert!(
         output.contains("; 1 run; faults: ") && output.contains("; harsh disk: not needed; "),
         "{output}"
@@ -87,7 +89,7 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
     project.write_scenario(POWER_LOSS);
 
     let trial =
-        "milder disk: of 6 seeds, 6 failed in this way on its own disk, and 0 with an ordered journal";
+        &format!("{MILDER}: of 6 seeds, 6 failed in this way on its own disk, and 0 with an ordered journal");
     let facts = ["(no `version` is configured)", "harsher than ext4 and XFS", trial, "no proof"];
     let output = project.ends("fuzz story.json --seed 1 --runs 1", 1, &facts);
     assert!(output.contains("; harsh disk: probably needed; "), "{output}");
@@ -179,7 +181,7 @@ fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
         "stalled a thread",
     ];
     let output = project.ends("fuzz story.json --seed 1 --runs 8 -v --results all.ndjson", 0, &facts);
-    assert!(!output.contains("warning"), "{output}");
+    assert_omits(&output, &["warning"]);
 
     let results = std::fs::read_to_string(project.path().join("all.ndjson")).unwrap();
     let mut lines = Vec::from_iter(results.lines().map(|line| line.parse::<Value>().unwrap()));

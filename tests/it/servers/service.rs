@@ -2,6 +2,7 @@
 
 use super::Project;
 use crate::support::program;
+use seaworthy::WarningKind;
 use serde_json::Value;
 use test_host::needs;
 
@@ -113,7 +114,7 @@ fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
 
     for variant in ["", "followers_refuse"] {
         project.switch(variant, "");
-        assert!(!project.ends("run failover_all.json", 0, &[]).contains("has served before"));
+        assert_eq!(project.document("run failover_all.json", 0).warned_nodes(WarningKind::RefusingNode), []);
     }
 }
 

@@ -1,6 +1,7 @@
 //! The types of settings, and the settings, bugs and keys of a scenario that have no effect on a server.
 
 use super::Project;
+use seaworthy::CaveatKind;
 use test_host::needs;
 
 const CHECK: &str = "check-node --skip start,write,clients,restart";
@@ -40,7 +41,7 @@ files.conf = '{{ settings.c if bugs.lazy }} {{ bugs.late and settings.a }}'"#;
     project.write_scenario(r#""program": { "settings": { "c": 2 } }"#);
     let lines = ["`mutation` has no effect here", "`program.settings.c` has no effect here"];
     project.ends("run story.json --mutation late", 0, &lines);
-    assert!(!project.ends("run story.json --mutation lazy", 0, &[]).contains("has no effect"));
+    project.document("run story.json --mutation lazy", 0).assert_no_caveat(CaveatKind::UnusedOption);
 }
 
 #[test]
@@ -128,7 +129,7 @@ fn each_key_that_a_server_ignores_gets_a_line() {
     needs!(native_engine);
     let project = Project::new("unused-keys", "");
     project.write_scenario(r#""workload": { "clients": 1, "operations": 2 }"#);
-    assert!(!project.ends("run story.json", 0, &[]).contains("has no effect"));
+    project.document("run story.json", 0).assert_no_caveat(CaveatKind::UnusedOption);
 
     project.write_scenario(
         r#""raft": { "heartbeat": "9ms", "entries_per_append": 1, "snapshot_keep": 1 },

@@ -1,6 +1,6 @@
 //! One model checks the keys, transactions, ranges, leases and watches of a store, and names each anomaly.
 
-use super::Project;
+use super::{PROBE, Project};
 use test_host::needs;
 
 const STALE: &str = "linearizability: not_linearizable stale_read";
@@ -68,7 +68,7 @@ fn a_lease_must_survive_the_last_restart() {
     let output = project.ends("run story.json --seed 1 --view full", 0, &[]);
     let (_, healed) = output.split_once("end: heal everything").unwrap();
     let (before_leases, _) = healed.split_once(r#""lease"#).unwrap();
-    assert!(before_leases.matches(r#"get "Probe""#).count() >= 3, "{output}");
+    assert!(before_leases.matches(&format!(r#"get "{PROBE}""#)).count() >= 3, "{output}");
 
     // Without revisions, no watch shows the loss.
     project.switch("lease_lost_at_election", "no_revisions");

@@ -3,7 +3,7 @@
 use super::Project;
 use crate::support::root;
 use serde_json::Value;
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 /// Ends a server as some loggers do: the error is indented, and is not the last line.
 const DIE: &str = "{ echo '  [ERROR] store: I do not know who I am'; echo '  [INFO] store: bye'; exit 1; }";
@@ -174,7 +174,7 @@ fn every_fault_of_a_minimal_reproduction_is_decisive_and_the_healing_is_not() {
 
     let events = project.decisive_events();
     assert_eq!(events.matches("node 0 is killed").count(), 2, "{events}");
-    assert!(!events.contains("heal everything"), "{events}");
+    assert_omits(&events, &["heal everything"]);
 }
 
 #[test]

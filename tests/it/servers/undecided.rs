@@ -6,7 +6,7 @@ use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
 use seaworthy::execute::{Caveat, CaveatFacts, Outcome};
 use seaworthy::fuzz::Tally;
 use serde_json::json;
-use test_host::{needs, skips_until_night};
+use test_host::{assert_omits, needs, skips_until_night};
 
 /// Returns a project whose `hard.json` loses a write after more concurrent ones than a search can order. Each
 /// value has two writers, so no read shows which it has seen. It takes many seconds to give up.
@@ -44,7 +44,8 @@ fn a_scenario_whose_check_gives_up_is_undecided_and_so_is_its_replay() {
     needs!(native_engine);
     let project = project("run");
     let output = project.ends("run hard.json -q --junit out.xml", 6, &["UNDECIDED hard", "gave up"]);
-    assert!(!output.contains("PASS") && has_error_in_junit(&project), "{output}");
+    assert_omits(&output, &["PASS"]);
+    assert!(has_error_in_junit(&project), "{output}");
 
     if skips_until_night("the replay of an undecided run") {
         return;

@@ -3,7 +3,7 @@
 
 use super::Project;
 use crate::support::{program, root};
-use test_host::{assert_compiles, c_compiler, needs, skipped, skips_until_night, succeeds};
+use test_host::{assert_compiles, assert_omits, c_compiler, needs, skipped, skips_until_night, succeeds};
 
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
@@ -50,7 +50,7 @@ fn a_server_that_branches_on_rdrand_gets_no_verdict() {
     let project = project("rdrand", r#"-DSYNC="off" -DDELAY=1 -DRANDOM"#);
     for command in ["run story.json --seed 1", "shrink story.json --seed 1"] {
         let output = project.ends(command, 3, &difference);
-        assert!(!output.contains("FAIL"), "{output}");
+        assert_omits(&output, &["FAIL"]);
     }
 
     build(&project, r#"-DSYNC="on" -DDELAY=1 -DRANDOM"#);

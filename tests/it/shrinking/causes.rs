@@ -8,7 +8,7 @@ use seaworthy::scenario::{Scenario, Step};
 use seaworthy::shrink::{Progress, shrink_with_progress};
 use seaworthy::violation::Violation;
 use std::sync::mpsc;
-use test_host::bulk;
+use test_host::{assert_omits, bulk};
 
 fn violation(scenario: &Scenario, seed: u64) -> Option<Violation> {
     Run::new(scenario).seed(seed).run().expect("the build has the bug").violation().cloned()
@@ -150,7 +150,8 @@ fn a_saved_reproduction_has_the_verdict_of_what_was_shrunk() {
     );
     for file in [&capsule, "new.json"] {
         let (code, printed, _) = call(&format!("run {file}"));
-        assert!(code == 1 && printed.contains("FAIL") && !printed.contains("PASS"), "{file}: {printed}");
+        assert!(code == 1 && printed.contains("FAIL"), "{file}: {printed}");
+        assert_omits(&printed, &["PASS"]);
     }
     // The old flag makes a scenario that expects the violation, and so does the reproduction of that
     // scenario.

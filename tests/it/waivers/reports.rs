@@ -4,6 +4,7 @@ use crate::support::{directory_with, printed};
 use serde_json::Value;
 use std::fs;
 use std::path::PathBuf;
+use test_host::assert_omits;
 
 /// A write reaches the leader and one follower. That follower loses its disk, and elects a leader with the
 /// third node.
@@ -107,10 +108,8 @@ fn a_waived_property_fails_the_run_if_the_user_asks_for_it() {
         let report = printed(&directory, command, 1);
         let (_, line) =
             report.lines().find_map(|line| line.strip_prefix("replay: ")).unwrap().split_once(' ').unwrap();
-        assert!(
-            !report.contains("waived") && printed(&directory, line, 1).contains("reproduced"),
-            "{report}"
-        );
+        assert_omits(&report, &["waived"]);
+        assert!(printed(&directory, line, 1).contains("reproduced"), "{report}");
     }
     assert!(printed(&directory, "replay found", 1).contains("1 of 1 capsule failed"));
 }

@@ -4,7 +4,7 @@ use super::queue::{Command, Queue, queue};
 use super::{client, client_of_the_queue, server};
 use crate::support::{assert_has, failure, folder, found};
 use seaworthy::prelude::*;
-use test_host::needs;
+use test_host::{assert_omits, needs};
 
 fn refusal(server: Server) -> String {
     failure(|| drop(Cluster::builder().server(server)))
@@ -130,5 +130,5 @@ fn a_server_that_cannot_start_has_no_verdict() {
     needs!(native_engine);
     let message = failure(|| drop(Cluster::builder().server(server().arguments([""; 0])).start()));
     assert_has(&message, &["it ended before the cluster had served", "index out of bounds", "replay: "]);
-    assert!(!message.contains("FAIL"), "{message}");
+    assert_omits(&message, &["FAIL"]);
 }

@@ -1,7 +1,7 @@
 //! Commands of a server's own, and their model.
 
 use super::{client_of_the_queue, client_without_queries, server};
-use crate::support::{assert_has, capsule, failure, found, runner};
+use crate::support::{CAPSULE, assert_has, capsule, failure, found, runner};
 use seaworthy::prelude::*;
 use seaworthy::scenario::Step;
 use serde::{Deserialize, Serialize};
@@ -152,5 +152,5 @@ fn a_panic_of_the_model_is_no_failure_of_the_server() {
     needs!(native_engine);
     let message = failure(|| _ = queue().start().call(Command::Push(13)));
     assert_has(&message, &["the model cannot check the calls: the model is superstitious", "queue.rs:"]);
-    assert!(!message.contains("capsule: "), "{message}");
+    assert!(!message.contains(CAPSULE), "{message}");
 }

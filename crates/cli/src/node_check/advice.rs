@@ -291,11 +291,12 @@ mod tests {
 
     #[test]
     fn advice_has_only_the_words_of_its_interface() {
-        for mistake in Mistake::ALL {
-            let rust = mistake.advice(Interface::Trait);
-            let json = mistake.advice(Interface::Protocol);
-            assert!(!json.contains("::") && !json.contains("host."), "{json}");
-            assert!(!rust.contains("the event `") && !rust.contains("the action `"), "{rust}");
+        let all = |interface| String::from_iter(Mistake::ALL.iter().map(|it| it.advice(interface) + "\n"));
+        let rust = all(Interface::Trait);
+        let json = all(Interface::Protocol);
+        assert!(!json.contains("::") && !json.contains("host."), "{json}");
+        for words in ["the event `", "the action `"] {
+            assert!(json.contains(words) && !rust.contains(words), "{words}: {rust}");
         }
     }
 

@@ -182,6 +182,9 @@ fn an_impossible_change_adds_no_run_and_old_violations_remain() {
     assert_eq!(reply_to(&mut debugger, "runs").lines().count(), 2);
     let answer = reply_to(&mut debugger, "heal");
     assert_eq!(answer.matches("expectation violated").count(), 2, "{answer}");
+
+    let failed = reply_to(&mut debugger, "next violation");
+    assert!(failed.contains("steps["), "only a failed step has a position: {failed}");
 }
 
 /// The step that releases a message is not its cause.

@@ -354,7 +354,7 @@ fn scenarios_for_a_program_are_narrowed_too() {
 
         assert!(scenario.raft.pre_vote);
         assert!([1, 4].contains(&scenario.nodes));
-        assert!(!scenario.to_json().contains("isolate"));
+        for_each_step(&mut scenario.steps.clone(), |step| assert!(!matches!(step, Step::Isolate(_))));
     }
 }
 

@@ -112,4 +112,5 @@ fn the_advice_for_a_negation_keeps_its_meaning() {
 
     let nested = "[0, !leader]".parse::<Target>().unwrap_err();
     assert!(!nested.contains("did you mean `leader`"), "{nested}");
+    assert!("[0, Leader]".parse::<Target>().unwrap_err().contains("did you mean `leader`"));
 }

@@ -4,6 +4,10 @@ use super::*;
 use crate::tests::trace::{Trace, append, heartbeat, isolate};
 use sim_core::DropReason;
 
+const REQUEST: &str = "RequestVote (term 1)";
+
+const CANDIDATE: &str = ">C1<";
+
 #[test]
 fn what_happens_is_drawn_and_what_is_said_stays_a_text() {
     let mut trace = Trace::elected();
@@ -15,9 +19,7 @@ fn what_happens_is_drawn_and_what_is_said_stays_a_text() {
     assert!(drawn.starts_with("<svg ") && drawn.ends_with("</svg>\n") && !drawn.contains("<a>"), "{drawn}");
     assert_eq!(drawn.matches("marker-end").count(), 4, "two asked for, two given");
     assert_eq!(drawn.matches("class=\"arrow lost\"").count(), 1);
-    for part in
-        [">C1<", ">L1<", "RequestVote (term 1)", "becomes leader in term 1", "&lt;a&gt; &amp; &quot;b&quot;"]
-    {
+    for part in [CANDIDATE, ">L1<", REQUEST, "becomes leader in term 1", "&lt;a&gt; &amp; &quot;b&quot;"] {
         assert!(drawn.contains(part), "{part} is not in {drawn}");
     }
     assert_eq!(drawn.matches("class=\"cut\"").count(), 1);
@@ -35,6 +37,6 @@ fn of_many_events_the_last_are_drawn_with_what_their_nodes_are() {
         trace.deliver(id, append(1, 0, 1));
     }
     let drawn = svg(3, &trace.lines, &About::default());
-    assert!(drawn.contains("earlier events are left out") && !drawn.contains("RequestVote"), "{drawn}");
-    assert!(drawn.contains(">L1<") && !drawn.contains(">C1<"), "{drawn}");
+    assert!(drawn.contains("earlier events are left out") && !drawn.contains(REQUEST), "{drawn}");
+    assert!(drawn.contains(">L1<") && !drawn.contains(CANDIDATE), "{drawn}");
 }

@@ -3,6 +3,8 @@
 use super::trace::{Trace, p, request};
 use seaworthy_checker::record::{Hash64, MessageFacts, Note};
 
+pub(super) const ALTHOUGH: &str = "although its term, its vote and its log allow it";
+
 fn ask(trace: &mut Trace, facts: MessageFacts) {
     let id = trace.send(2, 0, facts);
     trace.deliver(id, facts);
@@ -38,8 +40,8 @@ fn a_refusal_names_the_rule_that_forbids_the_vote_or_says_that_none_does() {
         (3, 2, 2, "because it has voted for node 1 in this term"),
         (4, 9, 1, "because its log ends in term 2, and the candidate's in term 1"),
         (4, 1, 2, "because its log ends at index 2, and the candidate's at index 1"),
-        (4, 2, 2, "although its term, its vote and its log allow it"),
-        (4, 1, 3, "although its term, its vote and its log allow it"),
+        (4, 2, 2, ALTHOUGH),
+        (4, 1, 3, ALTHOUGH),
     ] {
         let mut trace = voter();
         ask(&mut trace, MessageFacts::RequestVote { term, last_index, last_term, transfer: false });

@@ -216,8 +216,9 @@ fn a_failure_that_need_not_depend_on_a_crash_gets_no_guess() {
 
     let unrelated = Report::after(&losses, assertion("a new snapshot of /data/log is the current one"));
     assert_eq!(unrelated.gist, [""; 0]);
-    assert!(!unrelated.evidence.contains("/data/log at offset"), "{}", unrelated.evidence);
-    assert!(Report::after(&losses, assertion("a flushed entry survives a restart")).guess().is_some());
+    let related = Report::after(&losses, assertion("a flushed entry survives a restart"));
+    let guess = related.guess().unwrap();
+    assert!(!unrelated.evidence.contains(guess), "{}", unrelated.evidence);
 }
 
 #[test]

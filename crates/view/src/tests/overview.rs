@@ -47,6 +47,7 @@ fn a_vote_of_an_earlier_term_is_not_named_as_one_that_won() {
     trace.role(0, Role::Candidate, 2).deliver(old, granted(1)).role(0, Role::Leader, 2);
     let drawn = overview(&trace, &options(80), 40);
     assert!(drawn.contains("node 0 becomes leader in term 2") && !drawn.contains("vote"), "{drawn}");
+    assert!(overview(&Trace::elected(), &options(80), 40).contains("with the vote of node 0"));
 }
 
 #[test]
@@ -61,7 +62,7 @@ fn checks_are_left_out_first_then_other_steps_then_the_middle() {
             .mark("checked that it leads");
     }
     let drawn = |lines_max| overview(&trace, &options(80), lines_max);
-    assert!(!drawn(33).contains("left out"), "{}", drawn(33));
+    assert!(drawn(33).contains("in term 4\n") && !drawn(33).contains("left out"), "{}", drawn(33));
     assert!(drawn(32).contains("… left out: 10 steps\n") && !drawn(32).contains("checked"), "{}", drawn(32));
     assert!(drawn(23).contains("… left out: 20 steps\n") && !drawn(23).contains("propose"), "{}", drawn(23));
     let short = drawn(11);

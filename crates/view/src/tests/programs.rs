@@ -1,5 +1,6 @@
 //! The runs of whole programs.
 
+use super::explaining::ALTHOUGH;
 use super::trace::{Trace, granted, heartbeat, p, request};
 use super::{draw, options};
 use crate::{About, Detail, ExplainOptions, Keeper, Records, TableOptions};
@@ -10,6 +11,8 @@ use seaworthy_checker::record::{
 };
 use seaworthy_checker::violation::{Facts, Goal, Property, Violation};
 use sim_core::Span;
+
+const LEADS: &str = " leader in term 2";
 
 const STALL: &str = "node 1: stalled for 420 ms before `Lock` at raft.go:312";
 
@@ -253,7 +256,8 @@ Node 2 has 5 goroutines:
     raft.go:7   f7
   1 waits in `select` at raft.go:10 in f10
 ";
-    assert!(text.contains(expected) && !text.contains("Node 0 has"), "{text}");
+    assert!(text.contains(expected), "{text}");
+    assert_eq!(text.lines().filter(|line| line.starts_with("Node ")).count(), 1, "{text}");
 
     let blocked = [
         "node 2: 2 goroutines wait for a lock at raft.go:30 in f30",
@@ -279,12 +283,16 @@ fn no_view_claims_what_the_records_of_a_program_do_not_show() {
     for (stamp, record) in &trace.lines {
         keeper.push(*stamp, record.clone());
     }
+    // Without that record, these are nodes that report their state.
+    let reported = Records::whole(3, &trace.lines[1..]).narrative(None);
+    assert!(reported.contains("recovers"), "{reported}");
+
     for text in [trace.records().narrative(None), keeper.finish().records().narrative(None)] {
         assert!(
             text.contains("node 0 restarts: had earlier shown term 3") && text.contains("to node 2.\n"),
             "{text}"
         );
-        assert!(!text.contains("recovers") && !text.contains("although"), "{text}");
+        assert!(!text.contains("recovers") && !text.contains(ALTHOUGH), "{text}");
     }
 }
 
@@ -293,7 +301,7 @@ fn a_violation_is_shown_with_what_the_program_did() {
     let (mut trace, violation) = late_leader("");
     trace.does(1, ProgramNote::Kept).send(1, 0, heartbeat(2));
     let text = trace.records().narrative(Some(&violation));
-    assert!(text.contains("acts as leader in term 2; sends a heartbeat (term 2) to node 0.\n"), "{text}");
+    assert!(text.contains(&format!("acts as{LEADS}; sends a heartbeat (term 2) to node 0.\n")), "{text}");
     assert_eq!(trace.records().showing(violation.record + 1), violation.record, "not at the bookkeeping");
 }
 
@@ -309,10 +317,7 @@ fn a_late_message_of_a_former_leader_is_no_election() {
     for (name, text) in
         views(&trace, &violation).into_iter().filter(|(name, _)| !["chrome", "gist"].contains(name))
     {
-        assert!(
-            text.contains("turns out to have led term 2") && !text.contains(" leader in term 2"),
-            "{name}: {text}"
-        );
+        assert!(text.contains("turns out to have led term 2") && !text.contains(LEADS), "{name}: {text}");
     }
     assert!(trace.records().narrative(None).contains("node 1 wakes up: becomes candidate in term 5.\n"));
 }

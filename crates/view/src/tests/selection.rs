@@ -26,7 +26,7 @@ fn a_window_keeps_the_roles_and_commands_from_before() {
         let row = line(&drawn, "appends index 1 (term 1): \"42\"");
         assert!(row.contains("│L1 "), "{row}");
         assert!(row.contains("│F1╳"), "{row}");
-        assert!(!drawn.contains("starts"), "{drawn}");
+        assert!(!drawn.contains("starts") && draw(&trace, &options).contains("starts"), "{drawn}");
     }
 }
 
@@ -162,8 +162,8 @@ fn a_heartbeat_that_changes_something_is_shown() {
 #[test]
 fn a_vote_that_comes_too_late_is_left_out() {
     let drawn = draw(&Trace::elected(), &options(100));
-    assert!(drawn.contains("← node 0: grants its vote"));
-    assert!(!drawn.contains("← node 2: grants its vote"), "node 1 leads already:\n{drawn}");
+    let has_vote = |node: u16| drawn.contains(&format!("← node {node}: grants its vote"));
+    assert!(has_vote(0) && !has_vote(2), "node 1 leads already:\n{drawn}");
 }
 
 #[test]

@@ -108,8 +108,11 @@ fn no_view_claims_a_role_or_a_term() {
     let verbose = ExplainOptions { is_verbose: true, ..ExplainOptions::default() };
     let events = run.explanation(Some(&violation), verbose).events;
     let state = crate::state(3, &trace.lines, &[], u64::MAX).to_string();
+    let of_raft = crate::state(3, &Trace::elected().lines, &[], u64::MAX).to_string();
+    let raft_words = ["leader", "follower", "term", "commit"];
+    assert!(raft_words.iter().all(|word| of_raft.contains(word)), "{of_raft}");
     for text in [overview, run.summary(), draw(&trace, &options), events, state] {
-        for word in ["leader", "follower", "term", "commit", "U0", "\u{1b}"] {
+        for word in raft_words.into_iter().chain(["U0", "\u{1b}"]) {
             assert!(!text.contains(word), "{word}\n{text}");
         }
     }

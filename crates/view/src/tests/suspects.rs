@@ -2,9 +2,15 @@
 
 use super::programs::{frames, site};
 use super::trace::{Trace, granted, heartbeat, p, request};
-use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, ProgramNote, Role, StateTexts};
+use seaworthy_checker::record::{
+    DeclaredEvents, Directive, Effect, Hash64, MessageFacts, NodeRules, Note, ProgramNote, Recognition,
+    Record, Role, StateTexts,
+};
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use sim_core::Span;
+
+/// A line that node 0 prints after its vote.
+const LATER: &str = "later";
 
 impl Trace {
     fn from(&mut self, node: u16, lines: &[u32]) -> &mut Self {
@@ -34,7 +40,7 @@ fn wrong_vote(origin: &[u32]) -> String {
     trace.deliver(asked, request(3)).does(0, ProgramNote::Printed("my log is older".into()));
     trace.from(0, &[1]).from(0, origin).note(0, Note::Vote { term: 3, candidate: p(1) });
     let vote = trace.send(0, 1, granted(3));
-    trace.wake(101, 0).does(0, ProgramNote::Printed("later".into()));
+    trace.wake(101, 0).does(0, ProgramNote::Printed(LATER.into()));
 
     trace.deliver(vote, granted(3)).from(1, &[300, 310]).role(1, Role::Leader, 3);
     let violation = trace.violates(Some(1), Facts::LeaderLacksEntry { term: 3, index: 2, committed_in: 1 });
@@ -54,13 +60,16 @@ fn a_wrong_vote_has_its_line_and_the_logs_of_the_voter() {
     ] {
         assert!(text.contains(part), "{part}\n{text}");
     }
-    assert!(!text.contains("later"), "{text}");
+    assert!(!text.contains(LATER), "{text}");
 }
 
 #[test]
 fn an_action_without_an_origin_does_not_get_that_of_an_earlier_one() {
     let text = wrong_vote(&[]);
-    assert!(!text.contains("raft.go:1 ") && !text.contains(": node 0 sends a vote"), "{text}");
+    let with_origin = wrong_vote(&[1]);
+    for part in ["raft.go:1 ", ": node 0 sends a vote"] {
+        assert!(!text.contains(part) && with_origin.contains(part), "{part}\n{text}");
+    }
 }
 
 #[test]
@@ -78,16 +87,35 @@ fn an_entry_out_of_order_comes_with_the_line_that_applied_the_one_before() {
 }
 
 #[test]
-fn a_log_that_is_only_guessed_is_not_described() {
-    let mut trace = Trace::of_programs_without(vec![Property::MonotonicDurableTerm, Property::LogMatching]);
-    trace.wake(1, 0).appends(0, 1, 1).note(0, Note::Commit { index: 1 }).applies(0, 1).applies(0, 1);
+fn the_log_of_a_server_is_not_described_although_its_events_are_checked() {
+    let events = DeclaredEvents { tells: DeclaredEvents::USUAL.into(), ..DeclaredEvents::default() };
+    let server = Recognition::with_events(Vec::new(), events);
+    let program = Recognition { events: None, ..server.clone() };
 
-    let text = trace.explain(Some(0), Facts::AppliedOutOfOrder { index: 1, next: 2 });
-    assert!(text.contains("applies index 1: "), "{text}");
-    assert!(
-        ["appends", "commits", "(term 1)", "seemed to have"].iter().all(|it| !text.contains(it)),
-        "{text}"
-    );
+    for (recognition, is_described) in [(server, false), (program, true)] {
+        let rules = NodeRules { program: Some(recognition), ..NodeRules::default() };
+        let mut trace = Trace::new(3);
+        trace.push(Record::Declared { note: Directive::Rules(vec![rules; 3]).into() }).boot_all();
+        trace.wake(1, 0).role(0, Role::Leader, 1).panic(0, "boom");
+        let facts = Facts::Panicked { message: "boom".into(), location: "a.go:1".into(), death: None };
+        let text = trace.explain(Some(0), facts);
+        assert_eq!(text.contains("it had applied"), is_described, "{text}");
+    }
+}
+
+#[test]
+fn a_log_that_is_only_guessed_is_not_described() {
+    let explain = |mut trace: Trace| {
+        trace.wake(1, 0).appends(0, 1, 1).note(0, Note::Commit { index: 1 }).applies(0, 1).applies(0, 1);
+        trace.explain(Some(0), Facts::AppliedOutOfOrder { index: 1, next: 2 })
+    };
+    let guessed =
+        explain(Trace::of_programs_without(vec![Property::MonotonicDurableTerm, Property::LogMatching]));
+    let known = explain(Trace::of_programs());
+    assert!(guessed.contains("applies index 1: "), "{guessed}");
+    for part in ["appends", "commits", "(term 1)", "seemed to have"] {
+        assert!(!guessed.contains(part) && known.contains(part), "{part}\n{guessed}{known}");
+    }
 }
 
 #[test]

@@ -172,7 +172,11 @@ fn a_snapshot_and_a_change_are_part_of_the_narrative_and_the_first_configuration
     let members = |count| Box::new(Members::voters(count));
     trace.boot_all().note(0, Note::Members { index: 0, members: members(2) });
     let drawn = draw(&trace, &options(300));
-    assert!(!drawn.contains("initial configuration"), "{drawn}");
+    let full = draw(&trace, &TableOptions { detail: Detail::Full, ..options(300) });
+    assert!(
+        !drawn.contains("initial configuration") && full.contains("initial configuration"),
+        "{drawn}{full}"
+    );
     trace.at(5_000).note(0, Note::Members { index: 4, members: members(1) });
     trace.note(0, Note::Compacted { base: 3 });
     let drawn = draw(&trace, &options(300));

@@ -14,9 +14,9 @@ fn each_role_takes_the_hooks_that_it_does_not_set_from_the_configuration() {
     project.write("seaworthy.toml", &format!("{outer}{others}"));
     write_steps(&project, "");
 
-    let output =
-        project.ends(RUN, 0, &["`after_start` of the role front", "`after_start` of the role master"]);
-    assert!(!output.contains("`after_start` of the role worker"), "{output}");
+    let hook = |role: &str| format!("`after_start` of the role {role}");
+    let output = project.ends(RUN, 0, &[&hook("front"), &hook("master")]);
+    assert!(!output.contains(&hook("worker")), "{output}");
 
     project.write("seaworthy.toml", &format!("{outer}operator.leader = ['true']"));
     project.ends(RUN, 3, &["each role has its own `leader`"]);

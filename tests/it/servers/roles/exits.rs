@@ -1,6 +1,15 @@
 //! Nodes that exit and are started again, and the wait for their `after_start`.
 
+use super::super::hooks::UNFINISHED;
 use super::*;
+use seaworthy::WarningKind;
+
+const SUPERVISED_EXIT: &str = "ended by itself";
+
+/// Returns the start of a warning about a hook.
+fn on_node(node: u16) -> String {
+    format!("on node {node}, ")
+}
 
 #[test]
 #[ignore = "slow"]
@@ -11,7 +20,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
     let crash = "sleep 8; kill -SEGV $$";
     for (index, (script, may_exit, code, text)) in [
         (once, false, 1, "no_panic"),
-        (once, true, 0, "of the role worker ended by itself"),
+        (once, true, 0, &format!("of the role worker {SUPERVISED_EXIT}")),
         (always, true, 1, "does not keep running"),
         (crash, true, 1, "SIGSEGV"),
     ]
@@ -35,7 +44,7 @@ fn an_allowed_exit_before_the_cluster_has_served_gives_no_warning() {
     write_steps(&project, "");
 
     let output = project.ends(RUN, 0, &["status 4"]);
-    assert!(!output.contains("ended by itself"), "{output}");
+    assert!(!output.contains(SUPERVISED_EXIT), "{output}");
 }
 
 #[test]
@@ -74,7 +83,7 @@ fn after_start_gives_a_warning_only_if_it_keeps_failing_after_a_restart() {
         project.write("seaworthy.toml", &format!("{ROLES}{worker}{operator}"));
 
         let output = project.ends("run story.json --seed 1", 0, &[]);
-        assert_eq!(output.contains("on node 4, command 1 of `after_start`"), has_caveat, "{output}");
+        assert_eq!(output.contains(&(on_node(4) + "command 1 of `after_start`")), has_caveat, "{output}");
         assert_eq!(output, project.ends("run story.json --seed 1", 0, &[]));
     }
 }
@@ -123,7 +132,7 @@ fn a_server_that_exits_during_the_second_reading_must_serve_again() {
     let project = with_exit_in_second_reading("exit-loop", "exit 4", "sleep 20");
 
     let output = project.ends(RUN, 1, &["FAIL convergence", "did not serve Get", "node 0 has ended"]);
-    assert!(!output.contains("`after_start` has not succeeded"), "a node that is down runs no command");
+    assert!(!output.contains(UNFINISHED), "a node that is down runs no command");
     // The pauses between these starts grow.
     assert!(output.matches("injected: restart").count() < 200, "{output}");
 }
@@ -164,8 +173,9 @@ fn workers_that_exit_in_turn_need_not_be_ready_at_once() {
     let project = project("in-turn", &(worker + keys));
     write_steps(&project, r#"{ "kill": "role worker" }, { "restart": "role worker 0" }, { "sleep": "10s" }"#);
 
-    let output = project.ends("run story.json --seed 1", 0, &["ended by itself"]);
-    assert!(!output.contains("`after_start`"), "{output}");
+    let document = project.document("run story.json --seed 1", 0);
+    assert_ne!(document.warned_nodes(WarningKind::SupervisedExit), []);
+    assert_eq!(document.warned_nodes(WarningKind::UnfinishedCommand), []);
 }
 
 #[test]
@@ -207,7 +217,7 @@ fn a_new_member_that_has_exited_is_started_again_for_its_after_start() {
     );
 
     let output = project.ends(RUN, 0, &["status 4"]);
-    assert!(!output.contains("on node 5, "), "{output}");
+    assert!(!output.contains(&on_node(5)), "{output}");
 }
 
 #[test]
@@ -233,5 +243,5 @@ fn the_exit_of_a_removed_node_gives_no_warning() {
     );
 
     let output = project.ends(RUN, 0, &["status 4"]);
-    assert!(!output.contains("ended by itself"), "{output}");
+    assert!(!output.contains(SUPERVISED_EXIT), "{output}");
 }

@@ -4,6 +4,8 @@ mod configurations;
 mod exits;
 
 use super::Project;
+use crate::facts::Document;
+use seaworthy::WarningKind;
 use test_host::needs;
 
 const RUN: &str = "run story.json --seed 1 --view full";
@@ -202,8 +204,8 @@ fn a_proxy_that_refuses_all_reads_gives_a_warning() {
     project.write("seaworthy.toml", &(ROLES.replace("['./store', 'client']", client) + &deaf));
     for steps in [put, ""] {
         write_steps(&project, steps);
-        let output = project.ends("run story.json", 0, &[refusal]);
-        assert!(!output.contains("node 3 has refused"), "{output}");
+        let output = project.ends("run story.json --format json", 0, &[refusal]);
+        assert_eq!(Document::parse(&output).warned_nodes(WarningKind::RefusingNode), [Some(4)]);
     }
 }
 

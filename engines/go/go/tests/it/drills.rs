@@ -2,6 +2,7 @@
 //! that are to blame.
 
 use crate::support::{CommandOutput, Package, program};
+use test_host::assert_omits;
 
 const SKIPPED: &str =
     "`requests` was skipped: the leader changed soon after a crash, or a lost or late message";
@@ -28,7 +29,8 @@ fn a_leader_is_not_blamed_for_heartbeats_that_were_lost() {
     let run = |seed| passes(r#""nodes": 3, "program": { "call_timeout": "1200ms" }"#, steps, seed);
 
     // Whether the leader outlasts the calls depends on its random timers.
-    assert!(run("--seed 2").contains(SKIPPED) && !run("--seed 0").contains("skipped"));
+    assert!(run("--seed 2").contains(SKIPPED));
+    assert_omits(&run("--seed 0"), &["skipped"]);
 }
 
 #[test]
@@ -89,14 +91,14 @@ fn the_drills_that_need_pre_vote_leave_all_nodes_to_the_next() {
 #[test]
 fn a_follower_is_not_blamed_for_an_entry_that_the_leader_appends_late() {
     let scenario = r#"{ "name": "s", "nodes": 3, "end": { "live": { "drills": ["idle", "growth"] } } }"#;
-    assert!(!report_of(scenario, "--seeds 0..8").contains("skipped"));
+    assert_omits(&report_of(scenario, "--seeds 0..8"), &["skipped"]);
 }
 
 #[test]
 fn a_leader_gets_time_to_reach_a_restarted_follower_that_lacks_no_entry() {
     let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": true, "snapshot_after": 16 },
         "end": { "live": { "drills": ["restarts"] } } }"#;
-    assert!(!report_of(scenario, "--seeds 0..20").contains("skipped"));
+    assert_omits(&report_of(scenario, "--seeds 0..20"), &["skipped"]);
 }
 
 #[test]
@@ -104,7 +106,7 @@ fn a_node_that_takes_snapshots_on_a_timer_gets_time_for_them() {
     let scenario = r#"{ "name": "s", "nodes": 3, "raft": { "pre_vote": true, "snapshot_after": 5 },
         "program": { "settings": { "snapshot_interval": "long" } },
         "end": { "live": { "drills": ["outage", "restarts"] } } }"#;
-    assert!(!report_of(scenario, "--seeds 0..4").contains("skipped"));
+    assert_omits(&report_of(scenario, "--seeds 0..4"), &["skipped"]);
 }
 
 #[test]

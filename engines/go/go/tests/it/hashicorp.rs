@@ -1,5 +1,6 @@
 //! hashicorp/raft 1.7.3: its findings, our fixes for them, and a state machine of the user.
 
+use crate::schedule::MISSED_STALL;
 use crate::support::{CommandOutput, Package, go, program, root};
 use serde_json::Value;
 use std::fs;
@@ -10,6 +11,8 @@ use test_host::{bulk, skips_until_night};
 
 const EXAMPLE: &str = "examples/hashicorp";
 
+const ENDED: &str = "the program ended";
+const RUNS_ON: &str = "it runs on";
 const REAL: &str = "it runs on the real NetworkTransport, raft-boltdb/v2, LogCache and FileSnapshotStore";
 
 const MIXED: &str = "random runs have stand-ins, or one in 8 the real NetworkTransport";
@@ -103,7 +106,7 @@ fn a_pipeline_blocks_after_a_refusal_but_not_after_a_loss() {
     let package = Package::new(&[("loss.json", loss), ("real.json", &real)]);
     let mut run = program(EXAMPLE, &format!("run --seeds 0..{} --no-accept", bulk(2, 10)));
     let output = CommandOutput::of(run.arg(package.path())).ends(0, &["2 scenarios passed"]);
-    assert!(!output.stdout.contains("it runs on"), "the two have different parts: {output:?}");
+    assert!(!output.stdout.contains(RUNS_ON), "the two have different parts: {output:?}");
 }
 
 #[test]
@@ -145,7 +148,7 @@ fn a_scenario_without_the_setting_keeps_the_stand_ins() {
     let lying = r#"{ "name": "lying", "nodes": 3, "steps": [{ "lie_about_fsync": 0 }] }"#;
     let package = Package::new(&[("plain.json", plain), ("lying.json", lying)]);
     CommandOutput::of(program(EXAMPLE, "run").arg(package.path()))
-        .ends(0, &["it runs on stand-ins for NetworkTransport", "1 skipped"]);
+        .ends(0, &[&format!("{RUNS_ON} stand-ins for NetworkTransport"), "1 skipped"]);
 }
 
 #[test]
@@ -167,7 +170,7 @@ fn random_runs_have_the_same_digests_with_any_number_of_threads() {
     let digest = |jobs: u64| {
         let arguments = format!("fuzz --seed 1 --runs {} --jobs {jobs} -v --no-capsule", bulk(8, 200));
         let output = go(EXAMPLE, &arguments).ends(0, &[MIXED]);
-        assert!(!output.stdout.contains("it runs on"), "{output:?}");
+        assert!(!output.stdout.contains(RUNS_ON), "{output:?}");
         let mut lines = output.stdout.lines().chain(output.stderr.lines());
         lines.find(|line| line.contains("digest of all runs")).expect("it is verbose").to_string()
     };
@@ -296,7 +299,7 @@ fn with_our_fixes_the_findings_and_the_search_pass() {
         for (name, _) in FINDINGS {
             package.write("fixed.json", &without_expectation(name));
             let ran = go(package.path(), "run fixed.json").ends(0, &["PASS"]);
-            assert!(!ran.stdout.contains("never reached"), "{ran:?}");
+            assert!(!ran.stdout.contains(MISSED_STALL), "{ran:?}");
         }
         go(package.path(), "fuzz --seed 1 --runs 10000").ends(0, &["10000 runs"]);
     }
@@ -407,7 +410,7 @@ fn a_correct_state_machine_passes_also_if_a_fault_delays_it_or_fails_its_sink() 
     let run =
         || on_state_machine(&package, "run scenarios -v", false).ends(0, &["11 scenarios passed"]).stdout;
     let output = run();
-    assert!(!output.contains("never reached") && !output.contains("the program ended"), "{output}");
+    assert!(!output.contains(MISSED_STALL) && !output.contains(ENDED), "{output}");
     assert_eq!(output, run());
 }
 
@@ -421,7 +424,7 @@ fn a_state_machine_is_not_blamed_for_a_disk_error() {
         on_state_machine(&package, "run scenarios/s.json --trace trace.jsonl", false).ends(0, &["PASS"]);
         let trace = fs::read_to_string(package.path().join("trace.jsonl")).unwrap();
         assert!(trace.contains("no copy"), "{variant}");
-        assert_eq!(trace.contains("the program ended"), ends, "{variant}");
+        assert_eq!(trace.contains(ENDED), ends, "{variant}");
     }
 }
 

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;
+use test_host::assert_omits;
 
 /// The package, compiled once for all tests.
 static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
@@ -64,7 +65,7 @@ fn a_leader_may_change_before_the_drills_only_while_lost_calls_can_be_open() {
     };
     let cut = r#"{ "isolate": 2 }, { "sleep": "100ms" }, "heal","#;
 
-    assert!(!run(&with("1s", "", cut), "").ends(0, &["PASS"]).stdout.contains("skipped"));
+    assert_omits(&run(&with("1s", "", cut), "").ends(0, &["PASS"]).stdout, &["skipped"]);
     fails(with("2s", "", ""));
     fails(with("1s", cut, ""));
     skips(with("2s", cut, ""));

@@ -5,6 +5,8 @@ use serde_json::Value;
 use std::path::{Path, PathBuf};
 use test_host::skips_until_night;
 
+pub(crate) const MISSED_STALL: &str = "never reached";
+
 /// Returns an empty directory for one test.
 fn directory(name: &str) -> PathBuf {
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join("schedule").join(name);
@@ -38,11 +40,11 @@ fn a_stall_that_no_thread_reaches_is_named() {
     };
     write(&directory, &steps(r#""before": "Lock", "at": "raft.go:99999""#));
     on("threaded", &directory, "run s.json")
-        .ends(0, &["node 1 never reached its stall before `Lock` at raft.go:99999"]);
+        .ends(0, &[&format!("node 1 {MISSED_STALL} its stall before `Lock` at raft.go:99999")]);
     on("threaded", &directory, "run s.json --check-steps").ends(1, &["`stall` never fired"]);
     write(&directory, &steps(r#""before": "Lock""#));
     let reached = on("threaded", &directory, "run s.json --check-steps");
-    assert!(!reached.ends(0, &["PASS"]).stdout.contains("never reached"));
+    assert!(!reached.ends(0, &["PASS"]).stdout.contains(MISSED_STALL));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use crate::linux::{PROGRAM, command, on_one_node, printed, printed_in};
 use crate::support::{CommandOutput, Package, program, root};
 use std::net::TcpListener;
+use test_host::assert_omits;
 
 #[test]
 fn a_missing_system_call_is_an_error_of_the_tool_that_names_the_package() {
@@ -13,7 +14,7 @@ fn a_missing_system_call_is_an_error_of_the_tool_that_names_the_package() {
     ];
     for arguments in ["run s.json", "run s.json --seeds 0..3", "shrink s.json"] {
         let ran = on_one_node(arguments, &command("mount")).ends(3, &texts);
-        assert!(!ran.stdout.contains("FAIL"), "{ran:?}");
+        assert_omits(&ran.stdout, &["FAIL"]);
     }
     on_one_node("run s.json", &command("child")).ends(3, &["needs another process in os.StartProcess"]);
 }

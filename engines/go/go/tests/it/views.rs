@@ -4,6 +4,7 @@ use crate::support::{CommandOutput, go, program, root};
 use serde_json::Value;
 use std::fs::{self, File};
 use tempfile::TempDir;
+use test_host::assert_omits;
 
 /// The leader stalls before it stores a command, and a step then demands the impossible.
 const STALLED: &str = r#"{ "name": "stalled", "nodes": 3, "steps": [
@@ -61,7 +62,7 @@ fn a_stall_and_the_log_of_a_program_are_in_its_reports() {
     assert_eq!(explain().stdout, explain().stdout);
     // A trace needs no program.
     let table = go(project.directory.path(), "show t.ndjson --view table");
-    assert!(!table.ends(0, &["prints \"entering leader state", "; 1 stall; "]).stdout.contains("timer"));
+    assert_omits(&table.ends(0, &["prints \"entering leader state", "; 1 stall; "]).stdout, &["timer"]);
 }
 
 #[test]
@@ -72,7 +73,7 @@ fn the_debugger_shows_goroutines_goes_back_and_adds_a_stall() {
     let ran = CommandOutput::of(project.command("debug s.json").stdin(input));
     let ran = ran.ends(0, &["before `StoreLogs`", "(*Raft).runFollower", "run 1: what if {\"stall\""]);
     assert_eq!(ran.stdout.matches("  1 is stalled:").count(), 1, "{}", ran.stdout);
-    assert!(!ran.stdout.contains("no visible change"), "{}", ran.stdout);
+    assert_omits(&ran.stdout, &["no visible change"]);
 }
 
 #[test]
@@ -129,12 +130,10 @@ fn what_is_not_checked_is_said_once_and_is_no_warning() {
             .stdout;
         assert_eq!(text.matches("recognised: ").count(), 1, "{text}");
         assert_eq!(text.matches("commit_legality").count(), 1, "{text}");
-        assert!(!text.contains("waive") && !text.contains("warning"), "{text}");
+        assert_omits(&text, &["waive", "warning"]);
     }
-    assert!(
-        project.read("j.xml").contains("<skipped message=\"not checked: ")
-            && !project.read("j.xml").contains("waived")
-    );
+    assert!(project.read("j.xml").contains("<skipped message=\"not checked: "));
+    assert_omits(&project.read("j.xml"), &["waived"]);
 
     for arguments in ["run 1.json 2.json --format json", "fuzz 1.json --runs 2 --format json"] {
         let text = project.go(arguments).ends(0, &[]).stdout;

@@ -2,7 +2,7 @@
 
 use super::{httpstore, with_scenario};
 use crate::support::{go, root};
-use test_host::bulk;
+use test_host::{assert_omits, bulk};
 
 /// Each bug, and what finds it.
 const BUGS: [(&str, &str); 8] = [
@@ -41,7 +41,7 @@ fn a_replay_line_repeats_its_run_in_another_process() {
 #[test]
 fn nodes_lists_what_the_search_varies_and_no_features_of_raft() {
     let listed = httpstore("nodes --go .").ends(0, &["3, 1, 5", "8192 (default), 10", "election_safety"]);
-    assert!(!listed.stdout.contains("lacks"), "{}", listed.stdout);
+    assert_omits(&listed.stdout, &["lacks"]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::{HTTPSTORE, httpstore};
 use crate::support::{CommandOutput, Package, program};
+use test_host::assert_omits;
 
 const NOT_CHECKED: &str = "inner properties were not checked";
 
@@ -9,7 +10,8 @@ const NOT_CHECKED: &str = "inner properties were not checked";
 fn the_overview_names_the_calls_of_steps_and_counts_the_others() {
     let parts = [NOT_CHECKED, r#"client 0: put "x" = "1""#, "without a result", "U up"];
     let output = httpstore("run scenarios/local_read.json --mutation local_read").ends(1, &parts);
-    assert!(!output.stdout.contains("follower") && !output.stdout.contains("503"), "{}", output.stdout);
+    assert_omits(&output.stdout, &["follower"]);
+    assert!(!output.stdout.contains("503"), "{}", output.stdout);
 }
 
 #[test]

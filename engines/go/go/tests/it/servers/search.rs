@@ -4,7 +4,7 @@ use super::{HTTPSTORE, httpstore, with_scenario};
 use crate::support::{CommandOutput, Package, program};
 use std::io::{BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
-use test_host::skips_until_night;
+use test_host::{assert_omits, skips_until_night};
 
 /// Only the kill at the end of a stall leaves the lock file behind.
 const KILLED_IN_A_STALL: &str = r#"{ "name": "killed", "nodes": 1, "mutation": "stale_lock_file",
@@ -76,7 +76,7 @@ fn shards_of_a_few_runs_merge_to_the_whole_campaign() {
     }
 
     let whole = with_files(&files, fuzz).ends(0, &["PASS 6 runs"]).stdout;
-    assert!(!whole.contains("elections") && !whole.contains("kinds of state"), "{whole}");
+    assert_omits(&whole, &["elections", "kinds of state"]);
     let digest = whole.lines().find(|line| line.contains("digest of all runs")).unwrap();
     with_files(&files, "merge -v @0 @1").ends(0, &["PASS 6 runs", digest]);
 }
