@@ -1,5 +1,6 @@
 //! Integration tests of the library and the program.
 
+mod absences;
 mod accepted_findings;
 mod baselines;
 mod calm_default;
