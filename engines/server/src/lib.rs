@@ -72,17 +72,18 @@
 //! result: in `protocol/` of `seaworthy-native`, `server/frames.rs` of `seaworthy-go-host`, and
 //! `go/client/frames.go`.
 
+mod admin_client;
 mod backlog;
 pub mod call_log;
 mod captures;
 mod client;
+mod client_state;
 mod cluster;
 mod commands;
 mod connect;
 mod duties;
 mod engine;
 pub mod exec;
-mod knowledge;
 mod layout;
 mod machine;
 mod node;

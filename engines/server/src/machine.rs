@@ -229,7 +229,7 @@ impl<T> Machine<T> {
         let has_damage = fx.tree().is_damaged();
         let cluster = state(fx);
         let is_damaged = has_damage || cluster.nodes.get(id.index()).is_some_and(|node| node.is_damaged);
-        let has_served = |time| cluster.knowledge.served.has_written_since(id, time);
+        let has_served = |time| cluster.clients.served.has_written_since(id, time);
 
         let mut exemptions = Vec::from_iter(is_damaged.then_some(Exemption::Damaged));
         if self.files.excuses_exit() && !self.stored_again_at().is_some_and(has_served) {

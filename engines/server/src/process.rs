@@ -3,11 +3,12 @@
 //! A program is told of an event, and then runs until it waits. For example, the end of a sync becomes the
 //! result of the call that waits for it, and in the run after that the program answers its client.
 
-use crate::client::{Caller, Reconnect};
+use crate::client::Caller;
 use crate::commands::Order;
 use crate::duties::Duties;
 use crate::machine::Machine;
 use crate::node::ServerNode;
+use crate::task::Reconnect;
 use core::fmt::Debug;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_linux::{FileResult, SocketEvent};

@@ -4,8 +4,8 @@
 //! example, a node whose `remove` has timed out is neither a member nor removed: its [`Standing`] is
 //! `Uncertain`.
 
+use crate::client_state::ClientState;
 use crate::commands::{CommandLog, Obstacle};
-use crate::knowledge::Knowledge;
 use crate::layout::Layout;
 use crate::task::{Job, Reply};
 use seaworthy_checker::violation::{Facts, Violation};
@@ -148,7 +148,7 @@ pub(crate) struct ClusterState {
     /// The first outage of a bare quorum. It fails the run at the end, unless the healed cluster fails too.
     pub(crate) quorum_outage: Option<Violation>,
     pub(crate) commands: CommandLog,
-    pub(crate) knowledge: Knowledge,
+    pub(crate) clients: ClientState,
 }
 
 pub(crate) fn state<'a>(fx: Fx<'a, '_>) -> &'a mut ClusterState {
@@ -161,8 +161,8 @@ pub(crate) fn own_state<'a>(fx: Fx<'a, '_>) -> &'a mut NodeState {
     state(fx).node(node)
 }
 
-pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
-    &mut state(fx).knowledge
+pub(crate) fn clients<'a>(fx: Fx<'a, '_>) -> &'a mut ClientState {
+    &mut state(fx).clients
 }
 
 pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
@@ -171,9 +171,9 @@ pub(crate) fn command_log<'a>(fx: Fx<'a, '_>) -> &'a mut CommandLog {
 
 /// Notes that a node has just served a call.
 pub(crate) fn note_success(job: &Job, node: ProcessId, began: VirtualTime, fx: Fx<'_, '_>) {
-    knowledge(fx).served.add(job, node, began);
+    clients(fx).served.add(job, node, began);
     if state(fx).past == Past::Calm {
-        knowledge(fx).served.note_calm();
+        clients(fx).served.note_calm();
     }
 }
 
@@ -220,7 +220,7 @@ impl ClusterState {
 
     /// Describes what the clients did not test, and what the server configuration may still block.
     pub(crate) fn caveats(&self, offer: &ServerOffer) -> Vec<Caveat> {
-        let mut caveats = self.knowledge.caveats(offer);
+        let mut caveats = self.clients.caveats(offer);
         for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
             let inconclusive = state.obstacle.as_ref().filter(|obstacle| obstacle.is_inconclusive);
             caveats.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));

@@ -1,12 +1,9 @@
 //! The admin client, which takes its tasks from the cluster and can restart.
 
 use super::{Caller, Source};
-use crate::state::knowledge;
+use crate::state::clients;
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
-
-/// Tells the admin client that its program restarts.
-pub(crate) struct Reconnect;
 
 impl Caller {
     pub(crate) const fn is_admin_client(&self) -> bool {
@@ -40,6 +37,6 @@ impl Caller {
         // An operation that no step waits for goes on, but nothing needs its result.
         self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
         self.end_admin_watch(None, fx);
-        knowledge(fx).reply = None;
+        clients(fx).reply = None;
     }
 }

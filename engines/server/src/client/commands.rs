@@ -3,7 +3,7 @@
 
 use super::{Attempt, Caller};
 use crate::commands::NamedTexts;
-use crate::state::{command_log, knowledge};
+use crate::state::{clients, command_log};
 use seaworthy_runner::adapter::program::Fx;
 
 /// The least time between two looks for the reply of a command, in nanoseconds. Only a message could wake the
@@ -16,7 +16,7 @@ const LOOK_PARTS: u64 = 4;
 impl Caller {
     /// Returns the settings that the client reads.
     pub fn settings<'a>(fx: Fx<'a, '_>) -> &'a NamedTexts {
-        &knowledge(fx).client_settings
+        &clients(fx).client_settings
     }
 
     /// Returns what commands have printed so far.

@@ -6,7 +6,7 @@
 //! never after a grant or a revocation with an unknown outcome, which could still hit the newer value.
 
 use crate::server::ConnectedServer;
-use crate::state::knowledge;
+use crate::state::clients;
 use crate::task::{Job, LEASE_PREFIX, Reply, TRANSACTION_KEYS, USERS, bytes};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
 use seaworthy_kv::Workload;
@@ -109,7 +109,7 @@ impl Turn<'_> {
     }
 
     fn old_revision(&self, fx: Fx<'_, '_>) -> u64 {
-        let highest = knowledge(fx).highest_position;
+        let highest = clients(fx).highest_position;
         let drawn = self.draw(THIRD, u64::MAX, fx);
         let span = if drawn.is_multiple_of(2) { highest.min(RECENT_REVISIONS) } else { highest };
         (highest - drawn / 2 % span.max(1)).max(1)
@@ -163,7 +163,7 @@ impl FurtherCalls {
     /// A client with an odd number keeps its lease while it can, so that some leases outlast a fault.
     /// Any other that uses its key again often does so instead of a renewal, and checks that its key exists.
     fn on_lease(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
-        let leases = &knowledge(fx).leases;
+        let leases = &clients(fx).leases;
         let recent = leases[leases.len().saturating_sub(RECENT_LEASES)..].to_vec();
         let other = turn.pick(SECOND, &recent, fx).cloned();
 
@@ -193,10 +193,10 @@ impl FurtherCalls {
         self.lease = None;
         let key = match &self.reusable_key {
             Some(key) if turn.reuses_keys() => {
-                knowledge(fx).reuse_lease_key(key);
+                clients(fx).reuse_lease_key(key);
                 key.clone()
             }
-            _ => knowledge(fx).new_lease_key(),
+            _ => clients(fx).new_lease_key(),
         };
 
         let action = LeaseAction::Grant { value: turn.value(), lifetime: turn.server.lease_lifetime() };

@@ -4,7 +4,7 @@
 //! checks run next to the admin client's open task, and have no records of their own.
 
 use super::Caller;
-use crate::state::{knowledge, state};
+use crate::state::{clients, state};
 use crate::task::{Job, Reply, Task};
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::small_map::SmallMap;
@@ -22,7 +22,7 @@ impl Invariants {
     /// Takes the result of a task. Returns whether that was a check.
     pub(super) fn end(&mut self, number: u64, reply: &Reply, fx: Fx<'_, '_>) -> bool {
         let Some(name) = self.open.remove(&number) else { return false };
-        let unchecked = &mut knowledge(fx).unchecked_invariants;
+        let unchecked = &mut clients(fx).unchecked_invariants;
         match (reply.error(), unchecked.get_mut(&name)) {
             (Some(error), Some(last)) => *last = error.into(),
             (Some(_), None) => {}

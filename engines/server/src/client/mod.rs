@@ -16,13 +16,12 @@ mod records;
 mod watches;
 mod worker;
 
-pub(crate) use admin_client::Reconnect;
 pub(crate) use worker::append;
 
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
-use crate::state::{Past, Standing, command_log, knowledge, note_success, state};
-use crate::task::{ClientOutput, Job, Reply, Task, USERS};
+use crate::state::{Past, Standing, clients, command_log, note_success, state};
+use crate::task::{ClientOutput, Job, Reconnect, Reply, Task, USERS};
 use core::fmt;
 use invariants::Invariants;
 use seaworthy_checker::record::{Bytes, ClientNote, Observation};
@@ -184,9 +183,9 @@ impl Caller {
     pub fn set_loading(is_loading: bool, fx: Fx<'_, '_>) {
         let client = fx.id();
         if is_loading {
-            knowledge(fx).loading.insert(client);
+            clients(fx).loading.insert(client);
         } else {
-            knowledge(fx).loading.remove(&client);
+            clients(fx).loading.remove(&client);
         }
     }
 
@@ -226,7 +225,7 @@ impl Caller {
     pub fn on_request(&mut self, request: Request, now: u64, fx: Fx<'_, '_>) {
         match (request, &mut self.source) {
             // A client that was paused gets this request late, and must not write during the final reads.
-            (Request::Start, Source::Workload(_)) if knowledge(fx).workload.is_none() => {}
+            (Request::Start, Source::Workload(_)) if clients(fx).workload.is_none() => {}
             (Request::Start, Source::Workload(worker)) => {
                 worker.start(now, &self.server, fx);
                 self.start_watches(now);
@@ -290,7 +289,7 @@ impl Caller {
         }
 
         let turn = usize::try_from(self.last_number).unwrap_or(0);
-        match knowledge(fx).reachable.as_slice() {
+        match clients(fx).reachable.as_slice() {
             [] => member(turn, fx),
             nodes => nodes[turn % nodes.len()],
         }
@@ -316,11 +315,11 @@ impl Caller {
         if let Job::Key(call) = &task.job
             && !matches!(self.source, Source::AdminClient)
         {
-            knowledge(fx).note_call(call);
+            clients(fx).note_call(call);
         }
         if self.server.offer.deduplicates && task.job.takes_id() {
-            knowledge(fx).identifiers += 1;
-            task.id = Some(format!("write{}", knowledge(fx).identifiers));
+            clients(fx).identifiers += 1;
+            task.id = Some(format!("write{}", clients(fx).identifiers));
         }
 
         fx.note(ClientNote::Asks(task.node).into());
@@ -403,12 +402,12 @@ impl Caller {
                 scripts.pop_front();
                 if let Reply::Unconnected(_) = reply {
                     let client = fx.id();
-                    knowledge(fx).unconnected.insert((client, self.calls));
+                    clients(fx).unconnected.insert((client, self.calls));
                 }
             }
             Source::AdminClient => {
-                knowledge(fx).tallies.count_admin_call(&job, reply.error());
-                knowledge(fx).reply = Some(reply);
+                clients(fx).tallies.count_admin_call(&job, reply.error());
+                clients(fx).reply = Some(reply);
                 return;
             }
         }
@@ -416,7 +415,7 @@ impl Caller {
             state(fx).note_service();
         }
         let is_calm = state(fx).past == Past::Calm;
-        knowledge(fx).tallies.count(&job, reply.error(), is_calm);
+        clients(fx).tallies.count(&job, reply.error(), is_calm);
     }
 
     /// Returns whether a node leads, if this output of the program answers that question.

@@ -1,6 +1,6 @@
 //! Records the tasks of a client, and their results.
 
-use crate::state::knowledge;
+use crate::state::clients;
 use crate::task::{Job, Reply, Served};
 use seaworthy_checker::record::{
     Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return, StreamEntry,
@@ -43,7 +43,7 @@ pub(super) fn end(job: &Job, reply: &Reply, fx: Fx<'_, '_>) {
     }
 
     if let Reply::Served(Served { position: Some(position), .. }) = reply {
-        knowledge(fx).note_position(*position);
+        clients(fx).note_position(*position);
     }
 
     let note = match (job, reply) {
@@ -82,7 +82,7 @@ pub(super) fn returned(call: &Call, reply: &Reply) -> Return {
 fn answer(job: &Job, served: &Served, fx: Fx<'_, '_>) -> Answer {
     match job {
         Job::Append(_) => {
-            knowledge(fx).positions.extend(served.position);
+            clients(fx).positions.extend(served.position);
             served.position.map_or(Answer::Unknown, Answer::Appended)
         }
         Job::Read { positions, .. } => {
@@ -93,8 +93,8 @@ fn answer(job: &Job, served: &Served, fx: Fx<'_, '_>) -> Answer {
                 .collect();
 
             for entry in &entries {
-                knowledge(fx).positions.insert(entry.position);
-                knowledge(fx).note_position(entry.position);
+                clients(fx).positions.insert(entry.position);
+                clients(fx).note_position(entry.position);
             }
             Answer::Entries(entries)
         }

@@ -10,7 +10,7 @@
 
 use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};
-use crate::state::{knowledge, note_success};
+use crate::state::{clients, note_success};
 use crate::task::{Job, Reply, Served, Task};
 use seaworthy_checker::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_node::ClientOperation;
@@ -83,7 +83,7 @@ impl Watches {
     fn count(&mut self, watch: usize, error: Option<&str>, fx: Fx<'_, '_>) {
         if !core::mem::replace(&mut self.slots[watch].is_counted, true) {
             let operation = if watch == 0 { ClientOperation::Watch } else { ClientOperation::WatchFrom };
-            knowledge(fx).tallies.count_watch(operation, error);
+            clients(fx).tallies.count_watch(operation, error);
         }
     }
 
@@ -134,7 +134,7 @@ impl Caller {
 
         let (task, from) = if watch == 0 {
             let client = fx.id();
-            knowledge(fx).begin_watch(client, node);
+            clients(fx).begin_watch(client, node);
             (Task::new(Job::Watch, node, CONNECT_MAX), None)
         } else {
             let timeout = self.server.election_timeout_min().nanos();
@@ -143,7 +143,7 @@ impl Caller {
             self.watches.slots[watch].deadline = Some(now.saturating_add(lifetime));
 
             let position = first_position(self.watches.begun, fx);
-            self.watches.slots[watch].is_from_past = position <= knowledge(fx).highest_position;
+            self.watches.slots[watch].is_from_past = position <= clients(fx).highest_position;
             let pause = if watch.is_multiple_of(2) { self.watches.pause } else { Span::ZERO };
             (Task::new(Job::WatchFrom { position, pause }, node, Span::from_nanos(lifetime)), Some(position))
         };
@@ -165,7 +165,7 @@ impl Caller {
         let Some(slot) = slots.get(ADMIN_WATCH) else { return };
         self.watches.note(ADMIN_WATCH, ClientNote::WatchEnds(error.map(Into::into)), fx);
 
-        knowledge(fx).reply = Some(match slot.unserved {
+        clients(fx).reply = Some(match slot.unserved {
             Some(_) => Reply::Unknown(error.unwrap_or(SILENCE).into()),
             None => Reply::Served(Served::default()),
         });
@@ -192,7 +192,7 @@ impl Caller {
         }
         if watch == 0 {
             let client = fx.id();
-            knowledge(fx).end_watch(client, error);
+            clients(fx).end_watch(client, error);
         }
         self.watches.note(watch, ClientNote::WatchEnds(error.map(Into::into)), fx);
         // A watch from a known position has not answered unless it has delivered something.
@@ -216,7 +216,7 @@ impl Caller {
         self.watches.count(watch, None, fx);
 
         let client = fx.id();
-        let known = knowledge(fx);
+        let known = clients(fx);
         known.note_position(entry.position);
         if self.server.offer.is_log() {
             known.positions.insert(entry.position);
@@ -242,7 +242,7 @@ impl Caller {
 
 /// Draws the position from which the watch with this ordinal begins. It is at least 1.
 fn first_position(ordinal: u64, fx: Fx<'_, '_>) -> u64 {
-    let highest = knowledge(fx).highest_position;
+    let highest = clients(fx).highest_position;
     let position = match fx.draw(START_KIND, ordinal, 3) {
         0 => highest.saturating_add(1).saturating_sub(fx.draw(START, ordinal, RECENT + 1)),
         1 => fx.draw(START, ordinal, highest.max(1)),

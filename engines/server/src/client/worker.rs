@@ -6,7 +6,7 @@
 use super::further_calls::{FurtherCalls, Turn};
 use super::{large_values, records};
 use crate::server::ConnectedServer;
-use crate::state::{knowledge, state};
+use crate::state::{clients, state};
 use crate::task::{Job, Reply, Task};
 use core::mem::take;
 use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
@@ -95,7 +95,7 @@ impl Worker {
 
     pub(super) fn start(&mut self, now: u64, server: &ConnectedServer, fx: Fx<'_, '_>) {
         if self.started.is_none() {
-            self.workload = offered(knowledge(fx).workload.clone().unwrap_or_default(), server);
+            self.workload = offered(clients(fx).workload.clone().unwrap_or_default(), server);
         }
         if !self.is_running {
             let delay = if self.started.is_some() { 0 } else { self.workload.start.nanos() };
@@ -139,14 +139,14 @@ impl Worker {
             && self.acknowledges(&message, server, fx)
         {
             let job = Job::Acknowledge(message);
-            knowledge(fx).backlog.begin(&job, now);
+            clients(fx).backlog.begin(&job, now);
             return Task::new(job, node, self.workload.give_up);
         }
 
         let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
         let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
         if server.is_cumulative {
-            knowledge(fx).backlog.begin(&job, now);
+            clients(fx).backlog.begin(&job, now);
         }
         Task::new(job, member(self.turn, fx), self.workload.give_up)
     }
@@ -161,10 +161,10 @@ impl Worker {
             ABANDON_ONE_IN
         };
         if !self.is_holding && fx.draw(IS_ABANDONED, self.begun, one_in) == 0 {
-            knowledge(fx).backlog.abandon(message);
+            clients(fx).backlog.abandon(message);
             return false;
         }
-        !knowledge(fx).backlog.blocks(message)
+        !clients(fx).backlog.blocks(message)
     }
 
     fn job_of_mix(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Job {
@@ -209,24 +209,24 @@ impl Worker {
         }
 
         let size = fx.draw(SIZE, self.begun, most * 3 / 2).clamp(large_values::SIZE_MIN, most);
-        let total = knowledge(fx).large_bytes + size;
+        let total = clients(fx).large_bytes + size;
         if total > large_values::TOTAL_MAX {
             return None;
         }
-        knowledge(fx).large_bytes = total;
+        clients(fx).large_bytes = total;
         Some(size)
     }
 
     fn position_to_read(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> u64 {
         // Without a watch, only reads find out where published values are.
         if server.offer.offers(ClientOperation::Publish) && fx.draw(IS_AHEAD, self.begun, 2) == 0 {
-            return knowledge(fx).highest_position.saturating_add(1);
+            return clients(fx).highest_position.saturating_add(1);
         }
 
-        let known = knowledge(fx).positions.len();
+        let known = clients(fx).positions.len();
         let among = if fx.draw(DEPTH, self.begun, DEEP_READ_ONE_IN) == 0 { known } else { known.min(RECENT) };
         let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);
-        knowledge(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
+        clients(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
     }
 
     pub(super) fn learn(&mut self, job: &Job, reply: &Reply, now: u64, fx: Fx<'_, '_>) {
@@ -241,7 +241,7 @@ impl Worker {
         self.due = now.saturating_add(self.pause(fx).max(pause_min) + hold);
 
         let time = fx.now();
-        knowledge(fx).backlog.end(job, reply, time);
+        clients(fx).backlog.end(job, reply, time);
         self.further.learn(job, reply);
         let Job::Key(call) = job else { return };
         let may_leave_value = match call.action {
@@ -249,7 +249,7 @@ impl Worker {
             _ => !job.is_read(),
         };
         if may_leave_value && self.workload.server.purge > Span::ZERO {
-            knowledge(fx).unpurged.insert(call.key);
+            clients(fx).unpurged.insert(call.key);
         }
 
         let seen = match (records::returned(call, reply).outcome, &call.action) {
@@ -268,7 +268,7 @@ impl Worker {
 fn purge(call: &mut Call, server: &ConnectedServer, fx: Fx<'_, '_>) {
     if server.offer.is_queue() {
         call.action = Action::Get;
-    } else if let Some(key) = knowledge(fx).unpurged.pop_first() {
+    } else if let Some(key) = clients(fx).unpurged.pop_first() {
         call.key = key;
         call.action = Action::Delete;
     } else if call.action != Action::Get {

@@ -3,8 +3,8 @@
 //! A `join` or `remove` without an answer may take effect at any later time. Its node then stays uncertain:
 //! it need not serve, may exit, and blocks every later `join`.
 
-use super::admin_client::{ask_last, assign, operate, reachable, state};
 use super::damage;
+use crate::admin_client::tasks::{ask_last, assign, operate, reachable, state};
 use crate::state::Standing;
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::{Directive, StepRefusal};

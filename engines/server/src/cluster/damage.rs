@@ -15,8 +15,8 @@
 //!
 //! A damaged node may end in any way. In the liveness check it stays down, and the others must serve.
 
-use super::admin_client::{layout, state};
-use super::service::{Outage, Service};
+use crate::admin_client::tasks::{layout, state};
+use crate::admin_client::{AdminClient, Outage};
 use crate::server::ConnectedServer;
 use crate::state::Standing;
 use seaworthy_checker::record::Cause;
@@ -52,7 +52,7 @@ pub(super) fn confine(
 
     others.retain(|other| *other != node);
     let within = server.election_timeout_max().times(WRITE_TIMEOUTS);
-    match Service::new(driver, server, others, within).await_write() {
+    match AdminClient::new(driver, server, others, within).await_write() {
         Ok(_) => {
             state(driver).note_service();
             let what = format!("waited until the cluster takes a write without the damaged node {node}");

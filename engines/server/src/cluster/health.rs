@@ -1,6 +1,6 @@
 //! Decides whether the machines and links of a cluster are so healthy that its servers have no excuse.
 
-use super::admin_client::{admin_client, layout, state};
+use crate::admin_client::tasks::{admin_client, layout, state};
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::Cluster;

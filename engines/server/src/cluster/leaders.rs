@@ -4,7 +4,7 @@
 //! The answers hold until the next poll. If two nodes say that they lead, no terms show which is the later
 //! one, so the one that began to say so last counts.
 
-use super::admin_client::{layout, poll, reachable, state, state_in, supervise};
+use crate::admin_client::tasks::{layout, poll, reachable, state, state_in, supervise};
 use crate::node::has_silent_node;
 use crate::server::ConnectedServer;
 use crate::task::Reply;

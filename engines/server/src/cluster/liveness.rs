@@ -6,10 +6,11 @@
 //!
 //! If the scenario asks for it, bare quorums must serve before everything is healed (`quorum/`).
 
-use super::admin_client::{await_clients, knowledge, layout, state, with_obstacle};
 use super::outage::rule_on;
-use super::service::{Breach, Outage, Service, wait_limit};
+use super::service::BrokenPromise;
 use super::{damage, quorum};
+use crate::admin_client::tasks::{await_clients, clients, layout, state, with_obstacle};
+use crate::admin_client::{AdminClient, Outage, wait_limit};
 use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::verdict::{Exemption, Incident, Ruling};
@@ -35,7 +36,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let caption = if asks_quorums { "end: check bare quorums first" } else { HEAL_EVERYTHING };
     liveness.driver.annotate(MarkKind::Liveness, caption);
     liveness.driver.direct(Directive::Settled(false));
-    knowledge(liveness.driver).workload = None;
+    clients(liveness.driver).workload = None;
 
     let members = state(liveness.driver).members();
     kill_damaged(liveness.driver, &members)?;
@@ -67,25 +68,25 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let has_quorum = layout(driver).is_majority(&serving, &members);
 
     let past = state(driver).past;
-    let mut service = Service::new(driver, server, serving, within);
-    let written = service.hurry(Service::await_write);
+    let mut admin = AdminClient::new(driver, server, serving, within);
+    let written = admin.hurry(AdminClient::await_write);
     if written.is_ok() {
-        service.driver.note_recovery();
-        state(service.driver).note_service();
+        admin.driver.note_recovery();
+        state(admin.driver).note_service();
     }
     let has_quorum = has_quorum || written.is_ok();
 
-    let found = written.and_then(|probe| service.check_healed(&probe));
+    let found = written.and_then(|probe| admin.check_healed(&probe));
     if matches!(found, Ok(Some(_)) | Err(Outage::Unserved { .. })) {
-        service.mark_unfinished_after_start();
+        admin.mark_unfinished_after_start();
     }
-    let operation = service.last_operation;
+    let operation = admin.last_operation;
 
     let (node, error) = match found {
         Ok(None) if server.invariants.is_empty() => return Ok(()),
         // The admin client begins and ends one more check of the invariants in this time.
         Ok(None) => return driver.advance(server.election_timeout_min().times(2)),
-        Ok(Some(Breach { node, facts, error })) => {
+        Ok(Some(BrokenPromise { node, facts, error })) => {
             rule_on(driver, Incident::BrokenPromise, Vec::new(), past, &error);
             return Err(driver.failed(node, facts));
         }
@@ -143,7 +144,7 @@ fn ask_failed_nodes(
 
     let for_replicas = wait_limit(driver, server).plus(stragglers);
     let for_answers = server.election_timeout_max().times(FAILED_TIMEOUTS);
-    Service::new(driver, server, serving, for_answers).ask_failed_nodes(&asked, for_replicas)?;
+    AdminClient::new(driver, server, serving, for_answers).ask_failed_nodes(&asked, for_replicas)?;
     Ok(stragglers)
 }
 

@@ -1,9 +1,8 @@
 //! A cluster that is seen through its clients: what the runner's steps and checks mean for servers.
 //!
 //! This module knows only the answers that clients received, and the roles that servers print. It acts only
-//! through the admin client (`admin_client.rs`) or through faults.
+//! through the admin client or through faults.
 
-mod admin_client;
 mod administration;
 mod damage;
 mod health;
@@ -15,12 +14,12 @@ mod service;
 mod shutdown;
 mod start;
 
+use crate::admin_client::tasks::{clients, layout, reachable, state, state_in, supervise};
 use crate::call_log;
 use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
-use admin_client::{knowledge, layout, reachable, state, state_in, supervise};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
@@ -106,7 +105,7 @@ impl ClusterKind for ThroughClients {
 
         if health::begins_healthy(&driver.scenario, &self.server) && driver.scenario.down.is_empty() {
             state(driver).past = Past::Calm;
-            state(driver).knowledge.served.note_calm();
+            state(driver).clients.served.note_calm();
         }
         start::start_workload(driver)
     }
@@ -144,7 +143,7 @@ impl ClusterKind for ThroughClients {
 
     /// A client keeps trying after a refusal, because that may also mean that the node is starting.
     fn may_mean_not_leader(&self, sim: &Cluster<'_>, client: ProcessId, call: u64) -> bool {
-        state_in(sim).is_some_and(|cluster| !cluster.knowledge.unconnected.contains(&(client, call)))
+        state_in(sim).is_some_and(|cluster| !cluster.clients.unconnected.contains(&(client, call)))
     }
 
     fn prepare_step(&self, driver: &mut Driver<'_>, step: &Step) -> Result<(), Halt> {
@@ -162,7 +161,7 @@ impl ClusterKind for ThroughClients {
             leaders::find_leaders(driver, &self.server)?;
         }
         if let Step::Call(_) = step {
-            knowledge(driver).reachable = layout(driver).endpoints(&reachable(driver));
+            clients(driver).reachable = layout(driver).endpoints(&reachable(driver));
         }
         Ok(())
     }
@@ -254,7 +253,7 @@ impl ClusterKind for ThroughClients {
 
     fn calls(&self, sim: &Cluster<'_>) -> Activity {
         let Some(cluster) = state_in(sim) else { return Activity::default() };
-        let calls = cluster.knowledge.tallies.activity(&self.server.offer);
+        let calls = cluster.clients.tallies.activity(&self.server.offer);
         Activity { quorum_checks: cluster.has_quorum_check.into(), ..calls }
     }
 }

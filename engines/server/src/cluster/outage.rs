@@ -1,6 +1,6 @@
 //! Collects what may explain an outage, and carries out the [ruling](rule) on it.
 
-use super::admin_client::{obstacles, state};
+use crate::admin_client::tasks::{obstacles, state};
 use crate::commands::Obstacle;
 use crate::state::Past;
 use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};

@@ -3,8 +3,8 @@
 //! A server may wait for its peers, its clients or its disk before it exits. So it gets [`LIMIT`] while no
 //! fault is active. During a fault, it is killed with a warning.
 
-use super::admin_client::state;
 use super::health::is_without_faults;
+use crate::admin_client::tasks::state;
 use crate::server::ConnectedServer;
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_checker::violation::Facts;

@@ -9,10 +9,10 @@
 //! The later steps are therefore checked even if the user accepts that crash. The run ends early only if the
 //! crash leaves an initial member down before the first step.
 
-use super::admin_client::{knowledge, layout, start_invariants, state, state_in, with_obstacle};
 use super::health::begins_healthy;
-use super::outage::rule_on;
-use super::service::{Outage, Service, wait_limit};
+use super::outage::{Reason, rule_on};
+use crate::admin_client::tasks::{clients, layout, start_invariants, state, state_in, with_obstacle};
+use crate::admin_client::{AdminClient, Outage, UNFINISHED, wait_limit};
 use crate::commands::{Obstacle, Occasion, OpenSetup};
 use crate::node::{has_any_event, has_silent_node};
 use crate::server::ConnectedServer;
@@ -21,6 +21,7 @@ use crate::verdict::{Exemption, Incident, Ruling};
 use seaworthy_checker::violation::{Facts, Hindrance, Violation};
 use seaworthy_runner::adapter::{self, Request};
 use seaworthy_runner::internals::{Driver, Halt, all_nodes};
+use seaworthy_text::escaped;
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span, Stamp};
@@ -45,7 +46,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     // The start ends before any call, and should still spare its runs the loading of their clients.
     if while_forming {
         let within = wait_limit(driver, server);
-        driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.knowledge.loading.is_empty()))?;
+        driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.clients.loading.is_empty()))?;
     }
 
     let mut starting = state(driver).serving();
@@ -69,8 +70,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
 
         if must_serve {
             require_events(driver, server, starting[0])?;
-            let within = wait_limit(driver, server);
-            Service::new(driver, server, starting, within).require_after_start()?;
+            require_after_start(driver, server, starting)?;
         }
     }
     if !server.invariants.is_empty() {
@@ -92,12 +92,27 @@ fn require_events(driver: &mut Driver<'_>, server: &ConnectedServer, node: Proce
     Err(Halt::Failed(Violation::of(facts, driver.now(), Some(node)).into()))
 }
 
+/// Ends the run without a verdict, unless the `after_start` hooks succeed on all nodes of a new cluster.
+fn require_after_start(
+    driver: &mut Driver<'_>,
+    server: &ConnectedServer,
+    nodes: Vec<ProcessId>,
+) -> Result<(), Halt> {
+    let within = wait_limit(driver, server);
+    let unready = AdminClient::new(driver, server, nodes, within).find_unready_node()?;
+    let Some((node, obstacle)) = unready else { return Ok(()) };
+
+    let why = with_obstacle(driver, UNFINISHED.into());
+    Reason::of_command(node, why.clone(), &obstacle, Past::Calm).withhold_verdict(driver, "");
+    Err(driver.impossible(escaped(&why)))
+}
+
 /// Records the hooks and the client settings before any process starts.
 fn note_hooks_and_settings(driver: &mut Driver<'_>, server: &ConnectedServer) {
     for setting in server.server.settings.iter().filter(|it| server.client_settings.contains(&it.name)) {
         let default = &setting.values[0];
         let value = driver.scenario.program.settings.get(&setting.name).unwrap_or(default).clone();
-        knowledge(driver).client_settings.insert(setting.name.clone(), value);
+        clients(driver).client_settings.insert(setting.name.clone(), value);
     }
 
     let layout = layout(driver);
@@ -116,7 +131,7 @@ fn note_hooks_and_settings(driver: &mut Driver<'_>, server: &ConnectedServer) {
 
 /// Gives the clients the workload of this run, and starts it unless a step must do that.
 pub(super) fn start_workload(driver: &mut Driver<'_>) -> Result<(), Halt> {
-    knowledge(driver).workload = Some(driver.scenario.workload.clone().unwrap_or_default());
+    clients(driver).workload = Some(driver.scenario.workload.clone().unwrap_or_default());
     if driver.scenario.program.while_forming {
         return Ok(());
     }
@@ -137,10 +152,10 @@ pub(super) fn finish_bootstrap(driver: &mut Driver<'_>, server: &ConnectedServer
 
     let nodes = state(driver).serving();
     let within = wait_limit(driver, server);
-    let written = Service::new(driver, server, nodes.clone(), within).await_write();
+    let written = AdminClient::new(driver, server, nodes.clone(), within).await_write();
     let served = written.and_then(|probe| {
         state(driver).note_service();
-        Service::new(driver, server, nodes.clone(), within).await_nodes(&probe)
+        AdminClient::new(driver, server, nodes.clone(), within).await_nodes(&probe)
     });
 
     match served {
@@ -197,11 +212,11 @@ fn await_first_write(
     must_serve: bool,
 ) -> Result<(), Halt> {
     let within = wait_limit(driver, server);
-    let mut service = Service::new(driver, server, nodes.clone(), within);
-    let written = service.await_write();
+    let mut admin = AdminClient::new(driver, server, nodes.clone(), within);
+    let written = admin.await_write();
     let has_written = written.is_ok();
     let answered = match written {
-        Ok(probe) if !state(service.driver).has_crash_at_start() => service.await_nodes(&probe),
+        Ok(probe) if !state(admin.driver).has_crash_at_start() => admin.await_nodes(&probe),
         other => other.map(drop),
     };
     if let Err(Outage::Halted(halt)) = answered {
@@ -209,17 +224,17 @@ fn await_first_write(
     }
 
     // The steps need every initial member, and the other members showed that the server can run.
-    if has_written && state(service.driver).has_crash_at_start() {
+    if has_written && state(admin.driver).has_crash_at_start() {
         state(driver).note_service();
         return check_early_crash(driver);
     }
 
     let served = answered.and_then(|()| {
-        state(service.driver).note_service();
+        state(admin.driver).note_service();
         for node in nodes {
-            state(service.driver).node(node).has_answered = true;
+            state(admin.driver).node(node).has_answered = true;
         }
-        service.try_further_operations()
+        admin.try_further_operations()
     });
 
     match served {

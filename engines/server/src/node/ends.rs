@@ -197,7 +197,7 @@ impl ServerNode {
         let mut running = self.initial_members.clone();
         running.retain(|node| *node != self.id && !cluster.node(*node).has_crashed_at_start);
         let can_write = self.layout.is_majority(&running, &self.initial_members);
-        let has_written = !cluster.knowledge.served.kinds().is_empty();
+        let has_written = !cluster.clients.served.kinds().is_empty();
         if cluster.phase == Phase::Starting && !can_write && !has_written {
             status.no_verdict_reasons.push(NoVerdictReason::NoMajority);
         }

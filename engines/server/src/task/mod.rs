@@ -297,3 +297,6 @@ pub(crate) fn line(text: &str) -> String {
 pub(crate) fn bytes(text: &str) -> Bytes {
     Bytes(text.as_bytes().into())
 }
+
+/// Tells the admin client that its program restarts.
+pub(crate) struct Reconnect;

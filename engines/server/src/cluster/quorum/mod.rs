@@ -12,10 +12,11 @@ mod stuck;
 
 pub(super) use stuck::ask_if_healthy;
 
-use super::admin_client::{await_clients, knowledge, layout, state, with_obstacle};
 use super::leaders;
 use super::outage::rule_on;
-use super::service::{NodeService, Outage, Service, wait_limit_without};
+use super::service::NodeService;
+use crate::admin_client::tasks::{await_clients, clients, layout, state, with_obstacle};
+use crate::admin_client::{AdminClient, Outage, wait_limit_without};
 use crate::commands::Occasion;
 use crate::server::ConnectedServer;
 use crate::state::Past;
@@ -143,25 +144,23 @@ impl Rounds<'_, '_, '_> {
         let usual = wait_limit_without(driver, self.server, down).plus(self.checked.stragglers);
         let within = self.liveness.live.within.unwrap_or(usual);
 
-        let mut service = Service::new(driver, self.server, quorum.clone(), within);
-        let written = service.hurry(Service::await_write);
-        let probe = match written.and_then(|probe| service.await_read(&probe).map(|()| probe)) {
+        let mut admin = AdminClient::new(driver, self.server, quorum.clone(), within);
+        let written = admin.hurry(AdminClient::await_write);
+        let probe = match written.and_then(|probe| admin.await_read(&probe).map(|()| probe)) {
             Ok(probe) => probe,
             Err(Outage::Halted(halt)) => return Err(halt),
             Err(Outage::Unserved { error, .. }) => {
-                let operation = service.last_operation;
+                let operation = admin.last_operation;
                 note_outage(driver, Unserved { within, error, operation }, down)?;
                 return Ok(None);
             }
         };
-        service.driver.note_recovery();
+        admin.driver.note_recovery();
 
         let mut unserving = Vec::new();
         for node in quorum {
-            if let NodeService::Refuses(error) | NodeService::Silent(error) =
-                service.ask_node(node, &probe)?
-            {
-                warn_of_partial_service(service.driver, node, down, &error);
+            if let NodeService::Refuses(error) | NodeService::Silent(error) = admin.ask_node(node, &probe)? {
+                warn_of_partial_service(admin.driver, node, down, &error);
                 unserving.push(node);
             }
         }
@@ -195,7 +194,7 @@ fn survey(driver: &mut Driver<'_>, server: &ConnectedServer) -> Survey {
         let role = &layout[node].role;
         let is_up = driver.sim.is_up(node);
         let has_new_damage = driver.damages.affects(node);
-        let has_served = knowledge(driver).served.has_served(node);
+        let has_served = clients(driver).served.has_served(node);
         let has_hook = server.server.has_command_on(&layout[node], &Occasion::AfterStart);
         let own = state(driver).node(node);
         nodes.push(NodeFacts {

@@ -5,10 +5,11 @@
 //! of a bare quorum apply to the latter.
 
 use super::{Unserved, forget_outage, note_outage, survey, warn, warn_of_partial_service, why_not_asked};
-use crate::cluster::admin_client::{state, with_obstacle};
+use crate::admin_client::tasks::{state, with_obstacle};
+use crate::admin_client::{AdminClient, Outage, wait_limit_without};
 use crate::cluster::health::healthy_group;
 use crate::cluster::outage::rule_on;
-use crate::cluster::service::{NodeService, Outage, Service, wait_limit_without};
+use crate::cluster::service::NodeService;
 use crate::server::ConnectedServer;
 use crate::state::Standing;
 use crate::tallies::last_error;
@@ -76,12 +77,12 @@ pub(in crate::cluster) fn ask_if_healthy(
     driver.annotate(MarkKind::Check, format!("wait for the service of {}", node_list(&asked)));
     let usual = wait_limit_without(driver, server, &away).plus(driver.sim.socket_recovery());
     let within = within.unwrap_or(usual);
-    let mut service = Service::new(driver, server, group, within);
-    let probe = match service.hurry(Service::await_write) {
+    let mut admin = AdminClient::new(driver, server, group, within);
+    let probe = match admin.hurry(AdminClient::await_write) {
         Ok(probe) => probe,
         Err(Outage::Halted(halt)) => return Err(halt),
         Err(Outage::Unserved { error, .. }) => {
-            let unserved = Unserved { within, error, operation: service.last_operation };
+            let unserved = Unserved { within, error, operation: admin.last_operation };
             return match beginning.has_lasted(driver, server) {
                 false => Ok(true),
                 true if away.is_empty() => Err(stuck(driver, None, unserved)),
@@ -91,18 +92,18 @@ pub(in crate::cluster) fn ask_if_healthy(
     };
 
     for node in asked {
-        match service.ask_node(node, &probe)? {
+        match admin.ask_node(node, &probe)? {
             NodeService::Serves => {}
-            _ if !beginning.has_lasted(service.driver, server) => break,
+            _ if !beginning.has_lasted(admin.driver, server) => break,
             NodeService::Refuses(error) | NodeService::Silent(error) if !away.is_empty() => {
-                warn_of_partial_service(service.driver, node, &away, &error);
+                warn_of_partial_service(admin.driver, node, &away, &error);
             }
             NodeService::Refuses(error) => {
                 let what = format!("node {node} gives only errors, although no fault is active");
-                warn(service.driver, Incident::Refusal, node, what, &last_error(&error));
+                warn(admin.driver, Incident::Refusal, node, what, &last_error(&error));
             }
             NodeService::Silent(error) => {
-                let unserved = Unserved { within, error, operation: service.last_operation };
+                let unserved = Unserved { within, error, operation: admin.last_operation };
                 return Err(stuck(driver, Some(node), unserved));
             }
         }

@@ -4,7 +4,8 @@
 //! last reads take place. So these waits write further probes until one of them shows. In a log, they then
 //! wait for the newest probe too, because the last read must find every acknowledged entry.
 
-use super::{Attempt, BEHIND, Outage, PUBLISHED_MAX, Probe, Service, UNKNOWN_MAX};
+use super::{BEHIND, PUBLISHED_MAX, Probe, UNKNOWN_MAX};
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, Served, bytes};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
@@ -13,7 +14,7 @@ use sim_core::ProcessId;
 /// The attempts that wait for one probe, before the admin client writes another.
 const ATTEMPTS_PER_PROBE: u32 = 8;
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Finds a value that was published, or a later one that replaces it as the probe.
     pub(super) fn locate(&mut self, value: Bytes, expected: u64) -> Result<Probe, Outage> {
         let mut values = vec![value];
@@ -29,17 +30,17 @@ impl Service<'_, '_> {
     fn scan_log(&mut self, values: &mut Vec<Bytes>, expected: u64, may_write: bool) -> Result<Probe, Outage> {
         let mut attempts = 0;
         let mut gap = 0;
-        self.retry_on_any(|service, node| {
+        self.retry_on_any(|admin, node| {
             attempts += 1;
             if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
-                values.push(service.write_new_value()?.0);
+                values.push(admin.write_new_value()?.0);
             }
 
             gap = (gap * 2).clamp(1, UNKNOWN_MAX);
             let mut empty = 0;
             for position in expected.saturating_sub(gap) + 1..=PUBLISHED_MAX {
                 let read = Job::Read { positions: vec![position], is_complete: false };
-                match service.read(&read, node)?.map(|served| served.value()) {
+                match admin.read(&read, node)?.map(|served| served.value()) {
                     Attempt::Served(Some(value)) if values.contains(&value) => {
                         return Ok(Attempt::Served(Probe { value, read }));
                     }
@@ -73,17 +74,17 @@ impl Service<'_, '_> {
         may_write: bool,
     ) -> Result<Attempt<()>, Outage> {
         let mut attempts = 0;
-        self.repeat(Some(node), &mut |service| {
+        self.repeat(Some(node), &mut |admin| {
             // A late write of an earlier probe may also have replaced the value of a key.
             attempts += 1;
             if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
-                probes.push(service.write_elsewhere(node)?);
+                probes.push(admin.write_elsewhere(node)?);
             }
 
             // The probes of a store share their key.
-            let reads = if service.server.offer.is_log() { probes.len() } else { 1 };
+            let reads = if admin.server.offer.is_log() { probes.len() } else { 1 };
             for Probe { read, .. } in &probes[..reads] {
-                match service.read(read, node)?.map(|served| served.value()) {
+                match admin.read(read, node)?.map(|served| served.value()) {
                     Attempt::Served(Some(value)) if probes.iter().any(|probe| probe.value == value) => {
                         return Ok(Break(Attempt::Served(())));
                     }
@@ -93,7 +94,7 @@ impl Service<'_, '_> {
             }
 
             // A node that need not serve may stay behind forever.
-            let waits = service.nodes.contains(&node) || attempts < ATTEMPTS_PER_PROBE;
+            let waits = admin.nodes.contains(&node) || attempts < ATTEMPTS_PER_PROBE;
             Ok(if waits { Continue(BEHIND.into()) } else { Break(Attempt::Failed(BEHIND.into())) })
         })
     }
@@ -108,10 +109,10 @@ impl Service<'_, '_> {
         node: ProcessId,
     ) -> Result<Attempt<Vec<Job>>, Outage> {
         let mut has_served = false;
-        let waited = self.repeat(None, &mut |service| {
+        let waited = self.repeat(None, &mut |admin| {
             for read in core::mem::take(&mut reads) {
-                match service.read(&read, node)? {
-                    Attempt::Served(served) if service.misses_write(&read, &served) => reads.push(read),
+                match admin.read(&read, node)? {
+                    Attempt::Served(served) if admin.misses_write(&read, &served) => reads.push(read),
                     Attempt::Served(_) => {}
                     Attempt::Failed(_) if has_served => reads.push(read),
                     Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),

@@ -1,9 +1,10 @@
 //! Asks a cluster for one write and one read, and then each of its nodes. Some voters may be down meanwhile,
 //! so nothing here needs all of them, or a cluster that has settled.
 
+use super::Probe;
 use super::operations::{Demand, probe_key};
-use super::{Attempt, Outage, Probe, Service};
-use crate::cluster::admin_client::{knowledge, layout};
+use crate::admin_client::tasks::{clients, layout};
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::Job;
@@ -22,14 +23,14 @@ pub(in crate::cluster) enum NodeService {
     Silent(String),
 }
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Waits until some node serves a read of `probe`. With a test's own model, that is only a ping, so the
     /// last query and the last command are repeated too.
     pub(in crate::cluster) fn await_read(&mut self, probe: &Probe) -> Result<(), Outage> {
-        self.retry_on_any(|service, node| service.read_probe(probe, node))?;
+        self.retry_on_any(|admin, node| admin.read_probe(probe, node))?;
         if self.has_served(CallKind::Query) {
             let mut demand = Demand::new(CallKind::Query, probe_key());
-            self.retry_on_any(|service, node| service.try_demand(&mut demand, node))?;
+            self.retry_on_any(|admin, node| admin.try_demand(&mut demand, node))?;
         }
         if self.has_served(CallKind::Execute) {
             self.await_command()?;
@@ -38,7 +39,7 @@ impl Service<'_, '_> {
     }
 
     fn has_served(&mut self, kind: CallKind) -> bool {
-        knowledge(self.driver).served.last_job(kind).is_some()
+        clients(self.driver).served.last_job(kind).is_some()
     }
 
     fn read_probe(&mut self, probe: &Probe, node: ProcessId) -> Result<Attempt<()>, Outage> {
@@ -53,13 +54,13 @@ impl Service<'_, '_> {
     /// nodes cause only a warning.
     fn await_command(&mut self) -> Result<(), Outage> {
         let mut demand = Demand::new(CallKind::Execute, probe_key());
-        let refusal = self.repeat(None, &mut |service| {
+        let refusal = self.repeat(None, &mut |admin| {
             let mut last = String::new();
             let mut timeout = None;
-            for node in service.candidates.clone() {
-                match service.try_demand(&mut demand, node)? {
+            for node in admin.candidates.clone() {
+                match admin.try_demand(&mut demand, node)? {
                     Attempt::Served(()) => return Ok(Break(None)),
-                    Attempt::Failed(error) if service.has_hung => timeout = Some(error),
+                    Attempt::Failed(error) if admin.has_hung => timeout = Some(error),
                     Attempt::Failed(error) => last = error,
                 }
             }
@@ -90,11 +91,11 @@ impl Service<'_, '_> {
 
     fn await_node(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
         if self.inner_nodes.contains(&node) {
-            self.retry(Some(node), |service| service.ping_inner_node(node))?;
+            self.retry(Some(node), |admin| admin.ping_inner_node(node))?;
             return Ok(Attempt::Served(()));
         }
 
-        self.retry(Some(node), |service| service.ping(node, probe))?;
+        self.retry(Some(node), |admin| admin.ping(node, probe))?;
         // A node that has stopped applying writes still answers stale reads. A refusal is dealt with below.
         if self.server.has_stale_reads && self.server.offer.stores_values() && !self.server.offer.is_queue() {
             drop(self.await_caught_up(node)?);
@@ -128,7 +129,7 @@ impl Service<'_, '_> {
     /// does not lead.
     fn must_serve(&mut self, node: ProcessId, kind: CallKind) -> bool {
         let layout = layout(self.driver);
-        let earlier = knowledge(self.driver).served.nodes_before_faults(kind);
+        let earlier = clients(self.driver).served.nodes_before_faults(kind);
         if layout[node].role.votes { layout.voters(&earlier).len() > 1 } else { earlier.contains(&node) }
     }
 }

@@ -5,8 +5,9 @@
 //! others have just taken.
 
 use super::operations::{Demand, Key};
-use super::{Attempt, Outage, PROBE_KEY, PROBE_KEY_NAME, Service};
-use crate::cluster::admin_client::knowledge;
+use super::{PROBE_KEY, PROBE_KEY_NAME};
+use crate::admin_client::tasks::clients;
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::served::CallKind;
 use crate::task::Job;
 use seaworthy_checker::record::Bytes;
@@ -17,7 +18,7 @@ use sim_core::{ProcessId, Span};
 /// The reads that are checked against the writes of the run, besides those that read everything back.
 const READS: [CallKind; 2] = [CallKind::Range, CallKind::Access];
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Gives calls to each node of `failed` that still runs. Replicas get `within` to agree.
     pub(in crate::cluster) fn ask_failed_nodes(
         &mut self,
@@ -53,14 +54,14 @@ impl Service<'_, '_> {
     /// Writes a key that no other call writes. If the node acknowledges that, the final reads must find it.
     fn write_through_failed(&mut self, node: ProcessId) -> Result<(), Outage> {
         if self.server.offer.offers(ClientOperation::Put) {
-            knowledge(self.driver).keys.extend([key_of(node)]);
+            clients(self.driver).keys.extend([key_of(node)]);
         }
         self.try_kinds(&[CallKind::Write], node)
     }
 
     /// Makes one attempt for each of these kinds that the cluster has served.
     fn try_kinds(&mut self, kinds: &[CallKind], node: ProcessId) -> Result<(), Outage> {
-        for kind in knowledge(self.driver).served.kinds() {
+        for kind in clients(self.driver).served.kinds() {
             if kinds.contains(&kind) {
                 drop(self.try_demand(&mut Demand::new(kind, key_of(node)), node)?);
             }

@@ -4,8 +4,9 @@
 //! stale. But they may reach a deposed leader, which has writes that the cluster has lost, and lacks others.
 //! So only the reads of the settled cluster, on new connections, say which writes are lost.
 
-use super::{Breach, Outage, PAUSE_MIN, Probe, Service, longer};
-use crate::cluster::admin_client::{layout, poll, reconnect, state, supervise_with_new_members};
+use super::{BrokenPromise, Probe};
+use crate::admin_client::tasks::{layout, poll, reconnect, state, supervise_with_new_members};
+use crate::admin_client::{AdminClient, Outage, PAUSE_MIN, longer};
 use crate::state::Past;
 use crate::task::Reply;
 use seaworthy_checker::record::Directive;
@@ -20,9 +21,12 @@ use sim_core::{ProcessId, Span};
 /// time would be dear for a server with short ones, whose idle nodes talk all the more.
 const SETTLING_TIMEOUTS: u64 = 15;
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Checks the nodes of a healed cluster, which has taken the write of `probe`.
-    pub(in crate::cluster) fn check_healed(&mut self, probe: &Probe) -> Result<Option<Breach>, Outage> {
+    pub(in crate::cluster) fn check_healed(
+        &mut self,
+        probe: &Probe,
+    ) -> Result<Option<BrokenPromise>, Outage> {
         // A proxy or a worker must be ready before it is checked. A replica that serves is read before that.
         let nodes = self.required_nodes();
         let mut first = nodes.clone();
@@ -47,8 +51,8 @@ impl Service<'_, '_> {
         }
 
         // These checks come last, because their writes replace the values of the run.
-        if let Some(breach) = self.find_breach()? {
-            return Ok(Some(breach));
+        if let Some(broken) = self.find_breach()? {
+            return Ok(Some(broken));
         }
 
         self.warn_of_refused_reads();

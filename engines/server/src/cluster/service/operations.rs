@@ -7,9 +7,10 @@
 //! A call rests on nothing from before the healing: a revision may be compacted by now, and a lease may have
 //! expired. These writes replace the values of the run, so they come after those have been read back.
 
-use super::{Attempt, Breach, Outage, PROBE_KEY, PROBE_KEY_NAME, Service, on_key};
+use super::{BrokenPromise, PROBE_KEY, PROBE_KEY_NAME, on_key};
+use crate::admin_client::tasks::clients;
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::client::append;
-use crate::cluster::admin_client::knowledge;
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
@@ -66,7 +67,7 @@ struct Errors {
     last: String,
 }
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Tries the further operations of the workload before the faults. Otherwise one that an early fault
     /// breaks could not be told from one that the server lacks.
     pub(in crate::cluster) fn try_further_operations(&mut self) -> Result<(), Outage> {
@@ -101,17 +102,17 @@ impl Service<'_, '_> {
     }
 
     /// Returns the first kind of call that the cluster no longer serves, or that hangs at a node.
-    pub(super) fn await_operations(&mut self) -> Result<Option<Breach>, Outage> {
+    pub(super) fn await_operations(&mut self) -> Result<Option<BrokenPromise>, Outage> {
         let keys = self.used_keys();
         let mut errors = SmallMap::new();
-        for kind in knowledge(self.driver).served.kinds() {
-            let breach = match kind {
+        for kind in clients(self.driver).served.kinds() {
+            let broken = match kind {
                 CallKind::Execute => self.repeat_command()?,
                 CallKind::Write => self.await_kind(kind, &keys, &mut errors)?,
                 _ => self.await_kind(kind, &keys[..1], &mut errors)?,
             };
-            if breach.is_some() {
-                return Ok(breach);
+            if broken.is_some() {
+                return Ok(broken);
             }
         }
 
@@ -127,7 +128,7 @@ impl Service<'_, '_> {
     /// Returns the keys of the workload, and the others that have taken a put: a server may reject a name
     /// that a scenario has chosen. A run without any uses the admin client's key.
     fn used_keys(&mut self) -> Vec<Key> {
-        let known = knowledge(self.driver);
+        let known = clients(self.driver);
         let mut keys = Vec::from_iter(known.keys.clone());
         keys.retain(|(number, name)| name.is_none() || known.served.written_keys.contains(number));
         if keys.is_empty() {
@@ -141,12 +142,12 @@ impl Service<'_, '_> {
         kind: CallKind,
         keys: &[Key],
         errors: &mut SmallMap<ProcessId, Errors>,
-    ) -> Result<Option<Breach>, Outage> {
+    ) -> Result<Option<BrokenPromise>, Outage> {
         let mut demand = Demand::new(kind, probe_key());
         for key in keys {
             demand.key.clone_from(key);
-            if let Some(breach) = self.await_any_node(&mut demand)? {
-                return Ok(Some(breach));
+            if let Some(broken) = self.await_any_node(&mut demand)? {
+                return Ok(Some(broken));
             }
         }
         self.await_other_nodes(&mut demand, errors)
@@ -154,7 +155,7 @@ impl Service<'_, '_> {
 
     /// Gives the last command of a test to each node. None may hang, but all may answer with an error,
     /// because a command such as `create` need not succeed twice.
-    fn repeat_command(&mut self) -> Result<Option<Breach>, Outage> {
+    fn repeat_command(&mut self) -> Result<Option<BrokenPromise>, Outage> {
         let mut demand = Demand::new(CallKind::Execute, probe_key());
         let mut errors = Vec::new();
         for node in self.nodes.clone() {
@@ -174,15 +175,15 @@ impl Service<'_, '_> {
         Ok(None)
     }
 
-    /// Returns the breach of a node that has not answered in time. Any other outage stays an error.
-    fn hang(&self, outage: Outage) -> Result<Breach, Outage> {
+    /// Returns the broken of a node that has not answered in time. Any other outage stays an error.
+    fn hang(&self, outage: Outage) -> Result<BrokenPromise, Outage> {
         let Outage::Unserved { node: node @ Some(_), error } = outage else { return Err(outage) };
         let operation = self.last_operation.clone().unwrap_or_default();
-        Ok(Breach { node, facts: Facts::OperationHangs { operation, within: self.wait_limit }, error })
+        Ok(BrokenPromise { node, facts: Facts::OperationHangs { operation, within: self.wait_limit }, error })
     }
 
-    fn await_any_node(&mut self, demand: &mut Demand) -> Result<Option<Breach>, Outage> {
-        let served = self.retry_on_any(|service, node| service.try_demand(demand, node));
+    fn await_any_node(&mut self, demand: &mut Demand) -> Result<Option<BrokenPromise>, Outage> {
+        let served = self.retry_on_any(|admin, node| admin.try_demand(demand, node));
         let Err(Outage::Unserved { error, .. }) = served else { return served.map(|()| None) };
 
         let facts = Facts::OperationFails {
@@ -191,7 +192,7 @@ impl Service<'_, '_> {
             within: self.wait_limit,
             error: error.clone(),
         };
-        Ok(Some(Breach { node: None, facts, error }))
+        Ok(Some(BrokenPromise { node: None, facts, error }))
     }
 
     /// Asks each node besides the one that has just served.
@@ -199,7 +200,7 @@ impl Service<'_, '_> {
         &mut self,
         demand: &mut Demand,
         errors: &mut SmallMap<ProcessId, Errors>,
-    ) -> Result<Option<Breach>, Outage> {
+    ) -> Result<Option<BrokenPromise>, Outage> {
         let first = self.candidates[0];
         let mut refusing = Vec::new();
         for node in self.nodes.clone().into_iter().filter(|node| *node != first) {
@@ -240,11 +241,11 @@ impl Service<'_, '_> {
         errors_max: u32,
     ) -> Result<Attempt<()>, Outage> {
         let mut errors = 0;
-        let answered = self.repeat(Some(node), &mut |service| {
-            let Attempt::Failed(error) = service.try_demand(demand, node)? else {
+        let answered = self.repeat(Some(node), &mut |admin| {
+            let Attempt::Failed(error) = admin.try_demand(demand, node)? else {
                 return Ok(Break(Attempt::Served(())));
             };
-            errors += u32::from(!service.has_hung);
+            errors += u32::from(!admin.has_hung);
             Ok(if errors < errors_max { Continue(error) } else { Break(Attempt::Failed(error)) })
         });
 
@@ -282,7 +283,7 @@ impl Service<'_, '_> {
             CallKind::Write if is_log => vec![append(value, self.server)],
             CallKind::Write => vec![put],
             CallKind::Read if is_log => {
-                let positions = Vec::from_iter(knowledge(self.driver).positions.last().copied());
+                let positions = Vec::from_iter(clients(self.driver).positions.last().copied());
                 vec![Job::Read { positions, is_complete: false }]
             }
             CallKind::Read => vec![demand.on_key(Action::Get, self.read_kind())],
@@ -316,7 +317,7 @@ impl Service<'_, '_> {
 
             // Only the test knows which commands and queries its server has.
             CallKind::Execute | CallKind::Query => {
-                Vec::from_iter(knowledge(self.driver).served.last_job(demand.kind))
+                Vec::from_iter(clients(self.driver).served.last_job(demand.kind))
             }
         })
     }
@@ -329,7 +330,7 @@ impl Service<'_, '_> {
 
     /// Returns the grant of a new lease, and a further call on that lease.
     fn on_new_lease(&mut self, value: Bytes, further: Option<LeaseAction>) -> Vec<Job> {
-        let key = knowledge(self.driver).new_lease_key();
+        let key = clients(self.driver).new_lease_key();
         let grant = LeaseAction::Grant { value, lifetime: self.server.lease_lifetime() };
         let actions = [grant].into_iter().chain(further);
         actions.map(|action| Job::Lease { key: key.clone(), action, lease: Bytes::default() }).collect()
@@ -339,14 +340,14 @@ impl Service<'_, '_> {
     /// less and less often: a node that lags needs time to reach it, but the server may also compact it.
     fn recent_position(&mut self, demand: &mut Demand) -> Result<Option<u64>, Outage> {
         if demand.attempts.is_power_of_two() {
-            let before = knowledge(self.driver).highest_position;
+            let before = clients(self.driver).highest_position;
             let probe = self.write()?;
             // Some clients report a revision only when they read.
-            if knowledge(self.driver).highest_position == before {
+            if clients(self.driver).highest_position == before {
                 drop(self.attempt(probe.read, self.candidates[0])?);
             }
 
-            let highest = knowledge(self.driver).highest_position;
+            let highest = clients(self.driver).highest_position;
             demand.position = (highest > before).then_some(highest);
         }
         Ok(demand.position)

@@ -4,8 +4,9 @@
 //! timeout passes. So the admin client resets the connections of all clients, and keeps asking all nodes.
 //! Only a whole wait without progress, in which no call can have taken a message unseen, shows a loss.
 
-use super::{Attempt, Outage, PAUSE_MIN, Probe, Service, WAIT_LIMIT_MIN, longer};
-use crate::cluster::admin_client::{knowledge, state};
+use super::Probe;
+use crate::admin_client::tasks::{clients, state};
+use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MIN, WAIT_LIMIT_MIN, longer};
 use crate::task::{Job, Served};
 use seaworthy_checker::record::Directive;
 use seaworthy_node::ClientOperation;
@@ -27,12 +28,12 @@ fn not_lost(why: &str) -> Caveat {
     Caveat::of_server(WarningKind::MissingMessages, None, what)
 }
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Tries to take the admin client's first messages out again, so that the steps begin with an empty
     /// queue.
     pub(super) fn remove_probes(&mut self) -> Result<(), Outage> {
         for node in self.candidates.clone() {
-            for _ in 0..knowledge(self.driver).probes {
+            for _ in 0..clients(self.driver).probes {
                 let attempt = self.attempt(Job::Dequeue { is_final: false }, node)?;
                 let Attempt::Served(served) = attempt else { break };
                 if !self.consume(&served, node)? {
@@ -158,7 +159,7 @@ impl Service<'_, '_> {
 
     /// Takes a message from the first node that has one, and returns whether any has. Some node must serve.
     fn take_one(&mut self) -> Result<bool, Outage> {
-        let served = self.retry_on_any(|service, node| service.attempt(DEQUEUE, node))?;
+        let served = self.retry_on_any(|admin, node| admin.attempt(DEQUEUE, node))?;
         let first = self.candidates[0];
         if self.consume(&served, first)? {
             return Ok(true);
@@ -178,7 +179,7 @@ impl Service<'_, '_> {
     pub(super) fn consume(&mut self, dequeued: &Served, node: ProcessId) -> Result<bool, Outage> {
         let Some(message) = dequeued.value() else { return Ok(false) };
         if self.driver.sim.observer().judge.would_cover_missing(&message) {
-            return Ok(knowledge(self.driver).backlog.withhold(message));
+            return Ok(clients(self.driver).backlog.withhold(message));
         }
         if self.server.offer.offers(ClientOperation::Acknowledge) {
             // A server may keep further messages back until this one is acknowledged.

@@ -1,9 +1,10 @@
-//! Reads back all that clients have written, and collects the states of the replicas.
+//! Reads back all that clients have written.
 
-use super::{Attempt, Outage, Probe, Service, on_key};
-use crate::cluster::admin_client::{knowledge, state};
+use super::{Probe, on_key};
+use crate::admin_client::tasks::{clients, state};
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, USERS};
-use seaworthy_checker::record::{Action, Directive, ReadKind};
+use seaworthy_checker::record::{Action, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
@@ -14,7 +15,7 @@ const QUERIES_MAX: usize = 32;
 const LAGGING_PROXY: &str =
     "stale reads through a proxy cannot show a write that only some replicas have lost";
 
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Reads everything from one node, and waits for the others. It also reads everything from each other
     /// node that serves reads, unless that is a replica with a state.
     ///
@@ -24,8 +25,7 @@ impl Service<'_, '_> {
     /// The leases come last, because their many reads would give a stale node the time to catch up. They
     /// cannot wait for the check of their expiry: by then, a lost lease looks like an expired one.
     pub(super) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
-        let first =
-            self.retry_on_any(|service, node| Ok(service.read_all(node, has_settled)?.map(|()| node)))?;
+        let first = self.retry_on_any(|admin, node| Ok(admin.read_all(node, has_settled)?.map(|()| node)))?;
         // A ping with stale reads waits for the probe, which an unsettled cluster may still lose.
         if has_settled || !self.server.has_stale_reads {
             self.await_nodes(probe)?;
@@ -59,7 +59,7 @@ impl Service<'_, '_> {
 
     /// Lets each of these nodes say what each user may do, if the run has users.
     fn read_permissions(&mut self, nodes: Vec<ProcessId>) -> Result<(), Outage> {
-        if !knowledge(self.driver).tallies.has(ClientOperation::Permit) {
+        if !clients(self.driver).tallies.has(ClientOperation::Permit) {
             return Ok(());
         }
         for node in nodes {
@@ -69,30 +69,6 @@ impl Service<'_, '_> {
             }
         }
         Ok(())
-    }
-
-    pub(super) fn compare_replicas(&mut self) -> Result<(), Outage> {
-        self.hurry(Self::await_agreement)?;
-        self.driver.direct(Directive::CompareReplicas(self.replicas.clone()));
-        Ok(self.driver.check()?)
-    }
-
-    /// Asks the nodes for their states until these are equal. Returns whether that happens in time.
-    pub(super) fn await_agreement(&mut self) -> Result<bool, Outage> {
-        let nodes = self.replicas.clone();
-        let agreed = self.retry(None, |service| {
-            for node in nodes.iter().copied() {
-                service.retry(Some(node), |service| service.attempt(Job::State, node))?;
-            }
-            let agree = service.driver.sim.observer().judge.replicas_agree(&nodes);
-            Ok(if agree { Attempt::Served(()) } else { Attempt::Failed(String::new()) })
-        });
-
-        match agreed {
-            Ok(()) => Ok(true),
-            Err(Outage::Unserved { node: None, .. }) => Ok(false),
-            Err(outage) => Err(outage),
-        }
     }
 
     pub(super) fn read_all(&mut self, node: ProcessId, has_settled: bool) -> Result<Attempt<()>, Outage> {
@@ -113,13 +89,13 @@ impl Service<'_, '_> {
         let mut reads = if is_log {
             vec![Job::Read { positions: self.positions(), is_complete: !may_lag }]
         } else {
-            let keys = knowledge(self.driver).keys.clone().into_iter();
+            let keys = clients(self.driver).keys.clone().into_iter();
             keys.map(|(key, name)| on_key(key, name, Action::Get, kind)).collect()
         };
-        if knowledge(self.driver).tallies.has(ClientOperation::Transact) {
+        if clients(self.driver).tallies.has(ClientOperation::Transact) {
             reads.push(Job::Transact(Job::read_of_transaction_keys()));
         }
-        let queries = knowledge(self.driver).queries.iter().take(QUERIES_MAX).cloned();
+        let queries = clients(self.driver).queries.iter().take(QUERIES_MAX).cloned();
         reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), kind)));
 
         if may_lag && has_settled && self.nodes.contains(&node) {
@@ -130,7 +106,14 @@ impl Service<'_, '_> {
         }
 
         for job in &reads {
-            if let Attempt::Failed(refusal) = self.read(job, node)? {
+            // A watch may have shown more entries since the last attempt.
+            let current = |admin: &mut Self| match job {
+                Job::Read { is_complete: true, .. } => {
+                    Job::Read { positions: admin.positions(), is_complete: true }
+                }
+                other => other.clone(),
+            };
+            if let Attempt::Failed(refusal) = self.read_with(&current, node)? {
                 return Ok(Attempt::Failed(refusal));
             }
         }

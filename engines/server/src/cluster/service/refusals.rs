@@ -3,11 +3,10 @@
 //! Followers may refuse an operation, unless two voters served it before the first fault or at the end. A
 //! node that once served the operation still gets the warning, unless it may be a former leader.
 
-use super::Service;
-use crate::cluster::admin_client::{layout, state};
+use crate::admin_client::AdminClient;
+use crate::admin_client::tasks::{layout, state};
 use crate::served::CallKind;
 use crate::tallies::last_error;
-use crate::task::Reply;
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -15,25 +14,7 @@ use sim_core::ProcessId;
 
 const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";
 
-/// How a node answered the admin client's reads and pings.
-#[derive(Default)]
-pub(super) struct Reads {
-    has_served: bool,
-    last_error: String,
-    /// Why the data of the run could not be read back through the node.
-    pub(super) refusal: Option<String>,
-}
-
-impl Reads {
-    pub(super) fn note(&mut self, reply: &Reply) {
-        match reply.error() {
-            Some(error) => self.last_error = error.into(),
-            None => self.has_served = true,
-        }
-    }
-}
-
-impl Service<'_, '_> {
+impl AdminClient<'_, '_> {
     /// Returns whether a node should serve a kind of call that another node has just served. It is one of
     /// those that are `refusing` it.
     pub(super) fn is_suspicious_refusal(
@@ -43,7 +24,7 @@ impl Service<'_, '_> {
         refusing: &[ProcessId],
     ) -> bool {
         let cluster = &*state(self.driver);
-        let served = &cluster.knowledge.served;
+        let served = &cluster.clients.served;
         if !served.has_served(node) {
             return false;
         }

@@ -1,36 +1,28 @@
 //! Waits for the `after_start` hooks. A cluster may serve before those commands have succeeded.
 
-use super::{PAUSE_MAX, Service, longer};
-use crate::cluster::admin_client::{
-    layout, needs_supervision, state, state_in, supervise_with_new_members, with_obstacle,
-};
-use crate::cluster::outage::Reason;
+use super::tasks::{layout, needs_supervision, state, state_in, supervise_with_new_members};
+use super::{AdminClient, PAUSE_MAX, longer};
 use crate::commands::{Obstacle, Occasion};
-use crate::state::Past;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, VirtualTime};
 
-const UNFINISHED: &str = "the table's `after_start` has not succeeded";
+pub(crate) const UNFINISHED: &str = "the table's `after_start` has not succeeded";
 const TOO_LATE: &str = "the table's `after_start` has succeeded only after the last reads began";
 
-impl Service<'_, '_> {
-    /// Ends the run without a verdict, unless the commands succeed on all nodes of a new cluster.
-    pub(in crate::cluster) fn require_after_start(&mut self) -> Result<(), Halt> {
+impl AdminClient<'_, '_> {
+    /// Waits for the commands on all nodes. Returns the first node on which they have not succeeded in time,
+    /// with the reason.
+    pub(crate) fn find_unready_node(&mut self) -> Result<Option<(ProcessId, Obstacle)>, Halt> {
         self.await_after_start(&self.required_nodes())?;
-        let Some(node) = self.overdue.first().copied() else { return Ok(()) };
-
-        let why = with_obstacle(self.driver, UNFINISHED.into());
-        let obstacle = why_not_ready(self.driver, node);
-        Reason::of_command(node, why.clone(), &obstacle, Past::Calm).withhold_verdict(self.driver, "");
-        Err(self.driver.impossible(escaped(&why)))
+        Ok(self.overdue.first().map(|node| (*node, why_not_ready(self.driver, *node))))
     }
 
     /// Waits until the commands have succeeded on each of these nodes that has any. A node becomes overdue if
     /// its wait runs out, and later waits skip it.
-    pub(super) fn await_after_start(&mut self, nodes: &[ProcessId]) -> Result<(), Halt> {
+    pub(crate) fn await_after_start(&mut self, nodes: &[ProcessId]) -> Result<(), Halt> {
         let mut awaited = self.nodes_with_after_start(nodes);
         awaited.retain(|node| !self.overdue.contains(node));
         let driver = &mut *self.driver;
@@ -58,14 +50,14 @@ impl Service<'_, '_> {
     }
 
     /// Returns whether a command may have run on any node since this time.
-    pub(super) fn has_after_start_run_since(&mut self, time: VirtualTime) -> bool {
+    pub(crate) fn has_after_start_run_since(&mut self, time: VirtualTime) -> bool {
         let nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.into_iter().any(|node| ready_since(&self.driver.sim, node).is_none_or(|ready| ready > time))
     }
 
     /// Names in the timeline the running members whose commands have not succeeded, because that may explain
     /// a failure. The failure's error is the wrong place for this hint: it is part of the signature.
-    pub(in crate::cluster) fn mark_unfinished_after_start(&mut self) {
+    pub(crate) fn mark_unfinished_after_start(&mut self) {
         let mut nodes = self.nodes_with_after_start(&self.required_nodes());
         nodes.retain(|node| self.driver.sim.is_up(*node) && !is_ready(&self.driver.sim, *node));
 
@@ -84,7 +76,7 @@ impl Service<'_, '_> {
 
     /// Warns about each overdue node, unless it was ready throughout the last reads. The run passes, because
     /// a command may fail when its work is already done.
-    pub(super) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
+    pub(crate) fn warn_of_overdue(&mut self, reads_began: VirtualTime) {
         for node in self.overdue.iter().copied() {
             let obstacle = match ready_since(&self.driver.sim, node) {
                 Some(ready) if ready <= reads_began => continue,

@@ -5,21 +5,21 @@ use core::ops::ControlFlow;
 
 /// How one attempt has ended. Unlike an outage, a failed attempt lets the admin client continue.
 #[must_use]
-pub(super) enum Attempt<T> {
+pub(crate) enum Attempt<T> {
     Served(T),
     /// The client got this error. A later attempt, or one at another node, may succeed.
     Failed(String),
 }
 
 impl<T> Attempt<T> {
-    pub(super) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Attempt<U> {
+    pub(crate) fn map<U>(self, convert: impl FnOnce(T) -> U) -> Attempt<U> {
         match self {
             Self::Served(value) => Attempt::Served(convert(value)),
             Self::Failed(error) => Attempt::Failed(error),
         }
     }
 
-    pub(super) fn error(self) -> Option<String> {
+    pub(crate) fn error(self) -> Option<String> {
         match self {
             Self::Served(_) => None,
             Self::Failed(error) => Some(error),
@@ -27,7 +27,7 @@ impl<T> Attempt<T> {
     }
 
     /// Ends a series of attempts only if this one was served.
-    pub(super) fn or_try_again(self) -> ControlFlow<T, String> {
+    pub(crate) fn or_try_again(self) -> ControlFlow<T, String> {
         match self {
             Self::Served(value) => ControlFlow::Break(value),
             Self::Failed(error) => ControlFlow::Continue(error),

@@ -1,14 +1,14 @@
 //! Sets up a new cluster: waits for the `setup` hooks, and then runs the client's `Setup`.
 
-use super::{Attempt, Outage, Service};
-use crate::cluster::admin_client::{operate, state};
+use super::tasks::{operate, state};
+use super::{AdminClient, Attempt, Outage};
 use crate::commands::{Occasion, first_and_last};
 use crate::task::{Job, Reply, Task};
 use seaworthy_node::ClientOperation;
 use sim_core::Span;
 
-impl Service<'_, '_> {
-    pub(super) fn set_up(&mut self) -> Result<(), Outage> {
+impl AdminClient<'_, '_> {
+    pub(crate) fn set_up(&mut self) -> Result<(), Outage> {
         let for_commands = self.server.server.time_for(&Occasion::Setup);
         self.with_more_time(for_commands, Self::await_commands)?;
         if !self.server.offer.offers(ClientOperation::Setup) {
@@ -16,12 +16,12 @@ impl Service<'_, '_> {
         }
 
         let Some(limit) = self.server.setup_limit else {
-            return self.retry_on_any(|service, node| service.attempt(Job::Setup, node)).map(drop);
+            return self.retry_on_any(|admin, node| admin.attempt(Job::Setup, node)).map(drop);
         };
         // Each node may drop a request in silence before the cluster has a leader.
         let limit = limit.max(self.limit);
         let for_round = limit.times(self.candidates.len() as u64);
-        self.with_more_time(for_round, |service| service.set_up_through_client(limit))
+        self.with_more_time(for_round, |admin| admin.set_up_through_client(limit))
     }
 
     fn with_more_time<T>(&mut self, more: Span, wait: impl FnOnce(&mut Self) -> T) -> T {
@@ -33,8 +33,8 @@ impl Service<'_, '_> {
     }
 
     fn await_commands(&mut self) -> Result<(), Outage> {
-        self.retry(None, |service| {
-            let cluster = &*state(service.driver);
+        self.retry(None, |admin| {
+            let cluster = &*state(admin.driver);
             let mut reasons = Vec::new();
             for (node, setup) in &cluster.commands.open_setups {
                 reasons.push(setup.obstacle.text.as_str());
@@ -49,8 +49,8 @@ impl Service<'_, '_> {
     fn set_up_through_client(&mut self, limit: Span) -> Result<(), Outage> {
         self.last_operation = Some(Job::Setup.name().into());
         let mut first: Option<String> = None;
-        let result = self.retry_on_any(|service, node| {
-            let reply = operate(service.driver, Task::new(Job::Setup, node, limit))?;
+        let result = self.retry_on_any(|admin, node| {
+            let reply = operate(admin.driver, Task::new(Job::Setup, node, limit))?;
             // Every server refuses connections at first, which explains nothing.
             if let Reply::NoEffect(error) | Reply::Unknown(error) = &reply {
                 first.get_or_insert_with(|| error.clone());

@@ -42,7 +42,7 @@ impl Watcher {
 
 /// What the clients of a run share.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Knowledge {
+pub(crate) struct ClientState {
     /// The nodes that the last `call` step could reach.
     pub(crate) reachable: Vec<ProcessId>,
     /// The `call` steps that ended without a connection, by client and number.
@@ -90,7 +90,7 @@ pub(crate) struct Knowledge {
     pub(crate) unchecked_invariants: SmallMap<String, String>,
 }
 
-impl Knowledge {
+impl ClientState {
     /// The prefix of each value that the admin client writes.
     pub(crate) const PROBE_PREFIX: &str = "probe.";
 

@@ -1,11 +1,10 @@
-//! Gives tasks to the admin client, which is the last process, and reads what the clients learned.
+//! Gives tasks to the admin client, which is the last process, and reads the state of the cluster.
 
-use crate::client::Reconnect;
+use crate::client_state::ClientState;
 use crate::commands::{Obstacle, Occasion, Order};
-use crate::knowledge::Knowledge;
 use crate::layout::Layout;
 use crate::state::{ClusterState, Standing};
-use crate::task::{Job, Reply, Task};
+use crate::task::{Job, Reconnect, Reply, Task};
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::{ClientStatus, Notebook};
 use seaworthy_runner::adapter::{AnyProcess, Request};
@@ -15,27 +14,27 @@ use sim_core::{Fault, ProcessId, Span};
 use std::sync::Arc;
 
 /// Returns the state of the cluster, once that has started.
-pub(super) fn state_in<'a>(sim: &'a Cluster<'_>) -> Option<&'a ClusterState> {
+pub(crate) fn state_in<'a>(sim: &'a Cluster<'_>) -> Option<&'a ClusterState> {
     sim.notebook::<Notebook>()?.page()
 }
 
 /// Returns the state of the cluster, to change it.
-pub(super) fn state<'a>(driver: &'a mut Driver<'_>) -> &'a mut ClusterState {
+pub(crate) fn state<'a>(driver: &'a mut Driver<'_>) -> &'a mut ClusterState {
     driver.sim.notebook_mut::<Notebook>().page_mut()
 }
 
-/// Returns what the clients have learnt, to change it.
-pub(super) fn knowledge<'a>(driver: &'a mut Driver<'_>) -> &'a mut Knowledge {
-    &mut state(driver).knowledge
+/// Returns the state of the clients, to change it.
+pub(crate) fn clients<'a>(driver: &'a mut Driver<'_>) -> &'a mut ClientState {
+    &mut state(driver).clients
 }
 
 /// Returns the role and the host name of each node.
-pub(super) fn layout(driver: &mut Driver<'_>) -> Layout {
+pub(crate) fn layout(driver: &mut Driver<'_>) -> Layout {
     state(driver).layout.clone()
 }
 
 /// Starts the members again that have exited as their roles allow, as a supervisor would.
-pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
+pub(crate) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
     // These starts are no effect of the current step.
     let result = driver.result;
     for process in state(driver).nodes_where(|node| node.supervised_exit.is_some()) {
@@ -50,7 +49,7 @@ pub(super) fn supervise(driver: &mut Driver<'_>) -> Result<(), Halt> {
 }
 
 /// Calls [`supervise`], and starts each new member that is down. It may have exited after an early start.
-pub(super) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), Halt> {
+pub(crate) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), Halt> {
     supervise(driver)?;
     for process in stopped_new_members(&driver.sim) {
         driver.inject(&Fault::Restart { process })?;
@@ -59,7 +58,7 @@ pub(super) fn supervise_with_new_members(driver: &mut Driver<'_>) -> Result<(), 
 }
 
 /// Returns whether [`supervise_with_new_members`] has work to do.
-pub(super) fn needs_supervision(sim: &Cluster<'_>) -> bool {
+pub(crate) fn needs_supervision(sim: &Cluster<'_>) -> bool {
     let has_exit =
         state_in(sim).is_some_and(|cluster| cluster.nodes.iter().any(|node| node.supervised_exit.is_some()));
     has_exit || !stopped_new_members(sim).is_empty()
@@ -73,7 +72,7 @@ fn stopped_new_members(sim: &Cluster<'_>) -> Vec<ProcessId> {
 }
 
 /// Returns the members that are up, and neither paused nor isolated.
-pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
+pub(crate) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
     let mut nodes = state(driver).members();
     let sim = &driver.sim;
     nodes.retain(|node| sim.is_up(*node) && !sim.is_paused(*node) && !sim.is_isolated(*node));
@@ -81,7 +80,7 @@ pub(super) fn reachable(driver: &mut Driver<'_>) -> Vec<ProcessId> {
 }
 
 /// Gives the admin client a task. If a hook is configured for the task, the task's node runs that hook.
-pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
+pub(crate) fn assign(driver: &mut Driver<'_>, task: Task) {
     let Some(occasion) = state(driver).commands.occasion_of(&task.job) else {
         driver.request(admin_client(driver), Request::Operate(Arc::new(task)));
         return;
@@ -105,7 +104,7 @@ pub(super) fn assign(driver: &mut Driver<'_>, task: Task) {
 }
 
 /// Returns what holds up the nodes that run and must serve.
-pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
+pub(crate) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
     let mut nodes = state(driver).serving();
     nodes.retain(|node| driver.sim.is_up(*node));
     let cluster = state(driver);
@@ -113,7 +112,7 @@ pub(super) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
 }
 
 /// Adds the first of those obstacles to the error of an outage, and a node that has exited by itself.
-pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> String {
+pub(crate) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> String {
     let mut nodes = state(driver).nodes.iter().enumerate();
     if let Some((node, why)) = nodes.find_map(|(node, it)| Some((node, it.supervised_exit.as_ref()?))) {
         error += &format!("; node {node} has ended: {why}");
@@ -125,31 +124,31 @@ pub(super) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> Strin
 }
 
 /// Lets the admin client check these invariants from now on.
-pub(super) fn start_invariants(driver: &mut Driver<'_>, names: &[String]) {
-    knowledge(driver).unchecked_invariants = names.iter().map(|name| (name.clone(), String::new())).collect();
+pub(crate) fn start_invariants(driver: &mut Driver<'_>, names: &[String]) {
+    clients(driver).unchecked_invariants = names.iter().map(|name| (name.clone(), String::new())).collect();
     driver.request(admin_client(driver), Request::Start);
 }
 
 /// Restarts the admin client's program. It then has no connection, and remembers no leader.
-pub(super) fn reconnect(driver: &mut Driver<'_>) {
+pub(crate) fn reconnect(driver: &mut Driver<'_>) {
     driver.request(admin_client(driver), Request::Operate(Arc::new(Reconnect)));
 }
 
 /// Returns the process of the admin client.
-pub(super) fn admin_client(driver: &Driver<'_>) -> ProcessId {
+pub(crate) fn admin_client(driver: &Driver<'_>) -> ProcessId {
     ProcessId(driver.sim.count() - 1)
 }
 
 /// Gives the admin client a task, and waits for its result.
-pub(super) fn operate(driver: &mut Driver<'_>, task: Task) -> Result<Reply, Halt> {
+pub(crate) fn operate(driver: &mut Driver<'_>, task: Task) -> Result<Reply, Halt> {
     let within = task.duration_max();
     assign(driver, task);
-    driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.knowledge.reply.is_some()))?;
-    Ok(knowledge(driver).reply.take().unwrap_or_else(Reply::timeout))
+    driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.clients.reply.is_some()))?;
+    Ok(clients(driver).reply.take().unwrap_or_else(Reply::timeout))
 }
 
 /// Asks nodes at the same time whether they lead. Returns the replies that come within `limit`.
-pub(super) fn poll(
+pub(crate) fn poll(
     driver: &mut Driver<'_>,
     nodes: &[ProcessId],
     limit: Span,
@@ -166,7 +165,7 @@ pub(super) fn poll(
 }
 
 /// Waits for the calls that are open or requested. Each ends at its time limit.
-pub(super) fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
+pub(crate) fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
     let of_workload = driver.scenario.workload.as_ref().map_or(Span::ZERO, |workload| workload.give_up);
     for client in driver.memory.clients.all() {
         let within = of_workload.plus(driver.open_calls.longest(client));
@@ -178,7 +177,7 @@ pub(super) fn await_clients(driver: &mut Driver<'_>) -> Result<(), Halt> {
 }
 
 /// Moves some nodes to the end of a list, and otherwise keeps the order. A sort would be much more code.
-pub(super) fn ask_last(nodes: &mut Vec<ProcessId>, is_last: &dyn Fn(ProcessId) -> bool) {
+pub(crate) fn ask_last(nodes: &mut Vec<ProcessId>, is_last: &dyn Fn(ProcessId) -> bool) {
     let last = Vec::from_iter(nodes.extract_if(.., |node| is_last(*node)));
     nodes.extend(last);
 }
