@@ -1,10 +1,10 @@
 //! The calls of a run's clients, including the admin client, and what they learned about the data.
 
-use crate::backlog::Backlog;
 use crate::commands::NamedTexts;
 use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::{LEASE_PREFIX, Reply, bytes};
+use crate::workload::PROBE_PREFIX;
 use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
 use seaworthy_kv::Workload;
 use seaworthy_node::{ClientOperation, ServerOffer};
@@ -51,7 +51,6 @@ pub(crate) struct ClientState {
     /// What the clients of the workload do. They read it when they begin, so it is not part of a cluster
     /// checkpoint. There is none once the liveness check has begun.
     pub(crate) workload: Option<Workload>,
-    pub(crate) backlog: Backlog,
     /// The values with which the run begins, of the settings that the clients read.
     pub(crate) client_settings: NamedTexts,
     /// The clients whose programs have started, and are not ready for a task yet.
@@ -59,8 +58,6 @@ pub(crate) struct ClientState {
 
     /// Whether the client's `Setup` and the `setup` hooks succeeded.
     pub(crate) is_set_up: bool,
-    /// The number of writes that the admin client has tried.
-    pub(crate) probes: u64,
     /// The result of the admin client's last task.
     pub(crate) reply: Option<Reply>,
 
@@ -91,9 +88,6 @@ pub(crate) struct ClientState {
 }
 
 impl ClientState {
-    /// The prefix of each value that the admin client writes.
-    pub(crate) const PROBE_PREFIX: &str = "probe.";
-
     /// Returns the key of a new lease, which must expire at the end of the run.
     pub(crate) fn new_lease_key(&mut self) -> Bytes {
         let key = bytes(&format!("{LEASE_PREFIX}{}", self.leases.len()));
@@ -144,7 +138,7 @@ impl ClientState {
         watcher.first.get_or_insert(entry.position);
         watcher.delivered.insert(entry.position);
 
-        let is_probe = |value: &Bytes| value.0.starts_with(Self::PROBE_PREFIX.as_bytes());
+        let is_probe = |value: &Bytes| value.0.starts_with(PROBE_PREFIX.as_bytes());
         watcher.probes.extend(entry.value.clone().filter(is_probe));
     }
 

@@ -73,7 +73,6 @@
 //! `go/client/frames.go`.
 
 mod admin_client;
-mod backlog;
 pub mod call_log;
 mod captures;
 mod client;
@@ -96,6 +95,7 @@ mod tallies;
 mod task;
 mod unused;
 mod verdict;
+mod workload;
 
 pub use client::Caller;
 pub use commands::{CommandRule, NamedTexts, Occasion};

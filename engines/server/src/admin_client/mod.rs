@@ -95,8 +95,8 @@ pub(crate) struct AdminClient<'r, 's> {
     pub(crate) last_operation: Option<String>,
     /// Whether the last task has ended with neither an answer nor a refusal, late in its time.
     pub(crate) has_hung: bool,
-    /// Whether a task may have left a message with its connection, since the last reset of connections.
-    pub(crate) may_hold_message: bool,
+    /// The number of tasks that have had an unknown outcome.
+    pub(crate) unknown_outcomes: u64,
     /// How each node has answered reads and pings. A second reading replaces the answers of the first.
     pub(crate) reads: SmallMap<ProcessId, Reads>,
     /// The nodes on which `after_start` has not succeeded in time.
@@ -130,7 +130,7 @@ impl<'r, 's> AdminClient<'r, 's> {
             hurries_until: VirtualTime::ZERO,
             last_operation: None,
             has_hung: false,
-            may_hold_message: false,
+            unknown_outcomes: 0,
             reads: SmallMap::new(),
             overdue: Vec::new(),
         }
@@ -224,7 +224,7 @@ impl<'r, 's> AdminClient<'r, 's> {
             self.limit = half_as_long_again(self.limit);
         }
         self.has_hung = has_timed_out && !matches!(reply, Reply::NoEffect(_));
-        self.may_hold_message |= matches!(reply, Reply::Unknown(_));
+        self.unknown_outcomes += u64::from(matches!(reply, Reply::Unknown(_)));
         if is_read {
             self.reads.get_or_default(node).note(&reply);
         }

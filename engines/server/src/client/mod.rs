@@ -22,9 +22,10 @@ use crate::layout::Layout;
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing, clients, command_log, note_success, state};
 use crate::task::{ClientOutput, Job, Reconnect, Reply, Task, USERS};
+use crate::workload::queues::{self, Consumer};
 use core::fmt;
 use invariants::Invariants;
-use seaworthy_checker::record::{Bytes, ClientNote, Observation};
+use seaworthy_checker::record::{ClientNote, Observation};
 use seaworthy_kv::Script;
 use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
@@ -105,8 +106,7 @@ pub struct Caller {
     calls: u64,
     last_number: u64,
     open: Option<OpenTask>,
-    /// The message of its last dequeue, with the node that has delivered it.
-    held: Option<(ProcessId, Bytes)>,
+    consumer: Consumer,
     watches: Watches,
     /// The task that asks each node whether it leads.
     polls: SmallMap<ProcessId, u64>,
@@ -144,7 +144,7 @@ impl Caller {
             calls: 0,
             last_number: 0,
             open: None,
-            held: None,
+            consumer: Consumer::default(),
             watches: Watches::default(),
             polls: SmallMap::new(),
             invariants: Invariants::default(),
@@ -227,7 +227,7 @@ impl Caller {
             // A client that was paused gets this request late, and must not write during the final reads.
             (Request::Start, Source::Workload(_)) if clients(fx).workload.is_none() => {}
             (Request::Start, Source::Workload(worker)) => {
-                worker.start(now, &self.server, fx);
+                worker.start(now, self.consumer.is_holding, &self.server, fx);
                 self.start_watches(now);
             }
             (Request::Start, Source::AdminClient) => self.invariants.due = Some(now),
@@ -264,15 +264,12 @@ impl Caller {
 
         if self.open.is_none() && is_due(self.next_task_at()) {
             let task = match &mut self.source {
-                Source::Workload(worker) => worker.next(&self.server, self.held.take(), fx),
+                Source::Workload(worker) => worker.next(&self.server, &mut self.consumer, fx),
                 Source::Scripts(scripts) => {
-                    let job = job_of(scripted_call(&scripts[0]), &self.server);
+                    let mut job = job_of(scripted_call(&scripts[0]), &self.server);
                     let limit = scripts[0].within;
-                    let held = if let Job::Acknowledge(_) = job { self.held.take() } else { None };
-                    match held {
-                        Some((node, message)) => Task::new(Job::Acknowledge(message), node, limit),
-                        None => Task::new(job, self.node_for_script(fx), limit),
-                    }
+                    let node = self.consumer.complete(&mut job).unwrap_or_else(|| self.node_for_script(fx));
+                    Task::new(job, node, limit)
                 }
                 Source::AdminClient => return,
             };
@@ -325,8 +322,8 @@ impl Caller {
         fx.note(ClientNote::Asks(task.node).into());
         records::begin(&task.job, self.server.has_stale_reads, fx);
 
-        let lacks_message = matches!(&task.job, Job::Acknowledge(message) if message.0.is_empty());
-        let attempt = if lacks_message {
+        let immediate_reply = queues::immediate_reply(&task.job);
+        let attempt = if immediate_reply.is_some() {
             Attempt::None
         } else if command_log(fx).occasion_of(&task.job).is_some() {
             command_log(fx).reply = None;
@@ -337,8 +334,8 @@ impl Caller {
         let deadline = now.saturating_add(task.duration_max().nanos());
         let began = fx.now();
         self.open = Some(OpenTask { task, began, deadline, attempt, reply: Reply::timeout(), retries: 0 });
-        if lacks_message {
-            self.end(Reply::NoEffect("the client holds no message".into()), now, fx);
+        if let Some(reply) = immediate_reply {
+            self.end(reply, now, fx);
         }
     }
 
@@ -379,10 +376,7 @@ impl Caller {
             _ => {}
         }
         records::end(&job, &reply, fx);
-        if let Job::Dequeue { .. } = job {
-            self.held =
-                if let Reply::Served(served) = &reply { Some(node).zip(served.value()) } else { None };
-        }
+        self.consumer.note_result(&job, node, &reply);
         // The success of a command does not show that its server serves.
         let has_served = reply.error().is_none() && !matches!(attempt, Attempt::OnNode(_));
         if has_served {
@@ -397,7 +391,7 @@ impl Caller {
         }
 
         match &mut self.source {
-            Source::Workload(worker) => worker.learn(&job, &reply, now, fx),
+            Source::Workload(worker) => worker.learn(&job, &reply, now, &self.server, &mut self.consumer, fx),
             Source::Scripts(scripts) => {
                 scripts.pop_front();
                 if let Reply::Unconnected(_) = reply {
@@ -462,7 +456,7 @@ impl Caller {
         let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
             return;
         };
-        let needs_its_node = matches!(open.task.job, Job::Acknowledge(_));
+        let needs_its_node = queues::needs_its_node(&open.task.job);
         if reply.error().is_none() || needs_its_node || !matches!(self.source, Source::Scripts(_)) {
             return self.end_or_retry(reply, now, fx);
         }

@@ -3,11 +3,14 @@
 //! A client stays with a node that serves it, and moves to the next one after a refusal. After an unknown
 //! outcome it may do either. Each draw is keyed by the number of the operation.
 
-use super::further_calls::{FurtherCalls, Turn};
+use super::further_calls::FurtherCalls;
 use super::{large_values, records};
 use crate::server::ConnectedServer;
 use crate::state::{clients, state};
 use crate::task::{Job, Reply, Task};
+use crate::workload::knowledge;
+use crate::workload::queues::{self, Consumer};
+use crate::workload::turn::with_turn;
 use core::mem::take;
 use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
 use seaworthy_kv::{Decision, Key, LastSeen, Purpose, ServerWork, Value, Workload, choose};
@@ -23,22 +26,6 @@ const DEPTH: u32 = 35;
 const IS_LARGE: u32 = 36;
 const SIZE: u32 = 37;
 const IS_AHEAD: u32 = 38;
-const IS_ABANDONED: u32 = 39;
-const IS_HELD: u32 = 46;
-const HOLD: u32 = 47;
-
-/// A client leaves one of this many messages unacknowledged.
-const ABANDON_ONE_IN: u64 = 8;
-
-/// The same among slow consumers. Only an unacknowledged message shows that a late acknowledgement has
-/// removed too much.
-const SLOW_ABANDON_ONE_IN: u64 = 2;
-
-/// The same with cumulative acknowledgements, which then stop until that message comes again.
-const CUMULATIVE_ABANDON_ONE_IN: u64 = 16;
-
-/// A slow consumer holds one of this many messages. It handles the others at once.
-const HOLD_ONE_IN: u64 = 3;
 
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
@@ -69,8 +56,6 @@ pub(super) struct Worker {
     turn: usize,
     /// When it first started.
     started: Option<VirtualTime>,
-    /// Whether it is working on its last message, which it will then acknowledge.
-    is_holding: bool,
     pub(super) is_running: bool,
     /// When its next operation begins.
     pub(super) due: u64,
@@ -87,13 +72,12 @@ impl Worker {
             begun: 0,
             turn: id.into(),
             started: None,
-            is_holding: false,
             is_running: false,
             due: 0,
         }
     }
 
-    pub(super) fn start(&mut self, now: u64, server: &ConnectedServer, fx: Fx<'_, '_>) {
+    pub(super) fn start(&mut self, now: u64, is_holding: bool, server: &ConnectedServer, fx: Fx<'_, '_>) {
         if self.started.is_none() {
             self.workload = offered(clients(fx).workload.clone().unwrap_or_default(), server);
         }
@@ -101,7 +85,7 @@ impl Worker {
             let delay = if self.started.is_some() { 0 } else { self.workload.start.nanos() };
             let due = now.saturating_add(delay + self.pause(fx));
             // A slow consumer may still hold its message.
-            self.due = if self.is_holding { self.due.max(due) } else { due };
+            self.due = if is_holding { self.due.max(due) } else { due };
         }
         self.started.get_or_insert_with(|| fx.now());
         self.is_running = true;
@@ -125,46 +109,28 @@ impl Worker {
         (min.nanos() + fx.draw(THINK, self.begun, max.nanos() - min.nanos() + 1)).max(1)
     }
 
-    /// Draws the next task. `held` is the message that the last one has dequeued, with its node.
-    pub(super) fn next(
-        &mut self,
-        server: &ConnectedServer,
-        held: Option<(ProcessId, Bytes)>,
-        fx: Fx<'_, '_>,
-    ) -> Task {
+    /// Draws the next task.
+    pub(super) fn next(&mut self, server: &ConnectedServer, consumer: &mut Consumer, fx: Fx<'_, '_>) -> Task {
         self.begun += 1;
         let now = fx.now();
-        if let Some((node, message)) = held
-            && server.offer.offers(ClientOperation::Acknowledge)
-            && self.acknowledges(&message, server, fx)
-        {
-            let job = Job::Acknowledge(message);
-            clients(fx).backlog.begin(&job, now);
+        let acknowledgement = with_turn(self.id, self.begun, &self.workload, server, fx, |turn, known| {
+            consumer.draw_acknowledgement(turn, &mut known.queue)
+        });
+        if let Some((job, node)) = acknowledgement {
             return Task::new(job, node, self.workload.give_up);
         }
 
-        let turn = Turn { client: self.id, operation: self.begun, workload: &self.workload, server };
+        let turn = super::further_calls::Turn {
+            client: self.id,
+            operation: self.begun,
+            workload: &self.workload,
+            server,
+        };
         let job = self.further.draw(&turn, fx).unwrap_or_else(|| self.job_of_mix(server, fx));
         if server.is_cumulative {
-            clients(fx).backlog.begin(&job, now);
+            knowledge(fx).queue.begin(&job, now);
         }
         Task::new(job, member(self.turn, fx), self.workload.give_up)
-    }
-
-    /// Draws whether it acknowledges a message.
-    fn acknowledges(&self, message: &Bytes, server: &ConnectedServer, fx: Fx<'_, '_>) -> bool {
-        let one_in = if server.is_cumulative {
-            CUMULATIVE_ABANDON_ONE_IN
-        } else if self.workload.server.hold > Span::ZERO {
-            SLOW_ABANDON_ONE_IN
-        } else {
-            ABANDON_ONE_IN
-        };
-        if !self.is_holding && fx.draw(IS_ABANDONED, self.begun, one_in) == 0 {
-            clients(fx).backlog.abandon(message);
-            return false;
-        }
-        !clients(fx).backlog.blocks(message)
     }
 
     fn job_of_mix(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Job {
@@ -189,16 +155,6 @@ impl Worker {
     fn is_purging(&self, now: VirtualTime) -> bool {
         let elapsed = now.nanos() - self.started.unwrap_or(now).nanos();
         elapsed.checked_div(self.workload.server.purge.nanos()).is_some_and(|period| period % 2 == 1)
-    }
-
-    /// Draws how long it holds the message of a dequeue, in nanoseconds. Client 0 keeps the queue moving.
-    fn draw_hold(&self, job: &Job, reply: &Reply, fx: Fx<'_, '_>) -> u64 {
-        let has_message =
-            matches!((job, reply), (Job::Dequeue { .. }, Reply::Served(served)) if served.value().is_some());
-        if !has_message || self.id == 0 || fx.draw(IS_HELD, self.begun, HOLD_ONE_IN) != 0 {
-            return 0;
-        }
-        fx.draw(HOLD, self.begun, self.workload.server.hold.nanos() + 1)
     }
 
     /// Draws whether a value is large, and its size. A third of those have the largest size.
@@ -229,19 +185,28 @@ impl Worker {
         clients(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
     }
 
-    pub(super) fn learn(&mut self, job: &Job, reply: &Reply, now: u64, fx: Fx<'_, '_>) {
+    pub(super) fn learn(
+        &mut self,
+        job: &Job,
+        reply: &Reply,
+        now: u64,
+        server: &ConnectedServer,
+        consumer: &mut Consumer,
+        fx: Fx<'_, '_>,
+    ) {
         let (one_in, pause_min) = match reply {
             Reply::Served(_) => (MOVE_ONE_IN, 0),
             Reply::Unknown(_) => (MOVE_AFTER_UNKNOWN_ONE_IN, PAUSE_MIN),
             Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
         };
         self.turn += usize::from(fx.draw(MOVE, self.begun, one_in) == 0);
-        let hold = self.draw_hold(job, reply, fx);
-        self.is_holding = hold > 0;
+        let hold = with_turn(self.id, self.begun, &self.workload, server, fx, |turn, _| {
+            consumer.draw_hold(turn, job, reply)
+        });
         self.due = now.saturating_add(self.pause(fx).max(pause_min) + hold);
 
         let time = fx.now();
-        clients(fx).backlog.end(job, reply, time);
+        knowledge(fx).queue.end(job, reply, time);
         self.further.learn(job, reply);
         let Job::Key(call) = job else { return };
         let may_leave_value = match call.action {
@@ -267,7 +232,7 @@ impl Worker {
 /// go on, and writes delete absent keys, so that the server still logs, compacts and takes snapshots.
 fn purge(call: &mut Call, server: &ConnectedServer, fx: Fx<'_, '_>) {
     if server.offer.is_queue() {
-        call.action = Action::Get;
+        queues::purge(call);
     } else if let Some(key) = clients(fx).unpurged.pop_first() {
         call.key = key;
         call.action = Action::Delete;
@@ -303,15 +268,12 @@ pub(crate) fn append(value: Bytes, server: &ConnectedServer) -> Job {
 }
 
 /// Returns what a call means for a server. In a log, the key of a read is its position.
-/// In a queue, a delete is an acknowledgement, which still lacks its message.
 pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
     match call.action {
         Action::Execute(_) | Action::Query(_) => Job::Key(Call { read: ReadKind::Log, ..call }),
         Action::Put(value) | Action::Append(value) if server.offer.is_log() => append(value, server),
         _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
-        Action::Put(message) if server.offer.is_queue() => Job::Enqueue(message),
-        Action::Delete if server.offer.is_queue() => Job::Acknowledge(Bytes::default()),
-        _ if server.offer.is_queue() => Job::Dequeue { is_final: false },
+        action if server.offer.is_queue() => queues::job_of(action),
         Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),
         _ => Job::Key(Call { read: ReadKind::Log, ..call }),
     }

@@ -1,13 +1,12 @@
 //! Asks a cluster for one write and one read, and then each of its nodes. Some voters may be down meanwhile,
 //! so nothing here needs all of them, or a cluster that has settled.
 
-use super::Probe;
 use super::operations::{Demand, probe_key};
 use crate::admin_client::tasks::{clients, layout};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::served::CallKind;
 use crate::tallies::last_error;
-use crate::task::Job;
+use crate::workload::{Probe, queues};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_runner::internals::Halt;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -44,8 +43,10 @@ impl AdminClient<'_, '_> {
 
     fn read_probe(&mut self, probe: &Probe, node: ProcessId) -> Result<Attempt<()>, Outage> {
         let attempt = self.attempt(probe.read.clone(), node)?;
-        if let (Job::Dequeue { .. }, Attempt::Served(served)) = (&probe.read, &attempt) {
-            self.consume(served, node)?;
+        if self.server.offer.is_queue()
+            && let Attempt::Served(served) = &attempt
+        {
+            queues::consume(self, served, node)?;
         }
         Ok(attempt.map(drop))
     }

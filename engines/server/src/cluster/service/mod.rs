@@ -10,7 +10,6 @@
 //! | `read_back.rs` | for all that clients have written, and for the state of each replica |
 //! | `catch_up.rs` | until reads that may lag show the latest writes |
 //! | `refusals.rs` | whether a node has refused calls that it should serve |
-//! | `queue.rs` | for all messages of a queue |
 //! | `operations.rs` | for each kind of read and write again, through each node |
 //! | `promises.rs` | whether watches report and leases expire |
 
@@ -20,7 +19,6 @@ mod failed_disks;
 mod healed;
 mod operations;
 mod promises;
-mod queue;
 mod read_back;
 mod refusals;
 
@@ -30,8 +28,8 @@ pub(super) use promises::BrokenPromise;
 use crate::admin_client::tasks::{ask_last, clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::client::append;
-use crate::client_state::ClientState;
-use crate::task::{Job, Reply, bytes};
+use crate::task::{Job, Reply};
+use crate::workload::{Probe, queues};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
 use seaworthy_node::ClientOperation;
 use sim_core::ProcessId;
@@ -48,13 +46,6 @@ const UNKNOWN_MAX: u64 = 1_000;
 const PUBLISHED_MAX: u64 = 1_000_000;
 
 const BEHIND: &str = "its reads do not show the last write";
-
-/// An acknowledged write by the admin client, or else its ping.
-pub(crate) struct Probe {
-    value: Bytes,
-    /// A read that finds the value, once a node has it. A dequeue may find any other message.
-    read: Job,
-}
 
 impl AdminClient<'_, '_> {
     /// Waits until the cluster is set up and takes a write.
@@ -80,13 +71,6 @@ impl AdminClient<'_, '_> {
         Ok(())
     }
 
-    /// Returns a value that no call has written yet.
-    pub(crate) fn new_value(&mut self) -> Bytes {
-        let known = clients(self.driver);
-        known.probes += 1;
-        bytes(&format!("{}{};", ClientState::PROBE_PREFIX, known.probes))
-    }
-
     /// Returns how a get is checked if its node has not shown that it is up to date.
     pub(crate) const fn read_kind(&self) -> ReadKind {
         if self.server.has_stale_reads { ReadKind::Local } else { ReadKind::Log }
@@ -101,7 +85,7 @@ impl AdminClient<'_, '_> {
         let next = clients(self.driver).positions.last().map_or(1, |last| last.saturating_add(1));
         let (value, position) = self.write_new_value()?;
         let read = match position {
-            _ if self.server.offer.is_queue() => Job::Dequeue { is_final: false },
+            _ if self.server.offer.is_queue() => queues::DEQUEUE,
             _ if !self.server.offer.is_log() => on_probe_key(Action::Get, self.read_kind()),
             Some(position) => Job::Read { positions: vec![position], is_complete: false },
             None => return self.locate(value, next),
@@ -112,11 +96,11 @@ impl AdminClient<'_, '_> {
     /// Returns the value that the cluster has acknowledged, and its position if the client reports one.
     pub(crate) fn write_new_value(&mut self) -> Result<(Bytes, Option<u64>), Outage> {
         self.retry_on_any(|admin, node| {
-            let value = admin.new_value();
+            let value = admin.knowledge().new_value();
             let write = if admin.server.offer.is_log() {
                 append(value.clone(), admin.server)
             } else if admin.server.offer.is_queue() {
-                Job::Enqueue(value.clone())
+                queues::write(value.clone())
             } else {
                 on_probe_key(Action::Put(value.clone()), ReadKind::Log)
             };
@@ -127,8 +111,11 @@ impl AdminClient<'_, '_> {
     /// Sees whether a node answers. One that leaves reads to the leader must answer what else it is asked.
     pub(crate) fn ping(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
         // A dequeue could take a message that a step expects.
-        let job =
-            if self.server.offer.is_queue() { Job::Enqueue(self.new_value()) } else { probe.read.clone() };
+        let job = if self.server.offer.is_queue() {
+            queues::write(self.knowledge().new_value())
+        } else {
+            probe.read.clone()
+        };
         Ok(match self.ask(job, node)? {
             // A node may answer such a read before it has joined the cluster.
             Reply::Served(served) if self.server.has_stale_reads && served.value().is_none() => {

@@ -14,6 +14,7 @@ use crate::client::append;
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
+use crate::workload::queues;
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, ReadKind, Transaction};
 use seaworthy_checker::violation::Facts;
@@ -72,7 +73,7 @@ impl AdminClient<'_, '_> {
     /// breaks could not be told from one that the server lacks.
     pub(in crate::cluster) fn try_further_operations(&mut self) -> Result<(), Outage> {
         if self.server.offer.is_queue() {
-            return self.remove_probes();
+            return queues::remove_probes(self);
         }
 
         let work = self.work();
@@ -274,12 +275,12 @@ impl AdminClient<'_, '_> {
 
     fn jobs(&mut self, demand: &mut Demand) -> Result<Vec<Job>, Outage> {
         let is_log = self.server.offer.is_log();
-        let value = self.new_value();
+        let value = self.knowledge().new_value();
         let put = demand.on_key(Action::Put(value.clone()), ReadKind::Log);
 
         Ok(match demand.kind {
-            CallKind::Write if self.server.offer.is_queue() => vec![Job::Enqueue(value)],
-            CallKind::Read if self.server.offer.is_queue() => vec![Job::Dequeue { is_final: true }],
+            CallKind::Write if self.server.offer.is_queue() => vec![queues::write(value)],
+            CallKind::Read if self.server.offer.is_queue() => vec![queues::FINAL_DEQUEUE],
             CallKind::Write if is_log => vec![append(value, self.server)],
             CallKind::Write => vec![put],
             CallKind::Read if is_log => {
@@ -290,7 +291,10 @@ impl AdminClient<'_, '_> {
 
             // A server may refuse to swap another value, or to delete a missing key.
             CallKind::CompareAndSwap => {
-                vec![put, demand.on_key(Action::Cas(Some(value), self.new_value()), ReadKind::Log)]
+                vec![
+                    put,
+                    demand.on_key(Action::Cas(Some(value), self.knowledge().new_value()), ReadKind::Log),
+                ]
             }
             CallKind::Delete => vec![put, demand.on_key(Action::Delete, ReadKind::Log)],
 
@@ -304,7 +308,7 @@ impl AdminClient<'_, '_> {
                 Vec::from_iter(position.map(|position| Job::WatchFrom { position, pause: Span::ZERO }))
             }
             CallKind::ReadingTransaction => vec![Job::Transact(Job::read_of_transaction_keys())],
-            CallKind::WritingTransaction => transactions(&value, &self.new_value()),
+            CallKind::WritingTransaction => transactions(&value, &self.knowledge().new_value()),
 
             CallKind::Lease => self.on_new_lease(value, None),
             CallKind::Renew => self.on_new_lease(value, Some(LeaseAction::Renew)),

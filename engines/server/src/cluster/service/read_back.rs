@@ -1,9 +1,10 @@
 //! Reads back all that clients have written.
 
-use super::{Probe, on_key};
+use super::on_key;
 use crate::admin_client::tasks::{clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, USERS};
+use crate::workload::{Probe, queues};
 use seaworthy_checker::record::{Action, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -31,7 +32,7 @@ impl AdminClient<'_, '_> {
             self.await_nodes(probe)?;
         }
         if has_settled && self.server.offer.is_queue() {
-            self.drain(probe)?;
+            queues::drain(self, probe)?;
         }
         // A read of a permission needs a login, which is dear. One node is enough to show that one is lost.
         self.read_permissions(if has_settled { vec![first] } else { self.nodes.clone() })?;

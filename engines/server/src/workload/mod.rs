@@ -1,0 +1,48 @@
+//! The workload of a server, with one module for each data model.
+
+pub(crate) mod queues;
+pub(crate) mod turn;
+
+use crate::admin_client::AdminClient;
+use crate::task::{Job, bytes};
+use queues::Backlog;
+use seaworthy_checker::record::Bytes;
+use seaworthy_runner::adapter::program::{Fx, Notebook, page};
+
+/// The prefix of each value that the admin client writes.
+pub(crate) const PROBE_PREFIX: &str = "probe.";
+
+/// What the clients of a run, including the admin client, know about its data. It is an extension of the run
+/// state.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Knowledge {
+    pub(crate) queue: Backlog,
+
+    /// The number of writes that the admin client has tried.
+    pub(crate) probes: u64,
+}
+
+impl Knowledge {
+    /// Returns a value for the admin client that no call has written yet.
+    pub(crate) fn new_value(&mut self) -> Bytes {
+        self.probes += 1;
+        bytes(&format!("{PROBE_PREFIX}{};", self.probes))
+    }
+}
+
+pub(crate) fn knowledge<'a>(fx: Fx<'a, '_>) -> &'a mut Knowledge {
+    page(fx)
+}
+
+impl AdminClient<'_, '_> {
+    pub(crate) fn knowledge(&mut self) -> &mut Knowledge {
+        self.driver.sim.notebook_mut::<Notebook>().page_mut()
+    }
+}
+
+/// An acknowledged write by the admin client, or else its ping.
+pub(crate) struct Probe {
+    pub(crate) value: Bytes,
+    /// A read that finds the value, once a node has it. A dequeue may find any other message.
+    pub(crate) read: Job,
+}
