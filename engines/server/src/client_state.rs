@@ -67,10 +67,6 @@ pub(crate) struct ClientState {
     pub(crate) unpurged: BTreeSet<u64>,
     /// The queries that they have asked, as JSON.
     pub(crate) queries: SmallSet<Box<str>>,
-    /// The positions of the log at which clients know an entry.
-    pub(crate) positions: BTreeSet<u64>,
-    /// The highest position or revision that a client has seen.
-    pub(crate) highest_position: u64,
     /// The keys that they have tried to write with a lease, the oldest first.
     pub(crate) leases: Vec<Bytes>,
     /// The number of writes that have got an identifier.
@@ -112,10 +108,6 @@ impl ClientState {
                 self.keys.insert(call.key, call.key_name.clone());
             }
         }
-    }
-
-    pub(crate) fn note_position(&mut self, position: u64) {
-        self.highest_position = self.highest_position.max(position);
     }
 
     pub(crate) fn begin_watch(&mut self, client: ProcessId, node: ProcessId) {

@@ -8,6 +8,7 @@
 use crate::server::ConnectedServer;
 use crate::state::clients;
 use crate::task::{Job, LEASE_PREFIX, Reply, TRANSACTION_KEYS, USERS, bytes};
+use crate::workload::knowledge;
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
 use seaworthy_kv::Workload;
 use seaworthy_node::ClientOperation;
@@ -109,7 +110,7 @@ impl Turn<'_> {
     }
 
     fn old_revision(&self, fx: Fx<'_, '_>) -> u64 {
-        let highest = clients(fx).highest_position;
+        let highest = knowledge(fx).highest_position;
         let drawn = self.draw(THIRD, u64::MAX, fx);
         let span = if drawn.is_multiple_of(2) { highest.min(RECENT_REVISIONS) } else { highest };
         (highest - drawn / 2 % span.max(1)).max(1)

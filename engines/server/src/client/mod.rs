@@ -16,8 +16,6 @@ mod records;
 mod watches;
 mod worker;
 
-pub(crate) use worker::append;
-
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing, clients, command_log, note_success, state};

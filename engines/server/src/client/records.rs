@@ -1,9 +1,9 @@
 //! Records the tasks of a client, and their results.
 
-use crate::state::clients;
 use crate::task::{Job, Reply, Served};
+use crate::workload::{knowledge, logs};
 use seaworthy_checker::record::{
-    Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return, StreamEntry,
+    Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return,
 };
 use seaworthy_runner::adapter::program::{Fx, count_call};
 
@@ -12,12 +12,7 @@ pub(super) fn begin(job: &Job, has_stale_reads: bool, fx: Fx<'_, '_>) {
     let request = match job {
         Job::Key(call) | Job::Permission { call, .. } => return fx.note(Note::Call(Box::new(call.clone()))),
         Job::Append(value) | Job::Publish(value) => Request::Append(value.clone()),
-        Job::Read { positions, is_complete } => match positions[..] {
-            [position] if !has_stale_reads && !is_complete => Request::ReadEntry(position),
-            _ => {
-                Request::ReadLog { from: positions.first().copied().unwrap_or(0), is_complete: *is_complete }
-            }
-        },
+        Job::Read { positions, is_complete } => logs::read_request(positions, *is_complete, has_stale_reads),
         Job::Range { prefix, revision } => Request::Range { prefix: prefix.clone(), revision: *revision },
         Job::Transact(transaction) => Request::Transaction(Box::new(transaction.clone())),
         Job::Lease { key, action, .. } => Request::Lease { key: key.clone(), action: action.clone() },
@@ -42,8 +37,10 @@ pub(super) fn end(job: &Job, reply: &Reply, fx: Fx<'_, '_>) {
         fx.note(ClientNote::Error(error.into()).into());
     }
 
-    if let Reply::Served(Served { position: Some(position), .. }) = reply {
-        clients(fx).note_position(*position);
+    if let Reply::Served(served) = reply {
+        let known = knowledge(fx);
+        let highest = known.log.note_result(job, served).max(served.position);
+        known.note_position(highest.unwrap_or(0));
     }
 
     let note = match (job, reply) {
@@ -53,7 +50,7 @@ pub(super) fn end(job: &Job, reply: &Reply, fx: Fx<'_, '_>) {
             Note::Return(Box::new(returned(call, &as_key)))
         }
         (Job::Key(call) | Job::Permission { call, .. }, _) => Note::Return(Box::new(returned(call, reply))),
-        (_, Reply::Served(served)) => ClientNote::Answer(answer(job, served, fx)).into(),
+        (_, Reply::Served(served)) => ClientNote::Answer(answer(job, served)).into(),
         (_, Reply::NoEffect(_) | Reply::Unconnected(_)) => ClientNote::Answer(Answer::Refused).into(),
         (_, Reply::Unknown(_)) => ClientNote::Answer(Answer::Unknown).into(),
     };
@@ -79,25 +76,10 @@ pub(super) fn returned(call: &Call, reply: &Reply) -> Return {
     Return { client: call.client, number: call.number, outcome, index }
 }
 
-fn answer(job: &Job, served: &Served, fx: Fx<'_, '_>) -> Answer {
+fn answer(job: &Job, served: &Served) -> Answer {
     match job {
-        Job::Append(_) => {
-            clients(fx).positions.extend(served.position);
-            served.position.map_or(Answer::Unknown, Answer::Appended)
-        }
-        Job::Read { positions, .. } => {
-            let found = positions.iter().copied().zip(served.values.iter().cloned());
-            let entries: Vec<StreamEntry> = found
-                .filter(|(_, value)| value.is_some())
-                .map(|(position, value)| StreamEntry { position, key: Default::default(), value })
-                .collect();
-
-            for entry in &entries {
-                clients(fx).positions.insert(entry.position);
-                clients(fx).note_position(entry.position);
-            }
-            Answer::Entries(entries)
-        }
+        Job::Append(_) => served.position.map_or(Answer::Unknown, Answer::Appended),
+        Job::Read { positions, .. } => logs::read_answer(positions, served),
 
         // The revision that such an answer names is that of the store now, which is not what it has read.
         Job::Range { revision: Some(_), .. } => Answer::Found(Found { revision: None, ..served.found() }),

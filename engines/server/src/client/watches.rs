@@ -12,6 +12,7 @@ use super::worker::member;
 use super::{Attempt, Caller, RETRY, Source, large_values};
 use crate::state::{clients, note_success};
 use crate::task::{Job, Reply, Served, Task};
+use crate::workload::knowledge;
 use seaworthy_checker::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Fx;
@@ -143,7 +144,7 @@ impl Caller {
             self.watches.slots[watch].deadline = Some(now.saturating_add(lifetime));
 
             let position = first_position(self.watches.begun, fx);
-            self.watches.slots[watch].is_from_past = position <= clients(fx).highest_position;
+            self.watches.slots[watch].is_from_past = position <= knowledge(fx).highest_position;
             let pause = if watch.is_multiple_of(2) { self.watches.pause } else { Span::ZERO };
             (Task::new(Job::WatchFrom { position, pause }, node, Span::from_nanos(lifetime)), Some(position))
         };
@@ -216,13 +217,13 @@ impl Caller {
         self.watches.count(watch, None, fx);
 
         let client = fx.id();
-        let known = clients(fx);
+        let known = knowledge(fx);
         known.note_position(entry.position);
         if self.server.offer.is_log() {
-            known.positions.insert(entry.position);
+            known.log.positions.insert(entry.position);
         }
         if watch == 0 {
-            known.add_event(client, &entry);
+            clients(fx).add_event(client, &entry);
         }
         self.watches.note(watch, ClientNote::Watched(entry), fx);
 
@@ -242,7 +243,7 @@ impl Caller {
 
 /// Draws the position from which the watch with this ordinal begins. It is at least 1.
 fn first_position(ordinal: u64, fx: Fx<'_, '_>) -> u64 {
-    let highest = clients(fx).highest_position;
+    let highest = knowledge(fx).highest_position;
     let position = match fx.draw(START_KIND, ordinal, 3) {
         0 => highest.saturating_add(1).saturating_sub(fx.draw(START, ordinal, RECENT + 1)),
         1 => fx.draw(START, ordinal, highest.max(1)),

@@ -8,9 +8,9 @@ use super::{large_values, records};
 use crate::server::ConnectedServer;
 use crate::state::{clients, state};
 use crate::task::{Job, Reply, Task};
-use crate::workload::knowledge;
 use crate::workload::queues::{self, Consumer};
 use crate::workload::turn::with_turn;
+use crate::workload::{knowledge, logs};
 use core::mem::take;
 use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
 use seaworthy_kv::{Decision, Key, LastSeen, Purpose, ServerWork, Value, Workload, choose};
@@ -21,11 +21,8 @@ use sim_core::{ProcessId, Span, VirtualTime};
 /// The purposes of draws. The lower numbers are those of [`Purpose`].
 const THINK: u32 = 32;
 const MOVE: u32 = 33;
-const POSITION: u32 = 34;
-const DEPTH: u32 = 35;
 const IS_LARGE: u32 = 36;
 const SIZE: u32 = 37;
-const IS_AHEAD: u32 = 38;
 
 /// One of this many writes has a large value, if the workload has such values.
 const LARGE_ONE_IN: u64 = 4;
@@ -36,10 +33,6 @@ const MOVE_ONE_IN: u64 = 16;
 /// It moves after one of this many unknown outcomes. So some clients stay with a node that is cut off or
 /// paused, and see what it answers afterwards.
 const MOVE_AFTER_UNKNOWN_ONE_IN: u64 = 2;
-
-/// One of this many reads of a log goes to any entry, and the others to one of the `RECENT` newest.
-const DEEP_READ_ONE_IN: u64 = 4;
-const RECENT: usize = 3;
 
 /// The shortest pause after an error, in nanoseconds. An error may take no time.
 const PAUSE_MIN: u64 = 5_000_000;
@@ -139,7 +132,9 @@ impl Worker {
         let mut call = call(0, 0, choose(&self.workload, &self.last_seen, which, &mut KeyedDraws(fx)));
 
         if server.offer.is_log() {
-            call.key = self.position_to_read(server, fx);
+            call.key = with_turn(self.id, self.begun, &self.workload, server, fx, |turn, known| {
+                known.log.draw_position(turn, known.highest_position)
+            });
         }
         if self.is_purging(fx.now()) {
             purge(&mut call, server, fx);
@@ -171,18 +166,6 @@ impl Worker {
         }
         clients(fx).large_bytes = total;
         Some(size)
-    }
-
-    fn position_to_read(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> u64 {
-        // Without a watch, only reads find out where published values are.
-        if server.offer.offers(ClientOperation::Publish) && fx.draw(IS_AHEAD, self.begun, 2) == 0 {
-            return clients(fx).highest_position.saturating_add(1);
-        }
-
-        let known = clients(fx).positions.len();
-        let among = if fx.draw(DEPTH, self.begun, DEEP_READ_ONE_IN) == 0 { known } else { known.min(RECENT) };
-        let drawn = usize::try_from(fx.draw(POSITION, self.begun, among.max(1) as u64)).unwrap_or(0);
-        clients(fx).positions.iter().nth_back(drawn).map_or(1, |position| *position)
     }
 
     pub(super) fn learn(
@@ -262,17 +245,11 @@ pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
     members[turn % members.len()]
 }
 
-/// Returns the job with which the client adds a value to its log.
-pub(crate) fn append(value: Bytes, server: &ConnectedServer) -> Job {
-    if server.offer.offers(ClientOperation::Publish) { Job::Publish(value) } else { Job::Append(value) }
-}
-
-/// Returns what a call means for a server. In a log, the key of a read is its position.
+/// Returns what a call means for a server.
 pub(super) fn job_of(call: Call, server: &ConnectedServer) -> Job {
     match call.action {
         Action::Execute(_) | Action::Query(_) => Job::Key(Call { read: ReadKind::Log, ..call }),
-        Action::Put(value) | Action::Append(value) if server.offer.is_log() => append(value, server),
-        _ if server.offer.is_log() => Job::Read { positions: vec![call.key], is_complete: false },
+        _ if server.offer.is_log() => logs::job_of(call, &server.offer),
         action if server.offer.is_queue() => queues::job_of(action),
         Action::Get if server.has_stale_reads => Job::Key(Call { read: ReadKind::Local, ..call }),
         _ => Job::Key(Call { read: ReadKind::Log, ..call }),

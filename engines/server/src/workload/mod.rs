@@ -1,10 +1,12 @@
 //! The workload of a server, with one module for each data model.
 
+pub(crate) mod logs;
 pub(crate) mod queues;
 pub(crate) mod turn;
 
 use crate::admin_client::AdminClient;
 use crate::task::{Job, bytes};
+use logs::KnownLog;
 use queues::Backlog;
 use seaworthy_checker::record::Bytes;
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
@@ -12,17 +14,29 @@ use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 /// The prefix of each value that the admin client writes.
 pub(crate) const PROBE_PREFIX: &str = "probe.";
 
+/// The attempts that wait for one probe, before the admin client writes another.
+pub(crate) const ATTEMPTS_PER_PROBE: u32 = 8;
+
+pub(crate) const BEHIND: &str = "its reads do not show the last write";
+
 /// What the clients of a run, including the admin client, know about its data. It is an extension of the run
 /// state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Knowledge {
+    pub(crate) log: KnownLog,
     pub(crate) queue: Backlog,
 
+    /// The highest position or revision that a client has seen.
+    pub(crate) highest_position: u64,
     /// The number of writes that the admin client has tried.
     pub(crate) probes: u64,
 }
 
 impl Knowledge {
+    pub(crate) fn note_position(&mut self, position: u64) {
+        self.highest_position = self.highest_position.max(position);
+    }
+
     /// Returns a value for the admin client that no call has written yet.
     pub(crate) fn new_value(&mut self) -> Bytes {
         self.probes += 1;

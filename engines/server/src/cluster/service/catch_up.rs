@@ -4,57 +4,14 @@
 //! last reads take place. So these waits write further probes until one of them shows. In a log, they then
 //! wait for the newest probe too, because the last read must find every acknowledged entry.
 
-use super::{BEHIND, PUBLISHED_MAX, Probe, UNKNOWN_MAX};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, Served, bytes};
+use crate::workload::{ATTEMPTS_PER_PROBE, BEHIND, Probe, logs};
 use core::ops::ControlFlow::{Break, Continue};
-use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
+use seaworthy_checker::record::{Action, Call, ReadKind};
 use sim_core::ProcessId;
 
-/// The attempts that wait for one probe, before the admin client writes another.
-const ATTEMPTS_PER_PROBE: u32 = 8;
-
 impl AdminClient<'_, '_> {
-    /// Finds a value that was published, or a later one that replaces it as the probe.
-    pub(super) fn locate(&mut self, value: Bytes, expected: u64) -> Result<Probe, Outage> {
-        let mut values = vec![value];
-        let found = self.scan_log(&mut values, expected, true)?;
-        match values.pop() {
-            Some(newest) if newest != found.value => self.scan_log(&mut vec![newest], expected, false),
-            _ => Ok(found),
-        }
-    }
-
-    /// Finds any of the values. Each attempt reads twice as far from the `expected` position as the one
-    /// before. It also reads backwards, because the log may have lost its end.
-    fn scan_log(&mut self, values: &mut Vec<Bytes>, expected: u64, may_write: bool) -> Result<Probe, Outage> {
-        let mut attempts = 0;
-        let mut gap = 0;
-        self.retry_on_any(|admin, node| {
-            attempts += 1;
-            if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
-                values.push(admin.write_new_value()?.0);
-            }
-
-            gap = (gap * 2).clamp(1, UNKNOWN_MAX);
-            let mut empty = 0;
-            for position in expected.saturating_sub(gap) + 1..=PUBLISHED_MAX {
-                let read = Job::Read { positions: vec![position], is_complete: false };
-                match admin.read(&read, node)?.map(|served| served.value()) {
-                    Attempt::Served(Some(value)) if values.contains(&value) => {
-                        return Ok(Attempt::Served(Probe { value, read }));
-                    }
-                    Attempt::Served(Some(_)) => empty = 0,
-                    Attempt::Served(None) if position < expected => {}
-                    Attempt::Served(None) if empty + 1 < gap => empty += 1,
-                    Attempt::Served(None) => break,
-                    Attempt::Failed(error) => return Ok(Attempt::Failed(error)),
-                }
-            }
-            Ok(Attempt::Failed(BEHIND.into()))
-        })
-    }
-
     /// Waits until a node shows a new write, and so all earlier ones.
     pub(super) fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         let mut probes = vec![self.write_elsewhere(node)?];
@@ -132,7 +89,7 @@ impl AdminClient<'_, '_> {
             Job::Key(call @ Call { action: Action::Get, .. }) => {
                 judge.is_replaced(&(bytes(&call.key_text()), served.value()))
             }
-            Job::Read { .. } => served.values.last() == Some(&None) || judge.lacks_published(&served.values),
+            Job::Read { .. } => logs::misses_write(&self.driver.sim, served),
             _ => false,
         }
     }

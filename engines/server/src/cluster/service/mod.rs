@@ -27,25 +27,15 @@ pub(super) use promises::BrokenPromise;
 
 use crate::admin_client::tasks::{ask_last, clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::client::append;
 use crate::task::{Job, Reply};
-use crate::workload::{Probe, queues};
+use crate::workload::{BEHIND, Probe, logs, queues};
 use seaworthy_checker::record::{Action, Bytes, Call, ReadKind};
-use seaworthy_node::ClientOperation;
 use sim_core::ProcessId;
 
 /// The key that the admin client writes, and its name. No scenario can name it.
 const PROBE_KEY: u64 = Call::PROBE_KEY;
 
 const PROBE_KEY_NAME: &str = "Probe";
-
-/// The most positions without a known entry that a read of the whole log includes.
-const UNKNOWN_MAX: u64 = 1_000;
-
-/// The highest position that the admin client reads if appends name none.
-const PUBLISHED_MAX: u64 = 1_000_000;
-
-const BEHIND: &str = "its reads do not show the last write";
 
 impl AdminClient<'_, '_> {
     /// Waits until the cluster is set up and takes a write.
@@ -82,13 +72,13 @@ impl AdminClient<'_, '_> {
             return Ok(Probe { value: Bytes::default(), read: Job::Ping });
         }
 
-        let next = clients(self.driver).positions.last().map_or(1, |last| last.saturating_add(1));
+        let next = self.knowledge().log.next_position();
         let (value, position) = self.write_new_value()?;
         let read = match position {
             _ if self.server.offer.is_queue() => queues::DEQUEUE,
             _ if !self.server.offer.is_log() => on_probe_key(Action::Get, self.read_kind()),
-            Some(position) => Job::Read { positions: vec![position], is_complete: false },
-            None => return self.locate(value, next),
+            Some(position) => logs::read(position),
+            None => return logs::locate(self, value, next),
         };
         Ok(Probe { value, read })
     }
@@ -98,7 +88,7 @@ impl AdminClient<'_, '_> {
         self.retry_on_any(|admin, node| {
             let value = admin.knowledge().new_value();
             let write = if admin.server.offer.is_log() {
-                append(value.clone(), admin.server)
+                logs::write(value.clone(), &admin.server.offer)
             } else if admin.server.offer.is_queue() {
                 queues::write(value.clone())
             } else {
@@ -132,21 +122,6 @@ impl AdminClient<'_, '_> {
     pub(crate) fn write_elsewhere(&mut self, node: ProcessId) -> Result<Probe, Outage> {
         ask_last(&mut self.candidates, &|other| other == node);
         self.write()
-    }
-
-    /// Returns the positions of all known entries, and those between them unless they are too many.
-    pub(crate) fn positions(&mut self) -> Vec<u64> {
-        let known = &clients(self.driver).positions;
-        match known.first().zip(known.last()) {
-            // No client knows where the values are that it has published.
-            Some((_, last)) if self.server.offer.offers(ClientOperation::Publish) => {
-                (1..=*last.min(&PUBLISHED_MAX)).collect()
-            }
-            Some((first, last)) if last - first < known.len() as u64 + UNKNOWN_MAX => {
-                (*first..=*last).collect()
-            }
-            _ => known.iter().copied().collect(),
-        }
     }
 }
 

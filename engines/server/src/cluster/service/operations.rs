@@ -10,11 +10,10 @@
 use super::{BrokenPromise, PROBE_KEY, PROBE_KEY_NAME, on_key};
 use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::client::append;
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
-use crate::workload::queues;
+use crate::workload::{logs, queues};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, ReadKind, Transaction};
 use seaworthy_checker::violation::Facts;
@@ -281,12 +280,9 @@ impl AdminClient<'_, '_> {
         Ok(match demand.kind {
             CallKind::Write if self.server.offer.is_queue() => vec![queues::write(value)],
             CallKind::Read if self.server.offer.is_queue() => vec![queues::FINAL_DEQUEUE],
-            CallKind::Write if is_log => vec![append(value, self.server)],
+            CallKind::Write if is_log => vec![logs::write(value, &self.server.offer)],
             CallKind::Write => vec![put],
-            CallKind::Read if is_log => {
-                let positions = Vec::from_iter(clients(self.driver).positions.last().copied());
-                vec![Job::Read { positions, is_complete: false }]
-            }
+            CallKind::Read if is_log => vec![self.knowledge().log.read_of_last_entry()],
             CallKind::Read => vec![demand.on_key(Action::Get, self.read_kind())],
 
             // A server may refuse to swap another value, or to delete a missing key.
@@ -344,14 +340,14 @@ impl AdminClient<'_, '_> {
     /// less and less often: a node that lags needs time to reach it, but the server may also compact it.
     fn recent_position(&mut self, demand: &mut Demand) -> Result<Option<u64>, Outage> {
         if demand.attempts.is_power_of_two() {
-            let before = clients(self.driver).highest_position;
+            let before = self.knowledge().highest_position;
             let probe = self.write()?;
             // Some clients report a revision only when they read.
-            if clients(self.driver).highest_position == before {
+            if self.knowledge().highest_position == before {
                 drop(self.attempt(probe.read, self.candidates[0])?);
             }
 
-            let highest = clients(self.driver).highest_position;
+            let highest = self.knowledge().highest_position;
             demand.position = (highest > before).then_some(highest);
         }
         Ok(demand.position)

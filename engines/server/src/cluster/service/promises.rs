@@ -45,7 +45,7 @@ impl AdminClient<'_, '_> {
         let mut left = self.wait_limit.plus(PAUSE_MAX).nanos();
 
         // A watch may begin after any of the writes. Only the entries before them must all have come.
-        let due = clients(self.driver).positions.clone();
+        let due = self.knowledge().log.positions.clone();
         let redelivers = self.server.redelivers;
         let missing = |watcher: &Watcher| if redelivers { watcher.first_missing(&due) } else { None };
         while !waiting.is_empty() && left > 0 {

@@ -87,8 +87,9 @@ impl AdminClient<'_, '_> {
         }
         let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
 
+        let offer = &self.server.offer;
         let mut reads = if is_log {
-            vec![Job::Read { positions: self.positions(), is_complete: !may_lag }]
+            vec![self.knowledge().log.final_read(offer, !may_lag)]
         } else {
             let keys = clients(self.driver).keys.clone().into_iter();
             keys.map(|(key, name)| on_key(key, name, Action::Get, kind)).collect()
@@ -107,13 +108,7 @@ impl AdminClient<'_, '_> {
         }
 
         for job in &reads {
-            // A watch may have shown more entries since the last attempt.
-            let current = |admin: &mut Self| match job {
-                Job::Read { is_complete: true, .. } => {
-                    Job::Read { positions: admin.positions(), is_complete: true }
-                }
-                other => other.clone(),
-            };
+            let current = |admin: &mut Self| admin.knowledge().log.updated(job, offer);
             if let Attempt::Failed(refusal) = self.read_with(&current, node)? {
                 return Ok(Attempt::Failed(refusal));
             }
