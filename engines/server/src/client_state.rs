@@ -3,7 +3,7 @@
 use crate::commands::NamedTexts;
 use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error, unserved};
-use crate::task::{LEASE_PREFIX, Reply, bytes};
+use crate::task::Reply;
 use crate::workload::PROBE_PREFIX;
 use seaworthy_checker::record::{Action, Bytes, Call, StreamEntry};
 use seaworthy_kv::Workload;
@@ -67,8 +67,6 @@ pub(crate) struct ClientState {
     pub(crate) unpurged: BTreeSet<u64>,
     /// The queries that they have asked, as JSON.
     pub(crate) queries: SmallSet<Box<str>>,
-    /// The keys that they have tried to write with a lease, the oldest first.
-    pub(crate) leases: Vec<Bytes>,
     /// The number of writes that have got an identifier.
     pub(crate) identifiers: u64,
     /// The number of bytes in the large values so far.
@@ -84,19 +82,6 @@ pub(crate) struct ClientState {
 }
 
 impl ClientState {
-    /// Returns the key of a new lease, which must expire at the end of the run.
-    pub(crate) fn new_lease_key(&mut self) -> Bytes {
-        let key = bytes(&format!("{LEASE_PREFIX}{}", self.leases.len()));
-        self.leases.push(key.clone());
-        key
-    }
-
-    /// Notes that a key gets a further lease, which makes it the newest.
-    pub(crate) fn reuse_lease_key(&mut self, key: &Bytes) {
-        self.leases.retain(|other| other != key);
-        self.leases.push(key.clone());
-    }
-
     /// Notes what the admin client must read back after this call.
     pub(crate) fn note_call(&mut self, call: &Call) {
         match &call.action {

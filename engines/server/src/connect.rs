@@ -5,7 +5,8 @@ use crate::commands::Occasion;
 use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
 use crate::server::{ConnectedServer, Placement, Server, tree};
-use crate::task::{LEASE_PREFIX, TRANSACTION_KEYS};
+use crate::task::TRANSACTION_KEYS;
+use crate::workload::leases;
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{
@@ -369,8 +370,8 @@ fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription)
 /// Returns a key that a step names, and that belongs to the workload's transactions or leases.
 fn reserved_key(scenario: &Scenario, work: ServerWork) -> Option<String> {
     let is_reserved = |key: &String| {
-        let is_of_lease = key.strip_prefix(LEASE_PREFIX).is_some_and(|number| number.parse::<u64>().is_ok());
-        (work.lease > 0 && is_of_lease) || (work.transaction > 0 && TRANSACTION_KEYS.contains(&key.as_str()))
+        (work.lease > 0 && leases::is_reserved(key))
+            || (work.transaction > 0 && TRANSACTION_KEYS.contains(&key.as_str()))
     };
     key_numbers(scenario).keys().map(ToString::to_string).find(is_reserved)
 }

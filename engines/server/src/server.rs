@@ -215,11 +215,6 @@ impl ConnectedServer {
         self.server.roster.of_scenario(count, roles).expect("a run with invalid host names is refused")
     }
 
-    /// Returns the lifetime of each lease, in whole seconds. It outlasts an election.
-    pub(crate) fn lease_lifetime(&self) -> Span {
-        Span::from_secs(self.election_timeout_max().times(2).nanos().div_ceil(1_000_000_000).max(3))
-    }
-
     /// Returns the part of a workload's further work that the client offers.
     pub(crate) fn offered(&self, mut work: ServerWork) -> ServerWork {
         for (key, weight) in work.weights_mut() {

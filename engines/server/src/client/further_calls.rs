@@ -1,17 +1,14 @@
 //! Draws the calls that only servers support: ranges, transactions, leases and permissions.
 //!
 //! Transactions and leases have keys of their own. Ranges read those, and the keys of the workload.
-//!
-//! If the client declares `Detaches`, a key may get one lease after another. Only its owner writes it, and
-//! never after a grant or a revocation with an unknown outcome, which could still hit the newer value.
 
 use crate::server::ConnectedServer;
-use crate::state::clients;
-use crate::task::{Job, LEASE_PREFIX, Reply, TRANSACTION_KEYS, USERS, bytes};
+use crate::task::{Job, Reply, TRANSACTION_KEYS, USERS, bytes};
 use crate::workload::knowledge;
-use seaworthy_checker::record::{Action, Bytes, LeaseAction, Transaction};
+use crate::workload::leases::{self, Holder};
+use crate::workload::turn::with_turn;
+use seaworthy_checker::record::{Action, Bytes, Transaction};
 use seaworthy_kv::Workload;
-use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::small_map::SmallMap;
 
@@ -23,9 +20,6 @@ const THIRD: u32 = 43;
 
 /// Half of the reads of an old revision go back at most this far.
 const RECENT_REVISIONS: u64 = 8;
-
-/// A read of a lease goes to one of this many newest ones.
-const RECENT_LEASES: usize = 6;
 
 #[derive(Clone, Copy)]
 enum Kind {
@@ -41,10 +35,7 @@ enum Kind {
 pub(super) struct FurtherCalls {
     /// The values that it has last seen under the keys of transactions.
     last_seen: SmallMap<Bytes, Bytes>,
-    /// The key of the lease that it holds, and the server's name for that lease.
-    lease: Option<(Bytes, Bytes)>,
-    /// The key of its last grant or revocation, unless the outcome of that call is unknown.
-    reusable_key: Option<Bytes>,
+    holder: Holder,
 }
 
 /// One operation of one client, for which draws are made.
@@ -60,19 +51,9 @@ impl Turn<'_> {
         fx.draw(purpose, self.operation, bound.max(1))
     }
 
-    fn pick<'i, T>(&self, purpose: u32, items: &'i [T], fx: Fx<'_, '_>) -> Option<&'i T> {
-        items.get(usize::try_from(self.draw(purpose, items.len() as u64, fx)).ok()?)
-    }
-
     /// Returns the value that only this operation writes.
     fn value(&self) -> Bytes {
         bytes(&format!("{}.{};", self.client, self.operation))
-    }
-
-    /// Returns whether the client gives its key one lease after another, as a lock or a service registry
-    /// does. Client 0 never does, so that some keys are left to expire.
-    const fn reuses_keys(&self) -> bool {
-        self.server.detaches && self.client > 0
     }
 
     /// Draws a kind of call, or `None` for one of the workload's `mix`.
@@ -105,7 +86,7 @@ impl Turn<'_> {
             0 => bytes("k"),
             1 => bytes(&format!("k{}", self.draw(SECOND, u64::from(self.workload.keys).min(10), fx))),
             2 if has_transactions => bytes("t"),
-            _ => bytes(LEASE_PREFIX),
+            _ => bytes(leases::PREFIX),
         }
     }
 
@@ -140,7 +121,11 @@ impl FurtherCalls {
             Kind::Range => Job::Range { prefix: turn.prefix(fx), revision: None },
             Kind::RangeAt => Job::Range { prefix: turn.prefix(fx), revision: Some(turn.old_revision(fx)) },
             Kind::Transaction => Job::Transact(self.transaction(turn, fx)),
-            Kind::Lease => self.on_lease(turn, fx),
+            Kind::Lease => {
+                with_turn(turn.client, turn.operation, turn.workload, turn.server, fx, |turn, known| {
+                    self.holder.draw(turn, &mut known.leases)
+                })
+            }
             Kind::Permission => turn.permission(fx),
         })
     }
@@ -160,71 +145,16 @@ impl FurtherCalls {
         Transaction { reads, expected, writes }
     }
 
-    /// Draws what to do with the client's lease, or begins a new one. It leaves some leases to expire.
-    /// A client with an odd number keeps its lease while it can, so that some leases outlast a fault.
-    /// Any other that uses its key again often does so instead of a renewal, and checks that its key exists.
-    fn on_lease(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
-        let leases = &clients(fx).leases;
-        let recent = leases[leases.len().saturating_sub(RECENT_LEASES)..].to_vec();
-        let other = turn.pick(SECOND, &recent, fx).cloned();
-
-        let offers = |operation| turn.server.offer.offers(operation);
-        let keeps = !turn.client.is_multiple_of(2);
-        let rewrites = turn.reuses_keys() && !keeps;
-        let read = |key| Job::Lease { key, action: LeaseAction::Read, lease: Bytes::default() };
-        match (turn.draw(FIRST, 12, fx), self.lease.clone(), other) {
-            (0..4, Some((key, _)), _) if rewrites => read(key),
-            (0..4, _, Some(key)) => read(key),
-            (4..7, ..) if rewrites => self.grant(turn, fx),
-            (drawn @ 4.., Some((key, lease)), _)
-                if (keeps || drawn < 10) && offers(ClientOperation::Renew) =>
-            {
-                Job::Lease { key, action: LeaseAction::Renew, lease }
-            }
-            (10, Some((key, lease)), _) if offers(ClientOperation::Revoke) => {
-                self.lease = None;
-                Job::Lease { key, action: LeaseAction::Revoke, lease }
-            }
-            _ => self.grant(turn, fx),
-        }
-    }
-
-    /// Begins a new lease, on the client's last key or on a new one.
-    fn grant(&mut self, turn: &Turn<'_>, fx: Fx<'_, '_>) -> Job {
-        self.lease = None;
-        let key = match &self.reusable_key {
-            Some(key) if turn.reuses_keys() => {
-                clients(fx).reuse_lease_key(key);
-                key.clone()
-            }
-            _ => clients(fx).new_lease_key(),
-        };
-
-        let action = LeaseAction::Grant { value: turn.value(), lifetime: turn.server.lease_lifetime() };
-        Job::Lease { key, action, lease: Bytes::default() }
-    }
-
     /// Remembers the result of a call.
     pub(super) fn learn(&mut self, job: &Job, reply: &Reply) {
-        if let Job::Lease { key, action: LeaseAction::Grant { .. } | LeaseAction::Revoke, .. } = job {
-            self.reusable_key = (!matches!(reply, Reply::Unknown(_))).then(|| key.clone());
-        }
-
-        let Reply::Served(served) = reply else { return };
-        match job {
-            Job::Transact(transaction) => {
-                let found = served.found();
-                let commits = transaction.commits(&found);
-                self.last_seen.extend(found.pairs);
-                if commits {
-                    self.last_seen.extend(transaction.writes.iter().cloned());
-                }
+        self.holder.learn(job, reply);
+        if let (Job::Transact(transaction), Reply::Served(served)) = (job, reply) {
+            let found = served.found();
+            let commits = transaction.commits(&found);
+            self.last_seen.extend(found.pairs);
+            if commits {
+                self.last_seen.extend(transaction.writes.iter().cloned());
             }
-            Job::Lease { key, action: LeaseAction::Grant { .. }, .. } => {
-                self.lease = Some((key.clone(), served.value().unwrap_or_default()));
-            }
-            Job::Lease { action: LeaseAction::Renew, .. } if !served.is_true() => self.lease = None,
-            _ => {}
         }
     }
 }

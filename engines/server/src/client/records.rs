@@ -1,9 +1,9 @@
 //! Records the tasks of a client, and their results.
 
 use crate::task::{Job, Reply, Served};
-use crate::workload::{knowledge, logs};
+use crate::workload::{knowledge, leases, logs};
 use seaworthy_checker::record::{
-    Action, Answer, Bytes, Call, ClientNote, Found, LeaseAction, Note, Outcome, Request, Return,
+    Action, Answer, Bytes, Call, ClientNote, Found, Note, Outcome, Request, Return,
 };
 use seaworthy_runner::adapter::program::{Fx, count_call};
 
@@ -84,11 +84,7 @@ fn answer(job: &Job, served: &Served) -> Answer {
         // The revision that such an answer names is that of the store now, which is not what it has read.
         Job::Range { revision: Some(_), .. } => Answer::Found(Found { revision: None, ..served.found() }),
         Job::Range { .. } | Job::Transact(_) => Answer::Found(served.found()),
-        Job::Lease { key, action: LeaseAction::Read, .. } => {
-            let pairs = Vec::from_iter(served.value().map(|value| (key.clone(), value)));
-            Answer::Found(Found { pairs, revision: None })
-        }
-        Job::Lease { action: LeaseAction::Renew, .. } if !served.is_true() => Answer::Expired,
+        Job::Lease { key, action, .. } => leases::answer(key, action, served),
 
         Job::Dequeue { .. } => Answer::Message(served.value()),
         Job::State => Answer::State(served.value().unwrap_or_default()),

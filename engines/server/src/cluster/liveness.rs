@@ -7,13 +7,13 @@
 //! If the scenario asks for it, bare quorums must serve before everything is healed (`quorum/`).
 
 use super::outage::rule_on;
-use super::service::BrokenPromise;
 use super::{damage, quorum};
 use crate::admin_client::tasks::{await_clients, clients, layout, state, with_obstacle};
 use crate::admin_client::{AdminClient, Outage, wait_limit};
 use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::verdict::{Exemption, Incident, Ruling};
+use crate::workload::BrokenPromise;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Facts, Property, node_list};
 use seaworthy_runner::internals::{Driver, Halt, Liveness};

@@ -18,9 +18,6 @@ const LIMIT_MARGIN: u64 = 256;
 /// The keys of transactions. No other call writes them.
 pub(crate) const TRANSACTION_KEYS: [&str; 4] = ["t0", "t1", "t2", "t3"];
 
-/// How the key of a lease begins. A number follows.
-pub(crate) const LEASE_PREFIX: &str = "lease";
-
 /// The users of a run with permissions.
 pub(crate) const USERS: [&str; 2] = ["user0", "user1"];
 

@@ -1,15 +1,19 @@
 //! The workload of a server, with one module for each data model.
 
+pub(crate) mod leases;
 pub(crate) mod logs;
 pub(crate) mod queues;
 pub(crate) mod turn;
 
 use crate::admin_client::AdminClient;
 use crate::task::{Job, bytes};
+use leases::KnownLeases;
 use logs::KnownLog;
 use queues::Backlog;
 use seaworthy_checker::record::Bytes;
+use seaworthy_checker::violation::Facts;
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
+use sim_core::ProcessId;
 
 /// The prefix of each value that the admin client writes.
 pub(crate) const PROBE_PREFIX: &str = "probe.";
@@ -25,6 +29,7 @@ pub(crate) const BEHIND: &str = "its reads do not show the last write";
 pub(crate) struct Knowledge {
     pub(crate) log: KnownLog,
     pub(crate) queue: Backlog,
+    pub(crate) leases: KnownLeases,
 
     /// The highest position or revision that a client has seen.
     pub(crate) highest_position: u64,
@@ -59,4 +64,12 @@ pub(crate) struct Probe {
     pub(crate) value: Bytes,
     /// A read that finds the value, once a node has it. A dequeue may find any other message.
     pub(crate) read: Job,
+}
+
+/// What a cluster has not done in time.
+pub(crate) struct BrokenPromise {
+    pub(crate) node: Option<ProcessId>,
+    pub(crate) facts: Facts,
+    /// The last error of the client.
+    pub(crate) error: String,
 }

@@ -5,7 +5,9 @@
 
 use super::{Knowledge, knowledge};
 use crate::server::ConnectedServer;
+use crate::task::bytes;
 use core::mem::take;
+use seaworthy_checker::record::Bytes;
 use seaworthy_kv::Workload;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Fx;
@@ -55,6 +57,11 @@ impl Turn<'_> {
 
     pub(crate) fn one_in(&self, purpose: Draw, count: u64) -> bool {
         self.below(purpose, count) == 0
+    }
+
+    /// Returns the value that only this operation writes.
+    pub(crate) fn value(&self) -> Bytes {
+        bytes(&format!("{}.{};", self.client, self.operation))
     }
 
     pub(crate) fn offers(&self, operation: ClientOperation) -> bool {

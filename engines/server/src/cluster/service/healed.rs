@@ -4,11 +4,11 @@
 //! stale. But they may reach a deposed leader, which has writes that the cluster has lost, and lacks others.
 //! So only the reads of the settled cluster, on new connections, say which writes are lost.
 
-use super::{BrokenPromise, Probe};
 use crate::admin_client::tasks::{layout, poll, reconnect, state, supervise_with_new_members};
 use crate::admin_client::{AdminClient, Outage, PAUSE_MIN, longer};
 use crate::state::Past;
 use crate::task::Reply;
+use crate::workload::{BrokenPromise, Probe};
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::node_list;
 use seaworthy_node::ClientOperation;

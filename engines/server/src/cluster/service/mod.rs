@@ -23,7 +23,6 @@ mod read_back;
 mod refusals;
 
 pub(super) use each_node::NodeService;
-pub(super) use promises::BrokenPromise;
 
 use crate::admin_client::tasks::{ask_last, clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};

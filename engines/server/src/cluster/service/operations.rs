@@ -7,13 +7,13 @@
 //! A call rests on nothing from before the healing: a revision may be compacted by now, and a lease may have
 //! expired. These writes replace the values of the run, so they come after those have been read back.
 
-use super::{BrokenPromise, PROBE_KEY, PROBE_KEY_NAME, on_key};
+use super::{PROBE_KEY, PROBE_KEY_NAME, on_key};
 use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
-use crate::workload::{logs, queues};
+use crate::workload::{BrokenPromise, leases, logs, queues};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, ReadKind, Transaction};
 use seaworthy_checker::violation::Facts;
@@ -260,10 +260,7 @@ impl AdminClient<'_, '_> {
         demand.attempts += 1;
         let mut previous = Served::default();
         for mut job in self.jobs(demand)? {
-            // Only the answer to the grant has the name of the new lease.
-            if let Job::Lease { lease, .. } = &mut job {
-                *lease = previous.value().unwrap_or_default();
-            }
+            leases::complete(&mut job, &previous);
             match self.attempt(job, node)? {
                 Attempt::Served(served) => previous = served,
                 Attempt::Failed(error) => return Ok(Attempt::Failed(error)),
@@ -273,7 +270,8 @@ impl AdminClient<'_, '_> {
     }
 
     fn jobs(&mut self, demand: &mut Demand) -> Result<Vec<Job>, Outage> {
-        let is_log = self.server.offer.is_log();
+        let server = self.server;
+        let is_log = server.offer.is_log();
         let value = self.knowledge().new_value();
         let put = demand.on_key(Action::Put(value.clone()), ReadKind::Log);
 
@@ -306,9 +304,9 @@ impl AdminClient<'_, '_> {
             CallKind::ReadingTransaction => vec![Job::Transact(Job::read_of_transaction_keys())],
             CallKind::WritingTransaction => transactions(&value, &self.knowledge().new_value()),
 
-            CallKind::Lease => self.on_new_lease(value, None),
-            CallKind::Renew => self.on_new_lease(value, Some(LeaseAction::Renew)),
-            CallKind::Revoke => self.on_new_lease(value, Some(LeaseAction::Revoke)),
+            CallKind::Lease => self.knowledge().leases.demand(value, None, server),
+            CallKind::Renew => self.knowledge().leases.demand(value, Some(LeaseAction::Renew), server),
+            CallKind::Revoke => self.knowledge().leases.demand(value, Some(LeaseAction::Revoke), server),
             CallKind::Permit => {
                 let actions = [Action::Put(bytes(Job::ALLOWED)), Action::Delete];
                 actions.map(|action| Job::on_permission(0, action)).into()
@@ -326,14 +324,6 @@ impl AdminClient<'_, '_> {
     fn ranges(&self, revision: Option<u64>) -> Vec<Job> {
         let prefixes: &[&str] = if self.work().transaction > 0 { &["k", "t"] } else { &["k"] };
         prefixes.iter().map(|prefix| Job::Range { prefix: bytes(prefix), revision }).collect()
-    }
-
-    /// Returns the grant of a new lease, and a further call on that lease.
-    fn on_new_lease(&mut self, value: Bytes, further: Option<LeaseAction>) -> Vec<Job> {
-        let key = clients(self.driver).new_lease_key();
-        let grant = LeaseAction::Grant { value, lifetime: self.server.lease_lifetime() };
-        let actions = [grant].into_iter().chain(further);
-        actions.map(|action| Job::Lease { key: key.clone(), action, lease: Bytes::default() }).collect()
     }
 
     /// Returns the revision or position of a recent write, unless the client reports none. It is replaced

@@ -4,7 +4,7 @@ use super::on_key;
 use crate::admin_client::tasks::{clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, USERS};
-use crate::workload::{Probe, queues};
+use crate::workload::{Probe, leases, queues};
 use seaworthy_checker::record::{Action, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -52,10 +52,7 @@ impl AdminClient<'_, '_> {
             }
         }
 
-        for key in self.checked_leases() {
-            self.read_lease(&key)?;
-        }
-        Ok(())
+        leases::read_back(self)
     }
 
     /// Lets each of these nodes say what each user may do, if the run has users.
