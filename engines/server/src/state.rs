@@ -9,7 +9,6 @@ use crate::commands::{CommandLog, Obstacle};
 use crate::layout::Layout;
 use crate::task::{Job, Reply};
 use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_node::ServerOffer;
 use seaworthy_runner::Caveat;
 use seaworthy_runner::adapter::program::{Fx, page};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -192,6 +191,12 @@ impl ClusterState {
         self.nodes_where(|node| node.standing.may_be_member())
     }
 
+    /// Returns the member whose turn it is, among those that serve clients.
+    pub(crate) fn endpoint(&self, turn: usize) -> ProcessId {
+        let members = self.layout.endpoints(&self.members());
+        members[turn % members.len()]
+    }
+
     /// Returns the nodes that must work. One that joins need not if it cannot be told who the members are.
     pub(crate) fn serving(&self) -> Vec<ProcessId> {
         let is_certain = self.nodes.iter().all(|node| node.standing != Standing::Uncertain);
@@ -218,13 +223,13 @@ impl ClusterState {
         }
     }
 
-    /// Describes what the clients did not test, and what the server configuration may still block.
-    pub(crate) fn caveats(&self, offer: &ServerOffer) -> Vec<Caveat> {
-        let mut caveats = self.clients.caveats(offer);
+    /// Describes what the server configuration may still block.
+    pub(crate) fn warnings(&self) -> Vec<Caveat> {
+        let mut warnings = Vec::new();
         for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
             let inconclusive = state.obstacle.as_ref().filter(|obstacle| obstacle.is_inconclusive);
-            caveats.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));
+            warnings.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));
         }
-        caveats
+        warnings
     }
 }

@@ -19,9 +19,9 @@ impl Caller {
         }
 
         self.end_operation(now, fx);
-        match task.job {
-            Job::WatchFrom { position, .. } => self.begin_admin_watch(task, position, now, fx),
-            _ => self.begin(task, now, fx),
+        let (watches, mut owner) = self.watches();
+        if let Some(call) = watches.begin_for_admin_client(task, &mut owner, now, fx) {
+            self.begin(call, now, fx);
         }
     }
 
@@ -36,7 +36,7 @@ impl Caller {
         self.look_for_reply(now, fx);
         // An operation that no step waits for goes on, but nothing needs its result.
         self.end(Reply::Unknown("no answer before the next operation".into()), now, fx);
-        self.end_admin_watch(None, fx);
+        self.watches.end_for_admin_client(None, fx);
         clients(fx).reply = None;
     }
 }

@@ -13,14 +13,14 @@ mod further_calls;
 mod invariants;
 pub(crate) mod large_values;
 mod records;
-mod watches;
 mod worker;
 
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing, clients, command_log, note_success, state};
-use crate::task::{ClientOutput, Job, Reconnect, Reply, Task, USERS};
+use crate::task::{ClientOutput, Job, Outbox, Reconnect, Reply, Task, USERS};
 use crate::workload::queues::{self, Consumer};
+use crate::workload::watches::{Owner, Watches};
 use core::fmt;
 use invariants::Invariants;
 use seaworthy_checker::record::{ClientNote, Observation};
@@ -32,10 +32,9 @@ use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use watches::Watches;
-use worker::{Worker, job_of, member};
+use worker::{Worker, job_of};
 
-/// The time after which a call is tried again, or a new watch begins.
+/// The time after which a call is tried again.
 const RETRY: u64 = 100_000_000;
 
 /// Where a client gets its tasks from.
@@ -102,15 +101,13 @@ pub struct Caller {
     /// Its process in the history, which changes after each unknown outcome.
     process: u64,
     calls: u64,
-    last_number: u64,
     open: Option<OpenTask>,
     consumer: Consumer,
     watches: Watches,
     /// The task that asks each node whether it leads.
     polls: SmallMap<ProcessId, u64>,
     invariants: Invariants,
-    /// The tasks for the next step of the instance, each with its number.
-    new_tasks: Vec<(u64, Task)>,
+    outbox: Outbox,
 }
 
 impl fmt::Debug for Caller {
@@ -140,13 +137,12 @@ impl Caller {
             source,
             process: id.into(),
             calls: 0,
-            last_number: 0,
             open: None,
             consumer: Consumer::default(),
             watches: Watches::default(),
             polls: SmallMap::new(),
             invariants: Invariants::default(),
-            new_tasks: Vec::new(),
+            outbox: Outbox::default(),
         }
     }
 
@@ -174,7 +170,7 @@ impl Caller {
 
     /// Removes and returns the tasks that the program has not got yet, each with its number.
     pub fn take_tasks(&mut self) -> Vec<(u64, Task)> {
-        core::mem::take(&mut self.new_tasks)
+        core::mem::take(&mut self.outbox.tasks)
     }
 
     /// Notes whether the program of a client is still loading, if that takes time on its engine.
@@ -226,7 +222,7 @@ impl Caller {
             (Request::Start, Source::Workload(_)) if clients(fx).workload.is_none() => {}
             (Request::Start, Source::Workload(worker)) => {
                 worker.start(now, self.consumer.is_holding, &self.server, fx);
-                self.start_watches(now);
+                self.watches.start(worker.server_work(), &self.server.offer, now);
             }
             (Request::Start, Source::AdminClient) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
@@ -243,7 +239,8 @@ impl Caller {
     /// Does all that is due.
     pub fn on_time(&mut self, now: u64, fx: Fx<'_, '_>) {
         let is_due = |time: Option<u64>| time.is_some_and(|time| time <= now);
-        self.tend_watches(now, fx);
+        let (watches, mut owner) = self.watches();
+        watches.on_time(&mut owner, now, fx);
         self.look_for_reply(now, fx);
         if is_due(self.invariants.due) {
             self.check_invariants(now, fx);
@@ -283,9 +280,9 @@ impl Caller {
             return ProcessId(to);
         }
 
-        let turn = usize::try_from(self.last_number).unwrap_or(0);
+        let turn = usize::try_from(self.outbox.last_number).unwrap_or(0);
         match clients(fx).reachable.as_slice() {
-            [] => member(turn, fx),
+            [] => state(fx).endpoint(turn),
             nodes => nodes[turn % nodes.len()],
         }
     }
@@ -295,10 +292,19 @@ impl Caller {
         if self.surroundings.has_large_values {
             large_values::expand_job(&mut task.job);
         }
+        self.outbox.send(task)
+    }
 
-        self.last_number += 1;
-        self.new_tasks.push((self.last_number, task));
-        self.last_number
+    /// Returns its watches, with what they need from it.
+    fn watches(&mut self) -> (&mut Watches, Owner<'_>) {
+        let owner = Owner {
+            id: self.id,
+            server: &self.server,
+            outbox: &mut self.outbox,
+            is_working: matches!(&self.source, Source::Workload(worker) if worker.has_more_to_do()),
+            repeats_at: self.open.as_ref().filter(|open| open.retries > 0).map(|open| open.task.node),
+        };
+        (&mut self.watches, owner)
     }
 
     fn begin(&mut self, mut task: Task, now: u64, fx: Fx<'_, '_>) {
@@ -425,14 +431,17 @@ impl Caller {
             ClientOutput::Assertion { name, details } => {
                 fx.note(ClientNote::AssertionFailed { name: name.into(), details: details.into() }.into());
             }
-            ClientOutput::Event(number, entry) => {
+            ClientOutput::Event(number, mut entry) => {
+                if self.surroundings.has_large_values {
+                    entry.value.iter_mut().for_each(large_values::shorten);
+                }
                 if let Some(watch) = self.watches.of_task(number) {
-                    self.on_event(watch, entry, fx);
+                    self.watches.on_event(watch, entry, &self.server.offer, fx);
                 }
             }
             ClientOutput::Progress(number, position) => {
                 if let Some(watch) = self.watches.of_task(number) {
-                    self.on_progress(watch, position, fx);
+                    self.watches.on_progress(watch, position, fx);
                 }
             }
 
@@ -449,7 +458,7 @@ impl Caller {
 
     fn on_result(&mut self, number: u64, reply: Reply, now: u64, fx: Fx<'_, '_>) {
         if let Some(watch) = self.watches.of_task(number) {
-            return self.end_watch(watch, reply.error(), now, fx);
+            return self.watches.end(watch, reply.error(), now, fx);
         }
         let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
             return;

@@ -16,7 +16,7 @@ use seaworthy_checker::record::{Action, Bytes, Call, Outcome, ReadKind};
 use seaworthy_kv::{Decision, Key, LastSeen, Purpose, ServerWork, Value, Workload, choose};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::{Fx, KeyedDraws, call};
-use sim_core::{ProcessId, Span, VirtualTime};
+use sim_core::{Span, VirtualTime};
 
 /// The purposes of draws. The lower numbers are those of [`Purpose`].
 const THINK: u32 = 32;
@@ -123,7 +123,7 @@ impl Worker {
         if server.is_cumulative {
             knowledge(fx).queue.begin(&job, now);
         }
-        Task::new(job, member(self.turn, fx), self.workload.give_up)
+        Task::new(job, state(fx).endpoint(self.turn), self.workload.give_up)
     }
 
     fn job_of_mix(&self, server: &ConnectedServer, fx: Fx<'_, '_>) -> Job {
@@ -236,13 +236,6 @@ fn offered(mut workload: Workload, server: &ConnectedServer) -> Workload {
     }
     workload.server = server.offered(workload.server);
     workload
-}
-
-/// Returns the member whose turn it is, among those that serve clients.
-pub(super) fn member(turn: usize, fx: Fx<'_, '_>) -> ProcessId {
-    let cluster = state(fx);
-    let members = cluster.layout.endpoints(&cluster.members());
-    members[turn % members.len()]
 }
 
 /// Returns what a call means for a server.

@@ -20,10 +20,11 @@ use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
+use crate::workload::Knowledge;
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
-use seaworthy_runner::adapter::program::KeptStarts;
+use seaworthy_runner::adapter::program::{KeptStarts, Notebook};
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
@@ -244,7 +245,12 @@ impl ClusterKind for ThroughClients {
     }
 
     fn untested(&self, sim: &Cluster<'_>) -> Vec<Caveat> {
-        state_in(sim).map(|cluster| cluster.caveats(&self.server.offer)).unwrap_or_default()
+        let Some(cluster) = state_in(sim) else { return Vec::new() };
+        let nothing = Knowledge::default();
+        let known = sim.notebook::<Notebook>().and_then(Notebook::page).unwrap_or(&nothing);
+        let mut warnings = cluster.clients.caveats(known, &self.server.offer);
+        warnings.extend(cluster.warnings());
+        warnings
     }
 
     fn fails_on(&self, kind: WarningKind) -> bool {

@@ -186,6 +186,23 @@ impl Task {
     }
 }
 
+/// The tasks for the next step of a client's program.
+#[derive(Clone, Default)]
+pub(crate) struct Outbox {
+    pub(crate) last_number: u64,
+    /// Each has its number.
+    pub(crate) tasks: Vec<(u64, Task)>,
+}
+
+impl Outbox {
+    /// Adds a task, and returns its number.
+    pub(crate) fn send(&mut self, task: Task) -> u64 {
+        self.last_number += 1;
+        self.tasks.push((self.last_number, task));
+        self.last_number
+    }
+}
+
 /// The result of a [`Task`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {

@@ -4,6 +4,7 @@ pub(crate) mod leases;
 pub(crate) mod logs;
 pub(crate) mod queues;
 pub(crate) mod turn;
+pub(crate) mod watches;
 
 use crate::admin_client::AdminClient;
 use crate::task::{Job, bytes};
@@ -14,6 +15,7 @@ use seaworthy_checker::record::Bytes;
 use seaworthy_checker::violation::Facts;
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use sim_core::ProcessId;
+use watches::Watchers;
 
 /// The prefix of each value that the admin client writes.
 pub(crate) const PROBE_PREFIX: &str = "probe.";
@@ -30,6 +32,7 @@ pub(crate) struct Knowledge {
     pub(crate) log: KnownLog,
     pub(crate) queue: Backlog,
     pub(crate) leases: KnownLeases,
+    pub(crate) watchers: Watchers,
 
     /// The highest position or revision that a client has seen.
     pub(crate) highest_position: u64,

@@ -13,15 +13,15 @@ use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::served::CallKind;
 use crate::tallies::last_error;
 use crate::task::{Job, Served, bytes};
-use crate::workload::{BrokenPromise, leases, logs, queues};
+use crate::workload::{BrokenPromise, leases, logs, queues, watches};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::record::{Action, Bytes, LeaseAction, ReadKind, Transaction};
 use seaworthy_checker::violation::Facts;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
+use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
-use sim_core::{ProcessId, Span};
 
 /// The number of errors after which a node gets a warning. The pauses between them add up to about three
 /// seconds.
@@ -297,10 +297,7 @@ impl AdminClient<'_, '_> {
                 None => Vec::new(),
                 revision => self.ranges(revision),
             },
-            CallKind::WatchFrom => {
-                let position = self.recent_position(demand)?;
-                Vec::from_iter(position.map(|position| Job::WatchFrom { position, pause: Span::ZERO }))
-            }
+            CallKind::WatchFrom => watches::demand(self.recent_position(demand)?),
             CallKind::ReadingTransaction => vec![Job::Transact(Job::read_of_transaction_keys())],
             CallKind::WritingTransaction => transactions(&value, &self.knowledge().new_value()),
 
