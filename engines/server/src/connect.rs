@@ -2,11 +2,11 @@
 
 use crate::cluster::ThroughClients;
 use crate::commands::Occasion;
-use crate::engine::{ClientDescription, Engine, NoDescription, OnEngine};
+use crate::description::ClientDescription;
+use crate::engine::{Engine, NoDescription, OnEngine};
 use crate::node::ServerNode;
 use crate::server::{ConnectedServer, Placement, Server, tree};
-use crate::task::TRANSACTION_KEYS;
-use crate::workload::leases;
+use crate::workload::{OperationsError, check_operations, declarations, is_reserved, offered_work};
 use core::fmt;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{
@@ -72,21 +72,11 @@ impl From<NoDescription> for ConnectError {
     }
 }
 
-/// Why the operations of a client do not fit together. Its text continues "the client …".
+/// Why the description of a client is invalid. Its text continues "the client …".
 enum OfferError {
     InvalidName(String),
     ReservedName { name: &'static str, field: &'static str },
-    KeysAndLog,
-    NoWriteOrRead,
-    NoPing,
-    Requires { operation: ClientOperation, needed: ClientOperation },
-    AppendAndPublish,
-    LeaseWithStaleReads,
-    RedeliversWithoutLog,
-    QueueAndOthers,
-    OrderedWithoutQueue,
-    CumulativeWithoutAcknowledge,
-    DetachesWithoutLease,
+    Operations(OperationsError),
     AlsoHook(String),
     UnknownSetting(String),
 }
@@ -98,39 +88,7 @@ impl fmt::Display for OfferError {
             Self::ReservedName { name, field } => {
                 write!(f, "has `{name}` in `Administer`: set the field `{field}` instead")
             }
-
-            Self::KeysAndLog => {
-                f.write_str("has operations for keys and for a log: write one client for each")
-            }
-            Self::NoWriteOrRead => {
-                f.write_str("needs `Put` and `Get`, or `Append` and `Read`, or `Enqueue` and `Dequeue`")
-            }
-            Self::NoPing => f.write_str(
-                "has neither keys nor a log nor a queue, so it needs `Ping` to see whether the cluster \
-                 serves",
-            ),
-
-            Self::Requires { operation, needed } => {
-                write!(f, "has `{}`, so it also needs `{}`", operation.name(), needed.name())
-            }
-            Self::AppendAndPublish => {
-                f.write_str("has `Append` and `Publish`: keep `Append` if the server names positions")
-            }
-            Self::LeaseWithStaleReads => {
-                f.write_str("has `Lease` and stale reads: only current reads show when a lease ends")
-            }
-            Self::RedeliversWithoutLog => {
-                f.write_str("redelivers, which only the watch of a log or a queue may do")
-            }
-            Self::QueueAndOthers => {
-                f.write_str("has a queue, so it cannot have keys, a log, watches or stale reads")
-            }
-            Self::OrderedWithoutQueue => f.write_str("declares `Ordered`, which only a queue may do"),
-            Self::CumulativeWithoutAcknowledge => {
-                f.write_str("declares `Cumulative`, so it also needs `Acknowledge`")
-            }
-            Self::DetachesWithoutLease => f.write_str("declares `Detaches`, so it also needs `Lease`"),
-
+            Self::Operations(error) => error.fmt(f),
             Self::AlsoHook(name) => {
                 write!(f, "has `{name}`, which is also a hook under `operator`: remove one of them")
             }
@@ -194,7 +152,7 @@ pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Imp
 }
 
 fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer, OfferError> {
-    check_operations(client)?;
+    check_operations(client).map_err(OfferError::Operations)?;
 
     let mut administration = SmallSet::from_iter(client.administration.clone());
     if let Some(why) = client.administration.iter().find_map(|name| name.parse::<Name>().err()) {
@@ -289,91 +247,22 @@ fn restarts_differently(server: &Server) -> bool {
     (0..usual.layout.count()).any(|node| launch(node, false) != launch(node, true))
 }
 
-/// Checks that the operations of a client fit together.
-fn check_operations(client: &ClientDescription) -> Result<(), OfferError> {
-    use ClientOperation::*;
-    let has = |operation| client.operations.contains(&operation);
-    let has_keys = ClientOperation::OF_KEYS.into_iter().any(has);
-    let has_log = ClientOperation::OF_LOG.into_iter().any(has);
-    if has_keys && has_log {
-        return Err(OfferError::KeysAndLog);
-    }
-
-    let stores_values = [[Put, Get], [Append, Read], [Publish, Read], [Enqueue, Dequeue]]
-        .into_iter()
-        .any(|it| it.into_iter().all(has));
-    let needs_values = has_keys || has_log || has(Watch) || has(WatchFrom) || client.has_stale_reads;
-    let has_queue = has(Enqueue);
-    if has_queue && needs_values {
-        return Err(OfferError::QueueAndOthers);
-    }
-    if !stores_values && (needs_values || !has(Execute)) {
-        return Err(OfferError::NoWriteOrRead);
-    }
-    if !stores_values && !has(Ping) {
-        return Err(OfferError::NoPing);
-    }
-
-    for operation in ClientOperation::ALL {
-        if let Some(needed) = operation.row().requires
-            && has(operation)
-            && !has(needed)
-        {
-            return Err(OfferError::Requires { operation, needed });
-        }
-    }
-    if has(Append) && has(Publish) {
-        return Err(OfferError::AppendAndPublish);
-    }
-    if has(Lease) && client.has_stale_reads {
-        return Err(OfferError::LeaseWithStaleReads);
-    }
-    if client.is_ordered && !has_queue {
-        return Err(OfferError::OrderedWithoutQueue);
-    }
-    if client.is_cumulative && !has(Acknowledge) {
-        return Err(OfferError::CumulativeWithoutAcknowledge);
-    }
-    if client.detaches && !has(Lease) {
-        return Err(OfferError::DetachesWithoutLease);
-    }
-    if client.redelivers && !has_log && !has_queue {
-        return Err(OfferError::RedeliversWithoutLog);
-    }
-    Ok(())
-}
-
 fn recognition(server: &Server, offer: &ServerOffer, client: &ClientDescription) -> Recognition {
     let operations = offer.operations.iter().map(|operation| operation.name());
     let names: Vec<&str> = operations.chain(offer.administration.iter().map(String::as_str)).collect();
 
     let source = if server.operator.is_some() { "a client and an operator" } else { "a client" };
     let mut recognised = vec![format!("{source} with {}", names.join(", "))];
-    let declarations = [
-        (client.has_stale_reads, Recognition::STALE_READS),
-        (offer.offers(ClientOperation::Acknowledge), Recognition::QUEUE_ACKNOWLEDGES),
-        (client.is_cumulative, Recognition::QUEUE_CUMULATIVE),
-        (client.is_ordered, Recognition::QUEUE_ORDERED),
-        (client.redelivers && offer.is_queue(), Recognition::QUEUE_REDELIVERS),
-    ];
-    for (is_declared, phrase) in declarations {
-        if is_declared {
-            recognised.push(phrase.to_string());
-        }
-    }
+    recognised.extend(declarations(client, offer).map(String::from));
     match &server.events {
         Some(lines) => Recognition::with_events(recognised, lines.declared.clone()),
         None => Recognition::opaque(recognised),
     }
 }
 
-/// Returns a key that a step names, and that belongs to the workload's transactions or leases.
+/// Returns a key that a step names, and that belongs to `workload.server`.
 fn reserved_key(scenario: &Scenario, work: ServerWork) -> Option<String> {
-    let is_reserved = |key: &String| {
-        (work.lease > 0 && leases::is_reserved(key))
-            || (work.transaction > 0 && TRANSACTION_KEYS.contains(&key.as_str()))
-    };
-    key_numbers(scenario).keys().map(ToString::to_string).find(is_reserved)
+    key_numbers(scenario).keys().map(ToString::to_string).find(|key| is_reserved(key, work))
 }
 
 /// A server as the runner knows it.
@@ -395,7 +284,8 @@ impl ForeignProgram for ServerProgram {
             );
         }
 
-        let work = scenario.workload.as_ref().map(|workload| self.server.offered(workload.server));
+        let work =
+            scenario.workload.as_ref().map(|workload| offered_work(workload.server, &self.server.offer));
         if let Some(key) = work.and_then(|work| reserved_key(scenario, work)) {
             return Some(format!("needs the key `{key}` for `workload.server`, so no step may use it"));
         }

@@ -29,46 +29,56 @@
 //! | module | job |
 //! |---|---|
 //! | `table/` | the server configuration ([`ServerTable`]) and its templates |
-//! | `server.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
+//! | `server.rs`, `description.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
 //! | `layout.rs` | the role and the host name of each node |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
 //! | `machine.rs` | the files, sockets, clocks and timer of a program |
-//! | `state.rs` | the phase of the cluster, and the state of each node |
+//! | `state.rs`, `client_state.rs` | the phase of the cluster, and the state of its nodes and clients |
 //! | `verdict/` | what an exit, a crash or an outage means for the run |
 //! | `node/`, `captures.rs` | how a node starts, prints events and ends; what an export sees of its commands |
 //! | `commands.rs`, `duties.rs` | hooks and their outputs; which hooks a node runs |
-//! | `task/`, `client/` | the tasks of a client; which it does when, and their records |
-//! | `knowledge.rs` | what the clients of a run have called and seen: keys, positions and watches |
+//! | `task/`, `client/` | the tasks of a client; when it begins, repeats and ends them |
+//! | `workload/` | the data models: keys, logs, queues, leases and watches. Each draws its calls and makes its final reads |
+//! | `admin_client/` | asks healthy nodes until they serve |
 //! | `tallies.rs`, `served.rs` | how the calls of each operation have ended; which kinds each node has served |
 //! | `exec.rs`, `call_log.rs` | a single command outside any run; the log of system calls |
 //! | `cluster/` | the runner's `ClusterKind`: start, leaders, administration, shutdown and the liveness check |
 //!
-//! # To add an operation of a client
+//! # To add a client operation
 //!
-//! 1. **Describe it** in a row of `crates/node/src/operations/table.rs`. Its names, its JSON line, its Go
-//!    frame, what it requires, its statistics and its part in `check-node` follow from that row.
-//! 2. **Give it a [`Job`]** in `task/mod.rs`, where `is_read` and `takes_id` classify it. In
-//!    `task/operation.rs`, map the job and its record to the row, and return the values of its fields.
-//! 3. **Record it** in `client/records.rs`. A new kind of `Request` or `Answer` is defined in
-//!    `crates/record/src/record/outside.rs`, and checked in `crates/checker/src/oracles/outside/`.
-//! 4. **Draw it** in `client/further_calls.rs`. If it writes values that may be large, add it to
-//!    `client/large_values.rs`. If it has a weight of its own, add that to `ServerWork`, to `weights_mut` and
-//!    to the check of weights in `crates/kv/src/workload.rs`, and let the search choose the weight in
-//!    `crates/fuzz/src/servers/workload.rs`. Shrinking follows from `weights_mut`.
-//! 5. **Demand it after healing**, if it reads or writes: it needs a kind in `served.rs`, and its calls in
-//!    `cluster/service/operations.rs`. If it has keys of its own, reserve them in `connect.rs`, and read them
-//!    in `cluster/service/read_back.rs`.
-//! 6. **Add it to the libraries**: `crates/client/src/client.rs`, `templates/server/seaworthy_client.py`, and
-//!    `client.go`, `serve.go` and `lines.go` in `go/client/`. `tests/it/client_operations.rs` names each of
-//!    these files that lacks it. The libraries run in the simulation, so a change can alter digests.
-//! 7. **Test it.** In `seaworthy-native`, add its line to `protocol/tests/mod.rs`, and add it to both probes
-//!    of `protocol/tests/libraries.rs`. Add it to `go/client/lines_test.go`, and to the store in
-//!    `tests/it/servers/raft_store/`, with a bug that only this operation finds.
-//! 8. **Run `SEAWORTHY_BLESS=1 cargo test`**, which writes `docs/client-operations.md`, the schema and the
-//!    scenario reference. Mention the operation in `CHANGELOG.md`.
+//! Search for `RangeAt` and `range_at` to see an example of each step.
 //!
-//! A field that no task has yet is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library
-//! reads it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of
+//! 1. **Describe it** in a new last row of `crates/node/src/operations/table.rs`. Its names, its JSON line,
+//!    its Go frame, its statistics and its part in `check-node` follow from that row.
+//! 2. **Give it a [`Job`]** and a `CallKind` in `task/job.rs`. Go through all tables in that file, because
+//!    the compiler checks only some of them.
+//! 3. **Write its calls** in its model in `workload/`: one function draws a call, and one returns the calls
+//!    with which the admin client demands it after healing. Test both in the model's `tests.rs`.
+//! 4. **Connect them** in `workload/dispatch.rs`. Every operation needs `further_calls`, `record_of_job`,
+//!    `answer`, `further_kinds` and `Demand::jobs`. One that writes keys of its own also needs `final_reads`
+//!    and `is_reserved`.
+//! 5. **Give it a weight** in `crates/kv/src/workload.rs`: in `ServerWork`, `weights_mut` and `check`, and in
+//!    that crate's `tests/workload.rs`. The row's `work` names the weight. To let the search use it, draw it
+//!    last in `server_work` of `crates/fuzz/src/servers/workload.rs`, and only if the client offers it. Any
+//!    other draw there changes the digests of all searches on servers.
+//! 6. **Check it.** If it can be recorded as an existing `Call` or `Request`, the oracles check it already.
+//!    Otherwise add a `Request` in `crates/record/src/record/outside.rs`, with its words in `wording.rs` next
+//!    to it and its check in `crates/checker/src/oracles/outside/`. If it writes, also give it a kind in
+//!    `crates/runner/src/observers/requests.rs`. `check-node` finds the operation of a record through
+//!    [`operation_of_call`] and [`operation_of_request`].
+//! 7. **Add it to the client libraries**: `crates/client/src/client.rs`; the header and the tables of
+//!    `templates/server/seaworthy_client.py`; and `client.go`, `serve.go` and `lines.go` in `go/client/`.
+//!    `lines.go` has its name, its fields and its result. The libraries run in the simulation, so a change
+//!    can alter the digests of their clients.
+//! 8. **Test the libraries.** In `engines/native/native/`, add it to `mod.rs`, `libraries.rs` and `probe.rs`
+//!    in `src/protocol/tests/`, and to `tests/clients/probe.py`. Add it to `go/client/lines_test.go`. Then
+//!    add it to the store in `tests/it/servers/raft_store/`, with a bug that only this operation finds.
+//! 9. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored`**, which writes `docs/client-operations.md`,
+//!    the schema and the scenario reference. Reports now suggest the operation to clients that lack it, and
+//!    a test in `tests/it/servers/` expects that list. Mention the operation in `CHANGELOG.md`.
+//!
+//! A new field of a task is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library reads
+//! it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of
 //! result: in `protocol/` of `seaworthy-native`, `server/frames.rs` of `seaworthy-go-host`, and
 //! `go/client/frames.go`.
 
@@ -80,6 +90,7 @@ mod client_state;
 mod cluster;
 mod commands;
 mod connect;
+mod description;
 mod duties;
 mod engine;
 pub mod exec;
@@ -100,8 +111,9 @@ mod workload;
 pub use client::Caller;
 pub use commands::{CommandRule, NamedTexts, Occasion};
 pub use connect::{ConnectError, implementation};
+pub use description::ClientDescription;
 pub use duties::{CommandEnd, CommandStart, Duties};
-pub use engine::{ClientDescription, Engine, NoDescription};
+pub use engine::{Engine, NoDescription};
 pub use layout::{Identity, Layout, Roster};
 pub use machine::{Machine, MachineHost, stalls};
 pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};

@@ -3,62 +3,9 @@
 //! At the end of the run, the healed cluster must serve each of those kinds again. A kind that it has never
 //! served is not demanded, because the server or its client may simply lack it.
 
-use crate::task::Job;
-use seaworthy_node::ClientOperation;
+use crate::task::{CallKind, Job};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, VirtualTime};
-use std::collections::BTreeSet;
-
-/// A kind of read or write. A kind comes after those that are needed to try it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum CallKind {
-    /// A put, an append to a log, or an enqueue.
-    Write,
-    /// A get, a read of a log, or a dequeue.
-    Read,
-    CompareAndSwap,
-    Delete,
-    Range,
-    RangeAt,
-    WatchFrom,
-    ReadingTransaction,
-    WritingTransaction,
-    Lease,
-    Renew,
-    Revoke,
-    Permit,
-    Access,
-    Execute,
-    Query,
-}
-
-impl CallKind {
-    /// Returns the kind of a job, unless it neither reads nor writes the data of users.
-    pub(crate) fn of(job: &Job) -> Option<Self> {
-        use ClientOperation::*;
-        Some(match job.operation()? {
-            Put | Append | Publish | Enqueue => Self::Write,
-            Get | Read | Dequeue => Self::Read,
-            CompareAndSwap => Self::CompareAndSwap,
-            Delete => Self::Delete,
-            Range => Self::Range,
-            RangeAt => Self::RangeAt,
-            WatchFrom => Self::WatchFrom,
-            Transact if matches!(job, Job::Transact(it) if it.writes.is_empty()) => Self::ReadingTransaction,
-            Transact => Self::WritingTransaction,
-            Lease => Self::Lease,
-            Renew => Self::Renew,
-            Revoke => Self::Revoke,
-            Permit => Self::Permit,
-            Access => Self::Access,
-            Execute => Self::Execute,
-            Query => Self::Query,
-            // It needs a message, which no single dequeue is sure to get.
-            Acknowledge => return None,
-            Setup | Watch | State | Leader | Ping => return None,
-        })
-    }
-}
 
 /// What is known about one kind of call.
 #[derive(Clone, Debug)]
@@ -75,21 +22,14 @@ pub(crate) struct ServedCalls {
     kinds: SmallMap<CallKind, KindHistory>,
     /// The nodes that have served a call, each with the beginning of its latest write, if it has served one.
     nodes: SmallMap<ProcessId, Option<VirtualTime>>,
-    /// The keys that have taken a put.
-    pub(crate) written_keys: BTreeSet<u64>,
 }
 
 impl ServedCalls {
     pub(crate) fn add(&mut self, job: &Job, node: ProcessId, began: VirtualTime) {
-        let Some(kind) = CallKind::of(job) else { return };
+        let Some(kind) = job.kind() else { return };
         let latest_write = self.nodes.get_or_default(node);
-        // The other kinds may succeed without a change, as a failed comparison does.
-        if matches!(kind, CallKind::Write | CallKind::Lease | CallKind::Execute) {
+        if kind.always_writes() {
             *latest_write = Some(began).max(*latest_write);
-        }
-
-        if let (Job::Key(call), CallKind::Write) = (job, kind) {
-            self.written_keys.insert(call.key);
         }
 
         let history = self.kinds.get_or_insert_with(kind, || KindHistory {

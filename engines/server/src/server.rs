@@ -4,8 +4,7 @@ use crate::commands::{CommandRule, NamedTexts, Occasion};
 use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
 use seaworthy_checker::record::DeclaredEvents;
-use seaworthy_kv::ServerWork;
-use seaworthy_node::{ClientOperation, FaultTolerance, IdleChoice, ServerOffer, Setting, TimeoutRange};
+use seaworthy_node::{FaultTolerance, IdleChoice, ServerOffer, Setting, TimeoutRange};
 use seaworthy_runner::WarningKind;
 use seaworthy_scenario::Name;
 use seaworthy_text::short;
@@ -213,42 +212,6 @@ impl ConnectedServer {
     /// Returns the cluster of a scenario that the server has not refused.
     pub(crate) fn layout(&self, count: u16, roles: &[Name]) -> Layout {
         self.server.roster.of_scenario(count, roles).expect("a run with invalid host names is refused")
-    }
-
-    /// Returns the part of a workload's further work that the client offers.
-    pub(crate) fn offered(&self, mut work: ServerWork) -> ServerWork {
-        for (key, weight) in work.weights_mut() {
-            let mut offered = self.offer.operations.iter().filter_map(|operation| operation.row().work);
-            if !offered.any(|work| work.key == key) {
-                *weight = 0;
-            }
-        }
-
-        let can_purge = self.offer.offers(ClientOperation::Delete) || self.offer.is_queue();
-        ServerWork {
-            watches: if self.offer.offers(ClientOperation::WatchFrom) { work.watches } else { 0 },
-            retries: if self.offer.deduplicates { work.retries } else { 0 },
-            value_size: work.value_size.min(self.offer.value_max),
-            hold: if self.offer.offers(ClientOperation::Acknowledge) { work.hold } else { Span::ZERO },
-            purge: if can_purge { work.purge } else { Span::ZERO },
-            ..work
-        }
-    }
-
-    /// Returns the fields of a workload's further work that [`Self::offered`] lowers.
-    pub(crate) fn not_offered(&self, mut work: ServerWork) -> Vec<&'static str> {
-        let mut offered = self.offered(work);
-        let others = [
-            ("watches", offered.watches < work.watches),
-            ("retries", offered.retries < work.retries),
-            ("value_size", offered.value_size < work.value_size),
-            ("hold", offered.hold < work.hold),
-            ("purge", offered.purge < work.purge),
-        ];
-
-        let weights = offered.weights_mut().into_iter().zip(work.weights_mut());
-        let weights = weights.map(|((name, offered), (_, wanted))| (name, offered < wanted));
-        weights.chain(others).filter_map(|(name, is_lower)| is_lower.then_some(name)).collect()
     }
 
     pub(crate) const fn heartbeat(&self) -> Span {

@@ -72,15 +72,15 @@ impl Tallies {
     }
 
     /// Describes the operations that have never succeeded.
-    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+    pub(crate) fn warnings(&self) -> Vec<Caveat> {
         let has_success = self.clients.values().any(|tally| tally.successes > 0);
-        let mut caveats = Vec::new();
+        let mut warnings = Vec::new();
         for (name, Tally { successes, failures, last_error, .. }) in &self.clients {
             if !has_success || (*successes == 0 && *failures >= FAILURES_MIN) {
-                caveats.push(unserved(&format!("no call of the client's `{name}` succeeded"), last_error));
+                warnings.push(unserved(&format!("no call of the client's `{name}` succeeded"), last_error));
             }
         }
-        caveats
+        warnings
     }
 
     /// Returns the counts of all operations that the client offers, and the names of those that it lacks.

@@ -1,7 +1,7 @@
 //! Finds the keys of a scenario that have no effect, where that depends on more than a declaration.
 
-use crate::client::large_values::SIZE_MIN;
 use crate::server::{ConnectedServer, Placement, tree};
+use crate::workload::large_values::SIZE_MIN;
 use seaworthy_scenario::{Scenario, Step, UnusedKeys};
 use seaworthy_text::escaped;
 

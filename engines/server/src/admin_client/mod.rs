@@ -8,10 +8,12 @@
 //! | `attempt.rs` | the result of asking a node once |
 //! | `setup.rs` | sets up a new cluster |
 //! | `after_start.rs` | waits for the `after_start` hooks |
+//! | `refusals.rs` | decides whether a node has refused calls that it should serve |
 //! | `replicas.rs` | compares the states of the replicas |
 
 mod after_start;
 mod attempt;
+mod refusals;
 mod replicas;
 mod setup;
 pub(crate) mod tasks;
@@ -20,10 +22,10 @@ pub(crate) use after_start::UNFINISHED;
 pub(crate) use attempt::Attempt;
 
 use crate::commands::Occasion;
-use crate::served::CallKind;
 use crate::server::ConnectedServer;
-use crate::task::{Job, Reply, Served, Task};
+use crate::task::{CallKind, Job, Reply, Served, Task};
 use core::ops::ControlFlow::{self, Break, Continue};
+use refusals::Reads;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::small_map::SmallMap;
@@ -210,7 +212,7 @@ impl<'r, 's> AdminClient<'r, 's> {
 
     pub(crate) fn ask(&mut self, job: Job, node: ProcessId) -> Result<Reply, Halt> {
         self.last_operation = Some(job.name().into());
-        let is_read = matches!(job, Job::Ping) || CallKind::of(&job) == Some(CallKind::Read);
+        let is_read = matches!(job, Job::Ping) || job.kind() == Some(CallKind::Read);
 
         let began = self.driver.sim.now();
         let is_hurried = began < self.hurries_until;
@@ -326,22 +328,4 @@ const fn half_as_long_again(span: Span) -> Span {
 /// Returns the pause that follows this one.
 pub(crate) fn longer(pause: Span) -> Span {
     half_as_long_again(pause).min(PAUSE_MAX)
-}
-
-/// How a node answered the admin client's reads and pings.
-#[derive(Default)]
-pub(crate) struct Reads {
-    pub(crate) has_served: bool,
-    pub(crate) last_error: String,
-    /// Why the data of the run could not be read back through the node.
-    pub(crate) refusal: Option<String>,
-}
-
-impl Reads {
-    pub(crate) fn note(&mut self, reply: &Reply) {
-        match reply.error() {
-            Some(error) => self.last_error = error.into(),
-            None => self.has_served = true,
-        }
-    }
 }

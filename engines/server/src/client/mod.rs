@@ -9,30 +9,31 @@
 
 mod admin_client;
 mod commands;
-mod further_calls;
 mod invariants;
-pub(crate) mod large_values;
-mod records;
 mod worker;
 
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing, clients, command_log, note_success, state};
-use crate::task::{ClientOutput, Job, Outbox, Reconnect, Reply, Task, USERS};
-use crate::workload::queues::{self, Consumer};
-use crate::workload::watches::{Owner, Watches};
+use crate::task::{ClientOutput, Job, Outbox, Reconnect, Reply, Task};
+use crate::workload::{
+    Memory, Owner, Watches, immediate_reply, knowledge, large_values, needs_its_node, record_of_job,
+    record_of_reply,
+};
 use core::fmt;
 use invariants::Invariants;
 use seaworthy_checker::record::{ClientNote, Observation};
 use seaworthy_kv::Script;
 use seaworthy_program::Death;
-use seaworthy_runner::adapter::program::{ClientStatus, Fx, die, scripted_call, withhold_verdict};
+use seaworthy_runner::adapter::program::{
+    ClientStatus, Fx, count_call, die, scripted_call, withhold_verdict,
+};
 use seaworthy_runner::adapter::{ClientConfig, Request};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::VecDeque;
 use std::sync::Arc;
-use worker::{Worker, job_of};
+use worker::Worker;
 
 /// The time after which a call is tried again.
 const RETRY: u64 = 100_000_000;
@@ -84,7 +85,8 @@ pub(crate) struct Surroundings {
     pub(crate) initial_members: Vec<ProcessId>,
     /// The number of clients, including the admin client.
     pub(crate) clients: u16,
-    pub(crate) has_users: bool,
+    /// The users that the setup of the cluster must create.
+    pub(crate) users: &'static [&'static str],
     pub(crate) has_large_values: bool,
 }
 
@@ -102,7 +104,7 @@ pub struct Caller {
     process: u64,
     calls: u64,
     open: Option<OpenTask>,
-    consumer: Consumer,
+    memory: Memory,
     watches: Watches,
     /// The task that asks each node whether it leads.
     polls: SmallMap<ProcessId, u64>,
@@ -138,7 +140,7 @@ impl Caller {
             process: id.into(),
             calls: 0,
             open: None,
-            consumer: Consumer::default(),
+            memory: Memory::default(),
             watches: Watches::default(),
             polls: SmallMap::new(),
             invariants: Invariants::default(),
@@ -165,7 +167,7 @@ impl Caller {
     /// Returns the users that the setup of the cluster must create. Only a run with permissions has some.
     #[must_use]
     pub fn users(&self) -> &'static [&'static str] {
-        if self.surroundings.has_users { &USERS } else { &[] }
+        self.surroundings.users
     }
 
     /// Removes and returns the tasks that the program has not got yet, each with its number.
@@ -221,7 +223,7 @@ impl Caller {
             // A client that was paused gets this request late, and must not write during the final reads.
             (Request::Start, Source::Workload(_)) if clients(fx).workload.is_none() => {}
             (Request::Start, Source::Workload(worker)) => {
-                worker.start(now, self.consumer.is_holding, &self.server, fx);
+                worker.start(now, self.memory.is_busy(), &self.server, fx);
                 self.watches.start(worker.server_work(), &self.server.offer, now);
             }
             (Request::Start, Source::AdminClient) => self.invariants.due = Some(now),
@@ -259,11 +261,11 @@ impl Caller {
 
         if self.open.is_none() && is_due(self.next_task_at()) {
             let task = match &mut self.source {
-                Source::Workload(worker) => worker.next(&self.server, &mut self.consumer, fx),
+                Source::Workload(worker) => worker.next(&mut self.memory, &self.server, fx),
                 Source::Scripts(scripts) => {
-                    let mut job = job_of(scripted_call(&scripts[0]), &self.server);
+                    let (job, node) = self.memory.scripted(scripted_call(&scripts[0]), &self.server);
                     let limit = scripts[0].within;
-                    let node = self.consumer.complete(&mut job).unwrap_or_else(|| self.node_for_script(fx));
+                    let node = node.unwrap_or_else(|| self.node_for_script(fx));
                     Task::new(job, node, limit)
                 }
                 Source::AdminClient => return,
@@ -309,14 +311,12 @@ impl Caller {
 
     fn begin(&mut self, mut task: Task, now: u64, fx: Fx<'_, '_>) {
         self.calls += 1;
-        if let Job::Key(call) | Job::Permission { call, .. } = &mut task.job {
+        if let Some(call) = task.job.call_mut() {
             call.client = self.process;
             call.number = self.calls;
         }
-        if let Job::Key(call) = &task.job
-            && !matches!(self.source, Source::AdminClient)
-        {
-            clients(fx).note_call(call);
+        if !self.is_admin_client() {
+            knowledge(fx).note_call(&task.job);
         }
         if self.server.offer.deduplicates && task.job.takes_id() {
             clients(fx).identifiers += 1;
@@ -324,10 +324,11 @@ impl Caller {
         }
 
         fx.note(ClientNote::Asks(task.node).into());
-        records::begin(&task.job, self.server.has_stale_reads, fx);
+        count_call(fx);
+        fx.note(record_of_job(&task.job, &self.server));
 
-        let immediate_reply = queues::immediate_reply(&task.job);
-        let attempt = if immediate_reply.is_some() {
+        let immediate = immediate_reply(&task.job);
+        let attempt = if immediate.is_some() {
             Attempt::None
         } else if command_log(fx).occasion_of(&task.job).is_some() {
             command_log(fx).reply = None;
@@ -338,7 +339,7 @@ impl Caller {
         let deadline = now.saturating_add(task.duration_max().nanos());
         let began = fx.now();
         self.open = Some(OpenTask { task, began, deadline, attempt, reply: Reply::timeout(), retries: 0 });
-        if let Some(reply) = immediate_reply {
+        if let Some(reply) = immediate {
             self.end(reply, now, fx);
         }
     }
@@ -371,6 +372,7 @@ impl Caller {
             return;
         };
         match &mut reply {
+            // An earlier attempt may have had an effect.
             Reply::NoEffect(error) | Reply::Unconnected(error) if retries > 0 => {
                 reply = Reply::Unknown(core::mem::take(error));
             }
@@ -379,8 +381,14 @@ impl Caller {
             }
             _ => {}
         }
-        records::end(&job, &reply, fx);
-        self.consumer.note_result(&job, node, &reply);
+
+        if let Some(error) = reply.error() {
+            fx.note(ClientNote::Error(error.into()).into());
+        }
+        fx.note(record_of_reply(&job, &reply));
+        knowledge(fx).note_result(&job, &reply);
+        self.memory.note_result(&job, node, &reply);
+
         // The success of a command does not show that its server serves.
         let has_served = reply.error().is_none() && !matches!(attempt, Attempt::OnNode(_));
         if has_served {
@@ -395,7 +403,7 @@ impl Caller {
         }
 
         match &mut self.source {
-            Source::Workload(worker) => worker.learn(&job, &reply, now, &self.server, &mut self.consumer, fx),
+            Source::Workload(worker) => worker.learn(&job, &reply, now, &mut self.memory, &self.server, fx),
             Source::Scripts(scripts) => {
                 scripts.pop_front();
                 if let Reply::Unconnected(_) = reply {
@@ -463,8 +471,10 @@ impl Caller {
         let Some(open) = self.open.as_mut().filter(|open| open.attempt == Attempt::Running(number)) else {
             return;
         };
-        let needs_its_node = queues::needs_its_node(&open.task.job);
-        if reply.error().is_none() || needs_its_node || !matches!(self.source, Source::Scripts(_)) {
+        if reply.error().is_none()
+            || needs_its_node(&open.task.job)
+            || !matches!(self.source, Source::Scripts(_))
+        {
             return self.end_or_retry(reply, now, fx);
         }
 

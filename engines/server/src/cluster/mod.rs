@@ -20,11 +20,11 @@ use crate::client::{Caller, Surroundings};
 use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
-use crate::workload::Knowledge;
+use crate::workload::{knowledge_in, not_offered, offered_work, users};
 use seaworthy_checker::record::{Members, Role};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
-use seaworthy_runner::adapter::program::{KeptStarts, Notebook};
+use seaworthy_runner::adapter::program::KeptStarts;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
 use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
@@ -63,14 +63,16 @@ impl ClusterKind for ThroughClients {
     ) -> Vec<ProcessConfig> {
         let count = u16::try_from(clients.len() + 1).expect("a scenario has fewer clients than that");
         let work = match clients.first() {
-            Some(ClientConfig::Workload { workload, .. }) => self.server.offered(workload.server),
+            Some(ClientConfig::Workload { workload, .. }) => {
+                offered_work(workload.server, &self.server.offer)
+            }
             _ => ServerWork::default(),
         };
         let surroundings = Arc::new(Surroundings {
             nodes,
             initial_members: initial_members.voters.clone(),
             clients: count,
-            has_users: work.permission > 0,
+            users: users(work),
             has_large_values: work.value_size > 0,
         });
         let config = |id: u16| {
@@ -98,7 +100,7 @@ impl ClusterKind for ThroughClients {
 
     fn start_workload(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
         let work = driver.scenario.workload.as_ref().map(|workload| workload.server).unwrap_or_default();
-        let lacking = self.server.not_offered(work).join(", ");
+        let lacking = not_offered(work, &self.server.offer).join(", ");
         if !lacking.is_empty() {
             let what = format!("the client offers less than `workload.server` asks for: {lacking}");
             driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, what));
@@ -246,9 +248,12 @@ impl ClusterKind for ThroughClients {
 
     fn untested(&self, sim: &Cluster<'_>) -> Vec<Caveat> {
         let Some(cluster) = state_in(sim) else { return Vec::new() };
-        let nothing = Knowledge::default();
-        let known = sim.notebook::<Notebook>().and_then(Notebook::page).unwrap_or(&nothing);
-        let mut warnings = cluster.clients.caveats(known, &self.server.offer);
+        let tallies = &cluster.clients.tallies;
+        let mut warnings = tallies.warnings();
+        if let Some(known) = knowledge_in(sim) {
+            warnings.extend(known.warnings(&self.server.offer, tallies));
+        }
+        warnings.extend(cluster.clients.invariant_warnings());
         warnings.extend(cluster.warnings());
         warnings
     }

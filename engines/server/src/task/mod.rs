@@ -1,12 +1,11 @@
 //! The tasks that the client of a server gets, and what it answers.
 
-mod operation;
+mod job;
 
-pub use operation::{Argument, operation_of_call, operation_of_request};
+pub(crate) use job::CallKind;
+pub use job::{Argument, Job, operation_of_call, operation_of_request};
 
-use seaworthy_checker::record::{
-    Action, Bytes, Call, Found, LeaseAction, ReadKind, StreamEntry, Transaction,
-};
+use seaworthy_checker::record::{Bytes, Found, StreamEntry};
 use sim_core::{ProcessId, Span};
 
 /// The most characters of an error or an assertion.
@@ -14,12 +13,6 @@ const TEXT_MAX: usize = 300;
 
 /// A client gets its time limit less one part in this many.
 const LIMIT_MARGIN: u64 = 256;
-
-/// The keys of transactions. No other call writes them.
-pub(crate) const TRANSACTION_KEYS: [&str; 4] = ["t0", "t1", "t2", "t3"];
-
-/// The users of a run with permissions.
-pub(crate) const USERS: [&str; 2] = ["user0", "user1"];
 
 /// An operation for the client of a server.
 #[derive(Clone, Debug)]
@@ -34,135 +27,6 @@ pub struct Task {
     pub id: Option<String>,
 }
 
-/// What a [`Task`] does.
-#[derive(Clone, Debug)]
-pub enum Job {
-    /// Prepares a new cluster.
-    Setup,
-    /// Reads or changes a key, or sends a command or a query of the server's own.
-    Key(Call),
-    /// Adds a value to the log.
-    Append(Bytes),
-    /// Adds a value to the log, without learning its position.
-    Publish(Bytes),
-    /// Reads entries of the log.
-    Read {
-        /// Their positions.
-        positions: Vec<u64>,
-        /// Whether the node must show each known entry from the first on.
-        is_complete: bool,
-    },
-    /// Adds a message to the queue.
-    Enqueue(Bytes),
-    /// Takes at most one message from the queue.
-    Dequeue {
-        /// Whether it drains the queue at the end of the run.
-        is_final: bool,
-    },
-    /// Acknowledges the message that the client's last dequeue has returned.
-    Acknowledge(Bytes),
-    /// Follows all changes, and reports each as an [event](ClientOutput::Event).
-    Watch,
-    /// Does the same from a position on, until the time limit.
-    WatchFrom {
-        /// That position.
-        position: u64,
-        /// How long it waits after each event.
-        pause: Span,
-    },
-    /// Reads all keys with a prefix.
-    Range {
-        /// The prefix.
-        prefix: Bytes,
-        /// The revision whose state it reads. `None` for the current state.
-        revision: Option<u64>,
-    },
-    /// Runs a transaction.
-    Transact(Transaction),
-    /// Acts on a key that expires. A grant returns the name of its lease, and a renewal whether it was alive.
-    Lease {
-        /// The key.
-        key: Bytes,
-        /// What it does.
-        action: LeaseAction,
-        /// The name of the lease that it renews or revokes.
-        lease: Bytes,
-    },
-    /// Grants, withdraws or uses a permission. A use returns `true` if it was allowed.
-    Permission {
-        /// Whose permission it is.
-        user: &'static str,
-        /// The same as a put, a delete or a get of a key, which is how it is checked.
-        call: Call,
-    },
-    /// Reads the state of one replica.
-    State,
-    /// Asks the node whether it leads. It does if the value is `true`.
-    Leader,
-    /// Sees whether the cluster serves through the node.
-    Ping,
-    /// Asks nodes, and reports a failed [assertion](ClientOutput::Assertion) if their answers break a rule.
-    Invariant {
-        /// The name of the rule.
-        name: String,
-        /// The nodes.
-        nodes: Vec<ProcessId>,
-    },
-    /// Runs an administrative operation.
-    Administer {
-        /// Its name.
-        name: String,
-        /// The node that joins or is removed.
-        subject: Option<ProcessId>,
-    },
-}
-
-impl Job {
-    /// The value of the key that stands for a permission, while its user has it.
-    pub(crate) const ALLOWED: &str = "allowed";
-
-    /// Returns the job for an action on the permission of the user with this index.
-    pub(crate) fn on_permission(index: u64, action: Action) -> Self {
-        let user = USERS[usize::try_from(index).expect("there are few users")];
-        let key_name = Some(format!("permission of {user}").into());
-        let call = Call {
-            client: 0,
-            number: 0,
-            key: Call::PERMISSION_KEY + index,
-            key_name,
-            action,
-            read: ReadKind::Log,
-        };
-        Self::Permission { user, call }
-    }
-
-    /// Returns whether a recorded call stands for one about a permission.
-    #[must_use]
-    pub const fn is_on_permission(call: &Call) -> bool {
-        call.key >= Call::PERMISSION_KEY
-    }
-
-    /// Returns the transaction that only reads all keys of transactions.
-    pub(crate) fn read_of_transaction_keys() -> Transaction {
-        let reads = TRANSACTION_KEYS.iter().map(|key| Bytes(key.as_bytes().into())).collect();
-        Transaction { reads, ..Transaction::default() }
-    }
-
-    pub(crate) const fn is_read(&self) -> bool {
-        matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
-    }
-
-    /// Returns whether it is a write that gets an identifier if the server deduplicates writes.
-    pub(crate) fn takes_id(&self) -> bool {
-        match self {
-            Self::Key(call) => matches!(call.action, Action::Put(_) | Action::Cas(..) | Action::Delete),
-            Self::Append(_) | Self::Publish(_) | Self::Enqueue(_) => true,
-            Self::Transact(transaction) => !transaction.writes.is_empty(),
-            _ => false,
-        }
-    }
-}
-
 impl Task {
     /// Creates a task without an identifier.
     #[must_use]
@@ -172,10 +36,7 @@ impl Task {
 
     /// Returns the time after which the task has an unknown outcome.
     pub(crate) fn duration_max(&self) -> Span {
-        match &self.job {
-            Job::Read { positions, .. } => self.limit.times(positions.len().max(1) as u64),
-            _ => self.limit,
-        }
+        self.limit.times(self.job.requests())
     }
 
     /// Returns the time limit that the client gets. It ends a little earlier than the task, so that the

@@ -8,7 +8,7 @@ use crate::server::ConnectedServer;
 use crate::task::bytes;
 use core::mem::take;
 use seaworthy_checker::record::Bytes;
-use seaworthy_kv::Workload;
+use seaworthy_kv::{Decision, Draws, Workload};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::VirtualTime;
@@ -59,6 +59,22 @@ impl Turn<'_> {
         self.below(purpose, count) == 0
     }
 
+    /// Draws one of these choices by its weight, or `None` for a call of the workload's `mix`.
+    pub(crate) fn choose_besides_mix<T: Copy>(&self, choices: &[(u32, T)]) -> Option<T> {
+        let mix = self.workload.mix;
+        let weights =
+            choices.iter().map(|(weight, _)| *weight).chain([mix.get, mix.put, mix.cas, mix.delete]);
+
+        let mut left = self.below(Draw::Kind, weights.map(u64::from).sum());
+        for (weight, choice) in choices {
+            match left.checked_sub((*weight).into()) {
+                Some(rest) => left = rest,
+                None => return Some(*choice),
+            }
+        }
+        None
+    }
+
     /// Returns the value that only this operation writes.
     pub(crate) fn value(&self) -> Bytes {
         bytes(&format!("{}.{};", self.client, self.operation))
@@ -66,6 +82,12 @@ impl Turn<'_> {
 
     pub(crate) fn offers(&self, operation: ClientOperation) -> bool {
         self.server.offer.offers(operation)
+    }
+}
+
+impl Draws for &Turn<'_> {
+    fn below(&mut self, which: Decision, bound: u64) -> u64 {
+        (self.random)(which.purpose_code(), which.which(), bound)
     }
 }
 

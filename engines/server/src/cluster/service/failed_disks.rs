@@ -4,19 +4,14 @@
 //! For example, a node that has stopped applying entries but still serves reads misses the write that the
 //! others have just taken.
 
-use super::operations::{Demand, Key};
-use super::{PROBE_KEY, PROBE_KEY_NAME};
 use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::served::CallKind;
-use crate::task::Job;
+use crate::task::{CallKind, Job};
+use crate::workload::{CHECKED_READS, Demand, Key};
 use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::Halt;
 use sim_core::{ProcessId, Span};
-
-/// The reads that are checked against the writes of the run, besides those that read everything back.
-const READS: [CallKind; 2] = [CallKind::Range, CallKind::Access];
 
 impl AdminClient<'_, '_> {
     /// Gives calls to each node of `failed` that still runs. Replicas get `within` to agree.
@@ -48,14 +43,12 @@ impl AdminClient<'_, '_> {
             drop(self.read(&probe.read, node)?);
         }
         drop(self.read_all(node, false)?);
-        self.try_kinds(&READS, node)
+        self.try_kinds(&CHECKED_READS, node)
     }
 
     /// Writes a key that no other call writes. If the node acknowledges that, the final reads must find it.
     fn write_through_failed(&mut self, node: ProcessId) -> Result<(), Outage> {
-        if self.server.offer.offers(ClientOperation::Put) {
-            clients(self.driver).keys.extend([key_of(node)]);
-        }
+        self.reserve_key(node);
         self.try_kinds(&[CallKind::Write], node)
     }
 
@@ -63,7 +56,7 @@ impl AdminClient<'_, '_> {
     fn try_kinds(&mut self, kinds: &[CallKind], node: ProcessId) -> Result<(), Outage> {
         for kind in clients(self.driver).served.kinds() {
             if kinds.contains(&kind) {
-                drop(self.try_demand(&mut Demand::new(kind, key_of(node)), node)?);
+                drop(self.try_demand(&mut Demand::new(kind, Key::of_node(node)), node)?);
             }
         }
         Ok(())
@@ -111,11 +104,6 @@ impl AdminClient<'_, '_> {
         }
         Ok(states)
     }
-}
-
-/// Returns the key that the admin client writes through a node.
-fn key_of(node: ProcessId) -> Key {
-    (PROBE_KEY + 1 + u64::from(node.0), Some(format!("{PROBE_KEY_NAME}{node}").into()))
 }
 
 fn ignore_outage<T>(result: Result<T, Outage>) -> Result<Option<T>, Halt> {

@@ -51,7 +51,10 @@ impl AdminClient<'_, '_> {
         }
 
         // These checks come last, because their writes replace the values of the run.
-        if let Some(broken) = self.find_breach()? {
+        if let Some(broken) = self.await_operations()? {
+            return Ok(Some(broken));
+        }
+        if let Some(broken) = self.await_promises()? {
             return Ok(Some(broken));
         }
 

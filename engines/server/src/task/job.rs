@@ -1,10 +1,131 @@
-//! Finds the operation of a job or a record, and the values for the fields in that operation's row.
+//! The jobs of a client, and the tables that classify them. Outside `workload/`, only this file names the
+//! operations of a data model.
 
-use super::Job;
-use seaworthy_checker::record::{Action, Bytes, Call, LeaseAction, Request};
+use seaworthy_checker::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
-use sim_core::Span;
+use sim_core::{ProcessId, Span};
+
+/// What a [`Task`] does.
+#[derive(Clone, Debug)]
+pub enum Job {
+    /// Prepares a new cluster.
+    Setup,
+    /// Reads or changes a key, or sends a command or a query of the server's own.
+    Key(Call),
+    /// Adds a value to the log.
+    Append(Bytes),
+    /// Adds a value to the log, without learning its position.
+    Publish(Bytes),
+    /// Reads entries of the log.
+    Read {
+        /// Their positions.
+        positions: Vec<u64>,
+        /// Whether the node must show each known entry from the first on.
+        is_complete: bool,
+    },
+    /// Adds a message to the queue.
+    Enqueue(Bytes),
+    /// Takes at most one message from the queue.
+    Dequeue {
+        /// Whether it drains the queue at the end of the run.
+        is_final: bool,
+    },
+    /// Acknowledges the message that the client's last dequeue has returned.
+    Acknowledge(Bytes),
+    /// Follows all changes, and reports each as an [event](ClientOutput::Event).
+    Watch,
+    /// Does the same from a position on, until the time limit.
+    WatchFrom {
+        /// That position.
+        position: u64,
+        /// How long it waits after each event.
+        pause: Span,
+    },
+    /// Reads all keys with a prefix.
+    Range {
+        /// The prefix.
+        prefix: Bytes,
+        /// The revision whose state it reads. `None` for the current state.
+        revision: Option<u64>,
+    },
+    /// Runs a transaction.
+    Transact(Transaction),
+    /// Acts on a key that expires. A grant returns the name of its lease, and a renewal whether it was alive.
+    Lease {
+        /// The key.
+        key: Bytes,
+        /// What it does.
+        action: LeaseAction,
+        /// The name of the lease that it renews or revokes.
+        lease: Bytes,
+    },
+    /// Grants, withdraws or uses a permission. A use returns `true` if it was allowed.
+    Permission {
+        /// Whose permission it is.
+        user: &'static str,
+        /// The same as a put, a delete or a get of a key, which is how it is checked.
+        call: Call,
+    },
+    /// Reads the state of one replica.
+    State,
+    /// Asks the node whether it leads. It does if the value is `true`.
+    Leader,
+    /// Sees whether the cluster serves through the node.
+    Ping,
+    /// Asks nodes, and reports a failed [assertion](ClientOutput::Assertion) if their answers break a rule.
+    Invariant {
+        /// The name of the rule.
+        name: String,
+        /// The nodes.
+        nodes: Vec<ProcessId>,
+    },
+    /// Runs an administrative operation.
+    Administer {
+        /// Its name.
+        name: String,
+        /// The node that joins or is removed.
+        subject: Option<ProcessId>,
+    },
+}
+
+/// A kind of read or write. A kind comes after those that are needed to try it. Digests depend on the
+/// order, so a new kind goes to the end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum CallKind {
+    /// A put, an append to a log, or an enqueue.
+    Write,
+    /// A get, a read of a log, or a dequeue.
+    Read,
+    CompareAndSwap,
+    Delete,
+    Range,
+    RangeAt,
+    WatchFrom,
+    ReadingTransaction,
+    WritingTransaction,
+    Lease,
+    Renew,
+    Revoke,
+    Permit,
+    Access,
+    Execute,
+    Query,
+}
+
+impl CallKind {
+    /// Returns whether a success shows that the node can write. Some other kinds may succeed without a
+    /// change, as a failed comparison does.
+    pub(crate) const fn always_writes(self) -> bool {
+        matches!(self, Self::Write | Self::Lease | Self::Execute)
+    }
+
+    /// Returns whether a cluster that has served it must serve it again. A command such as `create` need not
+    /// succeed twice.
+    pub(crate) fn must_succeed_again(self) -> bool {
+        self != Self::Execute
+    }
+}
 
 /// The value of one field of a task. An engine encodes these, and need not know any operation.
 #[derive(Clone, Debug)]
@@ -65,6 +186,86 @@ impl Job {
         match self {
             Self::Administer { name, .. } | Self::Invariant { name, .. } => name,
             _ => self.operation().expect("each other job has an operation").name(),
+        }
+    }
+
+    /// Returns its kind, unless it neither reads nor writes the data of users.
+    pub(crate) fn kind(&self) -> Option<CallKind> {
+        use ClientOperation::*;
+        Some(match self.operation()? {
+            Put | Append | Publish | Enqueue => CallKind::Write,
+            Get | Read | Dequeue => CallKind::Read,
+            CompareAndSwap => CallKind::CompareAndSwap,
+            Delete => CallKind::Delete,
+            Range => CallKind::Range,
+            RangeAt => CallKind::RangeAt,
+            WatchFrom => CallKind::WatchFrom,
+            Transact if matches!(self, Self::Transact(it) if it.writes.is_empty()) => {
+                CallKind::ReadingTransaction
+            }
+            Transact => CallKind::WritingTransaction,
+            Lease => CallKind::Lease,
+            Renew => CallKind::Renew,
+            Revoke => CallKind::Revoke,
+            Permit => CallKind::Permit,
+            Access => CallKind::Access,
+            Execute => CallKind::Execute,
+            Query => CallKind::Query,
+            // It needs a message, which no single dequeue is sure to get.
+            Acknowledge => return None,
+            Setup | Watch | State | Leader | Ping => return None,
+        })
+    }
+
+    /// Returns whether a recorded call stands for one about a permission.
+    #[must_use]
+    pub const fn is_on_permission(call: &Call) -> bool {
+        call.key >= Call::PERMISSION_KEY
+    }
+
+    /// Returns whether a `call` step may repeat it after an unknown outcome, because it changes nothing.
+    pub(crate) const fn is_read(&self) -> bool {
+        matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
+    }
+
+    /// Returns whether it is a write that gets an identifier if the server deduplicates writes.
+    pub(crate) fn takes_id(&self) -> bool {
+        match self {
+            Self::Key(call) => matches!(call.action, Action::Put(_) | Action::Cas(..) | Action::Delete),
+            Self::Append(_) | Self::Publish(_) | Self::Enqueue(_) => true,
+            Self::Transact(transaction) => !transaction.writes.is_empty(),
+            _ => false,
+        }
+    }
+
+    /// Returns the number of requests that the client makes for it. Each gets the whole time limit.
+    pub(crate) fn requests(&self) -> u64 {
+        match self {
+            Self::Read { positions, .. } => positions.len().max(1) as u64,
+            _ => 1,
+        }
+    }
+
+    /// Returns the call by which it is recorded, if it is checked as an action on a key.
+    pub(crate) const fn call_mut(&mut self) -> Option<&mut Call> {
+        match self {
+            Self::Key(call) | Self::Permission { call, .. } => Some(call),
+            _ => None,
+        }
+    }
+
+    /// Returns those of its values that may be large.
+    pub(crate) fn values_mut(&mut self) -> Vec<&mut Bytes> {
+        match self {
+            Self::Key(Call { action: Action::Put(value), .. })
+            | Self::Append(value)
+            | Self::Publish(value)
+            | Self::Enqueue(value)
+            | Self::Acknowledge(value) => vec![value],
+            Self::Key(Call { action: Action::Cas(expected, value), .. }) => {
+                expected.iter_mut().chain([value]).collect()
+            }
+            _ => Vec::new(),
         }
     }
 

@@ -4,16 +4,16 @@
 //! last reads take place. So these waits write further probes until one of them shows. In a log, they then
 //! wait for the newest probe too, because the last read must find every acknowledged entry.
 
+use super::dispatch::{misses_write, without_lag};
+use super::{ATTEMPTS_PER_PROBE, BEHIND, Probe};
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::task::{Job, Served, bytes};
-use crate::workload::{ATTEMPTS_PER_PROBE, BEHIND, Probe, logs};
+use crate::task::Job;
 use core::ops::ControlFlow::{Break, Continue};
-use seaworthy_checker::record::{Action, Call, ReadKind};
 use sim_core::ProcessId;
 
 impl AdminClient<'_, '_> {
     /// Waits until a node shows a new write, and so all earlier ones.
-    pub(super) fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
+    pub(crate) fn await_caught_up(&mut self, node: ProcessId) -> Result<Attempt<()>, Outage> {
         let mut probes = vec![self.write_elsewhere(node)?];
         match self.await_any_probe(&mut probes, node, true)? {
             Attempt::Served(()) if self.server.offer.is_log() && probes.len() > 1 => {
@@ -69,7 +69,9 @@ impl AdminClient<'_, '_> {
         let waited = self.repeat(None, &mut |admin| {
             for read in core::mem::take(&mut reads) {
                 match admin.read(&read, node)? {
-                    Attempt::Served(served) if admin.misses_write(&read, &served) => reads.push(read),
+                    Attempt::Served(served) if misses_write(&admin.driver.sim, &read, &served) => {
+                        reads.push(read)
+                    }
                     Attempt::Served(_) => {}
                     Attempt::Failed(_) if has_served => reads.push(read),
                     Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),
@@ -81,25 +83,5 @@ impl AdminClient<'_, '_> {
 
         let Err(Outage::Unserved { node: None, .. }) = waited else { return waited };
         Ok(Attempt::Served(reads.into_iter().map(without_lag).collect()))
-    }
-
-    fn misses_write(&self, read: &Job, served: &Served) -> bool {
-        let judge = &self.driver.sim.observer().judge;
-        match read {
-            Job::Key(call @ Call { action: Action::Get, .. }) => {
-                judge.is_replaced(&(bytes(&call.key_text()), served.value()))
-            }
-            Job::Read { .. } => logs::misses_write(&self.driver.sim, served),
-            _ => false,
-        }
-    }
-}
-
-/// Returns the same read in the form that the checker compares with all earlier writes.
-fn without_lag(read: Job) -> Job {
-    match read {
-        Job::Key(call) => Job::Key(Call { read: ReadKind::Log, ..call }),
-        Job::Read { positions, .. } => Job::Read { positions, is_complete: true },
-        other => other,
     }
 }

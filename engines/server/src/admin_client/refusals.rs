@@ -3,10 +3,10 @@
 //! Followers may refuse an operation, unless two voters served it before the first fault or at the end. A
 //! node that once served the operation still gets the warning, unless it may be a former leader.
 
-use crate::admin_client::AdminClient;
-use crate::admin_client::tasks::{layout, state};
-use crate::served::CallKind;
+use super::AdminClient;
+use super::tasks::{layout, state};
 use crate::tallies::last_error;
+use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -14,10 +14,28 @@ use sim_core::ProcessId;
 
 const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";
 
+/// How a node answered the admin client's reads and pings.
+#[derive(Default)]
+pub(crate) struct Reads {
+    pub(crate) has_served: bool,
+    pub(crate) last_error: String,
+    /// Why the data of the run could not be read back through the node.
+    pub(crate) refusal: Option<String>,
+}
+
+impl Reads {
+    pub(crate) fn note(&mut self, reply: &Reply) {
+        match reply.error() {
+            Some(error) => self.last_error = error.into(),
+            None => self.has_served = true,
+        }
+    }
+}
+
 impl AdminClient<'_, '_> {
     /// Returns whether a node should serve a kind of call that another node has just served. It is one of
     /// those that are `refusing` it.
-    pub(super) fn is_suspicious_refusal(
+    pub(crate) fn is_suspicious_refusal(
         &mut self,
         node: ProcessId,
         kind: CallKind,
@@ -52,7 +70,7 @@ impl AdminClient<'_, '_> {
 
     /// Warns about each node that refused the last reads. A replica may leave reads to its leader, so it gets
     /// a warning only if its refusal left its data unchecked.
-    pub(super) fn warn_of_refused_reads(&mut self) {
+    pub(crate) fn warn_of_refused_reads(&mut self) {
         let layout = layout(self.driver);
         for node in self.nodes.iter().copied() {
             let reads = self.reads.get_or_default(node);

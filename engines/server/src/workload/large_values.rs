@@ -4,8 +4,9 @@
 //! bytes with letters that depend on it. A value that comes back with other letters has no short form. It is
 //! then one that no client has written, which the oracles report.
 
+use super::turn::{Draw, Turn};
 use crate::task::{Job, Served};
-use seaworthy_checker::record::{Action, Bytes};
+use seaworthy_checker::record::{Action, Bytes, Call};
 use sim_core::{Digest, RandomStream};
 
 /// The fewest bytes in a large value. Its short form is shorter.
@@ -15,10 +16,29 @@ pub(crate) const SIZE_MIN: u64 = 64;
 const SIZE_MAX: usize = 1 << 20;
 
 /// The most bytes in all large values of a run. A read of them all must fit a line of the client protocol.
-pub(super) const TOTAL_MAX: u64 = 3 << 20;
+const TOTAL_MAX: u64 = 3 << 20;
+
+/// One of this many writes has a large value, if the workload has such values.
+const LARGE_ONE_IN: u64 = 4;
+
+/// Draws whether the value of a call is large, and replaces it with its short form if so. A third of those
+/// have the largest size. `total` counts the bytes in the large values of the run.
+pub(crate) fn draw(call: &mut Call, turn: &Turn<'_>, total: &mut u64) {
+    let (Action::Put(value) | Action::Cas(_, value)) = &mut call.action else { return };
+    let most = u64::from(turn.workload.server.value_size);
+    if most < SIZE_MIN || !turn.one_in(Draw::IsLarge, LARGE_ONE_IN) {
+        return;
+    }
+
+    let size = turn.below(Draw::Size, most * 3 / 2).clamp(SIZE_MIN, most);
+    if *total + size <= TOTAL_MAX {
+        *total += size;
+        *value = short_form(value, size);
+    }
+}
 
 /// Returns the short form of a large value that begins with a value of the workload.
-pub(super) fn short_form(value: &Bytes, size: u64) -> Bytes {
+fn short_form(value: &Bytes, size: u64) -> Bytes {
     Bytes(format!("{value}x{size};").into_bytes().into())
 }
 
@@ -55,7 +75,7 @@ fn expand(value: &mut Bytes) {
 }
 
 /// Replaces a value that the server has returned with its short form, if it is large.
-pub(super) fn shorten(value: &mut Bytes) {
+pub(crate) fn shorten(value: &mut Bytes) {
     let Some((head, size)) = head(&value.0) else { return };
     let mut short = head.to_vec();
     if *value.0 != filled(head, size) {
@@ -65,22 +85,12 @@ pub(super) fn shorten(value: &mut Bytes) {
 }
 
 /// Replaces the short forms in a job with their values.
-pub(super) fn expand_job(job: &mut Job) {
-    match job {
-        Job::Append(value) | Job::Publish(value) | Job::Enqueue(value) | Job::Acknowledge(value) => {
-            expand(value)
-        }
-        Job::Key(call) => match &mut call.action {
-            Action::Put(value) => expand(value),
-            Action::Cas(expected, value) => expected.iter_mut().chain([value]).for_each(expand),
-            _ => {}
-        },
-        _ => {}
-    }
+pub(crate) fn expand_job(job: &mut Job) {
+    job.values_mut().into_iter().for_each(expand);
 }
 
 /// Replaces the large values in a result with their short forms.
-pub(super) fn shorten_result(served: &mut Served) {
+pub(crate) fn shorten_result(served: &mut Served) {
     let of_pairs = served.pairs.iter_mut().map(|(_, value)| value);
     served.values.iter_mut().flatten().chain(of_pairs).for_each(shorten);
 }

@@ -1,17 +1,12 @@
-//! Reads back all that clients have written.
+//! Puts the final reads of all data models in order. They read back all that the clients have written.
 
-use super::on_key;
+use super::keys::permissions;
+use super::{BrokenPromise, Probe, leases, queues, watches};
 use crate::admin_client::tasks::{clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::task::{Job, USERS};
-use crate::workload::{Probe, leases, queues};
-use seaworthy_checker::record::{Action, ReadKind};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
-
-/// The maximum number of distinct queries that the admin client repeats at the end.
-const QUERIES_MAX: usize = 32;
 
 const LAGGING_PROXY: &str =
     "stale reads through a proxy cannot show a write that only some replicas have lost";
@@ -25,7 +20,7 @@ impl AdminClient<'_, '_> {
     ///
     /// The leases come last, because their many reads would give a stale node the time to catch up. They
     /// cannot wait for the check of their expiry: by then, a lost lease looks like an expired one.
-    pub(super) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
+    pub(crate) fn read_back(&mut self, probe: &Probe, has_settled: bool) -> Result<(), Outage> {
         let first = self.retry_on_any(|admin, node| Ok(admin.read_all(node, has_settled)?.map(|()| node)))?;
         // A ping with stale reads waits for the probe, which an unsettled cluster may still lose.
         if has_settled || !self.server.has_stale_reads {
@@ -35,7 +30,8 @@ impl AdminClient<'_, '_> {
             queues::drain(self, probe)?;
         }
         // A read of a permission needs a login, which is dear. One node is enough to show that one is lost.
-        self.read_permissions(if has_settled { vec![first] } else { self.nodes.clone() })?;
+        let for_permissions = if has_settled { vec![first] } else { self.nodes.clone() };
+        permissions::read_back(self, for_permissions)?;
 
         let has_states = self.server.offer.offers(ClientOperation::State);
         let mut others = self.nodes.clone();
@@ -55,23 +51,20 @@ impl AdminClient<'_, '_> {
         leases::read_back(self)
     }
 
-    /// Lets each of these nodes say what each user may do, if the run has users.
-    fn read_permissions(&mut self, nodes: Vec<ProcessId>) -> Result<(), Outage> {
-        if !clients(self.driver).tallies.has(ClientOperation::Permit) {
-            return Ok(());
+    /// Waits for what a healed cluster must do after a while: its leases expire, and its watches report.
+    /// Returns the first of these promises that it has not kept in time.
+    pub(crate) fn await_promises(&mut self) -> Result<Option<BrokenPromise>, Outage> {
+        // The watches come last, so that they must pass the expiry of each lease.
+        match leases::await_expiry(self)? {
+            None => watches::await_reports(self),
+            broken => Ok(broken),
         }
-        for node in nodes {
-            for user in 0..USERS.len() as u64 {
-                // A follower may refuse.
-                drop(self.read(&Job::on_permission(user, Action::Get), node)?);
-            }
-        }
-        Ok(())
     }
 
-    pub(super) fn read_all(&mut self, node: ProcessId, has_settled: bool) -> Result<Attempt<()>, Outage> {
-        let is_log = self.server.offer.is_log();
-        if (is_log || self.server.has_stale_reads)
+    /// Makes the final reads through one node. The attempt fails if the node refuses one.
+    pub(crate) fn read_all(&mut self, node: ProcessId, has_settled: bool) -> Result<Attempt<()>, Outage> {
+        // A node that lags may end a read of the log early, or give a stale value. That would hide a loss.
+        if (self.server.offer.is_log() || self.server.has_stale_reads)
             && let Attempt::Failed(refusal) = self.await_caught_up(node)?
         {
             return Ok(Attempt::Failed(refusal));
@@ -82,21 +75,10 @@ impl AdminClient<'_, '_> {
         if may_lag {
             self.driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
         }
-        let kind = if may_lag { ReadKind::Local } else { ReadKind::Log };
 
         let offer = &self.server.offer;
-        let mut reads = if is_log {
-            vec![self.knowledge().log.final_read(offer, !may_lag)]
-        } else {
-            let keys = clients(self.driver).keys.clone().into_iter();
-            keys.map(|(key, name)| on_key(key, name, Action::Get, kind)).collect()
-        };
-        if clients(self.driver).tallies.has(ClientOperation::Transact) {
-            reads.push(Job::Transact(Job::read_of_transaction_keys()));
-        }
-        let queries = clients(self.driver).queries.iter().take(QUERIES_MAX).cloned();
-        reads.extend(queries.map(|query| on_key(0, None, Action::Query(query), kind)));
-
+        let tallies = clients(self.driver).tallies.clone();
+        let mut reads = self.knowledge().final_reads(offer, &tallies, may_lag);
         if may_lag && has_settled && self.nodes.contains(&node) {
             match self.await_latest_writes(reads, node)? {
                 Attempt::Served(overdue) => reads = overdue,
