@@ -203,10 +203,7 @@ impl<'r, 's> AdminClient<'r, 's> {
                     Attempt::Failed(error) => errors.push(error),
                 }
             }
-
-            // The error of the leader is the one that the others do not have.
-            let rarest = errors.iter().min_by_key(|error| errors.iter().filter(|it| it == error).count());
-            Ok(Attempt::Failed(rarest.cloned().unwrap_or_default()))
+            Ok(Attempt::Failed(rarest(&errors)))
         })
     }
 
@@ -292,6 +289,12 @@ impl<'r, 's> AdminClient<'r, 's> {
             })
         })
     }
+}
+
+/// Returns the error that explains most. That of the leader is the one that the other nodes do not have.
+fn rarest(errors: &[String]) -> String {
+    let rarest = errors.iter().min_by_key(|error| errors.iter().filter(|it| it == error).count());
+    rarest.cloned().unwrap_or_default()
 }
 
 /// Returns how long healthy servers may take to serve. A back-off grows with the outage before it, which is

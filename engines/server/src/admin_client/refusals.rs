@@ -5,6 +5,7 @@
 
 use super::AdminClient;
 use super::tasks::{layout, state};
+use crate::state::ClusterState;
 use crate::tallies::last_error;
 use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
@@ -41,31 +42,9 @@ impl AdminClient<'_, '_> {
         kind: CallKind,
         refusing: &[ProcessId],
     ) -> bool {
-        let cluster = &*state(self.driver);
-        let served = &cluster.clients.served;
-        if !served.has_served(node) {
-            return false;
-        }
-
-        // A former leader has served too. Another voter then refuses as well, or its `Leader` says no.
-        let voters = cluster.layout.voters(refusing);
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
-        let may_have_led = voters.contains(&node) && (voters.len() > 1 || can_poll);
-
-        // Answers during faults show nothing, because a deposed leader may answer after its successor.
         let serving = Vec::from_iter(self.nodes.iter().copied().filter(|other| !refusing.contains(other)));
-        let mut earlier = served.nodes_before_faults(kind);
-        if voters.contains(&node) {
-            earlier = cluster.layout.voters(&earlier);
-        }
-        let do_followers_serve = cluster.layout.voters(&serving).len() > 1 || earlier.len() > 1;
-        let is_follower = !do_followers_serve && (may_have_led || !served.has_served_kind(node, kind));
-
-        let status = Status {
-            exemptions: Vec::from_iter(is_follower.then_some(Exemption::Follower)),
-            ..Status::default()
-        };
-        rule(Incident::Refusal, cluster.phase, &status) != Ruling::Expected
+        is_suspicious(state(self.driver), node, kind, &Answers { serving: &serving, refusing }, can_poll)
     }
 
     /// Warns about each node that refused the last reads. A replica may leave reads to its leader, so it gets
@@ -77,19 +56,57 @@ impl AdminClient<'_, '_> {
             let is_replica = self.replicas.contains(&node);
             let role = &layout[node].role.name;
 
-            let caveat = match &reads.refusal {
+            let warning = match &reads.refusal {
                 Some(_) if is_replica => Caveat::of_server(WarningKind::LimitedClient, None, NO_STATE),
-                Some(refusal) => caveat(node, role, refusal),
+                Some(refusal) => warning(node, role, refusal),
                 None if is_replica || reads.has_served => continue,
                 // Reading back meets no refusal if the run has no keys, as with a queue.
-                None => caveat(node, role, &reads.last_error),
+                None => warning(node, role, &reads.last_error),
             };
-            self.driver.warn(caveat);
+            self.driver.warn(warning);
         }
     }
 }
 
-fn caveat(node: ProcessId, role: &str, error: &str) -> Caveat {
+/// How the nodes of a healed cluster have answered one kind of call.
+pub(super) struct Answers<'a> {
+    pub(super) serving: &'a [ProcessId],
+    pub(super) refusing: &'a [ProcessId],
+}
+
+/// Returns whether a refusing node should serve. `can_poll` says whether the client has `Leader`.
+pub(super) fn is_suspicious(
+    cluster: &ClusterState,
+    node: ProcessId,
+    kind: CallKind,
+    answers: &Answers<'_>,
+    can_poll: bool,
+) -> bool {
+    let served = &cluster.clients.served;
+    if !served.has_served(node) {
+        return false;
+    }
+
+    // A former leader has served too. Another voter then refuses as well, or its `Leader` says no.
+    let voters = cluster.layout.voters(answers.refusing);
+    let may_have_led = voters.contains(&node) && (voters.len() > 1 || can_poll);
+
+    // Answers during faults show nothing, because a deposed leader may answer after its successor.
+    let mut earlier = served.nodes_before_faults(kind);
+    if voters.contains(&node) {
+        earlier = cluster.layout.voters(&earlier);
+    }
+    let do_followers_serve = cluster.layout.voters(answers.serving).len() > 1 || earlier.len() > 1;
+    let is_follower = !do_followers_serve && (may_have_led || !served.has_served_kind(node, kind));
+
+    let status = Status {
+        exemptions: Vec::from_iter(is_follower.then_some(Exemption::Follower)),
+        ..Status::default()
+    };
+    rule(Incident::Refusal, cluster.phase, &status) != Ruling::Expected
+}
+
+fn warning(node: ProcessId, role: &str, error: &str) -> Caveat {
     let what = format!("node {node} has refused the last reads, although the role {role} serves clients");
     Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&last_error(error))
 }

@@ -478,10 +478,9 @@ impl Caller {
             return self.end_or_retry(reply, now, fx);
         }
 
-        // A script keeps trying, unless it could then take effect twice.
-        let is_safe = matches!(reply, Reply::NoEffect(_) | Reply::Unconnected(_)) || open.task.job.is_read();
         let has_time = now.saturating_add(2 * RETRY) < open.deadline;
-        open.attempt = if is_safe && has_time { Attempt::Due(now + RETRY) } else { Attempt::None };
+        let tries_again = has_time && open.task.job.is_safe_to_repeat(&reply);
+        open.attempt = if tries_again { Attempt::Due(now + RETRY) } else { Attempt::None };
         open.reply = reply;
     }
 }

@@ -5,7 +5,7 @@
 
 use super::damage;
 use crate::admin_client::tasks::{ask_last, assign, operate, reachable, state};
-use crate::state::Standing;
+use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::{Directive, StepRefusal};
 use seaworthy_node::ServerOffer;
@@ -63,40 +63,59 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
 }
 
 fn remove_server(driver: &mut Driver<'_>, node: ProcessId, within: Span) -> Result<Answered, Halt> {
+    let has_role = driver.scenario.role_of(node.0).is_some();
     let cluster = state(driver);
-    let before = cluster.node(node).standing;
-    if !before.may_be_member() {
-        return Ok(Answered::unasked(format!("node {node} is no member")));
+    if let Some(why) = why_not_removed(cluster, node, has_role) {
+        return Ok(Answered::unasked(why));
     }
+
+    let before = cluster.node(node).standing;
+    // It may exit before the answer comes.
+    cluster.node(node).standing = Standing::Uncertain;
+    let answered = change_members(driver, ServerOffer::REMOVE, node, within)?;
+    state(driver).node(node).standing = standing_after_removal(before, &answered.reply);
+    Ok(answered)
+}
+
+/// Returns why no member is asked to remove a node.
+pub(super) fn why_not_removed(cluster: &ClusterState, node: ProcessId, has_role: bool) -> Option<String> {
+    if !cluster.nodes[node.index()].standing.may_be_member() {
+        return Some(format!("node {node} is no member"));
+    }
+
     let has_its_role = |other: &ProcessId| cluster.layout[*other].table == cluster.layout[node].table;
     let is_last = |is_meant: fn(Standing) -> bool| {
         cluster.nodes_where(|it| is_meant(it.standing)).into_iter().filter(has_its_role).eq([node])
     };
-    if is_last(|standing| standing == Standing::Member) || is_last(Standing::may_be_member) {
-        let role = driver.scenario.role_of(node.0).map_or("", |_| " with its role");
-        return Ok(Answered::unasked(format!("node {node} may be the last member{role}")));
-    }
+    // It may be the only certain member, or an uncertain one without any other.
+    let may_be_last = is_last(|standing| standing == Standing::Member) || is_last(Standing::may_be_member);
+    let role = if has_role { " with its role" } else { "" };
+    may_be_last.then(|| format!("node {node} may be the last member{role}"))
+}
 
-    // It may exit before the answer comes.
-    cluster.node(node).standing = Standing::Uncertain;
-    let answered = change_members(driver, ServerOffer::REMOVE, node, within)?;
-    state(driver).node(node).standing = match answered.reply {
-        Reply::Served(_) if before != Standing::Uncertain => Standing::Removed,
+pub(super) fn standing_after_removal(before: Standing, reply: &Reply) -> Standing {
+    match reply {
         Reply::NoEffect(_) | Reply::Unconnected(_) => before,
-        _ => Standing::Uncertain,
-    };
-    Ok(answered)
+        Reply::Served(_) if before != Standing::Uncertain => Standing::Removed,
+        // After a success, an earlier `join` without an answer may still take effect.
+        Reply::Served(_) | Reply::Unknown(_) => Standing::Uncertain,
+    }
+}
+
+/// Returns why no member is asked to add a node.
+pub(super) fn why_not_added(cluster: &ClusterState, node: ProcessId) -> Option<String> {
+    if cluster.nodes[node.index()].standing.may_be_member() {
+        return Some(format!("node {node} may still be a member: `remove` it first"));
+    }
+    // Two empty disks and one old log could form a quorum of an old configuration.
+    let changing = cluster.nodes_where(|it| matches!(it.standing, Standing::Joining | Standing::Uncertain));
+    changing.first().map(|other| format!("the `join` or `remove` of node {other} has not ended"))
 }
 
 fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Result<Answered, Halt> {
     let cluster = state(driver);
-    if cluster.node(process).standing.may_be_member() {
-        return Ok(Answered::unasked(format!("node {process} may still be a member: `remove` it first")));
-    }
-    // Two empty disks and one old log could form a quorum of an old configuration.
-    let changing = cluster.nodes_where(|it| matches!(it.standing, Standing::Joining | Standing::Uncertain));
-    if let Some(other) = changing.first() {
-        return Ok(Answered::unasked(format!("the `join` or `remove` of node {other} has not ended")));
+    if let Some(why) = why_not_added(cluster, process) {
+        return Ok(Answered::unasked(why));
     }
 
     if cluster.node(process).standing == Standing::Removed {

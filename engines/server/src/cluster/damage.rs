@@ -18,10 +18,10 @@
 use crate::admin_client::tasks::{layout, state};
 use crate::admin_client::{AdminClient, Outage};
 use crate::server::ConnectedServer;
-use crate::state::Standing;
+use crate::state::{ClusterState, Standing};
 use seaworthy_checker::record::Cause;
 use seaworthy_checker::violation::{Property, node_list};
-use seaworthy_node::FaultTolerance;
+use seaworthy_node::{FaultTolerance, ServerOffer};
 use seaworthy_runner::internals::{Confinement, Driver, Halt, all_nodes};
 use seaworthy_runner::{Caveat, WarningKind, adapter};
 use sim_core::record::MarkKind;
@@ -40,12 +40,15 @@ pub(super) fn confine(
 
     let mut others = state(driver).serving();
     let is_wiped = driver.damages.losses.get(&node) == Some(&Cause::WipedDisk);
-    let may_found = is_wiped && layout(driver).voters(&others).first() == Some(&node);
+    let may_bootstrap = is_wiped && layout(driver).voters(&others).first() == Some(&node);
     // With `check_anyway`, a scenario tests the impact of starting the node right now.
     let is_checked_anyway = [Property::Linearizability, Property::Convergence]
         .iter()
         .any(|property| driver.scenario.check_anyway.contains(property));
-    if may_found || is_checked_anyway || !server.offer.stores_values() || minority(driver, server).is_empty()
+    if may_bootstrap
+        || is_checked_anyway
+        || !server.offer.stores_values()
+        || minority(driver, server).is_empty()
     {
         return Ok(Confinement::Impossible);
     }
@@ -100,28 +103,36 @@ pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
     }
 }
 
-/// Returns all nodes that were damaged so far. Returns none unless they are a minority of the voters, the
-/// members have not changed, and earlier damage was confined.
+/// Returns all nodes that were damaged so far. Returns none unless the cluster must survive their damage, and
+/// earlier damage was confined.
 fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
-    let layout = layout(driver);
-    let initial_members = layout.initial_members(&adapter::members(&driver.founders()).voters);
-    let cluster = state(driver);
-    let has_initial_members = cluster.nodes.iter().all(|node| !node.has_joined)
-        && cluster.nodes_where(|node| node.standing == Standing::Member) == initial_members;
-
-    let started = cluster.nodes_where(|node| node.is_damaged);
+    let initial_members = layout(driver).initial_members(&adapter::members(&driver.founders()).voters);
+    let started = state(driver).nodes_where(|node| node.is_damaged);
     let is_damaged = |node: &ProcessId| started.contains(node) || driver.damages.affects(*node);
     let damaged: Vec<ProcessId> = all_nodes(&driver.sim).filter(is_damaged).collect();
 
-    let have_replicas = server.offer.voters_hold_all_data() && layout.voters(&damaged) == damaged;
-    let healthy = Vec::from_iter(initial_members.iter().copied().filter(|node| !damaged.contains(node)));
-    let is_tolerated = match server.offer.fault_tolerance {
+    let survives = must_survive(state(driver), &initial_members, &damaged, &server.offer);
+    if survives && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
+}
+
+/// Returns whether the `damaged` nodes are a minority that the server tolerates, among unchanged members.
+pub(super) fn must_survive(
+    cluster: &ClusterState,
+    initial_members: &[ProcessId],
+    damaged: &[ProcessId],
+    offer: &ServerOffer,
+) -> bool {
+    let has_initial_members = cluster.nodes.iter().all(|node| !node.has_joined)
+        && cluster.nodes_where(|node| node.standing == Standing::Member) == initial_members;
+    let have_replicas = offer.voters_hold_all_data() && cluster.layout.voters(damaged) == damaged;
+    let is_tolerated = match offer.fault_tolerance {
         FaultTolerance::Voters(count) => damaged.len() <= count.into(),
         _ => true,
     };
-    let is_minority = has_initial_members
+
+    let healthy = Vec::from_iter(initial_members.iter().copied().filter(|node| !damaged.contains(node)));
+    has_initial_members
         && have_replicas
         && is_tolerated
-        && layout.is_majority(&healthy, &initial_members);
-    if is_minority && !driver.is_waived(Property::Linearizability) { damaged } else { Vec::new() }
+        && cluster.layout.is_majority(&healthy, initial_members)
 }

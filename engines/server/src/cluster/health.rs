@@ -1,6 +1,7 @@
 //! Decides whether the machines and links of a cluster are so healthy that its servers have no excuse.
 
 use crate::admin_client::tasks::{admin_client, layout, state};
+use crate::layout::Layout;
 use crate::server::ConnectedServer;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::Cluster;
@@ -59,11 +60,7 @@ pub(super) fn is_without_faults(
 ) -> bool {
     let members = state(driver).members();
     let (mut up, down): (Vec<_>, Vec<_>) = members.into_iter().partition(|node| driver.sim.is_up(*node));
-    let layout = layout(driver);
-    let may_be_down = layout.voters(stopping);
-    let has_members =
-        down.len() < layout.voters(&up).len() && down.iter().all(|node| may_be_down.contains(node));
-    if !has_members || driver.is_waived(Property::Convergence) {
+    if !has_enough_members(&layout(driver), &up, &down, stopping) || driver.is_waived(Property::Convergence) {
         return false;
     }
 
@@ -78,6 +75,32 @@ pub(super) fn is_without_faults(
     up.iter().all(|from| !sim.is_paused(*from) && up.iter().all(|to| from == to || is_healthy(*from, *to)))
 }
 
+/// Returns whether most voters are up, and each member that is `down` is a voter in `stopping`.
+pub(super) fn has_enough_members(
+    layout: &Layout,
+    up: &[ProcessId],
+    down: &[ProcessId],
+    stopping: &[ProcessId],
+) -> bool {
+    let may_be_down = layout.voters(stopping);
+    down.len() < layout.voters(up).len() && down.iter().all(|node| may_be_down.contains(node))
+}
+
+/// Returns the `running` nodes that are a majority of the `members`, if all have links with each other, and
+/// none has a link to another running node. A link in one direction is enough to disturb a group.
+pub(super) fn separate_majority(
+    layout: &Layout,
+    members: &[ProcessId],
+    running: &[ProcessId],
+    is_open: &dyn Fn(ProcessId, ProcessId) -> bool,
+) -> Option<Vec<ProcessId>> {
+    let is_linked = |one, other| one == other || is_open(one, other) || is_open(other, one);
+    let neighbours = |node| Vec::from_iter(running.iter().copied().filter(|other| is_linked(node, *other)));
+
+    let group = running.iter().copied().map(neighbours).find(|group| layout.is_majority(group, members))?;
+    group.iter().all(|node| neighbours(*node) == group).then_some(group)
+}
+
 /// Returns the members that form a healthy cluster now, if each other member is down, paused or cut off from
 /// them. Their links with the admin client are healthy too, and none has damage or a disk error.
 pub(super) fn healthy_group(driver: &mut Driver<'_>, server: &ConnectedServer) -> Option<Vec<ProcessId>> {
@@ -88,17 +111,12 @@ pub(super) fn healthy_group(driver: &mut Driver<'_>, server: &ConnectedServer) -
     let sim = &driver.sim;
     let mut running = members.clone();
     running.retain(|node| sim.is_up(*node) && !sim.is_paused(*node));
-    let is_linked = |one, other| one == other || sim.is_open(one, other) || sim.is_open(other, one);
-    let neighbours = |node| Vec::from_iter(running.iter().copied().filter(|other| is_linked(node, *other)));
-
-    let mut groups = running.iter().copied().map(neighbours);
-    let group = groups.find(|group| layout.is_majority(group, &members))?;
-    let is_apart = group.iter().all(|node| neighbours(*node) == group);
+    let group = separate_majority(&layout, &members, &running, &|from, to| sim.is_open(from, to))?;
 
     let ends = || group.iter().copied().chain([admin_client]);
     let is_connected = ends().all(|from| ends().all(|to| from == to || carries_well(sim, server, from, to)));
     let has_disk_error = group.iter().any(|node| driver.has_failed_disk(*node));
-    if !is_apart || !is_connected || has_disk_error {
+    if !is_connected || has_disk_error {
         return None;
     }
 

@@ -46,13 +46,16 @@ pub(super) fn find_leaders(driver: &mut Driver<'_>, server: &ConnectedServer) ->
 
     let now = driver.sim.now();
     let leaders = &mut state(driver).leaders;
-    // A new claim comes first, because an old leader may not know yet that it was replaced.
-    leaders.claimants.retain(|old| nodes.contains(old));
-    nodes.retain(|node| !leaders.claimants.contains(node));
-    nodes.append(&mut leaders.claimants);
-    leaders.claimants = nodes;
+    leaders.claimants = latest_first(&leaders.claimants, &nodes);
     leaders.polled_at = Some(now);
     Ok(())
+}
+
+/// Orders the nodes that claim to lead. A new claim comes first, because an old leader may not know yet that
+/// it was replaced.
+pub(super) fn latest_first(earlier: &[ProcessId], claimants: &[ProcessId]) -> Vec<ProcessId> {
+    let new = claimants.iter().filter(|node| !earlier.contains(node));
+    new.chain(earlier.iter().filter(|node| claimants.contains(node))).copied().collect()
 }
 
 /// Asks the nodes at each heartbeat whether they lead, until `is_over` or until `deadline`.

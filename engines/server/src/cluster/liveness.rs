@@ -11,7 +11,7 @@ use super::{damage, quorum};
 use crate::admin_client::tasks::{await_clients, clients, layout, state, with_obstacle};
 use crate::admin_client::{AdminClient, Outage, wait_limit};
 use crate::server::ConnectedServer;
-use crate::state::Past;
+use crate::state::{ClusterState, Past};
 use crate::verdict::{Exemption, Incident, Ruling};
 use crate::workload::BrokenPromise;
 use seaworthy_checker::record::Directive;
@@ -95,11 +95,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     };
 
     quorum::forget_outage(driver);
-    let cluster = state(driver);
-    let has_open_setup = !cluster.commands.open_setups.is_empty() && cluster.false_start.is_none();
-    let mut exemptions = Vec::from_iter((!has_quorum).then_some(Exemption::UncertainQuorum));
-    exemptions.extend((has_open_setup && past == Past::Faulty).then_some(Exemption::InterruptedSetup));
-
+    let exemptions = exemptions(state(driver), has_quorum, past);
     let why = match rule_on(driver, Incident::Outage, exemptions, past, &error) {
         Ruling::Unchecked(Exemption::InterruptedSetup) => {
             format!("a fault may have interrupted a `setup` that works only once: {}", escaped(&error))
@@ -120,6 +116,15 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     };
     liveness.note_excuse(why);
     Ok(())
+}
+
+/// Returns the reasons for which a healed cluster need not serve.
+pub(super) fn exemptions(cluster: &ClusterState, has_quorum: bool, past: Past) -> Vec<Exemption> {
+    // A server that does not start explains an open `setup` better than a fault does.
+    let has_open_setup = !cluster.commands.open_setups.is_empty() && cluster.false_start.is_none();
+    let mut exemptions = Vec::from_iter((!has_quorum).then_some(Exemption::UncertainQuorum));
+    exemptions.extend((has_open_setup && past == Past::Faulty).then_some(Exemption::InterruptedSetup));
+    exemptions
 }
 
 /// Heals the cluster and gives calls to its `failed` nodes, if it has any. Returns how long messages and

@@ -2,7 +2,7 @@
 
 use crate::admin_client::tasks::{obstacles, state};
 use crate::commands::Obstacle;
-use crate::state::Past;
+use crate::state::{ClusterState, Past};
 use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::Driver;
@@ -10,11 +10,11 @@ use sim_core::ProcessId;
 
 /// A reason to give no verdict, with its node and its message.
 pub(super) struct Reason {
-    kind: NoVerdictReason,
-    node: ProcessId,
+    pub(super) kind: NoVerdictReason,
+    pub(super) node: ProcessId,
     text: String,
     /// Whether the server configuration seems to be the cause, rather than a fault or the simulator.
-    is_mistake: bool,
+    pub(super) is_mistake: bool,
 }
 
 impl Reason {
@@ -50,7 +50,8 @@ pub(super) fn rule_on(
     past: Past,
     error: &str,
 ) -> Ruling {
-    let reasons = reasons(driver, past);
+    let obstacles = obstacles(driver);
+    let reasons = reasons(state(driver), &obstacles, past);
     let status =
         Status { exemptions, no_verdict_reasons: reasons.iter().map(|reason| reason.kind).collect() };
     let ruling = rule(incident, state(driver).phase, &status);
@@ -61,8 +62,12 @@ pub(super) fn rule_on(
     ruling
 }
 
-fn reasons(driver: &mut Driver<'_>, past: Past) -> Vec<Reason> {
-    let cluster = state(driver);
+/// Returns what may explain an outage. The `obstacles` are those of the nodes that run and must serve.
+pub(super) fn reasons(
+    cluster: &ClusterState,
+    obstacles: &[(ProcessId, Obstacle)],
+    past: Past,
+) -> Vec<Reason> {
     let mut reasons = Vec::new();
     if let Some((node, call)) = cluster.unsupported_calls.open.last() {
         let text = format!("Seaworthy has refused it `{call}`, and the cluster does not serve");
@@ -75,17 +80,21 @@ fn reasons(driver: &mut Driver<'_>, past: Past) -> Vec<Reason> {
             let text = format!("{death}; it ended at its first start, and the cluster has never served");
             reasons.push(Reason { kind: NoVerdictReason::FalseStart, node: *node, text, is_mistake: false });
         }
-        None => reasons.extend(unfinished_command(driver, past)),
+        None => reasons.extend(unfinished_command(cluster, obstacles, past)),
     }
     reasons
 }
 
-fn unfinished_command(driver: &mut Driver<'_>, past: Past) -> Option<Reason> {
-    if let Some((node, setup)) = state(driver).commands.open_setups.iter().next() {
+fn unfinished_command(
+    cluster: &ClusterState,
+    obstacles: &[(ProcessId, Obstacle)],
+    past: Past,
+) -> Option<Reason> {
+    if let Some((node, setup)) = cluster.commands.open_setups.iter().next() {
         let text = "the table's `setup` has not succeeded".into();
         return Some(Reason::of_command(*node, text, &setup.obstacle, past));
     }
 
-    let (node, obstacle) = obstacles(driver).into_iter().find(|(_, obstacle)| obstacle.is_inconclusive)?;
-    Some(Reason::of_command(node, format!("{}; the cluster does not serve", obstacle.text), &obstacle, past))
+    let (node, obstacle) = obstacles.iter().find(|(_, obstacle)| obstacle.is_inconclusive)?;
+    Some(Reason::of_command(*node, format!("{}; the cluster does not serve", obstacle.text), obstacle, past))
 }

@@ -102,10 +102,16 @@ fn await_exits(
 
         let own_time = Span::from_nanos(driver.sim.clock(node).0.saturating_sub(clock.0));
         let has_new_error = state(driver).node(node).disk_errors > errors[node.index()];
-        let mut status = Status::default();
-        status.exemptions.extend((!is_healthy || own_time < OWN_TIME_MIN).then_some(Exemption::ActiveFault));
-        status.exemptions.extend(has_new_error.then_some(Exemption::DiskError));
+        let status = status(is_healthy, own_time, has_new_error);
         rulings.push((node, rule(Incident::IgnoredSigterm, state(driver).phase, &status)));
     }
     Ok(rulings)
+}
+
+/// Returns what may excuse a node that still runs after [`LIMIT`], of which its clock has shown `own_time`.
+pub(super) fn status(is_healthy: bool, own_time: Span, has_new_error: bool) -> Status {
+    let mut status = Status::default();
+    status.exemptions.extend((!is_healthy || own_time < OWN_TIME_MIN).then_some(Exemption::ActiveFault));
+    status.exemptions.extend(has_new_error.then_some(Exemption::DiskError));
+    status
 }

@@ -1,6 +1,7 @@
 //! The jobs of a client, and the tables that classify them. Outside `workload/`, only this file names the
 //! operations of a data model.
 
+use super::Reply;
 use seaworthy_checker::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
@@ -223,9 +224,14 @@ impl Job {
         call.key >= Call::PERMISSION_KEY
     }
 
-    /// Returns whether a `call` step may repeat it after an unknown outcome, because it changes nothing.
+    /// Returns whether it changes nothing. Only the jobs of `call` steps need to be listed.
     pub(crate) const fn is_read(&self) -> bool {
         matches!(self, Self::Read { .. } | Self::Key(Call { action: Action::Get | Action::Query(_), .. }))
+    }
+
+    /// Returns whether a further attempt after this error cannot make it take effect twice.
+    pub(crate) const fn is_safe_to_repeat(&self, error: &Reply) -> bool {
+        matches!(error, Reply::NoEffect(_) | Reply::Unconnected(_)) || self.is_read()
     }
 
     /// Returns whether it is a write that gets an identifier if the server deduplicates writes.

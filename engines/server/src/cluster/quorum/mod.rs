@@ -148,10 +148,9 @@ impl Rounds<'_, '_, '_> {
         let written = admin.hurry(AdminClient::await_write);
         let probe = match written.and_then(|probe| admin.await_read(&probe).map(|()| probe)) {
             Ok(probe) => probe,
-            Err(Outage::Halted(halt)) => return Err(halt),
-            Err(Outage::Unserved { error, .. }) => {
-                let operation = admin.last_operation;
-                note_outage(driver, Unserved { within, error, operation }, down)?;
+            Err(outage) => {
+                let unserved = Unserved::of(&admin, outage)?;
+                note_outage(driver, unserved, down)?;
                 return Ok(None);
             }
         };
@@ -175,6 +174,18 @@ struct Unserved {
     error: String,
     /// The operation of its last task.
     operation: Option<String>,
+}
+
+impl Unserved {
+    /// Describes the wait in which the admin client has met an outage, unless the run has ended.
+    fn of(admin: &AdminClient<'_, '_>, outage: Outage) -> Result<Self, Halt> {
+        match outage {
+            Outage::Halted(halt) => Err(halt),
+            Outage::Unserved { error, .. } => {
+                Ok(Self { within: admin.wait_limit, error, operation: admin.last_operation.clone() })
+            }
+        }
+    }
 }
 
 /// Returns why an outage would show nothing now, whichever nodes are down.

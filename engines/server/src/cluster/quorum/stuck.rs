@@ -6,7 +6,7 @@
 
 use super::{Unserved, forget_outage, note_outage, survey, warn, warn_of_partial_service, why_not_asked};
 use crate::admin_client::tasks::{state, with_obstacle};
-use crate::admin_client::{AdminClient, Outage, wait_limit_without};
+use crate::admin_client::{AdminClient, wait_limit_without};
 use crate::cluster::health::healthy_group;
 use crate::cluster::outage::rule_on;
 use crate::cluster::service::NodeService;
@@ -40,7 +40,11 @@ impl Beginning {
 
     /// Returns whether the group has stayed healthy. A fault that was only armed may have happened meanwhile.
     fn has_lasted(&self, driver: &mut Driver<'_>, server: &ConnectedServer) -> bool {
-        let Some(now) = Self::of(driver, server) else { return false };
+        Self::of(driver, server).is_some_and(|now| self.continues_in(&now))
+    }
+
+    /// Returns whether a later state has the same group, no new disk error, and clocks that have kept time.
+    fn continues_in(&self, now: &Self) -> bool {
         let elapsed = now.at.since(self.at).nanos();
         let drift_max = elapsed / DRIFT_PARTS;
         let usual = elapsed - drift_max..=elapsed + drift_max;
@@ -80,9 +84,8 @@ pub(in crate::cluster) fn ask_if_healthy(
     let mut admin = AdminClient::new(driver, server, group, within);
     let probe = match admin.hurry(AdminClient::await_write) {
         Ok(probe) => probe,
-        Err(Outage::Halted(halt)) => return Err(halt),
-        Err(Outage::Unserved { error, .. }) => {
-            let unserved = Unserved { within, error, operation: admin.last_operation };
+        Err(outage) => {
+            let unserved = Unserved::of(&admin, outage)?;
             return match beginning.has_lasted(driver, server) {
                 false => Ok(true),
                 true if away.is_empty() => Err(stuck(driver, None, unserved)),
@@ -94,7 +97,9 @@ pub(in crate::cluster) fn ask_if_healthy(
     for node in asked {
         match admin.ask_node(node, &probe)? {
             NodeService::Serves => {}
+            // A fault may explain that answer, and those of the remaining nodes.
             _ if !beginning.has_lasted(admin.driver, server) => break,
+            // A bare quorum has kept its promise if any node serves.
             NodeService::Refuses(error) | NodeService::Silent(error) if !away.is_empty() => {
                 warn_of_partial_service(admin.driver, node, &away, &error);
             }

@@ -1,8 +1,9 @@
 //! Asks single nodes of a cluster that serves for one write and one read. Some voters may be down meanwhile,
 //! so nothing here needs all of them, or a cluster that has settled.
 
-use crate::admin_client::tasks::{clients, layout};
+use crate::admin_client::tasks::state;
 use crate::admin_client::{AdminClient, Attempt, Outage};
+use crate::state::ClusterState;
 use crate::task::CallKind;
 use crate::workload::{Demand, Key, Probe};
 use seaworthy_runner::internals::Halt;
@@ -46,7 +47,7 @@ impl AdminClient<'_, '_> {
         }
 
         for kind in self.kinds_for_each_node() {
-            let must_serve = kind.must_succeed_again() && self.must_serve(node, kind);
+            let must_serve = must_serve(state(self.driver), node, kind);
             let errors_max = if must_serve { u32::MAX } else { 1 };
             let answer = self.await_answer(&mut Demand::new(kind, Key::probe()), node, errors_max)?;
             if must_serve && matches!(answer, Attempt::Failed(_)) {
@@ -55,12 +56,15 @@ impl AdminClient<'_, '_> {
         }
         Ok(Attempt::Served(()))
     }
+}
 
-    /// Returns whether the calls before the first fault show that a node serves a kind of call even if it
-    /// does not lead.
-    fn must_serve(&mut self, node: ProcessId, kind: CallKind) -> bool {
-        let layout = layout(self.driver);
-        let earlier = clients(self.driver).served.nodes_before_faults(kind);
-        if layout[node].role.votes { layout.voters(&earlier).len() > 1 } else { earlier.contains(&node) }
-    }
+/// Returns whether the calls before the first fault show that a node serves a kind of call even if it does
+/// not lead.
+pub(super) fn must_serve(cluster: &ClusterState, node: ProcessId, kind: CallKind) -> bool {
+    let layout = &cluster.layout;
+    let earlier = cluster.clients.served.nodes_before_faults(kind);
+    // Of two voters that have served, one was a follower, and any voter may be a follower now.
+    let has_served =
+        if layout[node].role.votes { layout.voters(&earlier).len() > 1 } else { earlier.contains(&node) };
+    has_served && kind.must_succeed_again()
 }

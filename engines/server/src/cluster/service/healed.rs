@@ -15,6 +15,7 @@ use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::Halt;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
+use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
 
 /// If no answer shows that a cluster has settled, it gets this many of its longest election timeouts. A fixed
@@ -94,17 +95,14 @@ impl AdminClient<'_, '_> {
 
         loop {
             let replies = poll(self.driver, &voters, self.limit)?;
-            let leads = |node: &ProcessId| replies.get(node).is_some_and(Reply::is_yes);
-            let has_answered =
-                |node| matches!(replies.get(node), Some(Reply::Served(_) | Reply::NoEffect(_)));
-            let claimants = Vec::from_iter(voters.iter().copied().filter(leads));
+            let claimants = claimants(&voters, &replies);
+            let limit = match settling(&voters, &replies) {
+                Settling::Done => Span::ZERO,
+                Settling::Unknown => wait,
+                Settling::SeveralLeaders => self.wait_limit,
+            };
 
             let waited = self.driver.sim.now().since(began);
-            let limit = match claimants.len() {
-                1 if voters.iter().all(has_answered) => Span::ZERO,
-                0 | 1 => wait,
-                _ => self.wait_limit,
-            };
             if waited >= limit {
                 return Ok(claimants);
             }
@@ -113,5 +111,27 @@ impl AdminClient<'_, '_> {
             pause = longer(pause);
             supervise_with_new_members(self.driver)?;
         }
+    }
+}
+
+/// What one poll shows about a healed cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Settling {
+    Done,
+    Unknown,
+    SeveralLeaders,
+}
+
+fn claimants(voters: &[ProcessId], replies: &SmallMap<ProcessId, Reply>) -> Vec<ProcessId> {
+    voters.iter().copied().filter(|node| replies.get(node).is_some_and(Reply::is_yes)).collect()
+}
+
+pub(super) fn settling(voters: &[ProcessId], replies: &SmallMap<ProcessId, Reply>) -> Settling {
+    let has_answered = |node| matches!(replies.get(node), Some(Reply::Served(_) | Reply::NoEffect(_)));
+    match claimants(voters, replies).len() {
+        1 if voters.iter().all(has_answered) => Settling::Done,
+        // A silent voter may be a second leader.
+        0 | 1 => Settling::Unknown,
+        _ => Settling::SeveralLeaders,
     }
 }
