@@ -94,6 +94,8 @@ mod description;
 mod duties;
 mod engine;
 pub mod exec;
+#[cfg(test)]
+mod fixtures;
 mod layout;
 mod machine;
 mod node;

@@ -73,3 +73,27 @@ impl ServedCalls {
         self.kinds.get(&kind).into_iter().flat_map(|it| it.nodes_before_faults.iter().copied()).collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{call, put};
+    use seaworthy_checker::record::Action;
+
+    #[test]
+    fn only_a_call_that_certainly_writes_shows_that_a_node_can_write() {
+        let node = ProcessId(1);
+        let swap = Action::Cas(None, Default::default());
+        for (action, since, has_written) in
+            [(put("a"), 5, true), (put("a"), 6, false), (swap, 0, false), (Action::Get, 0, false)]
+        {
+            let mut served = ServedCalls::default();
+            // A slow call may end after a later one.
+            for began in [5, 3] {
+                served.add(&Job::Key(call(0, action.clone())), node, VirtualTime::from_nanos(began));
+            }
+            assert!(served.has_served(node) && !served.has_served(ProcessId(0)));
+            assert_eq!(served.has_written_since(node, VirtualTime::from_nanos(since)), has_written);
+        }
+    }
+}

@@ -233,3 +233,25 @@ impl ClusterState {
         warnings
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unsupported_call_explains_nothing_once_the_cluster_has_served_despite_it() {
+        let node = ProcessId(0);
+        let mut cluster = ClusterState::default();
+        cluster.unsupported_calls.add(node, "early".into(), cluster.phase);
+        assert_eq!(cluster.unsupported_calls.last_of(node).as_deref(), Some("early"));
+
+        cluster.note_service();
+        cluster.unsupported_calls.add(node, "early".into(), cluster.phase);
+        assert_eq!(cluster.unsupported_calls.last_of(node), None);
+
+        cluster.unsupported_calls.add(node, "late".into(), cluster.phase);
+        cluster.note_service();
+        cluster.unsupported_calls.remove(ProcessId(1), "late");
+        assert_eq!(cluster.unsupported_calls.last_of(node).as_deref(), Some("late"));
+    }
+}

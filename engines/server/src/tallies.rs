@@ -129,3 +129,26 @@ pub(crate) fn unserved(what: &str, detail: &str) -> Caveat {
 pub(crate) fn last_error(error: &str) -> String {
     if error.is_empty() { String::new() } else { format!("; the last error: {}", escaped(error)) }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{call, put};
+    use seaworthy_checker::record::Action;
+
+    #[test]
+    fn an_operation_without_a_success_gets_a_warning_after_ten_failures_or_if_nothing_succeeds() {
+        for (failed_puts, puts, gets, warnings) in [(9, 0, 1, 0), (10, 0, 1, 1), (10, 1, 1, 0), (1, 0, 0, 1)]
+        {
+            let mut tallies = Tallies::default();
+            for (count, action, error) in
+                [(failed_puts, put("a"), Some("no")), (puts, put("a"), None), (gets, Action::Get, None)]
+            {
+                for _ in 0..count {
+                    tallies.count(&Job::Key(call(0, action.clone())), error, false);
+                }
+            }
+            assert_eq!(tallies.warnings().len(), warnings);
+        }
+    }
+}

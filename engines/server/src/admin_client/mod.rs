@@ -17,6 +17,8 @@ mod refusals;
 mod replicas;
 mod setup;
 pub(crate) mod tasks;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use after_start::UNFINISHED;
 pub(crate) use attempt::Attempt;
@@ -72,7 +74,7 @@ impl From<Halt> for Outage {
     }
 }
 
-/// One round of [`AdminClient::repeat`]. It is a trait object, so that the loop is not compiled for each caller.
+/// One round of [`AdminClient::repeat`]. It is a trait object, so that all callers share one loop.
 pub(crate) type Round<'a, S, T> = dyn FnMut(&mut S) -> Result<ControlFlow<T, String>, Outage> + 'a;
 
 /// The admin client during one wait for service, with the nodes that it asks and its time limits.

@@ -13,6 +13,8 @@ mod quorum;
 mod service;
 mod shutdown;
 mod start;
+#[cfg(test)]
+mod tests;
 
 use crate::admin_client::tasks::{clients, layout, reachable, state, state_in, supervise};
 use crate::call_log;

@@ -376,3 +376,43 @@ const fn on_lease(action: &LeaseAction) -> ClientOperation {
 const fn on_permission(action: &Action) -> ClientOperation {
     if matches!(action, Action::Get) { ClientOperation::Access } else { ClientOperation::Permit }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{call, put, refused};
+    use crate::task::bytes;
+
+    #[test]
+    fn only_reads_are_repeated_after_an_unknown_outcome_and_only_writes_get_identifiers() {
+        let writing = Transaction { writes: vec![(bytes("t0"), bytes("a"))], ..Transaction::default() };
+        let on_key = |action| Job::Key(call(0, action));
+        for (job, is_repeated, takes_id, large_values) in [
+            (on_key(Action::Get), true, false, 0),
+            (on_key(Action::Query("1".into())), true, false, 0),
+            (on_key(Action::Execute("1".into())), false, false, 0),
+            (on_key(put("a")), false, true, 1),
+            (on_key(Action::Cas(Some(bytes("a")), bytes("b"))), false, true, 2),
+            (on_key(Action::Delete), false, true, 0),
+            (Job::Transact(writing), false, true, 0),
+            (Job::Transact(Transaction::default()), false, false, 0),
+            (Job::Read { positions: vec![1], is_complete: false }, true, false, 0),
+            (Job::Append(bytes("a")), false, true, 1),
+            (Job::Publish(bytes("a")), false, true, 1),
+            (Job::Enqueue(bytes("a")), false, true, 1),
+            (Job::Dequeue { is_final: false }, false, false, 0),
+            (Job::Acknowledge(bytes("a")), false, false, 1),
+        ] {
+            assert!(job.is_safe_to_repeat(&refused()), "{job:?}");
+            assert_eq!(job.is_safe_to_repeat(&Reply::timeout()), is_repeated, "{job:?}");
+            assert_eq!(job.takes_id(), takes_id, "{job:?}");
+            assert_eq!(job.clone().values_mut().len(), large_values, "{job:?}");
+        }
+    }
+
+    #[test]
+    fn each_position_of_a_read_gets_the_whole_time_limit() {
+        let requests = |positions| Job::Read { positions, is_complete: true }.requests();
+        assert_eq!([requests(vec![]), requests(vec![4, 5, 6]), Job::State.requests()], [1, 3, 1]);
+    }
+}

@@ -2,7 +2,7 @@
 //!
 //! An engine reports what happened to a process, and the admin client reports what the cluster failed to do.
 //! The caller of [`rule`] adds what is known about the node, and carries the ruling out: `node/ends.rs` for
-//! processes, and `cluster/outage.rs`, `cluster/shutdown.rs` and `cluster/service/refusals.rs` for the rest.
+//! processes, and `cluster/outage.rs`, `cluster/shutdown.rs` and `admin_client/refusals.rs` for the rest.
 //!
 //! Wrong answers are not decided here. The checker finds them, and no exemption covers one.
 //!

@@ -27,6 +27,8 @@ mod catch_up;
 mod demands;
 mod dispatch;
 mod final_reads;
+#[cfg(test)]
+mod fixtures;
 mod keys;
 pub(crate) mod large_values;
 mod leases;
@@ -35,6 +37,8 @@ mod offer;
 mod own_commands;
 mod probes;
 mod queues;
+#[cfg(test)]
+mod tests;
 mod turn;
 mod watches;
 

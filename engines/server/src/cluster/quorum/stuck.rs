@@ -126,3 +126,30 @@ fn stuck(driver: &mut Driver<'_>, node: Option<ProcessId>, unserved: Unserved) -
     let error = with_obstacle(driver, error);
     driver.failed(node, Facts::Stuck { within, error, operation })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::nodes;
+
+    #[test]
+    fn a_group_stays_healthy_with_the_same_nodes_steady_clocks_and_no_new_disk_error() {
+        let state = |group, at, clock, errors| Beginning {
+            group: nodes(group),
+            at: VirtualTime::from_nanos(at),
+            readings: vec![(at, 0), (clock, errors)],
+        };
+        for (group, clock, errors, has_lasted) in [
+            ("01", 1_500, 1, true),
+            ("01", 1_400, 1, true),
+            ("01", 1_600, 1, true),
+            ("01", 1_399, 1, false),
+            ("01", 1_601, 1, false),
+            ("01", 1_500, 2, false),
+            ("02", 1_500, 1, false),
+        ] {
+            let later = state(group, 1_000, clock, errors);
+            assert_eq!(state("01", 0, 500, 1).continues_in(&later), has_lasted, "{group}, {clock}, {errors}");
+        }
+    }
+}

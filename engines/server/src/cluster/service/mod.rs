@@ -9,5 +9,7 @@
 mod each_node;
 mod failed_disks;
 mod healed;
+#[cfg(test)]
+mod tests;
 
 pub(super) use each_node::NodeService;

@@ -5,6 +5,8 @@
 
 pub(crate) mod permissions;
 pub(crate) mod ranges;
+#[cfg(test)]
+mod tests;
 pub(crate) mod transactions;
 
 use super::turn::Turn;

@@ -6,6 +6,9 @@
 //! If the client declares `Detaches`, a key may get one lease after another. Only its owner writes it, and
 //! never after a grant or a revocation with an unknown outcome, which could still hit the newer value.
 
+#[cfg(test)]
+mod tests;
+
 use super::BrokenPromise;
 use super::turn::{Draw, Turn};
 use crate::admin_client::{AdminClient, Outage, PAUSE_MIN, longer};

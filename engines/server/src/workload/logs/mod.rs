@@ -5,6 +5,8 @@
 //! own writes (`scan.rs`).
 
 mod scan;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use scan::locate;
 

@@ -6,6 +6,8 @@
 
 mod backlog;
 mod drain;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use backlog::Backlog;
 pub(crate) use drain::{consume, drain, remove_probes};

@@ -4,6 +4,8 @@
 //! writes until the main watch of each client has reported a new write.
 
 mod client;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use client::{Owner, Watches};
 
