@@ -26,6 +26,8 @@ mod roles;
 mod runner;
 mod servers;
 mod steps;
+#[cfg(test)]
+mod tests;
 mod unused;
 
 pub use own::{lacking_setting, misdeclared, with_known_settings, wrong_restart};
