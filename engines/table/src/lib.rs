@@ -17,6 +17,8 @@ mod load;
 mod named;
 mod read;
 mod stored;
+#[cfg(test)]
+mod tests;
 pub mod values;
 
 pub use load::{BuildClient, Loaded, load_program, prepare_command};
