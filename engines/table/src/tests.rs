@@ -91,6 +91,7 @@ fn each_key_sets_its_value() {
         ("events.prefix = '> '", |it| it.events.as_ref().is_some_and(|events| events.prefix == "> ")),
         ("operator.setup = [['a']]", |it| native(it).operator[0].rule.timeout == Span::from_secs(30)),
     ];
+
     for (keys, holds) in cases {
         assert!(holds(&read(keys)), "{keys}");
     }

@@ -91,7 +91,7 @@ impl Memory {
         self.consumer.note_result(job, node, reply);
     }
 
-    /// Learns from a call of the workload. Returns the nanoseconds for which its result keeps the client busy.
+    /// Learns from a call of the workload. Returns how many nanoseconds its result keeps the client busy.
     pub(crate) fn learn(&mut self, turn: &Turn<'_>, known: &mut Knowledge, job: &Job, reply: &Reply) -> u64 {
         self.keys.learn(job, reply);
         self.transactor.learn(job, reply);

@@ -95,6 +95,7 @@ fn values_are_large_only_up_to_the_limit_of_a_run() {
 fn the_admin_client_demands_each_kind_of_call_with_new_values() {
     const ALL: &str = "Transact [t0 t1 t2 t3]";
     let transactions = format!("{ALL} [] [t0=v t1=v t2=v t3=v], {ALL} [t0=v] [t0=probe.1;");
+
     for (operations, kind, position, beginning) in [
         (KEYS, CallKind::Write, None, "Put Probe v."),
         (LOG, CallKind::Write, None, "Append v."),
