@@ -85,17 +85,13 @@ impl Worker {
     /// Draws the next task.
     pub(super) fn next(&mut self, memory: &mut Memory, server: &ConnectedServer, fx: Fx<'_, '_>) -> Task {
         self.begun += 1;
-        let is_purging = self.is_purging(fx.now());
+        let elapsed = self.started.map_or(Span::ZERO, |started| fx.now().since(started));
+        let is_purging = is_purging(elapsed, self.workload.server.purge);
         let (job, node) = with_turn(self.id, self.begun, &self.workload, server, fx, |turn, known| {
             memory.draw(turn, known, is_purging)
         });
         let node = node.unwrap_or_else(|| state(fx).endpoint(self.turn));
         Task::new(job, node, self.workload.give_up)
-    }
-
-    fn is_purging(&self, now: VirtualTime) -> bool {
-        let elapsed = now.nanos() - self.started.unwrap_or(now).nanos();
-        elapsed.checked_div(self.workload.server.purge.nanos()).is_some_and(|period| period % 2 == 1)
     }
 
     /// Takes the result of its open task, and draws when and where the next one begins.
@@ -108,16 +104,53 @@ impl Worker {
         server: &ConnectedServer,
         fx: Fx<'_, '_>,
     ) {
-        let (one_in, pause_min) = match reply {
-            Reply::Served(_) => (MOVE_ONE_IN, 0),
-            Reply::Unknown(_) => (MOVE_AFTER_UNKNOWN_ONE_IN, PAUSE_MIN),
-            Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
-        };
+        let (one_in, pause_min) = reaction(reply);
         self.turn += usize::from(fx.draw(Draw::Move as u32, self.begun, one_in) == 0);
 
         let busy = with_turn(self.id, self.begun, &self.workload, server, fx, |turn, known| {
             memory.learn(turn, known, job, reply)
         });
         self.due = now.saturating_add(self.pause(fx).max(pause_min) + busy);
+    }
+}
+
+/// Returns whether a client deletes everything now. It does so in every second period of its work.
+fn is_purging(elapsed: Span, period: Span) -> bool {
+    elapsed.nanos().checked_div(period.nanos()).is_some_and(|periods| periods % 2 == 1)
+}
+
+/// Returns after one of how many such replies a client moves to the next node, and its shortest pause.
+const fn reaction(reply: &Reply) -> (u64, u64) {
+    match reply {
+        Reply::Served(_) => (MOVE_ONE_IN, 0),
+        Reply::Unknown(_) => (MOVE_AFTER_UNKNOWN_ONE_IN, PAUSE_MIN),
+        Reply::NoEffect(_) | Reply::Unconnected(_) => (1, PAUSE_MIN),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::{found, refused};
+
+    #[test]
+    fn a_client_purges_in_every_second_period() {
+        for (elapsed, period, expected) in
+            [(4, 5, false), (5, 5, true), (9, 5, true), (10, 5, false), (5, 0, false)]
+        {
+            assert_eq!(is_purging(Span::from_secs(elapsed), Span::from_secs(period)), expected);
+        }
+    }
+
+    #[test]
+    fn a_client_always_leaves_a_node_that_refuses_and_pauses_after_any_error() {
+        for (reply, expected) in [
+            (found(""), (16, 0)),
+            (Reply::timeout(), (2, PAUSE_MIN)),
+            (refused(), (1, PAUSE_MIN)),
+            (Reply::Unconnected(String::new()), (1, PAUSE_MIN)),
+        ] {
+            assert_eq!(reaction(&reply), expected);
+        }
     }
 }

@@ -5,10 +5,11 @@
 //! wait for the newest probe too, because the last read must find every acknowledged entry.
 
 use super::dispatch::{misses_write, without_lag};
-use super::{ATTEMPTS_PER_PROBE, BEHIND, Probe};
+use super::{ATTEMPTS_PER_PROBE, BEHIND, Probe, needs_new_probe};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::Job;
 use core::ops::ControlFlow::{Break, Continue};
+use seaworthy_node::ServerOffer;
 use sim_core::ProcessId;
 
 impl AdminClient<'_, '_> {
@@ -34,13 +35,11 @@ impl AdminClient<'_, '_> {
         self.repeat(Some(node), &mut |admin| {
             // A late write of an earlier probe may also have replaced the value of a key.
             attempts += 1;
-            if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
+            if may_write && needs_new_probe(attempts) {
                 probes.push(admin.write_elsewhere(node)?);
             }
 
-            // The probes of a store share their key.
-            let reads = if admin.server.offer.is_log() { probes.len() } else { 1 };
-            for Probe { read, .. } in &probes[..reads] {
+            for Probe { read, .. } in with_own_reads(probes, &admin.server.offer) {
                 match admin.read(read, node)?.map(|served| served.value()) {
                     Attempt::Served(Some(value)) if probes.iter().any(|probe| probe.value == value) => {
                         return Ok(Break(Attempt::Served(())));
@@ -50,8 +49,7 @@ impl AdminClient<'_, '_> {
                 }
             }
 
-            // A node that need not serve may stay behind forever.
-            let waits = admin.nodes.contains(&node) || attempts < ATTEMPTS_PER_PROBE;
+            let waits = keeps_waiting(admin.nodes.contains(&node), attempts);
             Ok(if waits { Continue(BEHIND.into()) } else { Break(Attempt::Failed(BEHIND.into())) })
         })
     }
@@ -73,6 +71,7 @@ impl AdminClient<'_, '_> {
                         reads.push(read)
                     }
                     Attempt::Served(_) => {}
+                    // After a whole round without an error, an error is no refusal to serve reads.
                     Attempt::Failed(_) if has_served => reads.push(read),
                     Attempt::Failed(refusal) => return Ok(Break(Attempt::Failed(refusal))),
                 }
@@ -83,5 +82,39 @@ impl AdminClient<'_, '_> {
 
         let Err(Outage::Unserved { node: None, .. }) = waited else { return waited };
         Ok(Attempt::Served(reads.into_iter().map(without_lag).collect()))
+    }
+}
+
+/// Returns the probes whose reads together can find any of them. Those of a store of keys share their key.
+fn with_own_reads<'a>(probes: &'a [Probe], offer: &ServerOffer) -> &'a [Probe] {
+    if offer.is_log() { probes } else { &probes[..1] }
+}
+
+/// Returns whether a node that is behind is asked again. One that need not serve may stay behind forever.
+const fn keeps_waiting(must_serve: bool, attempts: u32) -> bool {
+    must_serve || attempts < ATTEMPTS_PER_PROBE
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixtures::offer;
+    use seaworthy_node::ClientOperation::{Append, Put};
+
+    #[test]
+    fn every_eighth_attempt_gets_a_new_probe_and_only_a_node_that_must_serve_gets_more_attempts() {
+        for (attempts, has_new_probe, waits_for_any_node) in
+            [(1, false, true), (7, false, true), (8, true, false), (9, false, false), (16, true, false)]
+        {
+            assert_eq!(needs_new_probe(attempts), has_new_probe);
+            assert_eq!(keeps_waiting(false, attempts), waits_for_any_node);
+            assert!(keeps_waiting(true, attempts));
+        }
+    }
+
+    #[test]
+    fn each_probe_of_a_log_needs_its_own_read() {
+        let probes = [(); 3].map(|()| Probe { value: Default::default(), read: Job::Ping });
+        assert_eq!([Append, Put].map(|it| with_own_reads(&probes, &offer(&[it])).len()), [3, 1]);
     }
 }

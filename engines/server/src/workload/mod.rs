@@ -152,6 +152,11 @@ pub(crate) struct Probe {
     pub(crate) read: Job,
 }
 
+/// Returns whether the admin client writes another probe before the attempt with this number.
+const fn needs_new_probe(attempt: u32) -> bool {
+    attempt.is_multiple_of(ATTEMPTS_PER_PROBE)
+}
+
 /// A kind of call that the admin client asks for until it is served.
 pub(crate) struct Demand {
     kind: CallKind,

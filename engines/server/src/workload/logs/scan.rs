@@ -5,7 +5,7 @@
 
 use super::{PUBLISHED_MAX, UNKNOWN_MAX, read};
 use crate::admin_client::{AdminClient, Attempt, Outage};
-use crate::workload::{ATTEMPTS_PER_PROBE, BEHIND, Probe};
+use crate::workload::{BEHIND, Probe, needs_new_probe};
 use seaworthy_checker::record::Bytes;
 
 /// Finds a value that was published, or a later one that replaces it as the probe.
@@ -28,7 +28,7 @@ fn find_any(
     let mut scan = Scan::around(expected);
     admin.retry_on_any(|admin, node| {
         attempts += 1;
-        if may_write && attempts % ATTEMPTS_PER_PROBE == 0 {
+        if may_write && needs_new_probe(attempts) {
             values.push(admin.write_new_value()?.0);
         }
 
