@@ -151,12 +151,13 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario text"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
+    ("crates/campaign", "sim-core checker failure fuzz node process runner scenario text"),
     ("crates/debug", "sim-core checker failure fuzz node program runner scenario text view"),
     ("crates/score", "sim-core checker failure node runner scenario text"),
     (
         "crates/cli",
-        "sim-core checker debug failure fuzz go-build kv node operate process runner scenario score server \
-         table text view",
+        "sim-core campaign checker debug failure fuzz go-build kv node operate process runner scenario score \
+         server table text view",
     ),
 ];
 

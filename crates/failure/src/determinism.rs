@@ -7,7 +7,7 @@
 //!
 //! `recordings.rs` makes that replay only once. A campaign always replays its first run. Outside the sample,
 //! it replays a failure of a confirmed kind only if that failure is the shortest so far
-//! (`search/examples.rs`).
+//! (`examples.rs` in the crate `campaign`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
 use crate::words::full_seed_of;
@@ -100,7 +100,7 @@ pub fn needs_replay(scenario: &Scenario, outcome: &Outcome) -> bool {
 }
 
 /// Returns whether the run with this seed is replayed whatever its verdict.
-pub(crate) fn is_sampled(seed: u64) -> bool {
+pub fn is_sampled(seed: u64) -> bool {
     RandomStream::new(seed, "replayed passes", 0).one_in(RUNS_PER_REPLAY)
 }
 
@@ -110,7 +110,7 @@ pub(crate) fn replay<'a>(scenario: &'a Scenario, limits: Limits, outcome: &Outco
 }
 
 /// Leaves a run without a verdict, because its replay differed.
-pub(crate) fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
+pub fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
     let facts = Facts::NoVerdict { hindrance: Hindrance::Replay, what: difference.message };
     let end = Stamp { number: outcome.records, at: outcome.at };
     outcome.violations = vec![Violation::of(facts, end, None)];
@@ -123,7 +123,7 @@ pub(crate) fn confirm_by(again: Run<'_>, scenario: &Scenario, outcome: &Outcome)
 }
 
 /// Fails if two runs of a node that may diverge differ.
-pub(crate) fn compare(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Result<(), Unavailable> {
+pub fn compare(scenario: &Scenario, first: &Outcome, second: &Outcome) -> Result<(), Unavailable> {
     match Nondeterminism::between(scenario, first, second) {
         Some(cause) if abilities(scenario).may_diverge => Err(cause.into()),
         _ => Ok(()),

@@ -1,20 +1,17 @@
-//! Finds failures of Raft clusters, shrinks them, and keeps them.
+//! Shrinks, stores and reports failures of Raft clusters.
 //!
-//! A campaign (`search`) runs drawn scenarios in chunks. A run that fails is minimized ([`shrink`]) and saved
-//! in a [`capsule`], from which it can be replayed.
+//! A run that fails is minimized ([`shrink`]) and saved in a [`capsule`], from which it can be replayed. The
+//! crate `seaworthy-campaign` searches for such runs.
 //!
 //! Owns what the commands and the tests of users do with a failure. Must not know the command line or a
 //! terminal. Only the feature `campaigns` uses threads, the wall clock and child processes.
 
 // | module | contents |
 // |---|---|
-// | `search/` | campaigns and sweeps of seeds; accepted failures and their `evidence/` |
 // | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
-// | `comparison/` | how a campaign differs from that of an earlier build |
 // | `replay/` | one run with its records |
 // | `determinism.rs` | two runs of one seed; which verdicts need a replay |
 // | `recordings.rs` | the replay that confirms a verdict, and the records that all analyses share |
-// | `surveyor.rs` | makes the runs and trials from which the targeted search learns |
 // | `undecided.rs` | how many runs of a search may be undecided |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
@@ -29,9 +26,6 @@
 #[doc(hidden)]
 pub mod campaign_results;
 pub mod capsule;
-#[cfg(feature = "campaigns")]
-#[doc(hidden)]
-pub mod comparison;
 mod compat;
 mod cost;
 #[doc(hidden)]
@@ -54,21 +48,13 @@ pub mod replay;
 pub mod report;
 #[doc(hidden)]
 pub mod save;
-#[cfg(feature = "campaigns")]
-#[doc(hidden)]
-pub mod search;
 pub mod shrink;
 #[doc(hidden)]
 pub mod stored;
 #[doc(hidden)]
-pub mod surveyor;
-#[doc(hidden)]
 pub mod undecided;
 #[doc(hidden)]
 pub mod words;
-
-#[cfg(all(test, feature = "campaigns"))]
-mod tests;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.

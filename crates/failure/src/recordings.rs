@@ -38,7 +38,7 @@ struct Recording {
 
 /// The records and the steps of a run, and perhaps the bytes of its messages.
 #[derive(Default)]
-pub(crate) struct Tape {
+pub struct Tape {
     records: Records,
     steps: Vec<Done>,
     payloads: Payloads,
@@ -64,12 +64,12 @@ impl Observer<MessageFacts, Note> for Records {
 
 impl Tape {
     /// Returns a run that fills this tape, except for the bytes of messages.
-    pub(crate) fn attach<'a>(&'a mut self, run: Run<'a>) -> Run<'a> {
+    pub fn attach<'a>(&'a mut self, run: Run<'a>) -> Run<'a> {
         run.observer(&mut self.records).log(&mut self.steps)
     }
 
     /// Takes the records that a run has skipped from an `earlier` one. Returns all, unless they are too many.
-    pub(crate) fn fill_gap(&mut self, mut earlier: Vec<(Stamp, Record)>) -> &[(Stamp, Record)] {
+    pub fn fill_gap(&mut self, mut earlier: Vec<(Stamp, Record)>) -> &[(Stamp, Record)] {
         if let Some(records) = &mut self.records.0
             && let Some(last) = records.windows(2).position(|pair| pair[0].0.number + 1 < pair[1].0.number)
         {
@@ -134,7 +134,7 @@ impl Recordings {
     }
 
     /// Does the same as [`Self::outcome`], shows the records to `observer`, and appends the `steps`.
-    pub(crate) fn read(
+    pub fn read(
         &self,
         scenario: &Scenario,
         seed: u64,
@@ -271,20 +271,18 @@ impl Recordings {
     }
 
     /// Keeps a run that has filled a tape.
-    pub(crate) fn add(&self, scenario: &Scenario, limits: Limits, outcome: &Outcome, tape: Tape) {
+    pub fn add(&self, scenario: &Scenario, limits: Limits, outcome: &Outcome, tape: Tape) {
         let scenario = Scenario { seed: Seed(outcome.seed), ..scenario.clone() };
         self.all().push(Recording { scenario, limits, outcome: outcome.clone(), tape, comparison: None });
     }
 
     /// Returns the number of records that are kept.
-    #[cfg(feature = "campaigns")]
-    pub(crate) fn records(&self) -> usize {
+    pub fn records(&self) -> usize {
         self.all().iter().filter_map(|it| it.tape.records.0.as_ref()).map(Vec::len).sum()
     }
 
     /// Frees the records, the bytes and the system calls, and keeps the rest of the outcomes.
-    #[cfg(feature = "campaigns")]
-    pub(crate) fn forget_records(&self) {
+    pub fn forget_records(&self) {
         for recording in self.all().iter_mut() {
             recording.tape.records = Records(None);
             recording.tape.payloads = Payloads::default();

@@ -21,8 +21,8 @@ use core::panic::Location;
 use core::time::Duration;
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
+use seaworthy_campaign::TrialRunner;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::surveyor::Surveyor;
 use std::path::Path;
 use std::time::Instant;
 
@@ -53,7 +53,7 @@ impl<M> Search<M> {
             search: &self,
             runner: TestRunner::new(cases(1)),
             deadline: Deadline { start: Instant::now(), time: time.into(), has_run: false },
-            surveyor: Surveyor::default(),
+            surveyor: TrialRunner::default(),
         };
         if let Err(TestCaseError::Fail(message) | TestCaseError::Reject(message)) = timed.run() {
             self.summary.note_failure();
@@ -91,7 +91,7 @@ struct TimedSearch<'a, M> {
     /// Draws the seeds.
     runner: TestRunner,
     deadline: Deadline,
-    surveyor: Surveyor,
+    surveyor: TrialRunner,
 }
 
 impl<M> TimedSearch<'_, M> {

@@ -8,7 +8,7 @@ use seaworthy::node::{
 };
 use seaworthy::scenario::{Drill, End, Step};
 use seaworthy::{Outcome, Run, Scenario};
-use seaworthy_failure::search::evidence;
+use seaworthy_campaign::evidence;
 
 /// The built-in node with a cache, which it cannot flush while that is off.
 #[derive(Clone)]

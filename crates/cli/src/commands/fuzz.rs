@@ -19,12 +19,12 @@ use crate::{Exit, Failure};
 use core::num::NonZeroU8;
 use core::ops::Range;
 use core::time::Duration;
+use seaworthy_campaign::{
+    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Plan, Seeds, Shard, Summary, Watch, scenario_of,
+};
 use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use seaworthy_failure::report::Replay;
-use seaworthy_failure::search::{
-    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Plan, Seeds, Shard, Summary, Watch, scenario_of,
-};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{IS_OPTIMISED, build};

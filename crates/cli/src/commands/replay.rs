@@ -12,13 +12,13 @@ use crate::reports::play::{Play, next_command};
 use crate::reports::{capsules, seeds};
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
+use seaworthy_campaign::failed_run;
 use seaworthy_failure::capsule::{
     Answer, Capsule, NearbySearch, RegressError, Regression, Replayed, Standing,
 };
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{ReplayError, Subject};
 use seaworthy_failure::report;
-use seaworthy_failure::search::failed_run;
 use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{IdleReason, IdleStep, Outcome};

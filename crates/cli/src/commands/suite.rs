@@ -10,7 +10,7 @@ use crate::reports::junit::{self, Package};
 use crate::reports::suite;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::search::Watch;
+use seaworthy_campaign::Watch;
 use std::path::{Path, PathBuf};
 
 /// The capsules of a regression suite, and how to report on them.

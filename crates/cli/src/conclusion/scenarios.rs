@@ -3,7 +3,7 @@
 use super::overview::WarningOverview;
 use super::{Conclusion, Verdict, Warning};
 use crate::Exit;
-use seaworthy_failure::search::{AcceptedRuns, Sweep};
+use seaworthy_campaign::{AcceptedRuns, Sweep};
 use seaworthy_runner::{Activity, CaveatKind};
 use seaworthy_scenario::Expect;
 

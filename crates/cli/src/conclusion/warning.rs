@@ -3,9 +3,9 @@
 use crate::failures::provisional::DroppedFailure;
 use crate::input::results::Flaw;
 use core::fmt;
+use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{self, clipped};
-use seaworthy_failure::search::{AcceptedRuns, CANNOT_START};
 use seaworthy_runner::{CaveatLine, WarningKind};
 
 /// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].

@@ -1,10 +1,10 @@
 //! Describes capsules and the results of their replays.
 
 use crate::terminal::output::Output;
+use seaworthy_campaign::Accepted;
 use seaworthy_failure::capsule::{
     Answer, Capsule, MinimalReproduction, NearbySearch, Standing, stored_files,
 };
-use seaworthy_failure::search::Accepted;
 use seaworthy_failure::words::counted;
 use seaworthy_runner::Outcome;
 use seaworthy_scenario::Scenario;

@@ -1,7 +1,7 @@
 //! Signals: the first one ends a campaign cleanly, the second one ends the program at once.
 
 use crate::Exit;
-use seaworthy_failure::search::StopFlag;
+use seaworthy_campaign::StopFlag;
 use signal_hook::consts::signal;
 use signal_hook::flag;
 use std::sync::Arc;

@@ -5,7 +5,7 @@
 use crate::terminal::output::Output;
 use core::time::Duration;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use seaworthy_failure::search::Watch;
+use seaworthy_campaign::Watch;
 use seaworthy_failure::words::counted;
 use seaworthy_runner::{Position, Watcher, Watching};
 use seaworthy_scenario::Seed;

@@ -126,12 +126,14 @@ impl Chunk {
     }
 
     /// Returns whether no further trial would follow its runs.
-    pub(crate) fn has_all_trials(&self) -> bool {
+    #[must_use]
+    pub fn has_all_trials(&self) -> bool {
         self.trials.as_ref().is_none_or(|trials| trials.aiming.is_done())
     }
 
     /// Returns a value that grows with each run and each trial.
-    pub(crate) fn progress(&self) -> (u64, u64, bool) {
+    #[must_use]
+    pub fn progress(&self) -> (u64, u64, bool) {
         (self.runs, self.trial_count(), self.has_all_trials())
     }
 

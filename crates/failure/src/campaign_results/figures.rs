@@ -58,7 +58,7 @@ impl Figure {
 
 /// The seed of a run that passed, and its value of each [`Figure`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunFigures(pub Seed, pub(crate) Vec<Option<u64>>);
+pub struct RunFigures(pub Seed, pub Vec<Option<u64>>);
 
 impl RunFigures {
     /// Measures a run.

@@ -127,13 +127,13 @@ impl Campaign {
     }
 
     /// Returns whether this program has its node, and only clients see that.
-    #[cfg(feature = "campaigns")]
+    #[must_use]
     pub fn is_of_opaque_node(&self) -> bool {
         self.abilities().is_opaque
     }
 
     /// Returns the abilities of its node, if this program has that.
-    #[cfg(feature = "campaigns")]
+    #[must_use]
     pub fn abilities(&self) -> seaworthy_node::Abilities {
         let node = self.implementation.as_deref().and_then(seaworthy_node::find);
         node.map(|node| node.declaration().abilities()).unwrap_or_default()
@@ -270,7 +270,8 @@ impl CampaignResults {
     }
 
     /// Returns whether a chunk has its planned runs, and the trials that follow a full one.
-    pub(crate) fn is_complete(&self, chunk: &Chunk) -> bool {
+    #[must_use]
+    pub fn is_complete(&self, chunk: &Chunk) -> bool {
         let length = self.length(chunk.number);
         chunk.runs >= length && (length < self.campaign.runs_per_chunk() || chunk.has_all_trials())
     }

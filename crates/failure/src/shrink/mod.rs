@@ -33,7 +33,8 @@ mod small_clusters;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
 pub(crate) use lead_up::LeadUp;
-pub(crate) use opaque::RUNS_MAX as SERVER_RUNS_MAX;
+#[doc(hidden)]
+pub use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
 pub use recorded::Size;
 pub(crate) use recorded::{ByHand, as_it_ran, by_hand, functions_of_lines, run_reproduction, up_to};

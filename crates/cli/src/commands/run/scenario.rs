@@ -12,10 +12,10 @@ use crate::reports::play::{Play, announce, next_command};
 use crate::reports::warnings;
 use crate::terminal::annotation::plain;
 use crate::terminal::output::{Output, print_result};
+use seaworthy_campaign::{Accepted, Sweep, Watch};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report;
-use seaworthy_failure::search::{Accepted, Sweep, Watch};
 use seaworthy_runner::{Activity, CaveatKind, Outcome};
 use serde_json::json;
 use std::io;
@@ -135,7 +135,7 @@ impl ScenarioJob<'_> {
         let (mut played, likelihood) = play.record(context, output)?;
         sweep.add(played.outcome.clone(), recordings, |outcome| observed.add(outcome, subject))?;
         // The replay for the evidence of a failure may have differed.
-        if let Some(kind) = sweep.withheld.first() {
+        if let Some(kind) = sweep.without_verdict.first() {
             played.outcome.clone_from(&kind.first);
         }
         let conclusion = self.conclude(sweep, observed);
@@ -187,7 +187,7 @@ impl ScenarioJob<'_> {
             }
 
             play.print(played, &notes, next, self.context, output)?;
-            if let Some(kind) = sweep.withheld.first() {
+            if let Some(kind) = sweep.without_verdict.first() {
                 sweep::propose_entry(sweep.known.accepted, &kind.finding, output)?;
             }
             if is_known {

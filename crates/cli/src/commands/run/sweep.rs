@@ -6,12 +6,12 @@ use crate::reports::{capsules, warnings};
 use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
 use indexmap::IndexMap;
+use seaworthy_campaign::{Accepted, Sweep};
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
-use seaworthy_failure::search::{Accepted, Sweep};
 use seaworthy_failure::words::counted;
 use seaworthy_runner::{IdleSteps, Outcome, Warnings};
 use seaworthy_scenario::{Expect, Seed};
@@ -43,7 +43,7 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         "seeds": [Seed(seeds.start).to_string(), Seed(seeds.end).to_string()],
         "as_expected": sweep.passed,
         "failed": sweep.failed(),
-        "without_verdict": sweep.without_verdict(),
+        "without_verdict": sweep.count_without_verdict(),
         "undecided": sweep.undecided,
         "accepted_runs": sweep.known.runs,
         "broken": broken,
@@ -76,8 +76,8 @@ fn summary(sweep: &Sweep<'_>) -> String {
     if sweep.failed() > 0 {
         counts.push(format!("{} of {runs} seeds failed: {failures}", sweep.failed()));
     }
-    if sweep.without_verdict() > 0 {
-        counts.push(format!("no verdict with {} of {runs} seeds", sweep.without_verdict()));
+    if sweep.count_without_verdict() > 0 {
+        counts.push(format!("no verdict with {} of {runs} seeds", sweep.count_without_verdict()));
     }
     if sweep.undecided > 0 {
         counts.push(format!("a check gave up with {} of {runs} seeds", sweep.undecided));
@@ -127,7 +127,7 @@ pub(super) fn print(
         }
     }
 
-    for kind in &sweep.withheld {
+    for kind in &sweep.without_verdict {
         print_result(&verdict_with_tools(subject, &kind.first, &[], output), true, output)?;
         propose_entry(sweep.known.accepted, &kind.finding, output)?;
     }

@@ -7,10 +7,10 @@ use crate::conclusion::scenarios::ScenarioList;
 use crate::reports::play::{next_command, verdict_with_tools};
 use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
+use seaworthy_campaign::{Accepted, AcceptedRuns, SHOWN_MAX, Sweep};
 use seaworthy_checker::record::Recognition;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::report;
-use seaworthy_failure::search::{Accepted, AcceptedRuns, SHOWN_MAX, Sweep};
 use seaworthy_failure::words::counted;
 use serde_json::{Value, json};
 use std::io;
@@ -76,7 +76,7 @@ impl Totals {
             self.verdicts.extend(sweep.failures.first().or(sweep.first_undecided.as_ref()).map(text));
         }
 
-        for kind in &sweep.withheld {
+        for kind in &sweep.without_verdict {
             if self.no_verdict.iter().all(|other| other.finding.signature != kind.finding.signature) {
                 let finding = kind.finding.clone();
                 let accepted = sweep.known.accepted.clone();

@@ -1,8 +1,8 @@
 //! The comparison of a campaign with a baseline.
 
 use crate::args::ReportOptions;
+use seaworthy_campaign::comparison::Comparison;
 use seaworthy_failure::campaign_results::CampaignResults;
-use seaworthy_failure::comparison::Comparison;
 use seaworthy_node::BUILTIN;
 use seaworthy_text::escaped;
 

@@ -6,11 +6,11 @@ use crate::failures::impact::{self, Impact};
 use crate::failures::saving::{self, SavedCapsule};
 use crate::failures::shrinking::shrink_until;
 use crate::terminal::output::Output;
+use seaworthy_campaign::{ReplayedFailure, Review};
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::report::page;
 use seaworthy_failure::save::{self, Destination, Saved};
-use seaworthy_failure::search::{ReplayedFailure, Review};
 use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
 

@@ -3,11 +3,11 @@
 use super::{NamedNode, Project, Source};
 use crate::args;
 use core::ops::Range;
+use seaworthy_campaign::Rate;
+use seaworthy_campaign::accepted::{Finding, Pattern};
+use seaworthy_campaign::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::EvidenceKind;
-use seaworthy_failure::search::Rate;
-use seaworthy_failure::search::accepted::{Finding, Pattern};
-use seaworthy_failure::search::evidence::{self, Demands, Event, OPTIONS};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::Step;

@@ -3,12 +3,12 @@
 use super::{Project, read};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{Evidence, EvidenceKind, FailedRun};
-use seaworthy_failure::search::accepted::toml_string;
-use seaworthy_failure::search::{Accepted, AcceptedRuns};
 use seaworthy_scenario::Seed;
 use seaworthy_text::escaped;
+use seaworthy_text::toml_string;
 use std::path::Path;
 
 const STALE: &str = "read_safety: stale_read";

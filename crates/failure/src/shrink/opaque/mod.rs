@@ -46,7 +46,7 @@ const CANDIDATES_MAX: u64 = 120;
 pub(super) const EVENTS: u64 = CANDIDATES_MAX * OPAQUE_RUN;
 
 /// The most runs of a shrink, with the trial of a milder disk and the checks of the result.
-pub(crate) const RUNS_MAX: u64 = CANDIDATES_MAX + 2 * disks::SEEDS as u64 + 8;
+pub const RUNS_MAX: u64 = CANDIDATES_MAX + 2 * disks::SEEDS as u64 + 8;
 
 /// Simplifies a plan with the budget that is allowed now. `original` is the outcome of its run.
 pub(super) fn shrink(reducer: &mut Reducer, plan: &mut Plan, original: &Outcome) {

@@ -1,0 +1,87 @@
+//! Decides which failures of a campaign need a replay, and keeps the recordings for its report.
+//!
+//! The report shows the shortest run of each kind, and names the first. So a failure is replayed unless an
+//! earlier run of its kind is confirmed, and is at most as long. Of n failures of a kind, about ln n are
+//! replayed for that. Threads and shards change which ones, but a replay that agrees leaves no trace in a
+//! chunk. One that differs shows that the seed does not decide the run, so its result could not be stable.
+
+use crate::Accepted;
+use seaworthy_checker::violation::Signature;
+use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard};
+
+/// The most records that the examples of a campaign keep together.
+const ALL_RECORDS_MAX: usize = 2 * RECORDS_MAX;
+
+/// The signatures of a failure, and the lines of the entries that accept it.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Kind(Vec<Signature>, BTreeSet<usize>);
+
+impl Kind {
+    fn of(run: &FailedRun, accepted: &Accepted) -> Self {
+        Self(run.signature.iter().chain(&run.other_signatures).cloned().collect(), accepted.lines_of(run))
+    }
+}
+
+/// The failures that a replay has confirmed, on any thread: the number and the length of each run, by kind.
+#[derive(Default)]
+pub(crate) struct ConfirmedKinds(Mutex<BTreeMap<Kind, Vec<(u64, u64)>>>);
+
+impl ConfirmedKinds {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.kinds().is_empty()
+    }
+
+    /// Returns whether a confirmed run stands for this one in every report.
+    pub(crate) fn cover(&self, run: &FailedRun, accepted: &Accepted) -> bool {
+        // The trials of a chunk have one number, and are made in order.
+        let is_better = |(number, record): &(u64, u64)| *number <= run.run && *record <= run.record;
+        self.kinds().get(&Kind::of(run, accepted)).is_some_and(|runs| runs.iter().any(is_better))
+    }
+
+    pub(crate) fn add(&self, run: &FailedRun, accepted: &Accepted) {
+        if !self.cover(run, accepted) {
+            self.kinds().entry(Kind::of(run, accepted)).or_default().push((run.run, run.record));
+        }
+    }
+
+    fn kinds(&self) -> MutexGuard<'_, BTreeMap<Kind, Vec<(u64, u64)>>> {
+        self.0.lock().expect("no thread panics with this lock")
+    }
+}
+
+/// The recordings of the shortest run of each kind that is not accepted.
+#[derive(Default)]
+pub struct Examples(BTreeMap<Kind, (FailedRun, Recordings)>);
+
+impl Examples {
+    /// Returns the recordings of a run. They are empty unless this command has made and kept it.
+    pub fn recordings_of(&self, run: &FailedRun) -> Recordings {
+        let example = self.0.values().find(|(example, _)| example == run);
+        example.map(|(_, recordings)| recordings.clone()).unwrap_or_default()
+    }
+
+    /// Keeps the recordings of a run if it is the shortest of its kind.
+    pub(crate) fn add(&mut self, run: &FailedRun, recordings: Recordings, accepted: &Accepted) {
+        let kind = Kind::of(run, accepted);
+        let is_shorter = |(other, _): &(FailedRun, _)| (run.record, run.run) < (other.record, other.run);
+        if accepted.accepts(run) || !self.0.get(&kind).is_none_or(is_shorter) {
+            return;
+        }
+
+        self.0.remove(&kind);
+        let kept: usize = self.0.values().map(|(_, others)| others.records()).sum();
+        if kept + recordings.records() > ALL_RECORDS_MAX {
+            recordings.forget_records();
+        }
+        self.0.insert(kind, (run.clone(), recordings));
+    }
+
+    pub(crate) fn merge(&mut self, other: Self, accepted: &Accepted) {
+        for (run, recordings) in other.0.into_values() {
+            self.add(&run, recordings, accepted);
+        }
+    }
+}
