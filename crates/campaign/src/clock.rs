@@ -75,12 +75,31 @@ const SHRINKING_TIME: Duration = Duration::from_secs(600);
 /// An abandoned run is named if it has taken this long, or half of the time limit.
 const LONG_RUN: Duration = Duration::from_secs(10);
 
+/// The wall-clock time of a campaign.
+#[derive(Clone, Copy, Debug)]
+pub struct TimeLimit {
+    /// The time after which no chunk begins.
+    pub time: Duration,
+    /// What may still go on then.
+    pub overtime: Overtime,
+}
+
+/// What a campaign may do after its time limit, besides confirming a failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Overtime {
+    /// The chunks in progress get five more seconds, so that stored results have few gaps.
+    Grace,
+    /// It makes its first run, so that a test never passes without one.
+    FirstRun,
+}
+
 /// Says when to end a campaign.
 pub(crate) struct Clock {
     watch: Watch,
     stop: StopFlag,
-    /// The time limit.
-    bound: Option<Duration>,
+    limit: Option<TimeLimit>,
+    /// Whether a run has ended.
+    has_run: AtomicBool,
     /// The number of failures that must be shrunk within that limit.
     shrinks: AtomicU32,
     /// When a signal was first noticed.
@@ -92,11 +111,12 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    pub(crate) const fn new(watch: Watch, stop: StopFlag, bound: Option<Duration>) -> Self {
+    pub(crate) const fn new(watch: Watch, stop: StopFlag, limit: Option<TimeLimit>) -> Self {
         Self {
             watch,
             stop,
-            bound,
+            limit,
+            has_run: AtomicBool::new(false),
             shrinks: AtomicU32::new(0),
             signal: OnceLock::new(),
             is_done: AtomicBool::new(false),
@@ -109,18 +129,33 @@ impl Clock {
         self.shrinks.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Returns when the runs in progress must end, if there is a time limit.
+    /// Notes that a run has ended.
+    pub(crate) fn note_run(&self) {
+        self.has_run.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns when the runs in progress must end, if a time limit applies to them.
     fn end(&self) -> Option<Duration> {
-        let bound = self.bound?;
-        Some(match self.shrinks.load(Ordering::Relaxed) {
-            0 => bound + GRACE,
-            shrinks => bound - (SHRINKING_TIME * shrinks).min(bound / SHRINKING_PARTS),
-        })
+        let TimeLimit { time, overtime } = self.limit?;
+        let shrinks = self.shrinks.load(Ordering::Relaxed);
+        if shrinks > 0 {
+            return Some(time - (SHRINKING_TIME * shrinks).min(time / SHRINKING_PARTS));
+        }
+
+        match overtime {
+            Overtime::Grace => Some(time + GRACE),
+            Overtime::FirstRun => self.has_run.load(Ordering::Relaxed).then_some(time),
+        }
+    }
+
+    /// Returns whether it is too late to begin a chunk.
+    fn is_time_up(&self) -> bool {
+        self.limit.zip(self.end()).is_some_and(|(limit, end)| self.watch.elapsed() >= limit.time.min(end))
     }
 
     /// Returns whether a signal or the time limit has ended a run that took suspiciously long.
     pub(crate) fn has_cut_long_run(&self, took: Duration) -> bool {
-        let is_long = took >= LONG_RUN || self.bound.is_some_and(|bound| took > bound / 2);
+        let is_long = took >= LONG_RUN || self.limit.is_some_and(|limit| took > limit.time / 2);
         is_long && !self.is_done.load(Ordering::Relaxed)
     }
 
@@ -133,7 +168,7 @@ impl Clock {
     /// never read.
     pub(crate) fn may_begin(&self, position: u64) -> bool {
         let mut begun = self.begun.lock().expect("no thread panics with this lock");
-        if !self.stop.is_set() && self.bound.min(self.end()).is_none_or(|end| self.watch.elapsed() < end) {
+        if !self.stop.is_set() && !self.is_time_up() {
             *begun = (position + 1).max(*begun);
         }
         position < *begun
@@ -171,11 +206,26 @@ impl Clock {
 
 #[cfg(test)]
 mod tests {
-    use super::{Clock, Duration, StopFlag, Watch};
+    use super::{Clock, Duration, Overtime, StopFlag, TimeLimit, Watch};
+
+    fn clock_with(seconds: u64, overtime: Overtime) -> Clock {
+        let limit = TimeLimit { time: Duration::from_secs(seconds), overtime };
+        Clock::new(Watch::start(), StopFlag::default(), Some(limit))
+    }
+
+    #[test]
+    fn without_time_a_search_begins_only_if_it_must_make_its_first_run() {
+        assert!(!clock_with(0, Overtime::Grace).may_begin(0));
+
+        let clock = clock_with(0, Overtime::FirstRun);
+        assert!(clock.may_begin(0) && !clock.abandons_runs());
+        clock.note_run();
+        assert!(!clock.may_begin(1) && clock.abandons_runs() && !clock.is_over());
+    }
 
     #[test]
     fn each_failure_takes_time_from_the_search_up_to_a_third() {
-        let clock = Clock::new(Watch::start(), StopFlag::default(), Some(Duration::from_secs(4_500)));
+        let clock = clock_with(4_500, Overtime::Grace);
         for seconds in [4_505, 3_900, 3_300, 3_000, 3_000] {
             assert_eq!(clock.end(), Some(Duration::from_secs(seconds)));
             clock.reserve_shrink();

@@ -1,34 +1,66 @@
 //! Searches for failures of Raft clusters with many runs, for the command line and for Rust tests.
 //!
 //! Owns which runs are made, when a search ends, and which failures are accepted. `seaworthy-fuzz` draws the
-//! scenarios, and `seaworthy-failure` shrinks a failure and defines the stored files. Must not know the options
-//! of the command line, a terminal or proptest.
+//! scenarios, and `seaworthy-failure` shrinks a failure and defines the stored files. Must not know flags, a
+//! terminal or proptest. Only the feature `cli` starts threads or writes files.
 //!
 //! Programs use this crate through `seaworthy`. Its own items may change in any release.
+
+// | module | contents |
+// |---|---|
+// | `plan.rs`, `front_end.rs` | the options of a campaign; what it needs from the command line or a test |
+// | `chunks/` | the loop of a campaign: random runs, trials, and what happens to a finished chunk |
+// | `clock.rs`, `shard.rs` | when it ends; which chunks it runs |
+// | `trial_runner.rs` | makes the runs and trials from which the targeted search learns |
+// | `failure.rs`, `evidence/`, `examples.rs` | describe a failed run, and keep the shortest of each kind |
+// | `accepted/`, `toml.rs` | the `[[accept]]` entries of the project file |
+// | `start.rs` | whether a node can start at all |
+// | `further_seeds.rs`, `regression.rs` | whether the failure of a replay line or a capsule is fixed |
+// | `command_line/` | threads, results files, ranges of seeds and baselines |
+//
+// The front ends differ only in the options that they set, and in their `FrontEnd`:
+//
+// | | command line | Rust test |
+// |---|---|---|
+// | `Plan::accepted` | the entries of the project file | none |
+// | `Plan::scope` | everything | what the test's search allows |
+// | `TimeLimit::overtime` | `Grace` | `FirstRun` |
+// | `FrontEnd::inspect` | goes on | applies the checks of a test, and ends at a run without a verdict |
+// | `FurtherSeeds::counts_failed_steps` | yes | no |
+// | `RegressionCheck` | full searches | short searches, also after impossible events |
 
 pub mod accepted;
 mod chunks;
 mod clock;
-pub mod comparison;
-mod draw;
+#[cfg(feature = "cli")]
+mod command_line;
 pub mod evidence;
 mod examples;
 mod failure;
+mod front_end;
+mod further_seeds;
+mod plan;
+mod regression;
 mod shard;
 mod start;
-mod sweep;
-#[cfg(test)]
+#[cfg(all(test, feature = "cli"))]
 mod tests;
 mod toml;
 mod trial_runner;
 
 pub use accepted::{Accepted, AcceptedRuns, Rate, Review};
-pub use chunks::{AbandonedRun, Count, Ending, Plan, Seeds, Summary};
-pub use clock::{StopFlag, Watch};
-pub use draw::scenario_of;
+pub use chunks::{AbandonedRun, Count, Summary};
+pub use clock::{Overtime, StopFlag, TimeLimit, Watch};
+#[cfg(feature = "cli")]
+pub use command_line::{
+    ReplayedFailure, RunsWithoutVerdict, SHOWN_MAX, SavedSummary, Sweep, Threaded, comparison, scenario_of,
+};
 pub use examples::Examples;
-pub use failure::{NewFailure, OnFailure, ReplayedFailure, failed_run};
+pub use failure::{NewFailure, OnFailure, failed_run};
+pub use front_end::{EndedRun, FrontEnd};
+pub use further_seeds::{FurtherRun, FurtherSeeds, TriedSeeds};
+pub use plan::{Ending, Plan, Seeds, shape_chunks};
+pub use regression::{CheckedRegression, NearbyRuns, RegressionCheck, SearchNearby};
 pub use shard::Shard;
 pub use start::CANNOT_START;
-pub use sweep::{RunsWithoutVerdict, SHOWN_MAX, Sweep};
 pub use trial_runner::TrialRunner;

@@ -11,6 +11,11 @@ pub struct Shard {
     pub count: u64,
 }
 
+impl Shard {
+    /// The only shard of a campaign that is not divided.
+    pub const WHOLE: Self = Self { index: 0, count: 1 };
+}
+
 /// The chunks of this shard that are not in the results, in order.
 pub(crate) struct PendingChunks {
     /// Chunks that are missing before the last one in the results.

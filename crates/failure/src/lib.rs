@@ -34,7 +34,6 @@ pub mod determinism;
 pub mod fingerprint;
 #[doc(hidden)]
 pub mod harm;
-#[cfg(feature = "campaigns")]
 #[doc(hidden)]
 pub mod parallel;
 #[doc(hidden)]

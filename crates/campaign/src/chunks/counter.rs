@@ -1,5 +1,7 @@
 //! Counts the runs of a campaign for its progress, also those of chunks that are not finished.
 
+use crate::Plan;
+use seaworthy_failure::campaign_results::CampaignResults;
 use std::sync::{Mutex, MutexGuard};
 
 /// Passes the numbers of runs and of new failures to a callback, from any thread.
@@ -14,6 +16,12 @@ pub struct Count {
     pub trials: u64,
     /// How many of both have a new failure.
     pub failed: u64,
+}
+
+impl Count {
+    pub(super) fn of(results: &CampaignResults, plan: &Plan<'_>) -> Self {
+        Self { runs: results.runs(), trials: results.trials(), failed: plan.count_new(results.failed()) }
+    }
 }
 
 struct Counts<'a> {

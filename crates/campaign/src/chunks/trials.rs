@@ -1,40 +1,33 @@
 //! Makes the trials that follow the runs of a chunk.
 
-use super::chunk::{FinishedChunk, Label, Worker};
-use super::waves::Waves;
+use super::confirm::Label;
+use super::{ChunkWork, Search, Worker};
 use crate::clock::{Clock, Watch};
 use crate::trial_runner::TrialRunner;
-use crate::{Shard, scenario_of};
+use crate::{EndedRun, Shard};
 use seaworthy_failure::determinism;
+use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::{Field, NextTrial, Share};
-use seaworthy_fuzz::{Scope, limits_for, run_seed};
+use seaworthy_fuzz::{limits_for, run_seed};
 use seaworthy_runner::Unavailable;
 use seaworthy_scenario::End;
 
 impl Worker<'_, '_> {
     /// Adds trials to a full chunk, until it has all of them or enough new failures, none can be made, or the
     /// clock ends it.
-    pub(super) fn add_trials(&self, mut finished: FinishedChunk, waves: &Waves) -> FinishedChunk {
-        let Self { plan, clock, .. } = self;
-        let is_over = |FinishedChunk { chunk, error, .. }: &FinishedChunk| {
-            chunk.has_all_trials()
-                || chunk.runs < plan.campaign.runs_per_chunk()
-                || error.is_some()
-                || clock.abandons_runs()
-                || plan.is_enough(plan.count_new(chunk.all_failed()), chunk.all_failed())
-        };
-        if is_over(&finished) {
-            return finished;
+    pub(crate) fn add_trials(&self, work: &mut ChunkWork) {
+        if !self.needs_trial(work) {
+            return;
         }
 
-        let node = seaworthy_node::find(plan.campaign.node()).expect("a campaign with trials has a server");
-        let chunk = finished.chunk.number;
+        let Search { plan, waves, .. } = self.search;
+        let chunk = work.chunk.number;
         let Shard { index, count } = plan.shard;
         let field = Field {
-            node: node.declaration(),
-            draw: &|seed| scenario_of(plan.campaign, plan.strategy, seed).0,
-            scope: &Scope::default(),
+            node: plan.node.expect("a campaign with trials has a server"),
+            draw: &|seed| self.front_end.draw(seed).0,
+            scope: plan.scope,
             seed: plan.seed_of(0),
             chunk,
             known: &waves.known_to(chunk),
@@ -42,25 +35,36 @@ impl Worker<'_, '_> {
             shard: Share { index, count },
         };
 
-        let _watching = clock.abandon_when(Clock::abandons_runs);
         let mut runner = TrialRunner::default();
-        while !is_over(&finished) {
-            let error = self.add_trial(&mut finished, &field, &mut runner).err();
-            finished.error = error.filter(|error| !error.is_abandoned() && !plan.stop.is_set());
+        while self.needs_trial(work) {
+            let error = self.add_trial(work, &field, &mut runner).err();
+            work.error = error.filter(|error| !error.is_abandoned() && !plan.stop.is_set());
         }
-        finished
+    }
+
+    fn needs_trial(&self, work: &ChunkWork) -> bool {
+        let Search { plan, clock, .. } = self.search;
+        let chunk = &work.chunk;
+        let is_ready = !chunk.has_all_trials() && chunk.runs == plan.campaign.runs_per_chunk();
+        let has_ended = work.is_rejected || work.error.is_some() || clock.abandons_runs();
+
+        is_ready
+            && !has_ended
+            && self.front_end.allows_trials()
+            && !plan.is_enough(plan.count_new(chunk.all_failed()), chunk.all_failed())
     }
 
     /// Makes the next trial. One that is abandoned leaves the chunk as it was.
     fn add_trial(
         &self,
-        FinishedChunk { chunk, added, examples, .. }: &mut FinishedChunk,
+        ChunkWork { chunk, added, examples, is_rejected, .. }: &mut ChunkWork,
         field: &Field<'_>,
         runner: &mut TrialRunner,
     ) -> Result<(), Unavailable> {
-        let run = (chunk.number + 1) * self.plan.campaign.runs_per_chunk() - 1;
+        let Search { plan, clock, counter, .. } = self.search;
+        let run = (chunk.number + 1) * plan.campaign.runs_per_chunk() - 1;
         // Many trials have one seed.
-        let is_sampled = determinism::is_sampled(run_seed(self.plan.seed_of(run), chunk.trial_count()));
+        let is_sampled = determinism::is_sampled(run_seed(plan.seed_of(run), chunk.trial_count()));
         let trials = chunk.trials.get_or_insert_default();
         let mut aiming = trials.aiming.clone();
         let Some(NextTrial { trial, scenario }) = aiming.next(field) else {
@@ -68,36 +72,48 @@ impl Worker<'_, '_> {
             return Ok(());
         };
 
+        let seed = scenario.seed.0;
         let limits = limits_for(field.node);
         let recordings = Recordings::default();
         let injection_point = aiming.next_point();
+        let watching = clock.abandon_when(Clock::abandons_runs);
         let watch = Watch::start();
         let outcome = runner.run(&scenario, limits, trial.shared_steps(), &recordings, &mut |run| {
             aiming.add_trial(run, field)
         });
         if outcome.as_ref().is_err_and(Unavailable::is_abandoned) {
-            self.note_abandoned(scenario.seed.0, Some(&trial), watch);
+            self.search.note_abandoned(seed, Some(&trial), watch);
         }
 
         let mut outcome = outcome?;
         let label = Label { run, trial: Some(&trial), is_sampled };
         let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
+        drop(watching);
         // The signal may have reached the program too.
-        if outcome.lacks_verdict() && self.plan.stop.is_set() {
+        if outcome.lacks_verdict() && plan.stop.is_set() {
             return Ok(());
         }
 
         trials.aiming = aiming;
-        let new = self.plan.count_new(&failed);
+        let new = plan.count_new(&failed);
         added.trials += 1;
         added.failed += new;
-        self.counter.add_trial(new > 0);
+        counter.add_trial(new > 0);
+
+        let ended = EndedRun {
+            seed,
+            trial: Some(&trial),
+            scenario: &scenario,
+            limits,
+            outcome: &outcome,
+            recordings: &recordings,
+        };
+        *is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
         match failed {
             None => trials.tally.add_trial(&outcome, matches!(scenario.end, End::Live(_)), &trial),
             Some(mut found) => {
                 found.injection_point = injection_point;
-                self.announce(&found, &scenario, limits, &outcome, &recordings);
-                examples.add(&found, recordings, self.plan.accepted);
+                examples.add(&found, recordings, plan.accepted);
                 trials.failed.push(found);
             }
         }

@@ -11,7 +11,10 @@ mod shrinks;
 mod starts;
 mod stops;
 
-use crate::{Accepted, Count, Ending, NewFailure, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Watch};
+use crate::{
+    Accepted, Count, Ending, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Threaded,
+    TimeLimit, Watch,
+};
 use core::cell::Cell;
 use core::num::NonZeroU8;
 use core::ops::Range;
@@ -19,7 +22,7 @@ use core::time::Duration;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
-use seaworthy_fuzz::Strategy;
+use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Watcher};
 use seaworthy_scenario::Scenario;
 use std::sync::{Arc, Mutex};
@@ -133,20 +136,20 @@ impl Search {
     }
 
     fn resume(&self, mut results: CampaignResults) -> Result<Ended, Unavailable> {
+        let node = seaworthy_node::find(self.campaign.node()).expect("it is registered");
         let plan = Plan {
             campaign: &self.campaign,
-            strategy: Strategy::Portfolio,
+            node: Some(node.declaration()),
+            scope: &Scope::default(),
             seeds: self.seeds,
             shard: Shard { index: self.shard.0, count: self.shard.1 },
             bound: self.bound(),
-            time_limit: self.time_limit,
+            time_limit: self.time_limit.map(|time| TimeLimit { time, overtime: Overtime::Grace }),
             shrinks_in_time: false,
             failures_max: self.failures_max,
             counts_kinds: false,
             accepted: &Accepted::default(),
             counts_states: false,
-            threads: self.threads,
-            program: None,
             stop: &self.stop,
         };
 
@@ -157,8 +160,10 @@ impl Search {
                 provisional.lock().expect(UNPOISONED).push(failure.outcome.seed);
             }
         };
-        let on_progress = |Count { runs, failed, .. }| progress.push((runs, failed));
-        let summary = plan.run(&mut results, None, &Watch::start(), on_progress, &announce)?;
+        let on_progress = &mut |Count { runs, failed, .. }| progress.push((runs, failed));
+        let threaded =
+            Threaded { plan: &plan, strategy: Strategy::Portfolio, threads: self.threads, program: None };
+        let summary = threaded.run(&mut results, None, Watch::start(), on_progress, &announce)?.summary;
 
         progress.dedup();
         let ending = plan.ending(&results, summary.chunks);

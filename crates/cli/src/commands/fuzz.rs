@@ -16,17 +16,18 @@ use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::terminal::progress::{Progress, rate};
 use crate::{Exit, Failure};
-use core::num::NonZeroU8;
 use core::ops::Range;
 use core::time::Duration;
 use seaworthy_campaign::{
-    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Plan, Seeds, Shard, Summary, Watch, scenario_of,
+    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Overtime, Plan, SavedSummary, Seeds, Shard,
+    Threaded, TimeLimit, Watch, scenario_of, shape_chunks,
 };
 use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_fuzz::Strategy;
+use seaworthy_fuzz::{Scope, Strategy};
+use seaworthy_node::Implementation;
 use seaworthy_runner::{IS_OPTIMISED, build};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::Span;
@@ -95,46 +96,56 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let counts_kinds = goes_on(args, &campaign);
     // Other nodes are shrunk within seconds.
     let limits_shrinking = args.time.is_some() && campaign.is_of_opaque_node();
+    let time = Duration::from_nanos(args.time.unwrap_or(usual_time).nanos());
+    let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
     let plan = Plan {
         campaign: &campaign,
-        strategy: args.strategy,
+        node: node.as_ref().map(Implementation::declaration),
+        scope: &Scope::default(),
         seeds: range.map_or(Seeds::DerivedFrom(seed), |range| Seeds::CountedFrom(range.start)),
         shard,
         bound,
-        time_limit: bound.is_none().then(|| Duration::from_nanos(args.time.unwrap_or(usual_time).nanos())),
+        time_limit: bound.is_none().then_some(TimeLimit { time, overtime: Overtime::Grace }),
         shrinks_in_time: limits_shrinking && !args.report.no_shrink && !args.report.no_capsule,
         failures_max: args.max_fail.unwrap_or_else(|| default_failures_max(counts_kinds, args.time)),
         counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
         counts_states: args.coverage,
-        threads: args.jobs.count(),
-        program: context.sole_program(),
         stop: &interrupt::listen(),
     };
     let canary = find_canary(args.strategy, &campaign, output)?;
-    plan.check_determinism()?;
+    let threaded = Threaded {
+        plan: &plan,
+        strategy: args.strategy,
+        threads: args.jobs.count(),
+        program: context.sole_program(),
+    };
+    threaded.check_determinism()?;
 
     let watch = Watch::start();
     let progress = Progress::of_search(bound.map(|bound| bound / shard.count), output);
     let line = progress.line();
-    let on_progress =
+    let mut on_progress =
         |Count { runs, trials, failed }| line.at(runs, campaign.has_trials.then_some(trials), failed);
     on_progress(Count { runs: earlier_runs, trials: results.trials(), failed: 0 });
     let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
     let saving = Saving { args: &args.report, replay: replay.clone() };
     let announcer = Announcer::new(progress.line(), Some(saving), output);
     let announce = &|failure: NewFailure<'_>| announcer.announce(failure);
-    let ended = sim_core::catch(|| Ok(plan.run(&mut results, file, &watch, on_progress, announce)?));
+    let ended =
+        sim_core::catch(|| Ok(threaded.run(&mut results, file, watch, &mut on_progress, announce)?));
     drop(progress);
     // The failures of a server took too long to be dropped for an error, even for a bug of ours.
     let has_failed = || results.failed().any(|run| !plan.accepted.accepts(run));
-    let (summary, error) = match ended.unwrap_or_else(|panic| Err(Failure::from(panic))) {
+    let (SavedSummary { summary, write_error }, error) = match ended
+        .unwrap_or_else(|panic| Err(Failure::from(panic)))
+    {
         Ok(summary) => (summary, None),
-        Err(error) if campaign.is_of_opaque_node() && has_failed() => (Summary::default(), Some(error)),
+        Err(error) if campaign.is_of_opaque_node() && has_failed() => (SavedSummary::default(), Some(error)),
         Err(error) => return Err(error),
     };
 
-    let extent = match (args.results.as_deref().zip(summary.write_error), &error) {
+    let extent = match (args.results.as_deref().zip(write_error), &error) {
         (_, Some(error)) => ended_by(error),
         (Some((path, error)), None) => {
             output.not_written(Failure::file(path, error));
@@ -171,7 +182,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         accepted: &plan.accepted.within_rates(&results),
         examples: &summary.examples,
         stop: plan.stop,
-        deadline: if limits_shrinking { plan.time_limit.map(|limit| (watch, limit)) } else { None },
+        deadline: if limits_shrinking { plan.time_limit.map(|limit| (watch, limit.time)) } else { None },
     };
     // A bug of ours may also break the examination, and is then the error to report.
     let bug = error.filter(|error| error.exit == Exit::Internal);
@@ -308,9 +319,7 @@ fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
         return Ok(TIME_DEFAULT);
     }
 
-    campaign.chunk_runs = NonZeroU8::new(seaworthy_fuzz::trials::RUNS_PER_CHUNK);
-    let draws_seeds_and_steps = campaign.scenario.is_none() && campaign.seeds.parse::<Seed>().is_ok();
-    campaign.has_trials = draws_seeds_and_steps && campaign.abilities().shares_starts && !args.no_trials;
+    shape_chunks(campaign, campaign.abilities(), !args.no_trials);
     check_bound(args, campaign.runs_per_chunk())?;
     if args.strategy != Strategy::Portfolio || args.coverage {
         let message =

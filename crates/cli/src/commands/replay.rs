@@ -4,7 +4,7 @@ use super::suite::Suite;
 use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::context::Context;
 use crate::failures::nearby;
-use crate::failures::seeds::FurtherSeeds;
+use crate::failures::seeds::FurtherSeedsResult;
 use crate::input::file_kind::FileKind;
 use crate::input::{files, subject};
 use crate::nodes::{Nodes, stored_files_advice};
@@ -183,7 +183,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     };
     let further = match &compared {
         Err(ReplayError::OtherDigest { .. }) if may_hide_failure => {
-            Some(FurtherSeeds::of(&subject, context, output)?)
+            Some(FurtherSeedsResult::of(&subject, context, output)?)
         }
         _ => None,
     };
@@ -249,8 +249,10 @@ fn look_for_failure(
         return Ok(FailureStatus { what: replayed.answer.describe(capsule), replayed, search: None });
     }
 
-    let search = || nearby::search_in_parallel(capsule, &NearbyOptions::default(), output);
-    let Regression { reason, replayed, search, .. } = capsule.regress_with(recordings, search)?;
+    let options = &NearbyOptions::default();
+    let search = &mut |runs| nearby::search_in_parallel(capsule, runs, options, output);
+    let checked = nearby::regression_check(options).check(capsule, recordings, search)?;
+    let Regression { reason, replayed, search, .. } = checked.regression;
     let what = if replayed.answer == Answer::Reproduced { replayed.answer.describe(capsule) } else { reason };
     Ok(FailureStatus { replayed, what, search })
 }

@@ -91,9 +91,10 @@ impl<'a> SuiteCheck<'a> {
     fn regress(&mut self, path: &Path, output: &mut Output) -> Result<CheckedCapsule, Failure> {
         let context = self.nodes.context;
         let capsule = files::read_capsule(path, self.nodes)?;
-        let search = || nearby::search(&capsule, self.nearby, &mut self.written, context, output);
-        let regression = capsule.regress_with(&Recordings::default(), search);
-        let regression = regression.map_err(|error| Failure::file(path, error))?;
+        let search =
+            &mut |runs| nearby::search(&capsule, runs, self.nearby, &mut self.written, context, output);
+        let checked = nearby::regression_check(self.nearby).check(&capsule, &Recordings::default(), search);
+        let regression = checked.map_err(|error| Failure::file(path, error))?.regression;
         let Regression { standing, replayed, search, .. } = &regression;
         let has_passed = *standing == Standing::AsExpected;
 

@@ -7,6 +7,7 @@ use crate::failures::shrinking::shrink_with_spinner;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
+use seaworthy_campaign::{NearbyRuns, RegressionCheck};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{Replay, Tool, page};
@@ -17,16 +18,23 @@ use seaworthy_text::escaped;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Makes runs near a capsule until one has its failure, and writes a capsule of that one, unless
+/// Returns the options with which the command line checks a capsule.
+pub(crate) fn regression_check(options: &NearbyOptions) -> RegressionCheck {
+    let nearby_runs = options.nearby.map_or(NearbyRuns::Full, NearbyRuns::Fixed);
+    RegressionCheck { nearby_runs, searches_after_impossible_events: false }
+}
+
+/// Makes up to `runs` runs near a capsule until one has its failure, and writes a capsule of that one, unless
 /// this command has `written` one for the same failure.
 pub(crate) fn search(
     capsule: &Capsule,
+    runs: u64,
     options: &NearbyOptions,
     written: &mut BTreeSet<PathBuf>,
     context: &Context,
     output: &mut Output,
 ) -> Result<NearbySearch, Unavailable> {
-    let mut search = search_in_parallel(capsule, options, output)?;
+    let mut search = search_in_parallel(capsule, runs, options, output)?;
     let Some(outcome) = &search.found else { return Ok(search) };
 
     let name = capsule.nearby_file_name();
@@ -50,10 +58,10 @@ pub(crate) fn search(
 /// Makes the runs on several threads, and shows the progress.
 pub(crate) fn search_in_parallel(
     capsule: &Capsule,
+    runs: u64,
     options: &NearbyOptions,
     output: &mut Output,
 ) -> Result<NearbySearch, Unavailable> {
-    let runs = options.nearby.unwrap_or_else(|| capsule.nearby_runs());
     if abilities(&capsule.scenario).may_diverge {
         output.info(&format!("the seed of the capsule gives another run; trying up to {runs} similar ones"));
     }

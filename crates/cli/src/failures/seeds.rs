@@ -8,13 +8,13 @@ use crate::failures::saving::{self, SavedCapsule};
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::ops::Range;
-use seaworthy_campaign::{Accepted, Sweep};
-use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
-use seaworthy_failure::recordings::Recordings;
+use seaworthy_campaign::{FurtherRun, FurtherSeeds, Sweep, TriedSeeds};
+use seaworthy_failure::fingerprint::FURTHER_SEEDS;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::save::{Destination, save};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Unavailable, Verdict};
+use seaworthy_scenario::Seed;
 use std::path::PathBuf;
 
 /// Adds the runs of these seeds to a sweep. Shows the progress if each takes about a second.
@@ -37,9 +37,7 @@ pub(crate) fn run(
 }
 
 /// What further seeds show about the scenario of a replay line.
-///
-/// A line does not say which failure it had, so any failure counts.
-pub(crate) struct FurtherSeeds {
+pub(crate) struct FurtherSeedsResult {
     pub(crate) runs: u64,
     /// The first run that has failed, or else the first that has not passed.
     pub(crate) first: Option<Outcome>,
@@ -47,33 +45,39 @@ pub(crate) struct FurtherSeeds {
     pub(crate) capsule: Option<PathBuf>,
 }
 
-impl FurtherSeeds {
+impl FurtherSeedsResult {
     /// Runs the scenario of a subject with the seeds after its own, until one fails.
     pub(crate) fn of(subject: &Subject, context: &Context, output: &mut Output) -> Result<Self, Failure> {
         output.info(&format!("trying the scenario with up to {FURTHER_SEEDS} further seeds"));
-        let scenario = subject.scenario.clone().derived();
-        let subject = &Subject { scenario, replay: subject.replay.clone(), capsule: None, ..*subject };
         let options = NearbyOptions::default();
-        let accepted = Accepted::default();
-        let mut sweep = Sweep::new(subject, &accepted);
-        sweep.stops_at_failure = true;
-        run(&mut sweep, further_seeds(subject.seed), options.jobs.count(), |_| {}, output)?;
+        let tried = try_further_seeds(subject, options.jobs.count(), output)?;
+        let Some(FurtherRun { scenario, outcome, recordings }) = tried.failure.or(tried.inconclusive) else {
+            return Ok(Self { runs: tried.runs, first: None, capsule: None });
+        };
 
-        let first = sweep.examples().next().cloned();
-        let mut capsule = None;
-        if let Some(outcome) = &first {
-            let heading = &saving::headings(context);
-            let destination = Destination { folder: &options.capsules, name: None, heading };
-            let recordings = &Recordings::default();
-            let saved =
-                save(&subject.scenario, outcome, subject.limits, recordings, destination, |_| Ok(()))?;
-            capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
-        }
-        Ok(Self { runs: sweep.runs(), first, capsule })
+        let heading = &saving::headings(context);
+        let destination = Destination { folder: &options.capsules, name: None, heading };
+        let saved = save(&scenario, &outcome, subject.limits, &recordings, destination, |_| Ok(()))?;
+        let capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path);
+        Ok(Self { runs: tried.runs, first: Some(outcome), capsule })
     }
 
     /// Returns the verdict of the worst run, unless all have passed.
     pub(crate) fn worst_verdict(&self) -> Option<Verdict> {
         self.first.as_ref().map(|outcome| outcome.verdict)
     }
+}
+
+/// Makes the runs of a native server with further seeds, and shows their progress.
+fn try_further_seeds(subject: &Subject, jobs: usize, output: &Output) -> Result<TriedSeeds, Unavailable> {
+    let progress = Progress::of_search(Some(FURTHER_SEEDS), output);
+    let line = progress.line();
+    let announcer = Announcer::new(progress.line(), None, output);
+    let seeds = FurtherSeeds {
+        scenario: &subject.scenario.clone().seeded(Seed(subject.seed)),
+        limits: subject.limits,
+        counts_failed_steps: true,
+        on_provisional: &|failure| announcer.announce(failure),
+    };
+    seeds.search_in_parallel(jobs, &mut |tried| line.at(tried.runs, None, tried.failure.is_some().into()))
 }

@@ -1,7 +1,7 @@
 //! Describes the further seeds that were tried after a replay line has lost its run.
 
 use crate::context::Context;
-use crate::failures::seeds::FurtherSeeds;
+use crate::failures::seeds::FurtherSeedsResult;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::fingerprint::FURTHER_SEEDS;
 use seaworthy_failure::replay::Subject;
@@ -11,7 +11,7 @@ use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 
 pub(crate) fn print(
-    further: &FurtherSeeds,
+    further: &FurtherSeedsResult,
     subject: &Subject,
     context: &Context,
     output: &mut Output,
@@ -33,7 +33,7 @@ pub(crate) fn print(
     if outcome.lacks_verdict() { Ok(()) } else { output.next(&replay.command("shrink", None)) }
 }
 
-pub(crate) fn json(further: &FurtherSeeds) -> Value {
+pub(crate) fn json(further: &FurtherSeedsResult) -> Value {
     json!({
         "runs": further.runs,
         "failed_seed": further.first.as_ref().map(|outcome| Seed(outcome.seed)),

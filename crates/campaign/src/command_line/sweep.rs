@@ -1,6 +1,6 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
-use crate::failure::finding_of;
+use crate::failure::{confirmed_run, finding_of};
 use crate::start::StartCheck;
 use crate::{Accepted, AcceptedRuns, NewFailure, OnFailure};
 use core::ops::Range;
@@ -8,13 +8,12 @@ use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
-use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CaveatLine, Caveats, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{CaveatLine, Caveats, Outcome, Unavailable, Verdict};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.
@@ -34,8 +33,6 @@ pub struct RunsWithoutVerdict {
 pub struct Sweep<'a> {
     /// The scenario and its options.
     pub subject: &'a Subject,
-    /// Whether [`Self::run`] begins no further seeds after a failure.
-    pub stops_at_failure: bool,
 
     /// The first failed runs.
     pub failures: Vec<Outcome>,
@@ -68,7 +65,6 @@ impl<'a> Sweep<'a> {
     pub fn new(subject: &'a Subject, accepted: &'a Accepted) -> Self {
         Self {
             subject,
-            stops_at_failure: false,
             failures: Vec::new(),
             caveats: Caveats::default(),
             recognition: None,
@@ -217,8 +213,7 @@ impl<'a> Sweep<'a> {
             let has_more = self.runs() < seeds.end - seeds.start;
             self.cannot_start =
                 result.is_ok() && has_more && self.count_without_verdict() == self.runs() && start.fails();
-            let has_found = self.stops_at_failure && self.failed() > 0;
-            if result.is_err() || has_found || self.cannot_start { Flow::Stop } else { Flow::Continue }
+            if result.is_err() || self.cannot_start { Flow::Stop } else { Flow::Continue }
         });
         result
     }
@@ -233,21 +228,14 @@ fn runs_of_start(
 ) -> Result<Vec<(Outcome, Option<FailedRun>)>, Unavailable> {
     let Subject { scenario, limits, .. } = subject;
 
-    let run = |seed| {
-        let mut outcome = Run::unchecked(scenario).seed(seed).limits(*limits).run_for_report()?;
-        let recordings = Recordings::default();
-        if determinism::needs_replay(scenario, &outcome) {
-            if outcome.verdict.is_failure() && !accepted.may_accept(&outcome) {
-                on_provisional(NewFailure {
-                    scenario,
-                    limits: *limits,
-                    outcome: &outcome,
-                    recordings: &recordings,
-                    is_provisional: true,
-                });
-            }
-            recordings.confirm_or_withhold(scenario, *limits, &mut outcome)?;
+    let on_new = &|failure: NewFailure<'_>| {
+        if !accepted.may_accept(failure.outcome) {
+            on_provisional(failure);
         }
+    };
+    let run = |seed| {
+        let recordings = Recordings::default();
+        let mut outcome = confirmed_run(scenario, seed, *limits, &recordings, on_new)?;
         let finding =
             finding_of(0, scenario, *limits, &mut outcome, accepted.needs_plain_run(), &recordings)?;
         // Many outcomes may wait for an earlier one.

@@ -6,7 +6,7 @@ use seaworthy_fuzz::{LIMITS, Strategy, draw_by, draw_for, limits_for};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
 
-/// Returns the scenario and the limits of one run of a campaign.
+/// Returns the scenario and the limits of one run of a campaign. A written scenario keeps its own seed.
 pub fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scenario, Limits) {
     let node = campaign.implementation.as_deref().and_then(seaworthy_node::find);
     let (mut scenario, limits) = match (&campaign.scenario, node) {

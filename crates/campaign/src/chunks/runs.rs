@@ -1,0 +1,163 @@
+//! Makes the random runs of one chunk.
+
+use super::confirm::Label;
+use super::{ChunkWork, Search, Worker};
+use crate::EndedRun;
+use crate::clock::{Clock, Watch};
+use crate::trial_runner::TrialRunner;
+use core::ops::Range;
+use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, RunFigures};
+use seaworthy_failure::determinism;
+use seaworthy_failure::parallel::Flow;
+use seaworthy_failure::recordings::{Recordings, Tape};
+use seaworthy_fuzz::trials::{Aiming, Moments};
+use seaworthy_fuzz::{Coverage, States};
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_scenario::{End, Scenario};
+
+/// What a chunk needs of one run.
+pub(crate) struct FinishedRun {
+    seed: u64,
+    scenario: Scenario,
+    limits: Limits,
+    outcome: Outcome,
+    failed: Option<FailedRun>,
+    recordings: Recordings,
+    /// The states that it reached, if they are counted.
+    states: Option<States>,
+    /// Its injection points, if trials follow.
+    points: Option<Moments>,
+}
+
+impl Worker<'_, '_> {
+    /// Adds runs to a chunk, until it has all of them or enough new failures, no run can be made, or the
+    /// clock ends it.
+    pub(crate) fn add_runs(&self, work: &mut ChunkWork) {
+        for number in self.missing_runs(work) {
+            // Each chunk that has begun gets a run, so that the results have no gap before a later one.
+            let is_first = work.added.runs == 0;
+            let Some(run) = self.make_run(number, is_first) else { return };
+            if self.add_run(work, run) == Flow::Stop {
+                return;
+            }
+        }
+    }
+
+    /// Returns the numbers of the runs that a chunk still needs.
+    pub(crate) fn missing_runs(&self, work: &ChunkWork) -> Range<u64> {
+        if work.has_enough_runs || work.error.is_some() {
+            return 0..0;
+        }
+        let first = work.chunk.number * self.search.plan.campaign.runs_per_chunk();
+        first + work.chunk.runs..first + self.search.earlier.length(work.chunk.number)
+    }
+
+    /// Makes the run with this number, unless the clock prevents or abandons it. `is_first` says whether it
+    /// is the first of its chunk in this command.
+    pub(crate) fn make_run(&self, number: u64, is_first: bool) -> Option<Result<FinishedRun, Unavailable>> {
+        let Search { plan, clock, abilities, .. } = self.search;
+        if (abilities.is_opaque && clock.abandons_runs()) || (!is_first && clock.is_urgent()) {
+            return None;
+        }
+
+        let watch = Watch::start();
+        let finished = self.run_and_confirm(number);
+        if finished.as_ref().is_err_and(Unavailable::is_abandoned) {
+            self.search.note_abandoned(plan.seed_of(number), None, watch);
+            return None;
+        }
+
+        // The signal may have reached the program too.
+        let has_verdict = finished.as_ref().is_ok_and(|run| !run.outcome.lacks_verdict());
+        (has_verdict || !plan.stop.is_set()).then_some(finished)
+    }
+
+    /// Adds the next run to its chunk, and returns whether the chunk may get further ones.
+    pub(crate) fn add_run(&self, work: &mut ChunkWork, run: Result<FinishedRun, Unavailable>) -> Flow {
+        let Search { plan, abilities, counter, .. } = self.search;
+        let FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points } = match run {
+            Ok(run) => run,
+            Err(error) => {
+                work.error = Some(error);
+                return Flow::Stop;
+            }
+        };
+
+        let ended = EndedRun {
+            seed,
+            trial: None,
+            scenario: &scenario,
+            limits,
+            outcome: &outcome,
+            recordings: &recordings,
+        };
+        work.is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
+
+        let chunk = &mut work.chunk;
+        if let Some(reached) = &states {
+            work.states.add(reached);
+        }
+        if let Some(points) = &points {
+            chunk.trials.get_or_insert_default().aiming.add_random_run(points);
+        }
+
+        let is_new = plan.count_new(&failed) > 0;
+        if let Some(found) = failed {
+            if abilities.is_opaque {
+                work.examples.add(&found, recordings, plan.accepted);
+            }
+            chunk.failed.push(found);
+        } else {
+            chunk.tally.add(&outcome, matches!(scenario.end, End::Live(_)));
+            if chunk.number * plan.campaign.runs_per_chunk() + chunk.runs < MEASURED_RUNS_MAX {
+                chunk.figures.push(RunFigures::of(&outcome));
+            }
+        }
+
+        chunk.runs += 1;
+        work.added.runs += 1;
+        work.added.failed += u64::from(is_new);
+        if abilities.is_opaque {
+            counter.add_run(is_new);
+        }
+
+        let is_enough = plan.is_enough(plan.count_new(&chunk.failed), &chunk.failed);
+        work.has_enough_runs = work.is_rejected || is_enough || self.search.cannot_start(chunk);
+        if work.has_enough_runs { Flow::Stop } else { Flow::Continue }
+    }
+
+    fn run_and_confirm(&self, number: u64) -> Result<FinishedRun, Unavailable> {
+        let Search { plan, clock, abilities, .. } = self.search;
+        let _watching = clock.abandon_when(Clock::abandons_runs);
+        let seed = plan.seed_of(number);
+        let (scenario, limits) = self.front_end.draw(seed);
+        let recordings = Recordings::default();
+
+        let plain = || Run::unchecked(&scenario).limits(limits);
+        let mut states = None;
+        let mut points = None;
+        let mut outcome = if plan.counts_states {
+            let mut coverage = Coverage::new(scenario.nodes);
+            let outcome = plain().observer(&mut coverage).run_for_report()?;
+            states = Some(coverage.states());
+            outcome
+        } else if plan.campaign.has_trials {
+            TrialRunner::default()
+                .run(&scenario, limits, 0, &recordings, &mut |run| points = Some(Aiming::moments_of(run)))?
+        } else if !abilities.may_diverge {
+            plain().run_for_report()?
+        } else {
+            // The capsule of a new failure comes from this run, and so does the evidence of a known one.
+            let mut tape = Tape::default();
+            let outcome = tape.attach(plain()).run_for_report()?;
+            recordings.add(&scenario, limits, &outcome, tape);
+            outcome
+        };
+
+        // The first run shows at once if a server never repeats itself.
+        let label =
+            Label { run: number, trial: None, is_sampled: number == 0 || determinism::is_sampled(seed) };
+        let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
+        Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points })
+    }
+}

@@ -1,0 +1,42 @@
+//! What a campaign needs from the command line or from a Rust test, besides the options of its plan.
+
+use crate::NewFailure;
+use seaworthy_failure::parallel::Flow;
+use seaworthy_failure::recordings::Recordings;
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_runner::{Limits, Outcome};
+use seaworthy_scenario::Scenario;
+
+/// Supplies the scenarios of a campaign, and follows its runs.
+pub trait FrontEnd {
+    /// Returns the scenario that a seed draws, with the seed for its run, and its limits.
+    fn draw(&self, seed: u64) -> (Scenario, Limits);
+
+    /// Returns whether the scenarios so far may get a further fault. Otherwise no trial follows them.
+    fn allows_trials(&self) -> bool;
+
+    /// Gets a new failure before its replay, and each new kind of failure unless the search ends with it.
+    fn announce(&self, failure: NewFailure<'_>);
+
+    /// Gets each run and trial after its replay, if it needs one. No time limit interrupts this call.
+    ///
+    /// The front end may apply checks of its own, and end the campaign with this run.
+    fn inspect(&self, run: EndedRun<'_>) -> Flow;
+}
+
+/// A run or a trial that counts for the results.
+#[derive(Clone, Copy)]
+pub struct EndedRun<'a> {
+    /// The seed from which its scenario was drawn.
+    pub seed: u64,
+    /// What has changed that scenario, if the run is a trial.
+    pub trial: Option<&'a Trial>,
+    /// The scenario that ran.
+    pub scenario: &'a Scenario,
+    /// Its limits.
+    pub limits: Limits,
+    /// Its result, which may have no verdict.
+    pub outcome: &'a Outcome,
+    /// Its records, if it ran on a native server.
+    pub recordings: &'a Recordings,
+}
