@@ -88,7 +88,7 @@ fn run_new_case(run: &PlannedRun, case: &TestCase, folder: &Path) -> Result<(), 
 
 /// Confirms the result of a case, and reports its failure or counts its pass.
 /// `replayed` is the capsule that the scenario comes from, if any.
-pub(super) fn conclude(
+fn conclude(
     failure: &Failure<'_>,
     replayed: Option<&Capsule>,
     result: Result<Outcome, Unavailable>,
@@ -99,25 +99,34 @@ pub(super) fn conclude(
         files::say_which_run(capsule, environment::file().as_deref(), &outcome);
     }
     failure.confirm(&outcome).map_err(no_verdict)?;
-    speed::count_case(&outcome);
+    conclude_confirmed(failure, replayed, &outcome)
+}
+
+/// Does the same for a run whose verdict needs no further replay.
+pub(super) fn conclude_confirmed(
+    failure: &Failure<'_>,
+    replayed: Option<&Capsule>,
+    outcome: &Outcome,
+) -> Result<(), TestCaseError> {
+    speed::count_case(outcome);
 
     if outcome.verdict.as_expected() {
-        failure.check_determinism(&outcome).map_err(failed)?;
+        failure.check_determinism(outcome).map_err(failed)?;
         let expected = failure.number.expected().or_else(|| recorded_run(replayed?));
-        failure.check_nearby(&outcome, expected).map_err(failed)?;
-        print_warnings(failure, &outcome);
+        failure.check_nearby(outcome, expected).map_err(failed)?;
+        print_warnings(failure, outcome);
         return Ok(());
     }
 
     if outcome.verdict == Verdict::Undecided
         && let Some(summary) = failure.case.summary.upgrade()
     {
-        summary.note_undecided(&outcome, || failure.of_outcome(&outcome));
-        print_warnings(failure, &outcome);
+        summary.note_undecided(outcome, || failure.of_outcome(outcome));
+        print_warnings(failure, outcome);
         return Ok(());
     }
 
-    Err(failed(failure.of_outcome(&outcome)))
+    Err(failed(failure.of_outcome(outcome)))
 }
 
 /// Returns the run that a capsule has recorded, unless `SEAWORTHY_SEED` asks for another one.
@@ -148,7 +157,7 @@ pub(super) fn print_warnings(run: &Failure<'_>, outcome: &Outcome) {
 
 /// Searches around the run of a drawn scenario for a failing branch, where `fuzz` does.
 /// That search cannot evaluate invariants.
-fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
+pub(super) fn explored(scope: &Scope, seed: u64, mut scenario: Scenario) -> Scenario {
     let invariants = core::mem::take(&mut scenario.test_code.invariants);
     let mut found = scope.explored(seed, scenario);
     found.test_code.invariants = invariants;

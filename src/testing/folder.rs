@@ -16,16 +16,10 @@ use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
 use core::panic::Location;
+use seaworthy_campaign::{CheckedRegression, NearbyRuns, RegressionCheck};
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::counted;
 use std::path::Path;
-
-/// The runs near the capsule of a server. Each takes about a second, in every `cargo test`.
-const SERVER_NEARBY_RUNS: u64 = 8;
-
-/// The same for other nodes, whose runs take milliseconds.
-const NEARBY_RUNS: u64 = 100;
 
 /// The most files that a message lists after the first, which it explains.
 const LISTED_MAX: usize = 4;
@@ -57,7 +51,7 @@ pub(super) fn failures(path: &Path, test: &Scenario, case: &TestCase) -> Option<
     let mut failed = Vec::new();
     for (index, file) in files.iter().enumerate() {
         // A file takes seconds or minutes on a server.
-        if build::abilities(test).is_opaque {
+        if case.code.node.as_ref().is_some_and(|node| node.declaration().abilities().is_opaque) {
             environment::warn(&format!("checking file {} of {}: {}", index + 1, files.len(), shown(file)));
         }
         match check_file(file, test, case) {
@@ -144,7 +138,7 @@ fn check_scenario(
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest }));
     }
     if let Some(found) = replay::after_pass(&scenario, &outcome, expected) {
-        let mut lines = vec![found.heading()];
+        let mut lines = vec![replay::heading_of(&found)];
         lines.extend(report::verdict_lines(&found.scenario, &found.outcome));
         let finding = lines.split_off(2);
         lines.extend(explanation(
@@ -175,9 +169,22 @@ fn check_capsule(
 ) -> Result<FileResult, Box<dyn Error>> {
     attach(&mut capsule, test, case);
     let recordings = &Recordings::default();
-    let Regression { standing, mut reason, replayed, mut search } =
-        capsule.regress_with(recordings, || search_nearby(&capsule))?;
+    let check = RegressionCheck {
+        nearby_runs: environment::nearby_runs().map_or(NearbyRuns::ShortFirst, NearbyRuns::Fixed),
+        searches_after_impossible_events: true,
+    };
+    let CheckedRegression { regression, has_impossible_events } =
+        check.check(&capsule, recordings, &mut |runs| search_nearby(&capsule, runs))?;
+    let Regression { standing, reason, replayed, search } = regression;
 
+    if standing == Standing::AsExpected && has_impossible_events {
+        let path = path.display();
+        let runs = counted(search.map_or(0, |search| search.runs), "similar run");
+        environment::warn(&format!(
+            "{path}: its events can no longer happen, and its failure is not in {runs}"
+        ));
+        return Ok(FileResult::Passed);
+    }
     if standing == Standing::AsExpected {
         if replayed.answer == Answer::Fixed {
             warnings::print(path.display(), &capsule.scenario, &replayed.outcome, |_| false);
@@ -186,18 +193,6 @@ fn check_capsule(
             environment::warn(&format!("{}: its failure is {search}", path.display()));
         }
         return Ok(FileResult::Passed);
-    }
-    if standing == Standing::NotReproduced && is_impossible(&capsule)? {
-        let search = search.insert(search_nearby(&capsule)?);
-        if search.found.is_none() {
-            let path = path.display();
-            let runs = counted(search.runs, "similar run");
-            environment::warn(&format!(
-                "{path}: its events can no longer happen, and its failure is not in {runs}"
-            ));
-            return Ok(FileResult::Passed);
-        }
-        reason = search.to_string();
     }
 
     let mut failure = FileFailure::default();
@@ -247,34 +242,14 @@ impl FileFailure {
     }
 }
 
-/// Returns whether a code change has made the events of a capsule impossible.
-fn is_impossible(capsule: &Capsule) -> Result<bool, Unavailable> {
-    Ok(capsule.scenario.mutation.is_none()
-        && matches!(capsule.replay_approximately()?.answer, Answer::NotPossible { .. }))
-}
-
 /// Looks for the failure of a capsule in similar runs. Shows the progress for a server.
-///
-/// The search is short by default. If it misses an injected bug, or too many runs are undecided, it is
-/// repeated with as many runs as `regress` makes. `SEAWORTHY_NEARBY` sets a fixed number instead.
-fn search_nearby(capsule: &Capsule) -> Result<NearbySearch, Unavailable> {
+fn search_nearby(capsule: &Capsule, runs: u64) -> Result<NearbySearch, Unavailable> {
     let is_slow = build::abilities(&capsule.scenario).is_opaque;
-    let search = |runs| {
-        capsule.search_nearby_with_progress(runs, |done| {
-            if is_slow && done > 0 && done.is_multiple_of(PROGRESS_EVERY.into()) {
-                environment::warn(&format!("looking for the failure in similar runs: {done} of {runs} done"));
-            }
-        })
-    };
-    if let Some(runs) = environment::nearby_runs() {
-        return search(runs);
-    }
-
-    // A test must not fail only because its search is short.
-    let short = search(if is_slow { SERVER_NEARBY_RUNS } else { NEARBY_RUNS })?;
-    let would_fail =
-        capsule.scenario.mutation.is_some() || why_undecided(short.undecided, short.runs).is_some();
-    if short.found.is_none() && would_fail { search(capsule.nearby_runs()) } else { Ok(short) }
+    capsule.search_nearby_with_progress(runs, |done| {
+        if is_slow && done > 0 && done.is_multiple_of(PROGRESS_EVERY.into()) {
+            environment::warn(&format!("looking for the failure in similar runs: {done} of {runs} done"));
+        }
+    })
 }
 
 /// Explains the failure of a capsule, if its shortest run still has it.

@@ -8,10 +8,10 @@
 
 use super::environment::{self, NamedRun};
 use super::{RunningTest, edit};
-use crate::execute::{Limits, Outcome, Run, build};
-use crate::scenario::{Scenario, Seed};
-use seaworthy_failure::fingerprint::{FURTHER_SEEDS, further_seeds};
-use seaworthy_failure::recordings::Recordings;
+use crate::execute::{Limits, Outcome, build};
+use crate::scenario::Scenario;
+use seaworthy_campaign::{FurtherRun, FurtherSeeds, TriedSeeds};
+use seaworthy_failure::fingerprint::FURTHER_SEEDS;
 use std::collections::BTreeMap;
 
 /// What replays a failure.
@@ -128,29 +128,21 @@ fn other_run(expected: u64, digest: u64) -> String {
     )
 }
 
-/// A run with a further seed that has failed.
-pub(super) struct NearbyFailure {
-    pub(super) scenario: Scenario,
-    pub(super) outcome: Outcome,
-    pub(super) recordings: Recordings,
+/// Returns the line that comes before the finding of a further seed.
+pub(super) fn heading_of(failed: &FurtherRun) -> String {
+    format!(
+        "the replay passes on this build, but its scenario still fails with the seed {}",
+        failed.scenario.seed
+    )
 }
 
-impl NearbyFailure {
-    /// Returns the line that comes before its finding.
-    pub(super) fn heading(&self) -> String {
-        format!(
-            "the replay passes on this build, but its scenario still fails with the seed {}",
-            self.scenario.seed
-        )
-    }
-}
-
-/// Compares a run that has passed with the digest of its replay line, and searches nearby if they differ.
+/// Compares a run that has passed with the digest of its replay line, and tries further seeds if they differ.
+/// Returns the run of one that fails.
 pub(super) fn after_pass(
     scenario: &Scenario,
     outcome: &Outcome,
     expected: Option<u64>,
-) -> Option<NearbyFailure> {
+) -> Option<FurtherRun> {
     let Some(expected) = expected else {
         warn_of_missing_digest(scenario);
         return None;
@@ -170,7 +162,7 @@ pub(super) fn after_pass(
     environment::warn(&format!(
         "its pass does not show a fix; trying the scenario with up to {FURTHER_SEEDS} further seeds"
     ));
-    search_nearby(scenario)
+    try_further_seeds(scenario)
 }
 
 /// Says how little a seed alone shows about a native server.
@@ -183,25 +175,18 @@ fn warn_of_missing_digest(scenario: &Scenario) {
     }
 }
 
-/// Runs a scenario with the seeds after its own, until one fails.
-///
-/// A line does not say which failure it had, so any violation counts. A failed step does not, because steps
-/// may rely on their seed, for example on the node that it has elected.
-fn search_nearby(original: &Scenario) -> Option<NearbyFailure> {
-    let mut passed = 0;
-    for seed in further_seeds(original.seed.0) {
-        let scenario = Scenario { seed: Seed(seed), ..original.clone().derived() };
-        let Ok(outcome) = Run::unchecked(&scenario).run() else { continue };
-        let recordings = Recordings::default();
-
-        if outcome.verdict.as_expected() {
-            passed += 1;
-        } else if outcome.violation().is_some_and(|found| !found.is_failed_step())
-            && recordings.confirm(&scenario, Limits::of(&scenario), &outcome).is_ok()
-        {
-            return Some(NearbyFailure { scenario, outcome, recordings });
+/// Returns the first run with a further seed that fails, or says how many have passed.
+fn try_further_seeds(scenario: &Scenario) -> Option<FurtherRun> {
+    let limits = Limits::of(scenario);
+    let seeds = FurtherSeeds { scenario, limits, counts_failed_steps: false, on_provisional: &|_| {} };
+    let passed = match seeds.search() {
+        Ok(TriedSeeds { failure: Some(failed), .. }) => return Some(failed),
+        Ok(tried) => tried.passed,
+        Err(error) => {
+            environment::warn(&format!("could not try further seeds: {error}"));
+            return None;
         }
-    }
+    };
 
     environment::warn(&if passed == FURTHER_SEEDS {
         format!("the scenario also passes with {FURTHER_SEEDS} further seeds")

@@ -63,4 +63,3 @@ pub use plan::{Ending, Plan, Seeds, shape_chunks};
 pub use regression::{CheckedRegression, NearbyRuns, RegressionCheck, SearchNearby};
 pub use shard::Shard;
 pub use start::CANNOT_START;
-pub use trial_runner::TrialRunner;

@@ -75,15 +75,7 @@ impl RegressionCheck {
     }
 
     /// Calls `search` with the number of runs that these options choose.
-    ///
-    /// # Errors
-    ///
-    /// If `search` fails.
-    pub fn search_nearby(
-        self,
-        capsule: &Capsule,
-        search: SearchNearby<'_>,
-    ) -> Result<NearbySearch, Unavailable> {
+    fn search_nearby(self, capsule: &Capsule, search: SearchNearby<'_>) -> Result<NearbySearch, Unavailable> {
         match self.nearby_runs {
             NearbyRuns::Fixed(runs) => search(runs),
             NearbyRuns::Full => search(capsule.nearby_runs()),

@@ -10,7 +10,7 @@ use sim_core::Stamp;
 
 /// Makes runs of one server in a row. It holds one copy of a cluster.
 #[derive(Default)]
-pub struct TrialRunner {
+pub(crate) struct TrialRunner {
     bookmark: Bookmark,
     /// The records before that copy.
     earlier: Vec<(Stamp, Record)>,
@@ -19,11 +19,7 @@ pub struct TrialRunner {
 impl TrialRunner {
     /// Runs a scenario with its own seed, shows the run to `learn`, and adds it to `recordings`. The next run
     /// may have the same first `shared_steps`.
-    ///
-    /// # Errors
-    ///
-    /// If the run cannot be made.
-    pub fn run(
+    pub(crate) fn run(
         &mut self,
         scenario: &Scenario,
         limits: Limits,

@@ -85,14 +85,8 @@ impl Failure<'_> {
     ///
     /// If the replay differs. The run then has no verdict.
     pub(crate) fn confirm(&self, outcome: &Outcome) -> Result<(), Unavailable> {
-        if let Some(violation) = outcome.violation()
-            && outcome.verdict.is_failure()
-            && needs_replay(self.scenario, outcome)
-        {
-            let property = violation.property;
-            environment::warn(&format!(
-                "provisional verdict: the run violates {property}; replaying it to confirm that"
-            ));
+        if outcome.verdict.is_failure() && needs_replay(self.scenario, outcome) {
+            warn_of_provisional_verdict(outcome);
         }
         self.recordings.confirm(self.scenario, self.limits, outcome)
     }
@@ -121,7 +115,7 @@ impl Failure<'_> {
         // The further seed would draw another case, but the same line leads to it again.
         replay::first_failure(self.source, expected);
         let failure = Failure { scenario: &found.scenario, recordings: found.recordings.clone(), ..*self };
-        Err(format!("{}\n{}", found.heading(), failure.of_outcome(&found.outcome)))
+        Err(format!("{}\n{}", replay::heading_of(&found), failure.of_outcome(&found.outcome)))
     }
 
     /// Shrinks a run that has not met its expectation, writes capsule and report, and returns the message.
@@ -326,6 +320,15 @@ impl Failure<'_> {
         };
 
         format!("FAIL {}  {}", escaped(&property), self.case.run_name(seed))
+    }
+}
+
+/// Prints the violation of a run before the replay that confirms it, which can take minutes.
+pub(crate) fn warn_of_provisional_verdict(outcome: &Outcome) {
+    if let Some(Violation { property, .. }) = outcome.violation() {
+        environment::warn(&format!(
+            "provisional verdict: the run violates {property}; replaying it to confirm that"
+        ));
     }
 }
 

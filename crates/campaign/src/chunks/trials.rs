@@ -10,7 +10,7 @@ use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::{Field, NextTrial, Share};
 use seaworthy_fuzz::{limits_for, run_seed};
-use seaworthy_runner::Unavailable;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::End;
 
 impl Worker<'_, '_> {
@@ -73,7 +73,9 @@ impl Worker<'_, '_> {
         };
 
         let seed = scenario.seed.0;
-        let limits = limits_for(field.node);
+        // A test may have raised the limit in its scenarios.
+        let limits =
+            Limits { events_max: limits_for(field.node).events_max.max(scenario.events_max.unwrap_or(0)) };
         let recordings = Recordings::default();
         let injection_point = aiming.next_point();
         let watching = clock.abandon_when(Clock::abandons_runs);
