@@ -4,10 +4,11 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 33] = [
+const PACKAGES: [(&str, &str); 34] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "engines/native/binary/"),
+    ("seaworthy-campaign", "crates/campaign/"),
     ("seaworthy-checker", "crates/checker/"),
     ("seaworthy-cli", "crates/cli/"),
     ("seaworthy-client", "crates/client/"),
