@@ -113,7 +113,7 @@ fn a_public_glob_is_found_in_any_part_of_a_use_tree() {
 fn public_re_exports_list_their_names() {
     let mut found = Vec::new();
     for (path, text) in texts(&[".rs"]) {
-        if text.contains("pub use") && !path.starts_with("tests/") && !path.starts_with("crates/failure/") {
+        if text.contains("pub use") && !path.starts_with("tests/") {
             found.extend(public_globs(&text).iter().map(|glob| format!("{path}: {glob}")));
         }
     }

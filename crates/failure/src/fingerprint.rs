@@ -7,7 +7,7 @@
 //! real machine. So its fingerprint covers only its seed and its signature.
 
 #[doc(hidden)]
-pub use crate::compat::in_fingerprint::*;
+pub use crate::compat::in_fingerprint::Chain;
 
 use core::fmt;
 use core::ops::Range;

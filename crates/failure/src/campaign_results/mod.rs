@@ -15,7 +15,7 @@ mod read;
 mod tests;
 
 #[doc(hidden)]
-pub use crate::compat::in_campaign_results::*;
+pub use crate::compat::in_campaign_results::{Found, Ledger, LedgerError};
 pub use chunk::{Chunk, FailedRun, Trials};
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;

@@ -22,7 +22,7 @@ mod schedule;
 mod tests;
 
 #[doc(hidden)]
-pub use crate::compat::in_capsule::*;
+pub use crate::compat::in_capsule::Story;
 #[doc(hidden)]
 pub use files::{store_files, stored_files};
 #[doc(hidden)]

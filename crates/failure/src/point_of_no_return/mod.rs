@@ -12,7 +12,9 @@
 mod by_hand;
 
 #[doc(hidden)]
-pub use crate::compat::in_point_of_no_return::*;
+pub use crate::compat::in_point_of_no_return::{
+    FUTURES, FUTURES_PROOF, Inevitable, inevitable, inevitable_in_story,
+};
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 pub use seaworthy_view::{Moment, PointOfNoReturn};
 
