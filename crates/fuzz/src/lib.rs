@@ -41,6 +41,7 @@
 
 mod aimed;
 mod canary;
+mod compat;
 mod coverage;
 mod crashes;
 mod dense;

@@ -2,7 +2,7 @@
 
 use super::Project;
 use crate::support::root;
-use seaworthy::fuzz::trials::Moments;
+use seaworthy::fuzz::trials::InjectionPoints;
 use seaworthy_failure::campaign_results::CampaignResults;
 use test_host::{bulk, needs};
 
@@ -205,7 +205,7 @@ fn neither_jobs_nor_resuming_change_what_is_learned_about_a_line() {
     project.ends(&format!("{search} many --runs 12 --jobs 3"), 0, &["resuming after"]);
     assert!(results(&project, "many") == results(&project, "one"));
 
-    let mut points = Moments::default();
+    let mut points = InjectionPoints::default();
     for chunk in results(&project, "one").chunks() {
         points.merge(chunk.trials.as_ref().unwrap().aiming.learned());
     }

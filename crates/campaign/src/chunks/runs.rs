@@ -10,7 +10,7 @@ use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, RunFigur
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::{Recordings, Tape};
-use seaworthy_fuzz::trials::{Aiming, Moments};
+use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario};
@@ -26,7 +26,7 @@ pub(crate) struct FinishedRun {
     /// The states that it reached, if they are counted.
     states: Option<States>,
     /// Its injection points, if trials follow.
-    points: Option<Moments>,
+    points: Option<InjectionPoints>,
 }
 
 impl Worker<'_, '_> {
@@ -142,8 +142,9 @@ impl Worker<'_, '_> {
             states = Some(coverage.states());
             outcome
         } else if plan.campaign.has_trials {
-            TrialRunner::default()
-                .run(&scenario, limits, 0, &recordings, &mut |run| points = Some(Aiming::moments_of(run)))?
+            TrialRunner::default().run(&scenario, limits, 0, &recordings, &mut |run| {
+                points = Some(TrialPlanner::points_of(run))
+            })?
         } else if !abilities.may_diverge {
             plain().run_for_report()?
         } else {

@@ -8,7 +8,7 @@ use crate::{EndedRun, Shard};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_fuzz::trials::{Field, NextTrial, Share};
+use seaworthy_fuzz::trials::{NextTrial, Share, TrialContext};
 use seaworthy_fuzz::{limits_for, run_seed};
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::End;
@@ -24,7 +24,7 @@ impl Worker<'_, '_> {
         let Search { plan, waves, .. } = self.search;
         let chunk = work.chunk.number;
         let Shard { index, count } = plan.shard;
-        let field = Field {
+        let context = TrialContext {
             node: plan.node.expect("a campaign with trials has a server"),
             draw: &|seed| self.front_end.draw(seed).0,
             scope: plan.scope,
@@ -37,7 +37,7 @@ impl Worker<'_, '_> {
 
         let mut runner = TrialRunner::default();
         while self.needs_trial(work) {
-            let error = self.add_trial(work, &field, &mut runner).err();
+            let error = self.add_trial(work, &context, &mut runner).err();
             work.error = error.filter(|error| !error.is_abandoned() && !plan.stop.is_set());
         }
     }
@@ -58,7 +58,7 @@ impl Worker<'_, '_> {
     fn add_trial(
         &self,
         ChunkWork { chunk, added, examples, is_rejected, .. }: &mut ChunkWork,
-        field: &Field<'_>,
+        context: &TrialContext<'_>,
         runner: &mut TrialRunner,
     ) -> Result<(), Unavailable> {
         let Search { plan, clock, counter, .. } = self.search;
@@ -66,22 +66,22 @@ impl Worker<'_, '_> {
         // Many trials have one seed.
         let is_sampled = determinism::is_sampled(run_seed(plan.seed_of(run), chunk.trial_count()));
         let trials = chunk.trials.get_or_insert_default();
-        let mut aiming = trials.aiming.clone();
-        let Some(NextTrial { trial, scenario }) = aiming.next(field) else {
-            trials.aiming = aiming;
+        let mut planner = trials.aiming.clone();
+        let Some(NextTrial { trial, scenario }) = planner.next(context) else {
+            trials.aiming = planner;
             return Ok(());
         };
 
         let seed = scenario.seed.0;
         // A test may have raised the limit in its scenarios.
         let limits =
-            Limits { events_max: limits_for(field.node).events_max.max(scenario.events_max.unwrap_or(0)) };
+            Limits { events_max: limits_for(context.node).events_max.max(scenario.events_max.unwrap_or(0)) };
         let recordings = Recordings::default();
-        let injection_point = aiming.next_point();
+        let injection_point = planner.next_point();
         let watching = clock.abandon_when(Clock::abandons_runs);
         let watch = Watch::start();
         let outcome = runner.run(&scenario, limits, trial.shared_steps(), &recordings, &mut |run| {
-            aiming.add_trial(run, field)
+            planner.add_trial(run, context)
         });
         if outcome.as_ref().is_err_and(Unavailable::is_abandoned) {
             self.search.note_abandoned(seed, Some(&trial), watch);
@@ -96,7 +96,7 @@ impl Worker<'_, '_> {
             return Ok(());
         }
 
-        trials.aiming = aiming;
+        trials.aiming = planner;
         let new = plan.count_new(&failed);
         added.trials += 1;
         added.failed += new;

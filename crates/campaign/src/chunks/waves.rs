@@ -11,7 +11,7 @@
 use crate::Shard;
 use core::ops::Range;
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
-use seaworthy_fuzz::trials::{Moments, Share};
+use seaworthy_fuzz::trials::{InjectionPoints, Share};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
@@ -47,9 +47,9 @@ pub(super) struct Waves {
 #[derive(Default)]
 struct Learned {
     /// The sum of the waves that are over.
-    known: Arc<Moments>,
+    known: Arc<InjectionPoints>,
     /// The later chunks, by their numbers.
-    later: BTreeMap<u64, Moments>,
+    later: BTreeMap<u64, InjectionPoints>,
 }
 
 impl Waves {
@@ -82,7 +82,7 @@ impl Waves {
     }
 
     /// Returns what the waves before a chunk have learned. All their chunks must have been added.
-    pub(super) fn known_to(&self, number: u64) -> Arc<Moments> {
+    pub(super) fn known_to(&self, number: u64) -> Arc<InjectionPoints> {
         let Learned { known, later } = &mut *self.learned();
         let first = self.first_of(number);
         while let Some(earlier) = later.first_entry().filter(|entry| *entry.key() < first) {

@@ -5,7 +5,7 @@ use crate::fingerprint::Fingerprint;
 use crate::words::full_seed;
 use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_fuzz::Tally;
-use seaworthy_fuzz::trials::{Aiming, Trial};
+use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_runner::IdleSteps;
 use seaworthy_scenario::Seed;
 use seaworthy_text::escaped;
@@ -106,7 +106,7 @@ pub struct Trials {
     /// Those that failed, in order.
     pub failed: Vec<FailedRun>,
     /// What they and the runs have learned.
-    pub aiming: Aiming,
+    pub aiming: TrialPlanner,
 }
 
 impl Chunk {

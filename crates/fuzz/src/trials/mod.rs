@@ -9,7 +9,7 @@
 //!
 //! The scenario of a trial depends only on its seed, its name and the node.
 //!
-//! The API and results files call an injection point a `moment`, and a discovery run a `tour`.
+//! Results files call an injection point a `moment`, and a discovery run a `tour`.
 //!
 //! | module | job |
 //! |---|---|
@@ -18,13 +18,13 @@
 //! | `survey/` | finds the injection points in the records of a run |
 //! | `templates.rs` | learns which words of log lines vary |
 //! | `points.rs` | what is known about each injection point |
-//! | `aiming/` | chooses the next trials |
+//! | `planner/` | chooses the next trials |
 //! | `reach.rs` | says what was not tried |
 
 mod actions;
-mod aiming;
 mod crashes;
 mod discovery;
+mod planner;
 mod points;
 mod reach;
 mod script;
@@ -34,9 +34,11 @@ mod templates;
 mod tests;
 mod text;
 
-pub use aiming::{Aiming, Field, NextTrial, Share};
+#[doc(hidden)]
+pub use crate::compat::in_trials::{Aiming, Field, Moments};
 pub use crashes::LastOperations;
-pub use points::Moments;
+pub use planner::{NextTrial, Share, TrialContext, TrialPlanner};
+pub use points::InjectionPoints;
 pub use reach::Reach;
 pub use survey::ObservedRun;
 

@@ -20,7 +20,7 @@ pub(super) const VISITS_MAX: u64 = 1_000;
 /// The injection points of some runs. The results of several runs or chunks can be merged.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Moments {
+pub struct InjectionPoints {
     /// By their descriptions.
     pub(super) all: BTreeMap<String, InjectionPoint>,
     /// The signatures of all failures.
@@ -101,7 +101,7 @@ pub(super) const fn add(sum: &mut u64, amount: u64) {
     *sum = sum.saturating_add(amount);
 }
 
-impl Moments {
+impl InjectionPoints {
     /// Adds the injection points of later runs.
     pub fn merge(&mut self, later: &Self) {
         let mut counts = self.counts();

@@ -1,6 +1,6 @@
 //! Reports which injection points a search reached, and which faults it did not try there.
 
-use super::points::{InjectionPoint, Kind, Moments, POINTS_MAX};
+use super::points::{InjectionPoint, InjectionPoints, Kind, POINTS_MAX};
 use seaworthy_text::escaped;
 use serde::Serialize;
 
@@ -31,11 +31,11 @@ pub struct Reach {
 impl Reach {
     /// Sums up what the chunks of a search have learned, in their order.
     #[must_use]
-    pub fn of(chunks: &[&Moments]) -> Self {
+    pub fn of(chunks: &[&InjectionPoints]) -> Self {
         // With many jobs, the last chunks have only their random runs.
         let with_trials = chunks.iter().filter(|chunk| chunk.trial_cost() > 0).count();
         let (early, late) = chunks.split_at(with_trials - with_trials / PARTS);
-        let mut points = Moments::default();
+        let mut points = InjectionPoints::default();
         for chunk in early {
             points.merge(chunk);
         }

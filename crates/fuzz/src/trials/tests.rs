@@ -116,13 +116,13 @@ fn a_trial_outside_the_scope_is_skipped() {
     let first_discovery = |scope: &Scope| {
         let draw = &|_| Scope { nodes: Some(vec![3]), ..Scope::default() }.draw(1, Some(node)).unwrap();
         // After the first rounds, the seed of a discovery run needs no search.
-        let known = &Moments { tours: (0..600).collect(), ..Moments::default() };
+        let known = &InjectionPoints { tours: (0..600).collect(), ..InjectionPoints::default() };
         let whole = Share { index: 0, count: 1 };
-        let field = Field { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
+        let context = TrialContext { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
 
-        let mut aiming = Aiming::default();
-        aiming.add_random_run(&Moments { random_cost: 5_000, ..Moments::default() });
-        aiming.next(&field)?.trial.discovery
+        let mut planner = TrialPlanner::default();
+        planner.add_random_run(&InjectionPoints { random_cost: 5_000, ..InjectionPoints::default() });
+        planner.next(&context)?.trial.discovery
     };
 
     let only_crashes = Scope { faults: Some(vec![FaultKind::Crashes]), ..Scope::default() };
@@ -151,8 +151,8 @@ fn a_trial_targets_the_node_and_the_instant_of_an_assertion() {
         is_excused: false,
     });
     let stamp = |number, nanos| Stamp { number, at: VirtualTime::from_nanos(nanos) };
-    let mut aiming = Aiming::default();
-    aiming.add_random_run(&Aiming::moments_of(ObservedRun {
+    let mut planner = TrialPlanner::default();
+    planner.add_random_run(&TrialPlanner::points_of(ObservedRun {
         scenario: &scenario,
         outcome: &Run::new(&Scenario::new("passes", 3)).run().unwrap(),
         records: &[(stamp(1, 600), Record::Noted { process: ProcessId(1), note: assertion.into() })],
@@ -160,22 +160,22 @@ fn a_trial_targets_the_node_and_the_instant_of_an_assertion() {
     }));
 
     // With this cost, no discovery run is due.
-    let known = &Moments { tour_cost: 1, ..Moments::default() };
+    let known = &InjectionPoints { tour_cost: 1, ..InjectionPoints::default() };
     let draw = &|_| scenario.clone();
     let scope = &Scope::default();
     let whole = Share { index: 0, count: 1 };
-    let field = Field { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
-    let next = aiming.next(&field).unwrap();
+    let context = TrialContext { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
+    let next = planner.next(&context).unwrap();
 
     let offset = Span::from_nanos(500);
     assert_eq!(next.trial.injections[0].place, Place { step: 0, offset, node: 1, visit: None });
     assert_eq!(next.scenario.steps[0], Step::Sleep(Sleep::For(offset)));
-    assert_eq!(aiming.next_point().unwrap(), "the assertion `a late step`");
+    assert_eq!(planner.next_point().unwrap(), "the assertion `a late step`");
 
     // The event limit follows the longest random run, and the trial's word gives it to a replay.
     for (longest_run, limit) in [(0, Some(200_000)), (30_000, Some(300_000)), (u64::MAX, None)] {
-        let known = &Moments { longest_run, ..known.clone() };
-        let next = aiming.next(&Field { known, ..field }).unwrap();
+        let known = &InjectionPoints { longest_run, ..known.clone() };
+        let next = planner.next(&TrialContext { known, ..context }).unwrap();
         let replayed = Trial::of_scenario(&next.scenario).unwrap().scenario(scenario.clone(), node).unwrap();
         assert_eq!([next.scenario.events_max, replayed.events_max], [limit; 2]);
     }
@@ -201,27 +201,27 @@ fn a_random_name_that_looks_like_a_word_is_no_site_of_its_own() {
         name("/data/state.backup-*", "s.c:4"),
     ];
 
-    let mut aiming = Aiming::default();
+    let mut planner = TrialPlanner::default();
     for name in [&name("/data/state.Mscuyt", "s.c:4"), &wide].into_iter().chain(&others) {
-        let mut run = Moments::default();
+        let mut run = InjectionPoints::default();
         run.entry(name.clone(), points::Kind::Site).visits = 1;
-        aiming.add_random_run(&run);
+        planner.add_random_run(&run);
     }
-    assert_eq!(aiming.learned().all.len(), 4);
-    assert_eq!(aiming.learned().all[&wide].visits, 2);
+    assert_eq!(planner.learned().all.len(), 4);
+    assert_eq!(planner.learned().all[&wide].visits, 2);
 }
 
 #[test]
 fn a_sync_loses_a_random_name_together_with_its_site() {
     let sync = |path: &str| format!("sync 1 of a catch-up, on {path}");
     for kind in [points::Kind::Promise, points::Kind::Stage] {
-        let mut run = Moments::default();
+        let mut run = InjectionPoints::default();
         for (path, at) in [("/data/*", "s.c:4"), ("/data/Mscuyt", "s.c:4"), ("/data/snapshot", "s.c:9")] {
             run.entry(site(path, at).to_string(), points::Kind::Site).visits = 1;
             run.entry(sync(path), kind).visits = 1;
         }
 
-        survey::join_random_names(&mut run, &Moments::default());
+        survey::join_random_names(&mut run, &InjectionPoints::default());
         assert_eq!(run.names_of(&[kind]), [sync("/data/*"), sync("/data/snapshot")]);
         assert_eq!(run.all[&sync("/data/*")].visits, 2);
     }
@@ -342,21 +342,21 @@ fn the_discovery_run_of_the_operations_deletes_keys() {
     let node = &linux_server(&[ClientOperation::Put, ClientOperation::Get, ClientOperation::Delete]);
     let draw = &|seed| draw_for(Strategy::Portfolio, seed, node);
     let scope = &Scope::default();
-    let known = &Moments { tours: (0..602).collect(), ..Moments::default() };
+    let known = &InjectionPoints { tours: (0..602).collect(), ..InjectionPoints::default() };
     let whole = Share { index: 0, count: 1 };
     for seed in 0..6 {
-        let field = Field { node, draw, scope, seed, chunk: 0, known, lane: whole, shard: whole };
-        let mut aiming = Aiming::default();
-        aiming.add_random_run(&Moments { random_cost: 5_000, ..Moments::default() });
+        let context = TrialContext { node, draw, scope, seed, chunk: 0, known, lane: whole, shard: whole };
+        let mut planner = TrialPlanner::default();
+        planner.add_random_run(&InjectionPoints { random_cost: 5_000, ..InjectionPoints::default() });
 
-        let next = aiming.next(&field).unwrap();
+        let next = planner.next(&context).unwrap();
         assert_eq!(next.trial.discovery, Some(Discovery::Operations));
         assert!(next.scenario.workload.unwrap().mix.delete > 0);
     }
 }
 
 /// Returns the injection points of a random run in which a node prints each text in an instant of its own.
-fn points_of_log(texts: impl IntoIterator<Item = String>) -> Moments {
+fn points_of_log(texts: impl IntoIterator<Item = String>) -> InjectionPoints {
     let mut records = Vec::new();
     for (nanos, text) in (1..).zip(texts) {
         for line in text.lines() {
@@ -368,7 +368,7 @@ fn points_of_log(texts: impl IntoIterator<Item = String>) -> Moments {
 
     let scenario = &Scenario::new("passes", 1);
     let outcome = &Run::new(scenario).run().unwrap();
-    Aiming::moments_of(ObservedRun { scenario, outcome, records: &records, step_starts: &[] })
+    TrialPlanner::points_of(ObservedRun { scenario, outcome, records: &records, step_starts: &[] })
 }
 
 #[test]
@@ -411,16 +411,16 @@ fn a_line_with_a_random_word_does_not_hide_a_rare_line_of_its_instant() {
 #[test]
 fn a_random_word_is_learned_across_runs_and_chunks_and_from_stored_results() {
     let stream = &mut RandomStream::new(1, "chunks", 0);
-    let mut known = Moments::default();
+    let mut known = InjectionPoints::default();
     let mut chunks = Vec::new();
     for _ in 0..5 {
         let mut chunk = points_of_log((0..6).map(|_| format!("got {}", word(stream))));
-        let mut resumed: Moments = serde_json::from_value(serde_json::json!(known)).unwrap();
+        let mut resumed: InjectionPoints = serde_json::from_value(serde_json::json!(known)).unwrap();
         survey::join_random_names(&mut chunk, &resumed);
         resumed.merge(&chunk);
         known.merge(&chunk);
         assert_eq!(known, resumed);
-        chunks.push(Moments { tour_cost: 1, ..chunk });
+        chunks.push(InjectionPoints { tour_cost: 1, ..chunk });
     }
 
     assert_eq!(known.all.len(), 1);

@@ -7,7 +7,7 @@ mod stages;
 
 use super::crashes::LastOperations;
 use super::discovery::{Discovery, Phase};
-use super::points::{InjectionPoint, Kind, Moments, Sighting};
+use super::points::{InjectionPoint, InjectionPoints, Kind, Sighting};
 use super::{INJECTIONS_MAX, Place, Trial, templates};
 use crate::servers::victims::Victims;
 use crate::stream_for;
@@ -63,7 +63,7 @@ pub(super) fn survey(
     trial: &Trial,
     phases: &[Phase],
     may_be_parent: bool,
-) -> (Moments, u64) {
+) -> (InjectionPoints, u64) {
     let server = node_of(run.scenario).and_then(|node| node.declaration().server().cloned());
     let victims = Victims::of(run.scenario, &server.unwrap_or_default());
     let mut survey = Survey { run, trial, victims, costs: costs(run), found: BTreeMap::new() };
@@ -71,7 +71,7 @@ pub(super) fn survey(
     survey.find_lines();
     survey.find_stages(phases);
 
-    let mut points = Moments::default();
+    let mut points = InjectionPoints::default();
     for (name, (mut point, visits)) in core::mem::take(&mut survey.found) {
         point.visits = visits.len() as u64;
         if may_be_parent && trial.injections.len() < INJECTIONS_MAX {
@@ -91,7 +91,7 @@ pub(super) fn survey(
 /// tell a random name from another file.
 ///
 /// Joins the lines with random words too.
-pub(super) fn join_random_names(points: &mut Moments, known: &Moments) {
+pub(super) fn join_random_names(points: &mut InjectionPoints, known: &InjectionPoints) {
     points.join_lines(known);
 
     let mut joined_paths = BTreeMap::new();

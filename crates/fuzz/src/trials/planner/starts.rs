@@ -1,6 +1,6 @@
 //! Chooses the seeds of discovery runs. The first rounds try each value of each setting on a cheap cluster.
 
-use super::Field;
+use super::TrialContext;
 use crate::servers::dealer::Dealer;
 use crate::servers::victims::Victims;
 use crate::stream_for;
@@ -18,16 +18,16 @@ const CANDIDATES: usize = 200;
 const KEYS: u64 = 20;
 
 /// Returns the seed of a round of discovery runs.
-pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
-    let mut stream = stream_for(field.seed, &format!("tours of round {round}"));
-    let settings = field.node.settings();
+pub(super) fn seed_of_round(round: u64, context: &TrialContext<'_>) -> Seed {
+    let mut stream = stream_for(context.seed, &format!("tours of round {round}"));
+    let settings = context.node.settings();
     let rounds = settings.iter().map(|setting| setting.values.len()).max().unwrap_or(1);
     let Some(round) = usize::try_from(round).ok().filter(|round| *round < rounds) else {
         return Seed(stream.bits());
     };
 
     let other_values = |seed| {
-        let dealer = Dealer { seed, abilities: field.node.abilities() };
+        let dealer = Dealer { seed, abilities: context.node.abilities() };
         settings.iter().filter(|it| *dealer.value_of(it) != it.values[round % it.values.len()]).count()
     };
     let seeds = core::iter::repeat_with(|| stream.bits()).take(SEEDS);
@@ -35,9 +35,9 @@ pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
     candidates.sort_by_key(|(others, _)| *others);
 
     let flaws = |(others, seed): &&(usize, u64)| {
-        let scenario = (field.draw)(*seed);
+        let scenario = (context.draw)(*seed);
         let keys = scenario.workload.as_ref().map_or(KEYS, |workload| workload.keys.into());
-        let has_minority = field.node.server().is_some_and(|it| Victims::of(&scenario, it).has_minority());
+        let has_minority = context.node.server().is_some_and(|it| Victims::of(&scenario, it).has_minority());
         (!has_minority, scenario.nodes, *others, keys != KEYS, costly_parts(&scenario))
     };
     Seed(candidates[..CANDIDATES].iter().min_by_key(flaws).expect("there are candidates").1)
@@ -45,11 +45,11 @@ pub(super) fn seed_of_round(round: u64, field: &Field<'_>) -> Seed {
 
 /// Returns a seed with the same cluster checkpoint whose clients delete keys, if there is one. Many
 /// operations reclaim space, and have little to do otherwise.
-pub(super) fn with_deletions(seed: Seed, field: &Field<'_>) -> Seed {
-    let abilities = field.node.abilities();
+pub(super) fn with_deletions(seed: Seed, context: &TrialContext<'_>) -> Seed {
+    let abilities = context.node.abilities();
     let block = (0..abilities.seeds_per_block()).map(|run| abilities.seed_in_block(seed.0, run));
     let with_flaws = |other| {
-        let scenario = (field.draw)(other);
+        let scenario = (context.draw)(other);
         let workload = scenario.workload.as_ref().filter(|workload| workload.mix.delete > 0)?;
         Some((u64::from(workload.keys) != KEYS, costly_parts(&scenario), other))
     };

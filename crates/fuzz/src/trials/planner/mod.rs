@@ -1,6 +1,6 @@
 //! Chooses the trials that follow some random runs, until they have cost as much as those.
 //!
-//! Each choice depends only on the [`Field`] and on the [`Aiming`], which results store. So an interrupted
+//! Each choice depends only on the [`TrialContext`] and on the [`TrialPlanner`], which results store. So an interrupted
 //! campaign goes on with the same trials.
 //!
 //! Each shard learns alone and prefers its own share of the injection points, so `merge` rejects two versions
@@ -13,7 +13,7 @@ mod starts;
 
 use super::Trial;
 use super::discovery::{Discovery, Phase};
-use super::points::{Kind, Moments, add};
+use super::points::{InjectionPoints, Kind, add};
 use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
 use crate::servers::victims::Victims;
 use crate::{Scope, limits_for, stream_for, within_model};
@@ -55,7 +55,7 @@ pub struct Share {
 
 /// All that is fixed before the trials of a chunk begin.
 #[derive(Clone, Copy)]
-pub struct Field<'a> {
+pub struct TrialContext<'a> {
     /// The server.
     pub node: &'a Declaration,
     /// Returns the random scenario of a seed.
@@ -67,7 +67,7 @@ pub struct Field<'a> {
     /// The number of the chunk.
     pub chunk: u64,
     /// What earlier chunks have learned.
-    pub known: &'a Moments,
+    pub known: &'a InjectionPoints,
     /// Its place among the chunks that begin with the same knowledge.
     pub lane: Share,
     /// Its shard.
@@ -77,8 +77,8 @@ pub struct Field<'a> {
 /// What the runs and trials of one chunk have learned, and what comes next.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Aiming {
-    learned: Moments,
+pub struct TrialPlanner {
+    learned: InjectionPoints,
     /// The rest of the current group, whose trials have one parent. The next one is the last.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     planned: Vec<Planned>,
@@ -103,10 +103,10 @@ pub struct NextTrial {
     pub scenario: Scenario,
 }
 
-impl Aiming {
+impl TrialPlanner {
     /// Returns what it adds to the knowledge of earlier chunks.
     #[must_use]
-    pub const fn learned(&self) -> &Moments {
+    pub const fn learned(&self) -> &InjectionPoints {
         &self.learned
     }
 
@@ -118,41 +118,41 @@ impl Aiming {
 
     /// Returns the injection points of a random run of a server, for [`Self::add_random_run`].
     #[must_use]
-    pub fn moments_of(run: ObservedRun<'_>) -> Moments {
+    pub fn points_of(run: ObservedRun<'_>) -> InjectionPoints {
         let may_be_parent = within_model(run.scenario.clone()) == *run.scenario;
         let (points, cost) = observe(run, &Trial::default(), &[], may_be_parent);
         let longest_run = if cost.is_some() { run.outcome.stats.events } else { 0 };
-        Moments { random_cost: cost.unwrap_or(0), longest_run, ..points }
+        InjectionPoints { random_cost: cost.unwrap_or(0), longest_run, ..points }
     }
 
     /// Learns from a random run. All of those come before the first trial.
-    pub fn add_random_run(&mut self, points: &Moments) {
+    pub fn add_random_run(&mut self, points: &InjectionPoints) {
         self.learned.merge(points);
-        join_random_names(&mut self.learned, &Moments::default());
+        join_random_names(&mut self.learned, &InjectionPoints::default());
     }
 
     /// Returns the next trial, unless all are done. It stays the next until [`Self::add_trial`].
-    pub fn next(&mut self, field: &Field<'_>) -> Option<NextTrial> {
+    pub fn next(&mut self, context: &TrialContext<'_>) -> Option<NextTrial> {
         if self.learned.trial_cost() == 0 {
-            join_random_names(&mut self.learned, field.known);
-            self.learned.retain_news(field.known);
+            join_random_names(&mut self.learned, context.known);
+            self.learned.retain_news(context.known);
         }
 
-        let longest_run = field.known.longest_run.max(self.learned.longest_run);
+        let longest_run = context.known.longest_run.max(self.learned.longest_run);
         let events = longest_run.saturating_mul(EVENTS_FACTOR).max(EVENTS_MIN);
-        let events_max = (events < limits_for(field.node).events_max).then_some(events);
+        let events_max = (events < limits_for(context.node).events_max).then_some(events);
         while !self.is_done() {
             if self.planned.is_empty() {
-                self.planned = self.plan(field);
+                self.planned = self.plan(context);
             }
 
             let Planned { seed, trial, .. } =
                 self.planned.last().expect("a plan has at least a discovery run");
-            let drawn = (field.draw)(seed.0);
-            let has_quorum_end = draws_quorum_end(trial, &drawn, field);
+            let drawn = (context.draw)(seed.0);
+            let has_quorum_end = draws_quorum_end(trial, &drawn, context);
             let trial = Trial { has_quorum_end, events_max, ..trial.clone() };
-            match trial.scenario(drawn, field.node) {
-                Ok(scenario) if field.scope.admits(&scenario) => {
+            match trial.scenario(drawn, context.node) {
+                Ok(scenario) if context.scope.admits(&scenario) => {
                     return Some(NextTrial { trial, scenario });
                 }
                 Ok(_) => self.skip(self.learned.random_cost / OUT_OF_SCOPE_PARTS),
@@ -169,16 +169,16 @@ impl Aiming {
     }
 
     /// Learns from the run of the next trial.
-    pub fn add_trial(&mut self, run: ObservedRun<'_>, field: &Field<'_>) {
+    pub fn add_trial(&mut self, run: ObservedRun<'_>, context: &TrialContext<'_>) {
         let Some(Planned { trial, shared_cost, .. }) = self.planned.last().cloned() else { return };
-        let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, field.node), true);
+        let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, context.node), true);
         let cost =
             cost.map_or(self.learned.random_cost / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
 
         let has_failed = !news.signatures.is_empty();
-        let is_known = |it| field.known.signatures.contains(it) || self.learned.signatures.contains(it);
+        let is_known = |it| context.known.signatures.contains(it) || self.learned.signatures.contains(it);
         let is_repetition = has_failed && news.signatures.iter().all(is_known);
-        for earlier in [field.known, &self.learned] {
+        for earlier in [context.known, &self.learned] {
             join_random_names(&mut news, earlier);
             news.retain_news(earlier);
         }
@@ -222,44 +222,44 @@ impl Aiming {
     }
 
     /// Returns the next group of trials, or a discovery run.
-    fn plan(&mut self, field: &Field<'_>) -> Vec<Planned> {
-        let mut all = field.known.clone();
+    fn plan(&mut self, context: &TrialContext<'_>) -> Vec<Planned> {
+        let mut all = context.known.clone();
         all.merge(&self.learned);
 
         // Each lane makes up for only its part of the discovery runs that are overdue.
-        let weighed = |known: u64, own: u64| (known / field.lane.count).saturating_add(own);
-        let tour_cost = weighed(field.known.tour_cost, self.learned.tour_cost);
-        let aimed_cost = weighed(field.known.aimed_cost, self.learned.aimed_cost);
+        let weighed = |known: u64, own: u64| (known / context.lane.count).saturating_add(own);
+        let tour_cost = weighed(context.known.tour_cost, self.learned.tour_cost);
+        let aimed_cost = weighed(context.known.aimed_cost, self.learned.aimed_cost);
         if tour_cost.saturating_mul(TARGETED_PARTS) > aimed_cost {
-            let group = ranking::group(&all, field, &mut self.stream(field));
+            let group = ranking::group(&all, context, &mut self.stream(context));
             if !group.is_empty() {
                 return group;
             }
         }
-        vec![self.discovery(field)]
+        vec![self.discovery(context)]
     }
 
-    fn stream(&self, field: &Field<'_>) -> RandomStream {
+    fn stream(&self, context: &TrialContext<'_>) -> RandomStream {
         stream_for(
-            field.seed,
-            &format!("trials of chunk {} after {}", field.chunk, self.learned.trial_cost()),
+            context.seed,
+            &format!("trials of chunk {} after {}", context.chunk, self.learned.trial_cost()),
         )
     }
 
     /// Takes the next discovery run of this lane. The runs of one round share a cluster checkpoint.
-    fn discovery(&mut self, field: &Field<'_>) -> Planned {
-        let mut number = field.lane.index;
-        while field.known.tours.contains(&number) || !self.learned.tours.insert(number) {
-            number += field.lane.count;
+    fn discovery(&mut self, context: &TrialContext<'_>) -> Planned {
+        let mut number = context.lane.index;
+        while context.known.tours.contains(&number) || !self.learned.tours.insert(number) {
+            number += context.lane.count;
         }
 
         let kinds = Discovery::ALL.len() as u64;
         let discovery = Discovery::ALL[usize::try_from(number % kinds).expect("there are few kinds")];
 
-        let round = (number / kinds).saturating_mul(field.shard.count).saturating_add(field.shard.index);
-        let mut seed = starts::seed_of_round(round, field);
+        let round = (number / kinds).saturating_mul(context.shard.count).saturating_add(context.shard.index);
+        let mut seed = starts::seed_of_round(round, context);
         if discovery == Discovery::Operations {
-            seed = starts::with_deletions(seed, field);
+            seed = starts::with_deletions(seed, context);
         }
 
         let trial = Trial { discovery: Some(discovery), ..Trial::default() };
@@ -274,22 +274,23 @@ fn observe(
     trial: &Trial,
     phases: &[Phase],
     may_be_parent: bool,
-) -> (Moments, Option<u64>) {
+) -> (InjectionPoints, Option<u64>) {
     let signatures = run.outcome.violations.iter().map(|it| it.signature().as_str().to_string()).collect();
     if run.outcome.lacks_verdict() {
-        return (Moments { signatures, ..Moments::default() }, None);
+        return (InjectionPoints { signatures, ..InjectionPoints::default() }, None);
     }
 
     // A failed run may already be doomed at any of its injection points.
     let has_passed = run.outcome.verdict == Verdict::Passed;
     let (points, cost) = survey(run, trial, phases, may_be_parent && has_passed);
-    (Moments { signatures, ..points }, Some(cost))
+    (InjectionPoints { signatures, ..points }, Some(cost))
 }
 
 /// Returns whether a trial of the `drawn` scenario ends with bare quorums. Each trial draws that by itself,
 /// so that the trials of one parent differ.
-fn draws_quorum_end(trial: &Trial, drawn: &Scenario, field: &Field<'_>) -> bool {
-    let may_lose_voter = field.node.server().is_some_and(|server| Victims::of(drawn, server).may_lose_voter);
+fn draws_quorum_end(trial: &Trial, drawn: &Scenario, context: &TrialContext<'_>) -> bool {
+    let may_lose_voter =
+        context.node.server().is_some_and(|server| Victims::of(drawn, server).may_lose_voter);
     let mut stream = stream_for(drawn.seed.0, &format!("the end of {trial}"));
-    may_lose_voter && field.scope.allows_quorum_end() && stream.one_in(QUORUM_END_ONE_IN)
+    may_lose_voter && context.scope.allows_quorum_end() && stream.one_in(QUORUM_END_ONE_IN)
 }

@@ -8,11 +8,11 @@
 //! judgements. Each doubling of an injection point's visits also adds 1, because random faults seldom hit
 //! rare points.
 
-use super::{Field, Planned};
+use super::{Planned, TrialContext};
 use crate::trials::Injection;
 use crate::trials::actions::Action;
 use crate::trials::discovery::Discovery;
-use crate::trials::points::{InjectionPoint, Kind, Moments, Sighting, VISITS_MAX};
+use crate::trials::points::{InjectionPoint, InjectionPoints, Kind, Sighting, VISITS_MAX};
 use sim_core::order::sort_by_key;
 use sim_core::{Digest, RandomStream};
 
@@ -113,7 +113,7 @@ impl<'a> Pair<'a> {
         if self.needs_luck() && self.is_basic() { self.point.visits.max(1).ilog2().into() } else { 0 }
     }
 
-    fn rank(&self, field: &Field<'_>, wants_basic: bool) -> u64 {
+    fn rank(&self, context: &TrialContext<'_>, wants_basic: bool) -> u64 {
         let mut digest = Digest::new();
         digest.text(self.name);
         let hash = digest.value();
@@ -122,8 +122,8 @@ impl<'a> Pair<'a> {
         let parts = [
             (FOR_EACH_TRY, self.tries.saturating_sub(self.free_tries())),
             (FOR_EACH_FAILURE_AT_POINT, self.point.failures),
-            (FOR_OTHER_LANE, (hash % field.lane.count != field.lane.index).into()),
-            (FOR_OTHER_SHARD, ((hash >> 32) % field.shard.count != field.shard.index).into()),
+            (FOR_OTHER_LANE, (hash % context.lane.count != context.lane.index).into()),
+            (FOR_OTHER_SHARD, ((hash >> 32) % context.shard.count != context.shard.index).into()),
             (FOR_LATER, (self.is_basic() != wants_basic).into()),
             (FOR_BASIC_SITE, (self.is_basic() && self.point.kind != Kind::Promise).into()),
             (FOR_RANDOM_PARENT, self.sightings().all(|it| it.parent.discovery.is_none()).into()),
@@ -136,8 +136,12 @@ impl<'a> Pair<'a> {
 
 /// Returns the best trials with a common parent, the latest injection point first. One copy of the cluster
 /// moves along the parent, so a group pays for its shared steps once, and a job holds only one copy.
-pub(super) fn group(all: &Moments, field: &Field<'_>, stream: &mut RandomStream) -> Vec<Planned> {
-    let Some(server) = field.node.server() else { return Vec::new() };
+pub(super) fn group(
+    all: &InjectionPoints,
+    context: &TrialContext<'_>,
+    stream: &mut RandomStream,
+) -> Vec<Planned> {
+    let Some(server) = context.node.server() else { return Vec::new() };
     let is_wasteful =
         |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.trial_cost() / WASTE_PARTS));
     let actions = [false, true].map(|is_at_file| {
@@ -151,7 +155,7 @@ pub(super) fn group(all: &Moments, field: &Field<'_>, stream: &mut RandomStream)
         for action in &actions[usize::from(sighting.place.visit.is_some())] {
             let tries = point.tries.get(&action.to_string()).copied().unwrap_or(0);
             let pair = Pair { name, point, action, tries, rank: 0 };
-            let rank = pair.rank(field, wants_basic).saturating_add(stream.between(0, BY_CHANCE_MAX));
+            let rank = pair.rank(context, wants_basic).saturating_add(stream.between(0, BY_CHANCE_MAX));
             if pair.sightings().next().is_some() {
                 pairs.push(Pair { rank, ..pair });
             }
@@ -211,28 +215,29 @@ mod tests {
     use seaworthy_scenario::Seed;
 
     /// Returns two sites in different runs, one rare and one frequent.
-    fn two_sites() -> Moments {
+    fn two_sites() -> InjectionPoints {
         let site = |visits| {
             let place = "1,0,0,1,write,/log,".parse().unwrap();
             let sightings = vec![Sighting { seed: Seed(visits), parent: Trial::default(), place, cost: 0 }];
             InjectionPoint { kind: Kind::Site, visits, sightings, ..InjectionPoint::default() }
         };
         let all = [("frequent".to_string(), site(900)), ("rare".to_string(), site(1))].into();
-        Moments { all, aimed_cost: 1_600, ..Moments::default() }
+        InjectionPoints { all, aimed_cost: 1_600, ..InjectionPoints::default() }
     }
 
     /// Returns how many of 60 groups try this action at this injection point.
-    fn groups_with(all: &Moments, name: &str, action: &Action) -> usize {
+    fn groups_with(all: &InjectionPoints, name: &str, action: &Action) -> usize {
         let node = &offering_everything();
         let whole = Share { index: 0, count: 1 };
         let draw = &|_| unreachable!("a group needs no scenario");
         let scope = &crate::Scope::default();
-        let field = Field { node, draw, scope, seed: 1, chunk: 0, known: all, lane: whole, shard: whole };
+        let context =
+            TrialContext { node, draw, scope, seed: 1, chunk: 0, known: all, lane: whole, shard: whole };
 
         let is_it =
             |it: &Planned| it.moment.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
         (0..60)
-            .filter(|seed| group(all, &field, &mut RandomStream::new(*seed, "", 0)).iter().any(is_it))
+            .filter(|seed| group(all, &context, &mut RandomStream::new(*seed, "", 0)).iter().any(is_it))
             .count()
     }
 
