@@ -14,6 +14,7 @@ mod export;
 mod facts;
 mod faults;
 mod floods;
+mod front_ends;
 mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;

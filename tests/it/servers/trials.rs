@@ -52,7 +52,7 @@ fn extended(name: &str, code: &str, keys: &str) -> Project {
     project
 }
 
-fn with_lock_file(name: &str) -> Project {
+pub(super) fn with_lock_file(name: &str) -> Project {
     extended(name, LOCK_FILE, "")
 }
 

@@ -1,9 +1,11 @@
-//! Tests of what native servers need: replays that confirm, cluster checkpoints, and capsules that know
-//! binaries.
+//! Tests of searches on a fake native server, and of what they need from the crates below: replays that
+//! confirm, cluster checkpoints, and capsules that know binaries.
 
 mod binaries;
 mod bookmarks;
 mod engine;
+mod fixes;
+mod front_ends;
 mod origins;
 mod repetitions;
 mod replays;

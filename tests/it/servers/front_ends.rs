@@ -1,0 +1,125 @@
+//! With one seed, `seaworthy fuzz` and `Search::run_for` make the same runs and trials, with one verdict.
+
+use super::Project;
+use super::trials::{results, with_lock_file};
+use crate::support::text;
+use seaworthy::campaign_results::{CampaignResults, FailedRun};
+use seaworthy::execute::{Watcher, Watching};
+use seaworthy::prelude::*;
+use std::collections::BTreeSet;
+use std::process::Command;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use test_host::needs;
+
+/// Names the project file for [`a_timed_search_reports_its_runs`].
+const PROJECT: &str = "FRONT_END_PROJECT";
+
+/// Names an injected bug of the built-in node for that test.
+const BUG: &str = "FRONT_END_BUG";
+
+const UNPOISONED: &str = "no test panics under this lock";
+
+/// Searches, and prints the seed of each run. The other tests start it with a variable and a seed.
+#[test]
+fn a_timed_search_reports_its_runs() {
+    let seeds = Arc::new(Mutex::new(Vec::new()));
+    let drawn = Arc::clone(&seeds);
+    let mut builder = Cluster::builder().shrink(false);
+    let mut time = Duration::from_secs(600);
+    let mut _watching = None;
+
+    if let Some(project) = std::env::var_os(PROJECT) {
+        builder = builder.server(Server::from_project(project, "store"));
+        _watching = Some(watch_server_runs(drawn));
+    } else {
+        builder = builder.configure(move |scenario| drawn.lock().unwrap().push(scenario.seed.0));
+        match std::env::var_os(BUG) {
+            Some(bug) => builder = builder.bug(bug.to_str().unwrap()),
+            None => time = Duration::ZERO,
+        }
+    }
+
+    let result = sim_core::catch_panic(|| builder.search().run_for(time));
+    let seeds = seeds.lock().unwrap();
+    match result {
+        Ok(()) => assert_eq!(seeds.len(), 1),
+        Err(failure) => panic!("seeds: {seeds:?}\n{}", failure.message),
+    }
+}
+
+/// Adds the seed of each run of a server to a list. Leaves out replays, which end at the same time.
+fn watch_server_runs(seeds: Arc<Mutex<Vec<u64>>>) -> Watching {
+    let last = Mutex::new(None);
+    let ends = Mutex::new(BTreeSet::new());
+    Watcher::show_with(move |position| {
+        let earlier = std::mem::replace(&mut *last.lock().expect(UNPOISONED), position);
+        if let (Some(end), None) = (earlier, position)
+            && ends.lock().expect(UNPOISONED).insert((end.seed, end.now))
+        {
+            seeds.lock().expect(UNPOISONED).push(end.seed);
+        }
+    })
+}
+
+/// Returns the seeds of the runs and trials of a Rust test, and its replay line.
+fn search_in_test(project: &Project, seed: u64, variable: &str, value: &str) -> (Vec<u64>, String) {
+    let mut command = Command::new(std::env::current_exe().expect("the tests have a program"));
+    command.args(["servers::front_ends::a_timed_search_reports_its_runs", "--exact", "--nocapture"]);
+    command.current_dir(project.path()).env("PROPTEST_RNG_SEED", seed.to_string()).env(variable, value);
+    let output = command.output().expect("the tests start again");
+
+    let printed = text(&output.stderr);
+    let line = |label| printed.lines().rev().find_map(|line| line.strip_prefix(label)).expect(&printed);
+    (serde_json::from_str(line("seeds: ")).expect("it is a list"), line("replay: ").to_string())
+}
+
+/// Returns the results of the command line, and their only failure.
+fn search_in_program(project: &Project, options: &str) -> (CampaignResults, FailedRun) {
+    project.ends(&format!("fuzz {options} --max-fail 1 --jobs 2 --no-capsule --results all.jsonl"), 1, &[]);
+    let results = results(project, "all.jsonl");
+    let failed = results.failed().next().expect("the campaign has failed").clone();
+    (results, failed)
+}
+
+/// Returns the seeds of the random runs that have passed.
+fn passed_seeds(results: &CampaignResults) -> Vec<u64> {
+    results.chunks().flat_map(|chunk| &chunk.figures).map(|figures| figures.0.0).collect()
+}
+
+#[track_caller]
+fn assert_replays(line: &str, failed: &FailedRun) {
+    assert!(line.contains(&format!("SEAWORTHY_SEED={} ", failed.seed)), "{line}");
+    assert!(line.contains(&format!("{:016x}", failed.digest.digest)), "{line}");
+}
+
+#[test]
+#[cfg(feature = "mutations")]
+fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
+    let project = Project(crate::support::directory_with("front-ends-builtin", &[]));
+    let bug = "vote_not_persisted";
+    let (results, failed) = search_in_program(&project, &format!("--seed 1 --runs 10000 --mutation {bug}"));
+    let (seeds, line) = search_in_test(&project, 1, BUG, bug);
+
+    assert!(failed.run > 0);
+    assert_eq!(seeds, [passed_seeds(&results), vec![failed.seed.0]].concat());
+    assert_replays(&line, &failed);
+}
+
+#[test]
+#[ignore = "slow"]
+fn both_front_ends_make_the_same_runs_and_trials_of_a_server() {
+    needs!(native_engine);
+    let project = with_lock_file("front-ends");
+    let (results, failed) = search_in_program(&project, "--seed 2 --runs 400");
+    let file = project.path().join("seaworthy.toml");
+    let (seeds, line) = search_in_test(&project, 2, PROJECT, file.to_str().unwrap());
+
+    assert!(results.trials() > 1);
+    assert_eq!(seeds.len() as u64, results.runs_and_trials());
+    let mut in_order = seeds.iter();
+    assert!(passed_seeds(&results).iter().all(|seed| in_order.any(|other| other == seed)), "{seeds:?}");
+
+    assert_replays(&line, &failed);
+    assert!(line.contains(&failed.trial.expect("only a trial finds the bug").to_string()), "{line}");
+}
