@@ -28,6 +28,10 @@
 // | `FrontEnd::inspect` | goes on | applies the checks of a test, and ends at a run without a verdict |
 // | `FurtherSeeds::counts_failed_steps` | yes | no |
 // | `RegressionCheck` | full searches | short searches, also after impossible events |
+//
+// To add an option, give `Plan` a field, and set it in `commands/fuzz.rs` of `cli` and in `search/timed.rs` of
+// the root package. If it changes which runs are made, put it into `Campaign` instead, so that a results file
+// stores it. Add it to the table above if the front ends set it differently.
 
 pub mod accepted;
 mod chunks;

@@ -22,15 +22,15 @@ const PARTS: &[Part] = &[
     Part { modules: "scenario_files", paths: "crates/scenario/ scenarios/ tests/malformed/" },
     Part {
         modules: "inspecting machines pasting replaying servers::keeping servers::timed text_machine",
-        paths: "src/ crates/debug/ crates/failure/ tests/library/",
+        paths: "src/ crates/campaign/ crates/debug/ crates/failure/ tests/library/",
     },
     Part {
         modules: "servers::no_verdict servers::repetitions servers::reports servers::trials",
-        paths: "crates/cli/ crates/failure/ crates/fuzz/ engines/ src/ tests/it/servers/",
+        paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ engines/ src/ tests/it/servers/",
     },
     Part {
         modules: "campaigns capsules explaining harm interruptions shrinking",
-        paths: "crates/cli/ crates/failure/ crates/fuzz/ crates/view/",
+        paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ crates/view/",
     },
     Part {
         modules: "html_reports marks show_invalid_traces views_wording",
