@@ -113,8 +113,11 @@ pub(super) fn of(expect: Expect, violations: &[Violation], has_given_up: bool) -
 pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
     let Some(finding) = outcome.violation() else { return Ok(()) };
     let Some(Facts::NoVerdict { hindrance, what }) = finding.facts.as_deref() else { return Ok(()) };
+    let name = scenario.implementation.clone().unwrap_or_default();
 
     let event = match (hindrance, finding.node) {
+        // The comparison of the two runs is a whole message, with their seed.
+        (Hindrance::Replay, _) => return Err(Unavailable { name, message: what.clone() }),
         (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
         (Hindrance::MessageFlood | Hindrance::EventFlood, _) => "there was a flood".into(),
         (_, None) => "the client ended".into(),
@@ -128,5 +131,5 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
         _ => "the run".to_string(),
     };
     let message = format!("{event} in {run} with seed {seed:#x}: {}\n{}", escaped(what), hindrance.excuse());
-    Err(Unavailable { name: scenario.implementation.clone().unwrap_or_default(), message })
+    Err(Unavailable { name, message })
 }
