@@ -179,14 +179,10 @@ fn warn_of_missing_digest(scenario: &Scenario) {
 fn try_further_seeds(scenario: &Scenario) -> Option<FurtherRun> {
     let limits = Limits::of(scenario);
     let seeds = FurtherSeeds { scenario, limits, counts_failed_steps: false, on_provisional: &|_| {} };
-    let passed = match seeds.search() {
-        Ok(TriedSeeds { failure: Some(failed), .. }) => return Some(failed),
-        Ok(tried) => tried.passed,
-        Err(error) => {
-            environment::warn(&format!("could not try further seeds: {error}"));
-            return None;
-        }
-    };
+    let TriedSeeds { passed, failure, .. } = seeds.search();
+    if failure.is_some() {
+        return failure;
+    }
 
     environment::warn(&if passed == FURTHER_SEEDS {
         format!("the scenario also passes with {FURTHER_SEEDS} further seeds")

@@ -84,12 +84,12 @@ pub struct TimeLimit {
     pub overtime: Overtime,
 }
 
-/// What a campaign may do after its time limit, besides confirming a failure.
+/// The work that a time limit does not interrupt, besides the replay of a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Overtime {
     /// The chunks in progress get five more seconds, so that stored results have few gaps.
     Grace,
-    /// It makes its first run, so that a test never passes without one.
+    /// The first run ignores the time limit, so that a test never passes without a run.
     FirstRun,
 }
 

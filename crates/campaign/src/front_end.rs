@@ -4,7 +4,7 @@ use crate::NewFailure;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::{Limits, Outcome};
+use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// Supplies the scenarios of a campaign, and follows its runs.
@@ -22,17 +22,27 @@ pub trait FrontEnd {
     ///
     /// The front end may apply checks of its own, and end the campaign with this run.
     fn inspect(&self, run: EndedRun<'_>) -> Flow;
+
+    /// Gets a run that cannot be made, before the campaign ends with that error.
+    fn note_error(&self, run: DrawnRun<'_>, error: &Unavailable);
+}
+
+/// A run or a trial that was drawn.
+#[derive(Clone, Copy)]
+pub struct DrawnRun<'a> {
+    /// The seed from which its scenario was drawn.
+    pub seed: u64,
+    /// What has changed that scenario, if the run is a trial.
+    pub trial: Option<&'a Trial>,
+    /// The scenario to run.
+    pub scenario: &'a Scenario,
 }
 
 /// A run or a trial that counts for the results.
 #[derive(Clone, Copy)]
 pub struct EndedRun<'a> {
-    /// The seed from which its scenario was drawn.
-    pub seed: u64,
-    /// What has changed that scenario, if the run is a trial.
-    pub trial: Option<&'a Trial>,
-    /// The scenario that ran.
-    pub scenario: &'a Scenario,
+    /// Which run it is.
+    pub drawn: DrawnRun<'a>,
     /// Its limits.
     pub limits: Limits,
     /// Its result, which may have no verdict.

@@ -46,51 +46,34 @@ pub struct TriedSeeds {
     pub failure: Option<FurtherRun>,
     /// The first run without a verdict, or else the first in which a check gave up.
     pub inconclusive: Option<FurtherRun>,
+    /// The error of the first run that could not be made.
+    pub error: Option<Unavailable>,
 }
 
 impl FurtherSeeds<'_> {
     /// Makes the runs in the calling thread.
-    ///
-    /// # Errors
-    ///
-    /// If a run cannot be made.
-    pub fn search(&self) -> Result<TriedSeeds, Unavailable> {
+    pub fn search(&self) -> TriedSeeds {
         let mut tried = TriedSeeds::default();
         for seed in further_seeds(self.scenario.seed.0) {
-            if self.add(&mut tried, self.run(seed)?) == Flow::Stop {
+            if self.add(&mut tried, self.run(seed)) == Flow::Stop {
                 break;
             }
         }
-        Ok(tried)
+        tried
     }
 
     /// Does the same as [`Self::search`] on several threads. `on_progress` gets the result so far.
-    ///
-    /// # Errors
-    ///
-    /// If a run cannot be made.
     #[cfg(feature = "cli")]
-    pub fn search_in_parallel(
-        &self,
-        threads: usize,
-        on_progress: &mut dyn FnMut(&TriedSeeds),
-    ) -> Result<TriedSeeds, Unavailable> {
+    pub fn search_in_parallel(&self, threads: usize, on_progress: &mut dyn FnMut(&TriedSeeds)) -> TriedSeeds {
         let seeds = further_seeds(self.scenario.seed.0);
         let mut tried = TriedSeeds::default();
-        let mut error = None;
         let run = |index| Some(self.run(seeds.start + index));
-        seaworthy_failure::parallel::in_order(seeds.end - seeds.start, threads, run, |_, run| match run {
-            Ok(run) => {
-                let flow = self.add(&mut tried, run);
-                on_progress(&tried);
-                flow
-            }
-            Err(unavailable) => {
-                error = Some(unavailable);
-                Flow::Stop
-            }
+        seaworthy_failure::parallel::in_order(seeds.end - seeds.start, threads, run, |_, run| {
+            let flow = self.add(&mut tried, run);
+            on_progress(&tried);
+            flow
         });
-        error.map_or(Ok(tried), Err)
+        tried
     }
 
     fn run(&self, seed: u64) -> Result<FurtherRun, Unavailable> {
@@ -111,7 +94,16 @@ impl FurtherSeeds<'_> {
     }
 
     /// Counts the next run, and returns whether the search goes on.
-    fn add(&self, tried: &mut TriedSeeds, run: FurtherRun) -> Flow {
+    fn add(&self, tried: &mut TriedSeeds, run: Result<FurtherRun, Unavailable>) -> Flow {
+        let run = match run {
+            Ok(run) => run,
+            // A later seed may still show the failure.
+            Err(error) => {
+                tried.error.get_or_insert(error);
+                return Flow::Continue;
+            }
+        };
+
         tried.runs += 1;
         let verdict = run.outcome.verdict;
         if self.is_failure(&run.outcome) {

@@ -24,14 +24,17 @@
 // |---|---|---|
 // | `Plan::accepted` | the entries of the project file | none |
 // | `Plan::scope` | everything | what the test's search allows |
+// | `Plan::failures_max`, `counts_kinds` | several kinds of failure on a server | the first failure |
+// | `Plan::shrinks_in_time`, `stop` | `--time` includes the shrinking; Ctrl-C ends it cleanly | neither |
 // | `TimeLimit::overtime` | `Grace` | `FirstRun` |
+// | `FrontEnd::allows_trials` | always | unless `configure` sets steps |
 // | `FrontEnd::inspect` | goes on | applies the checks of a test, and ends at a run without a verdict |
 // | `FurtherSeeds::counts_failed_steps` | yes | no |
 // | `RegressionCheck` | full searches | short searches, also after impossible events |
 //
-// To add an option, give `Plan` a field, and set it in `commands/fuzz.rs` of `cli` and in `search/timed.rs` of
-// the root package. If it changes which runs are made, put it into `Campaign` instead, so that a results file
-// stores it. Add it to the table above if the front ends set it differently.
+// To add an option, give `Plan` a field, and set it in `commands/fuzz.rs` of `cli` and in
+// `search/timed.rs` of the root package. If it changes which runs are made, put it into `Campaign` instead,
+// so that a results file stores it. Add it to the table above if the front ends set it differently.
 
 pub mod accepted;
 mod chunks;
@@ -61,7 +64,7 @@ pub use command_line::{
 };
 pub use examples::Examples;
 pub use failure::{NewFailure, OnFailure, failed_run};
-pub use front_end::{EndedRun, FrontEnd};
+pub use front_end::{DrawnRun, EndedRun, FrontEnd};
 pub use further_seeds::{FurtherRun, FurtherSeeds, TriedSeeds};
 pub use plan::{Ending, Plan, Seeds, shape_chunks};
 pub use regression::{CheckedRegression, NearbyRuns, RegressionCheck, SearchNearby};

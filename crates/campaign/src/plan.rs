@@ -65,8 +65,8 @@ pub enum Ending {
     DoneEarlier,
 }
 
-/// Fits the chunks of a campaign to a node with these abilities. Trials follow the runs of a chunk if the user
-/// `wants_trials`, and the node and the seeds allow them.
+/// Fits the chunks of a campaign to a node with these abilities. Trials follow the runs of a chunk if the
+/// user `wants_trials`, and the node and the seeds allow them.
 pub fn shape_chunks(campaign: &mut Campaign, abilities: Abilities, wants_trials: bool) {
     if !abilities.is_opaque {
         return;

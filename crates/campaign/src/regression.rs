@@ -22,9 +22,8 @@ pub type SearchNearby<'a> = &'a mut dyn FnMut(u64) -> Result<NearbySearch, Unava
 pub struct RegressionCheck {
     /// The length of a search near the capsule.
     pub nearby_runs: NearbyRuns,
-    /// Whether nearby runs decide about any capsule whose events can no longer happen. Otherwise they do so
-    /// only for whole programs, and another capsule is not reproduced. The code of a test changes as often as
-    /// such a program.
+    /// Whether to search near a capsule whose events can no longer happen. If false, such a capsule counts as
+    /// not reproduced, unless its node is a whole program. The code of a test changes as often as a program.
     pub searches_after_impossible_events: bool,
 }
 

@@ -4,7 +4,8 @@
 //! crate `seaworthy-campaign` searches for such runs.
 //!
 //! Owns what the commands and the tests of users do with a failure. Must not know the command line or a
-//! terminal. Only the feature `campaigns` uses threads, the wall clock and child processes.
+//! terminal. Only `parallel` starts threads, and only the feature `campaigns` uses the wall clock and child
+//! processes.
 
 // | module | contents |
 // |---|---|

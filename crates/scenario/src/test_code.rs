@@ -48,7 +48,7 @@ impl TestCode {
 /// the failure stays with another call in its place.
 pub type SimplerCalls = fn(&Operation, &mut dyn FnMut(Operation) -> bool);
 
-/// What the crates below the root package need from a Rust test. It erases that package's `TestCase`.
+/// What the crates below the root package need from a Rust test. Only its `TestCase` implements this.
 pub trait AttachedTest: Any + Send + Sync {
     /// Returns the runner's `UserCode`, whose type this crate cannot name.
     fn code(&self) -> &dyn Any;

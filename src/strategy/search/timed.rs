@@ -3,8 +3,8 @@
 //! The clock decides only where the search ends. A replay needs only a seed, and perhaps a trial.
 
 use super::Search;
-use crate::execute::Limits;
 use crate::execute::internals::require_verdict;
+use crate::execute::{Limits, Outcome, Unavailable, Verdict};
 use crate::fuzz::trials::Trial;
 use crate::node::Declaration;
 use crate::scenario::{Expect, Scenario, Seed};
@@ -15,16 +15,18 @@ use crate::testing::case::TestCase;
 use crate::testing::failure::{Failure, warn_of_provisional_verdict};
 use crate::testing::replay::Source;
 use crate::testing::{FOLDER, environment, used_seeds};
-use core::cell::{Cell, OnceCell};
+use core::cell::Cell;
 use core::panic::Location;
 use core::time::Duration;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
 use seaworthy_campaign::{
-    Accepted, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit, shape_chunks,
+    Accepted, DrawnRun, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit,
+    shape_chunks,
 };
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::parallel::Flow;
+use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
 
 impl<M> Search<M> {
@@ -62,11 +64,14 @@ impl<M> Search<M> {
     #[track_caller]
     fn replay(&self, trial: Option<Trial>) -> Result<(), TestCaseError> {
         let seed = self.next_seed(&mut TestRunner::new(cases(1)));
-        let drawn = self.complete(self.draw_alone(seed));
-        let Some((trial, node)) = trial.zip(self.node()) else { return check(&drawn) };
+        let mut scenario = self.complete(self.draw_alone(seed));
+        let mut case = TestCase { replays_every_run: true, ..TestCase::of(&scenario) };
+        if let Some((trial, node)) = trial.zip(self.node()) {
+            scenario = trial.scenario(scenario, node)?;
+            case.trial = Some(trial);
+        }
 
-        let mut scenario = trial.scenario(drawn, node)?;
-        TestCase { trial: Some(trial), ..TestCase::of(&scenario) }.attach_to(&mut scenario);
+        case.attach_to(&mut scenario);
         check(&scenario)
     }
 
@@ -97,17 +102,21 @@ impl<M> Search<M> {
             search: self,
             caller: Location::caller(),
             has_own_steps: Cell::new(false),
-            error: OnceCell::new(),
+            error: Cell::new(None),
         };
         let mut results = CampaignResults::new(campaign.clone(), None);
-        plan.run(&mut results, &test).map_err(failed)?;
+        let ended = plan.run(&mut results, &test);
+        if let Some(error) = test.error.take() {
+            return Err(error);
+        }
+        ended.map_err(failed)?;
 
         if test.allows_trials()
             && let Some(reach) = results.reach()
         {
             self.summary.note_reach(reach);
         }
-        test.error.into_inner().map_or(Ok(()), Err)
+        Ok(())
     }
 
     /// Draws what proptest would draw for a seed.
@@ -134,7 +143,7 @@ struct Test<'a, M> {
     /// Whether `configure` has changed a scenario so that it suits no trial.
     has_own_steps: Cell<bool>,
     /// Why the test fails.
-    error: OnceCell<TestCaseError>,
+    error: Cell<Option<TestCaseError>>,
 }
 
 impl<M> FrontEnd for Test<'_, M> {
@@ -152,7 +161,9 @@ impl<M> FrontEnd for Test<'_, M> {
 
         let scenario = match PlannedRun::of(&scenario, &TestCase::of(&scenario)) {
             Ok(run) => explored(&self.search.scope, seed, run.scenario),
-            Err(TestCaseError::Fail(message) | TestCaseError::Reject(message)) => panic!("{message}"),
+            Err(TestCaseError::Fail(message) | TestCaseError::Reject(message)) => {
+                panic!("the search at {}: {message}", self.caller)
+            }
         };
         let limits = Limits::of(&scenario);
         (scenario, limits)
@@ -168,31 +179,52 @@ impl<M> FrontEnd for Test<'_, M> {
         }
     }
 
-    fn inspect(&self, run: EndedRun<'_>) -> Flow {
-        let Err(error) = check_ended(run, self.caller) else { return Flow::Continue };
-        self.error.get_or_init(|| error);
+    fn inspect(&self, EndedRun { drawn, outcome, recordings, .. }: EndedRun<'_>) -> Flow {
+        let case = case_of(drawn);
+        let failure = self.begin_case(drawn, &case, recordings.clone());
+        let Err(error) = conclude_ended(&failure, outcome) else { return Flow::Continue };
+        self.error.set(Some(error));
         Flow::Stop
+    }
+
+    fn note_error(&self, drawn: DrawnRun<'_>, error: &Unavailable) {
+        let case = case_of(drawn);
+        let failure = self.begin_case(drawn, &case, Recordings::default());
+        self.error.set(Some(failed(failure.of_no_verdict(error))));
     }
 }
 
-/// Does what [`check`] does after its run and the replay of that run.
-fn check_ended(run: EndedRun<'_>, caller: &'static Location<'static>) -> Result<(), TestCaseError> {
-    let EndedRun { seed, trial, scenario, outcome, recordings, .. } = run;
-    // A trial is a case of its own, because its replay makes no other run.
-    used_seeds::note_drawn(seed);
-    let failure = Failure {
-        scenario,
-        case: &TestCase { trial: trial.cloned(), ..TestCase::of(scenario) },
-        limits: Limits::of(scenario),
-        recordings: recordings.clone(),
-        source: Source::Seed(seed),
-        number: used_seeds::count_run(seed),
-        folder: Path::new(FOLDER),
-        caller,
-    };
+impl<M> Test<'_, M> {
+    /// Counts a run as a case, and returns what reports it. A trial is a case of its own, because its replay
+    /// makes no other run.
+    fn begin_case<'a>(&self, run: DrawnRun<'a>, case: &'a TestCase, recordings: Recordings) -> Failure<'a> {
+        used_seeds::note_drawn(run.seed);
+        Failure {
+            scenario: run.scenario,
+            case,
+            limits: Limits::of(run.scenario),
+            recordings,
+            source: Source::Seed(run.seed),
+            number: used_seeds::count_run(run.seed),
+            folder: Path::new(FOLDER),
+            caller: self.caller,
+        }
+    }
+}
 
-    require_verdict(scenario, outcome).map_err(|why| failed(failure.of_no_verdict(&why)))?;
-    conclude_confirmed(&failure, None, outcome)
+fn case_of(run: DrawnRun<'_>) -> TestCase {
+    TestCase { trial: run.trial.cloned(), ..TestCase::of(run.scenario) }
+}
+
+/// Does what [`check`] does after its run. The campaign has replayed the failures and a sample of the passes.
+fn conclude_ended(failure: &Failure<'_>, outcome: &Outcome) -> Result<(), TestCaseError> {
+    let no_verdict = |why| failed(failure.of_no_verdict(&why));
+    require_verdict(failure.scenario, outcome).map_err(no_verdict)?;
+    // A demanded violation is no failure of the campaign, but counts only if it repeats.
+    if matches!(outcome.verdict, Verdict::FailedAsExpected(_)) {
+        failure.confirm(outcome).map_err(no_verdict)?;
+    }
+    conclude_confirmed(failure, None, outcome)
 }
 
 /// Returns whether a scenario has only steps that were `drawn`, and their seed. A test's own steps and

@@ -42,6 +42,9 @@ pub(crate) struct TestCase {
     pub(crate) clock_check: Option<ClockCheck>,
     /// Whether a failure is reported without shrinking.
     pub(crate) skips_shrinking: bool,
+    /// Whether the run of a native server is replayed whatever its verdict. A campaign replays other passes
+    /// than `check` does, so the line of one whose replay differed needs this.
+    pub(crate) replays_every_run: bool,
 
     /// The seed from which the scenario, and all arguments after it, were drawn.
     #[cfg(feature = "strategy")]

@@ -88,6 +88,9 @@ impl Failure<'_> {
         if outcome.verdict.is_failure() && needs_replay(self.scenario, outcome) {
             warn_of_provisional_verdict(outcome);
         }
+        if self.case.replays_every_run {
+            return self.recordings.confirm_always(self.scenario, self.limits, outcome);
+        }
         self.recordings.confirm(self.scenario, self.limits, outcome)
     }
 

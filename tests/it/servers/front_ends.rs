@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use test_host::needs;
+use test_host::{needs, skipped};
 
 /// Names the project file for [`a_timed_search_reports_its_runs`].
 const PROJECT: &str = "FRONT_END_PROJECT";
@@ -30,7 +30,7 @@ fn a_timed_search_reports_its_runs() {
     let mut _watching = None;
 
     if let Some(project) = std::env::var_os(PROJECT) {
-        builder = builder.server(Server::from_project(project, "store"));
+        builder = builder.server(Server::from_project(std::path::absolute(project).unwrap(), "store"));
         _watching = Some(watch_server_runs(drawn));
     } else {
         builder = builder.configure(move |scenario| drawn.lock().unwrap().push(scenario.seed.0));
@@ -62,14 +62,20 @@ fn watch_server_runs(seeds: Arc<Mutex<Vec<u64>>>) -> Watching {
     })
 }
 
-/// Returns the seeds of the runs and trials of a Rust test, and its replay line.
-fn search_in_test(project: &Project, seed: u64, variable: &str, value: &str) -> (Vec<u64>, String) {
+/// Returns what [`a_timed_search_reports_its_runs`] prints with these variables. It must fail.
+fn failed_test(project: &Project, variables: &[(&str, &str)]) -> String {
     let mut command = Command::new(std::env::current_exe().expect("the tests have a program"));
     command.args(["servers::front_ends::a_timed_search_reports_its_runs", "--exact", "--nocapture"]);
-    command.current_dir(project.path()).env("PROPTEST_RNG_SEED", seed.to_string()).env(variable, value);
-    let output = command.output().expect("the tests start again");
+    command.current_dir(project.path()).env("PROPTEST_RNG_SEED", "1").envs(variables.iter().copied());
 
-    let printed = text(&output.stderr);
+    let output = command.output().expect("the tests start again");
+    assert!(!output.status.success(), "{}", text(&output.stderr));
+    text(&output.stderr)
+}
+
+/// Returns the seeds of the runs and trials of a failed Rust test, and its replay line.
+fn search_in_test(project: &Project, variable: &str, value: &str) -> (Vec<u64>, String) {
+    let printed = failed_test(project, &[(variable, value)]);
     let line = |label| printed.lines().rev().find_map(|line| line.strip_prefix(label)).expect(&printed);
     (serde_json::from_str(line("seeds: ")).expect("it is a list"), line("replay: ").to_string())
 }
@@ -97,9 +103,9 @@ fn assert_replays(line: &str, failed: &FailedRun) {
 #[cfg(feature = "mutations")]
 fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
     let project = Project(crate::support::directory_with("front-ends-builtin", &[]));
-    let bug = "vote_not_persisted";
+    let bug = "duplicate_votes_counted";
     let (results, failed) = search_in_program(&project, &format!("--seed 1 --runs 10000 --mutation {bug}"));
-    let (seeds, line) = search_in_test(&project, 1, BUG, bug);
+    let (seeds, line) = search_in_test(&project, BUG, bug);
 
     assert!(failed.run > 0);
     assert_eq!(seeds, [passed_seeds(&results), vec![failed.seed.0]].concat());
@@ -111,9 +117,8 @@ fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
 fn both_front_ends_make_the_same_runs_and_trials_of_a_server() {
     needs!(native_engine);
     let project = with_lock_file("front-ends");
-    let (results, failed) = search_in_program(&project, "--seed 2 --runs 400");
-    let file = project.path().join("seaworthy.toml");
-    let (seeds, line) = search_in_test(&project, 2, PROJECT, file.to_str().unwrap());
+    let (results, failed) = search_in_program(&project, "--seed 1 --runs 400");
+    let (seeds, line) = search_in_test(&project, PROJECT, "seaworthy.toml");
 
     assert!(results.trials() > 1);
     assert_eq!(seeds.len() as u64, results.runs_and_trials());
@@ -122,4 +127,22 @@ fn both_front_ends_make_the_same_runs_and_trials_of_a_server() {
 
     assert_replays(&line, &failed);
     assert!(line.contains(&failed.trial.expect("only a trial finds the bug").to_string()), "{line}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_test_reports_a_server_that_does_not_repeat_itself_and_so_does_its_replay_line() {
+    needs!(native_engine);
+    if !is_x86_feature_detected!("rdrand") {
+        return skipped("the processor has no `rdrand`");
+    }
+    let project = super::verdicts::project("front-ends-rdrand", r#"-DSYNC="on" -DDELAY=1 -DRANDOM"#);
+    let (seeds, _) = search_in_test(&project, PROJECT, "seaworthy.toml");
+    let seed = seeds[0].to_string();
+
+    for replay in [&[][..], &[("SEAWORTHY_SEED", seed.as_str())]] {
+        let printed = failed_test(&project, &[&[(PROJECT, "seaworthy.toml")], replay].concat());
+        let start = format!("seed {:#x} gives two different runs", seeds[0]);
+        assert!(printed.lines().any(|line| line.starts_with(&start)), "{printed}");
+    }
 }

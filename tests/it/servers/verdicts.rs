@@ -11,7 +11,7 @@ const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": 
 const REFUSED: &str = "unsupported system calls: io_uring_setup";
 
 /// Returns a project whose server is `start.c`, built with these options.
-fn project(name: &str, options: &str) -> Project {
+pub(super) fn project(name: &str, options: &str) -> Project {
     let before = "before = [['mkdir', '/data'], ['./store', 'format', '/data']]";
     let project = Project::new(name, &format!("program = './start'\narguments = []\n{before}"));
     project.write_scenario(POWER_LOSS);

@@ -3,7 +3,7 @@
 use super::{Search, UNPOISONED, Worker};
 use crate::clock::Clock;
 use crate::failure::finding_of;
-use crate::{EndedRun, NewFailure, Plan};
+use crate::{DrawnRun, EndedRun, NewFailure, Plan};
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
@@ -33,6 +33,13 @@ impl Worker<'_, '_> {
         self.front_end.inspect(run)
     }
 
+    /// Tells the front end of a run that cannot be made, unless the clock has abandoned it.
+    pub(super) fn note_error(&self, run: DrawnRun<'_>, error: &Unavailable) {
+        if !error.is_abandoned() {
+            self.front_end.note_error(run, error);
+        }
+    }
+
     /// Announces a confirmed failure if its kind is new.
     fn announce(&self, run: EndedRun<'_>, found: &FailedRun) {
         let Self { search, front_end } = self;
@@ -46,7 +53,7 @@ impl Worker<'_, '_> {
         }
 
         let _watching = search.plan.stop.watch_all();
-        let EndedRun { scenario, limits, outcome, recordings, .. } = run;
+        let EndedRun { drawn: DrawnRun { scenario, .. }, limits, outcome, recordings, .. } = run;
         front_end.announce(NewFailure { scenario, limits, outcome, recordings, is_provisional: false });
     }
 

@@ -2,15 +2,15 @@
 
 use super::confirm::Label;
 use super::{ChunkWork, Search, Worker};
-use crate::EndedRun;
 use crate::clock::{Clock, Watch};
 use crate::trial_runner::TrialRunner;
+use crate::{DrawnRun, EndedRun};
 use core::ops::Range;
 use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, RunFigures};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::{Recordings, Tape};
-use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
+use seaworthy_fuzz::trials::{InjectionPoints, ObservedRun, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario};
@@ -34,7 +34,8 @@ impl Worker<'_, '_> {
     /// clock ends it.
     pub(crate) fn add_runs(&self, work: &mut ChunkWork) {
         for number in self.missing_runs(work) {
-            // Each chunk that has begun gets a run, so that the results have no gap before a later one.
+            // The first run of a fast node is made even after the time limit: an empty chunk would end
+            // the campaign, and drop the later chunks of other threads.
             let is_first = work.added.runs == 0;
             let Some(run) = self.make_run(number, is_first) else { return };
             if self.add_run(work, run) == Flow::Stop {
@@ -83,14 +84,8 @@ impl Worker<'_, '_> {
             }
         };
 
-        let ended = EndedRun {
-            seed,
-            trial: None,
-            scenario: &scenario,
-            limits,
-            outcome: &outcome,
-            recordings: &recordings,
-        };
+        let drawn = DrawnRun { seed, trial: None, scenario: &scenario };
+        let ended = EndedRun { drawn, limits, outcome: &outcome, recordings: &recordings };
         work.is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
 
         let chunk = &mut work.chunk;
@@ -121,7 +116,7 @@ impl Worker<'_, '_> {
             counter.add_run(is_new);
         }
 
-        let is_enough = plan.is_enough(plan.count_new(&chunk.failed), &chunk.failed);
+        let is_enough = is_new && plan.is_enough(plan.count_new(&chunk.failed), &chunk.failed);
         work.has_enough_runs = work.is_rejected || is_enough || self.search.cannot_start(chunk);
         if work.has_enough_runs { Flow::Stop } else { Flow::Continue }
     }
@@ -136,29 +131,31 @@ impl Worker<'_, '_> {
         let plain = || Run::unchecked(&scenario).limits(limits);
         let mut states = None;
         let mut points = None;
-        let mut outcome = if plan.counts_states {
+        let result = if plan.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
-            let outcome = plain().observer(&mut coverage).run_for_report()?;
+            let result = plain().observer(&mut coverage).run_for_report();
             states = Some(coverage.states());
-            outcome
+            result
         } else if plan.campaign.has_trials {
-            TrialRunner::default().run(&scenario, limits, 0, &recordings, &mut |run| {
-                points = Some(TrialPlanner::points_of(run))
-            })?
+            let learn = &mut |run: ObservedRun<'_>| points = Some(TrialPlanner::points_of(run));
+            TrialRunner::default().run(&scenario, limits, 0, &recordings, learn)
         } else if !abilities.may_diverge {
-            plain().run_for_report()?
+            plain().run_for_report()
         } else {
             // The capsule of a new failure comes from this run, and so does the evidence of a known one.
             let mut tape = Tape::default();
-            let outcome = tape.attach(plain()).run_for_report()?;
-            recordings.add(&scenario, limits, &outcome, tape);
-            outcome
+            let result = tape.attach(plain()).run_for_report();
+            result.inspect(|outcome| recordings.add(&scenario, limits, outcome, tape))
         };
+        let note_error =
+            |error: &_| self.note_error(DrawnRun { seed, trial: None, scenario: &scenario }, error);
+        let mut outcome = result.inspect_err(note_error)?;
 
         // The first run shows at once if a server never repeats itself.
         let label =
             Label { run: number, trial: None, is_sampled: number == 0 || determinism::is_sampled(seed) };
-        let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
+        let failed =
+            self.confirm(label, &scenario, limits, &mut outcome, &recordings).inspect_err(note_error)?;
         Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points })
     }
 }

@@ -4,7 +4,7 @@ use super::confirm::Label;
 use super::{ChunkWork, Search, Worker};
 use crate::clock::{Clock, Watch};
 use crate::trial_runner::TrialRunner;
-use crate::{EndedRun, Shard};
+use crate::{DrawnRun, EndedRun, Shard};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
@@ -87,9 +87,12 @@ impl Worker<'_, '_> {
             self.search.note_abandoned(seed, Some(&trial), watch);
         }
 
-        let mut outcome = outcome?;
+        let drawn = DrawnRun { seed, trial: Some(&trial), scenario: &scenario };
+        let note_error = |error: &_| self.note_error(drawn, error);
+        let mut outcome = outcome.inspect_err(note_error)?;
         let label = Label { run, trial: Some(&trial), is_sampled };
-        let failed = self.confirm(label, &scenario, limits, &mut outcome, &recordings)?;
+        let failed =
+            self.confirm(label, &scenario, limits, &mut outcome, &recordings).inspect_err(note_error)?;
         drop(watching);
         // The signal may have reached the program too.
         if outcome.lacks_verdict() && plan.stop.is_set() {
@@ -102,14 +105,7 @@ impl Worker<'_, '_> {
         added.failed += new;
         counter.add_trial(new > 0);
 
-        let ended = EndedRun {
-            seed,
-            trial: Some(&trial),
-            scenario: &scenario,
-            limits,
-            outcome: &outcome,
-            recordings: &recordings,
-        };
+        let ended = EndedRun { drawn, limits, outcome: &outcome, recordings: &recordings };
         *is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
         match failed {
             None => trials.tally.add_trial(&outcome, matches!(scenario.end, End::Live(_)), &trial),

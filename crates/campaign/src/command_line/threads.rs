@@ -4,7 +4,7 @@
 use super::scenario_of;
 use crate::chunks::{ChunkWork, Collector, Search, Worker};
 use crate::failure::finding_of;
-use crate::{Count, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, Summary, Watch};
+use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, Summary, Watch};
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
@@ -70,13 +70,15 @@ impl FrontEnd for CommandLine<'_> {
     fn inspect(&self, _: EndedRun<'_>) -> Flow {
         Flow::Continue
     }
+
+    fn note_error(&self, _: DrawnRun<'_>, _: &Unavailable) {}
 }
 
 impl Threaded<'_> {
     /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
     ///
-    /// `on_progress` gets the counts so far: after each chunk, and for a server after each run. `on_failure` gets
-    /// what [`FrontEnd::announce`] describes.
+    /// `on_progress` gets the counts so far: after each chunk, and for a server after each run.
+    /// `on_failure` gets what [`FrontEnd::announce`] describes.
     ///
     /// # Errors
     ///

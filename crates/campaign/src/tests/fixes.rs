@@ -20,16 +20,14 @@ fn further(scenario: Scenario, counts_failed_steps: bool) -> Shown {
         announced.fetch_add(1, Ordering::Relaxed);
     };
     let seeds = FurtherSeeds { scenario, limits: Limits::of(scenario), counts_failed_steps, on_provisional };
-    let shown = |TriedSeeds { runs, passed, failure, inconclusive }| {
+    let shown = |TriedSeeds { runs, passed, failure, inconclusive, error }| {
+        assert_eq!(error, None);
         (runs, passed, failure.map(|run| run.scenario.seed.0), inconclusive.map(|run| run.outcome.seed))
     };
 
-    let (runs, passed, failure, inconclusive) = shown(seeds.search().unwrap());
+    let (runs, passed, failure, inconclusive) = shown(seeds.search());
     let announced = announced.load(Ordering::Relaxed);
-    assert_eq!(
-        shown(seeds.search_in_parallel(2, &mut |_| {}).unwrap()),
-        (runs, passed, failure, inconclusive)
-    );
+    assert_eq!(shown(seeds.search_in_parallel(2, &mut |_| {})), (runs, passed, failure, inconclusive));
     (runs, passed, failure, inconclusive, announced)
 }
 
@@ -45,7 +43,7 @@ fn further_seeds_end_at_their_first_failure() {
 #[test]
 fn a_failed_step_counts_among_further_seeds_only_if_the_option_says_so() {
     Fake::register("further-steps");
-    let steps = r#"{ "crash": 0 }, { "until": { "that": "single_leader", "within": "1ms" } }"#;
+    let steps = r#"{ "crash": 0 }, { "until": { "that": { "up": 3 }, "within": "1ms" } }"#;
     assert_eq!(further(scenario("further-steps", steps), true), (1, 0, Some(11), None, 1));
     assert_eq!(further(scenario("further-steps", steps), false), (20, 0, None, None, 0));
 }

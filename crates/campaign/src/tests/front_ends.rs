@@ -3,28 +3,50 @@
 use super::Search;
 use super::engine::Fake;
 use crate::{
-    Accepted, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit, scenario_of,
-    shape_chunks,
+    Accepted, DrawnRun, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit,
+    scenario_of, shape_chunks,
 };
-use core::cell::RefCell;
+use core::cell::Cell;
 use core::time::Duration;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::parallel::Flow;
 use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_node::Abilities;
-use seaworthy_runner::Limits;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
+
+/// A list that is not `Sync`, like the state of a Rust test.
+#[derive(Default)]
+struct List<T>(Cell<Vec<T>>);
+
+impl<T> List<T> {
+    /// Appends an item, and returns the new length.
+    fn push(&self, item: T) -> usize {
+        let mut items = self.take();
+        items.push(item);
+        let length = items.len();
+        self.0.set(items);
+        length
+    }
+
+    fn take(&self) -> Vec<T> {
+        self.0.take()
+    }
+}
 
 /// A front end that draws what the command line draws.
 struct Listener {
     campaign: Campaign,
     allows_trials: bool,
+    failures_max: u64,
     /// The number of runs and trials after which it ends the campaign.
     patience: usize,
     /// Whether each inspected run was a trial.
-    inspected: RefCell<Vec<bool>>,
+    inspected: List<bool>,
     /// Whether each announced failure was provisional.
-    announced: RefCell<Vec<bool>>,
+    announced: List<bool>,
+    /// The seeds of the runs that could not be made.
+    refused: List<u64>,
 }
 
 impl FrontEnd for Listener {
@@ -37,13 +59,16 @@ impl FrontEnd for Listener {
     }
 
     fn announce(&self, failure: NewFailure<'_>) {
-        self.announced.borrow_mut().push(failure.is_provisional);
+        self.announced.push(failure.is_provisional);
     }
 
     fn inspect(&self, run: EndedRun<'_>) -> Flow {
-        let mut inspected = self.inspected.borrow_mut();
-        inspected.push(run.trial.is_some());
-        if inspected.len() < self.patience { Flow::Continue } else { Flow::Stop }
+        let count = self.inspected.push(run.drawn.trial.is_some());
+        if count < self.patience { Flow::Continue } else { Flow::Stop }
+    }
+
+    fn note_error(&self, run: DrawnRun<'_>, _: &Unavailable) {
+        self.refused.push(run.seed);
     }
 }
 
@@ -54,14 +79,24 @@ impl Listener {
         Self {
             campaign,
             allows_trials: true,
+            failures_max: u64::MAX,
             patience: usize::MAX,
-            inspected: RefCell::default(),
-            announced: RefCell::default(),
+            inspected: List::default(),
+            announced: List::default(),
+            refused: List::default(),
         }
     }
 
     fn run(&self, bound: Option<u64>, time_limit: Option<TimeLimit>) -> CampaignResults {
-        let node = seaworthy_node::find(self.campaign.node()).unwrap();
+        self.try_run(bound, time_limit).expect("the runs can be made")
+    }
+
+    fn try_run(
+        &self,
+        bound: Option<u64>,
+        time_limit: Option<TimeLimit>,
+    ) -> Result<CampaignResults, Unavailable> {
+        let node = seaworthy_node::find(self.campaign.node()).expect("it is registered");
         let plan = Plan {
             campaign: &self.campaign,
             node: Some(node.declaration()),
@@ -71,15 +106,15 @@ impl Listener {
             bound,
             time_limit,
             shrinks_in_time: false,
-            failures_max: 1,
+            failures_max: self.failures_max,
             counts_kinds: false,
             accepted: &Accepted::default(),
             counts_states: false,
             stop: &StopFlag::default(),
         };
         let mut results = CampaignResults::new(self.campaign.clone(), bound);
-        plan.run(&mut results, self).unwrap();
-        results
+        plan.run(&mut results, self)?;
+        Ok(results)
     }
 }
 
@@ -88,8 +123,12 @@ fn one_thread_gives_the_runs_and_trials_of_the_command_line() {
     Fake::register("in-thread");
     let listener = Listener::of("in-thread");
     let results = listener.run(Some(5), None);
-    let threaded =
-        Search { campaign: listener.campaign.clone(), threads: 2, ..Search::of_node(String::new(), 5) };
+    let threaded = Search {
+        campaign: listener.campaign.clone(),
+        threads: 2,
+        failures_max: u64::MAX,
+        ..Search::of_node(String::new(), 5)
+    };
     assert_eq!(results, threaded.run().unwrap().results);
 
     // Only the first chunk is full, so only it has trials.
@@ -126,11 +165,20 @@ fn a_search_without_time_makes_a_run_only_if_its_overtime_is_for_that() {
 #[test]
 fn a_failure_is_announced_before_and_after_its_replay_and_ends_the_campaign() {
     Fake::register("announced").switches().forgets = true;
-    let listener = Listener::of("announced");
+    let listener = Listener { failures_max: 1, ..Listener::of("announced") };
     let results = listener.run(Some(400), None);
     assert_eq!(results.failed().count(), 1);
     assert_eq!(listener.announced.take(), [true, false]);
     assert_eq!(listener.inspected.take().len() as u64, results.runs_and_trials());
+}
+
+#[test]
+fn a_front_end_learns_which_run_cannot_be_made() {
+    Fake::register("refusing");
+    let mut listener = Listener::of("refusing");
+    listener.campaign.mutation = Some("no_such_bug".into());
+    assert!(listener.try_run(Some(8), None).unwrap_err().message.contains("no_such_bug"));
+    assert_eq!((listener.refused.take().len(), listener.inspected.take().len()), (1, 0));
 }
 
 #[test]

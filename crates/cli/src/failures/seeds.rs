@@ -79,5 +79,9 @@ fn try_further_seeds(subject: &Subject, jobs: usize, output: &Output) -> Result<
         counts_failed_steps: true,
         on_provisional: &|failure| announcer.announce(failure),
     };
-    seeds.search_in_parallel(jobs, &mut |tried| line.at(tried.runs, None, tried.failure.is_some().into()))
+    let on_progress = &mut |tried: &TriedSeeds| line.at(tried.runs, None, tried.failure.is_some().into());
+    match seeds.search_in_parallel(jobs, on_progress) {
+        TriedSeeds { failure: None, error: Some(error), .. } => Err(error),
+        tried => Ok(tried),
+    }
 }

@@ -1,7 +1,7 @@
 //! Chooses the trials that follow some random runs, until they have cost as much as those.
 //!
-//! Each choice depends only on the [`TrialContext`] and on the [`TrialPlanner`], which results store. So an interrupted
-//! campaign goes on with the same trials.
+//! Each choice depends only on the [`TrialContext`] and on the [`TrialPlanner`], which results store. So an
+//! interrupted campaign goes on with the same trials.
 //!
 //! Each shard learns alone and prefers its own share of the injection points, so `merge` rejects two versions
 //! of a chunk whose trials differ. The first trials must wait for each other, so a short campaign with many
