@@ -12,7 +12,8 @@ pub trait FrontEnd {
     /// Returns the scenario that a seed draws, with the seed for its run, and its limits.
     fn draw(&self, seed: u64) -> (Scenario, Limits);
 
-    /// Returns whether the scenarios so far may get a further fault. Otherwise no trial follows them.
+    /// Returns whether the scenarios so far may get a further fault. Otherwise no trial follows them, and
+    /// the planner does not look at them.
     fn allows_trials(&self) -> bool;
 
     /// Gets a new failure before its replay, and each new kind of failure unless the search ends with it.

@@ -6,7 +6,6 @@ use crate::support::text;
 use seaworthy::campaign_results::{CampaignResults, FailedRun};
 use seaworthy::execute::{Watcher, Watching};
 use seaworthy::prelude::*;
-use std::collections::BTreeSet;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -48,16 +47,14 @@ fn a_timed_search_reports_its_runs() {
     }
 }
 
-/// Adds the seed of each run of a server to a list. Leaves out replays, which end at the same time.
+/// Adds the seed of each run of a server to a list when the run ends.
 fn watch_server_runs(seeds: Arc<Mutex<Vec<u64>>>) -> Watching {
-    let last = Mutex::new(None);
-    let ends = Mutex::new(BTreeSet::new());
+    let running = Mutex::new(None);
     Watcher::show_with(move |position| {
-        let earlier = std::mem::replace(&mut *last.lock().expect(UNPOISONED), position);
-        if let (Some(end), None) = (earlier, position)
-            && ends.lock().expect(UNPOISONED).insert((end.seed, end.now))
-        {
-            seeds.lock().expect(UNPOISONED).push(end.seed);
+        let mut running = running.lock().expect(UNPOISONED);
+        match position {
+            Some(position) => *running = Some(position.seed),
+            None => seeds.lock().expect(UNPOISONED).extend(running.take()),
         }
     })
 }
@@ -121,7 +118,8 @@ fn both_front_ends_make_the_same_runs_and_trials_of_a_server() {
     let (seeds, line) = search_in_test(&project, PROJECT, "seaworthy.toml");
 
     assert!(results.trials() > 1);
-    assert_eq!(seeds.len() as u64, results.runs_and_trials());
+    // The first run and the failure are replayed. With this seed, the sample of replays has no other run.
+    assert_eq!(seeds.len() as u64, results.runs_and_trials() + 2);
     let mut in_order = seeds.iter();
     assert!(passed_seeds(&results).iter().all(|seed| in_order.any(|other| other == seed)), "{seeds:?}");
 

@@ -136,7 +136,7 @@ impl Worker<'_, '_> {
             let result = plain().observer(&mut coverage).run_for_report();
             states = Some(coverage.states());
             result
-        } else if plan.campaign.has_trials {
+        } else if plan.campaign.has_trials && self.front_end.allows_trials() {
             let learn = &mut |run: ObservedRun<'_>| points = Some(TrialPlanner::points_of(run));
             TrialRunner::default().run(&scenario, limits, 0, &recordings, learn)
         } else if !abilities.may_diverge {
