@@ -18,9 +18,9 @@
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
 //!
-//! A new rule also needs an example in `tests/rules.ndjson`. If a correct Raft may break it, it needs a
-//! reason in `necessity.rs`, and a case in the checker's `oracles/judge/notes.rs`. The built-in node must
-//! keep every rule, so run `fuzz` afterwards.
+//! A new rule also needs an example in this module's `tests/rules.ndjson`. If a correct Raft may break it, it
+//! needs a reason in `necessity.rs`, and a case in the checker's `oracles/judge/notes.rs`. The built-in node
+//! must keep every rule, so run `fuzz` afterwards.
 
 mod anomaly;
 mod as_value;
