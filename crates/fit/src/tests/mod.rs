@@ -1,5 +1,8 @@
 //! Pins what fitting refuses, removes and reports. No scenario runs here: the runner has those tests.
 
+mod needs;
+mod rewriting;
+
 use super::*;
 use seaworthy_node::ClientOperation::{self, *};
 use seaworthy_node::{Convention, Difference, Program, ServerOffer, Setting};
