@@ -28,8 +28,7 @@ fn verbs(step: &Value, fields: &str) -> BTreeSet<&'static str> {
 }
 
 #[test]
-#[ignore = "slow"]
-fn each_trigger_starts_its_operation_and_each_reaction_acts() {
+fn each_trigger_starts_its_operation() {
     let operations = [
         "campaign",
         "transfer",
@@ -47,6 +46,10 @@ fn each_trigger_starts_its_operation_and_each_reaction_acts() {
     for (trigger, verb) in Trigger::ALL.iter().zip(operations) {
         assert!(verbs(&json!({ "on": [trigger], "with": ["heal"] }), "").contains(verb), "{trigger:?}");
     }
+}
+
+#[test]
+fn each_reaction_acts() {
     let calm = verbs(&json!({ "on": ["write"], "with": ["heal"] }), "");
     assert!(calm.is_subset(&["campaign", "propose", "read"].into()), "{calm:?}");
     // The other two only undo something.

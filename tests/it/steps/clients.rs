@@ -1,6 +1,6 @@
 //! Steps for clients.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -26,6 +26,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": "clients_done" }, { "assert": { "calls": { "by": "client 1", "at_least": 20, "at_most": 20 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn calls_have_the_expected_outcomes() {

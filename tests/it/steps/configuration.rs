@@ -1,6 +1,6 @@
 //! Steps for configuration changes and leadership.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 use crate::support::{play, scenario};
 
 pub(crate) const EXAMPLES: &[Example] = &[
@@ -50,6 +50,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": { "messages": { "from": "l", "kind": "AppendEntries", "since": "m", "at_most": 4 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn refused_requests_get_the_expected_answers() {

@@ -1,6 +1,6 @@
 //! Steps for disks.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -84,6 +84,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": { "disk_bytes": { "of": "f", "at_most": 0 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn disks_that_stop_lying_lose_nothing() {

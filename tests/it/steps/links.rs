@@ -1,6 +1,6 @@
 //! Steps for links.
 
-use super::{Example, fails};
+use super::{Example, assert_effects, fails};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -52,6 +52,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "sleep": "100ms" }, { "assert": { "not_committed": "x" } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn a_node_in_two_groups_of_a_partition_is_reported() {

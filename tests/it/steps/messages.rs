@@ -1,6 +1,6 @@
 //! Steps for messages in flight.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -89,6 +89,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         "steps": [{ "unpin": { "of": 2 } }, { "until": { "that": { "leader_is": 2 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn the_oldest_messages_of_all_links_are_delivered_first() {

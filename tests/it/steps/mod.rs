@@ -6,15 +6,19 @@ mod accidents;
 mod clients;
 mod configuration;
 mod disks;
+mod expectations;
 mod links;
 mod messages;
 mod operations;
 mod predicate_errors;
+mod predicate_fields;
 mod predicate_laws;
 mod predicates;
 mod processes;
 mod reads;
+mod script;
 mod snapshots;
+mod step_fields;
 mod truth_table;
 
 use crate::support::{fails, passes, play, scenario};
@@ -46,10 +50,9 @@ fn remove(steps: &mut Vec<Step>, verb: &str) {
     }
 }
 
-#[test]
-#[ignore = "slow"]
-fn every_step_has_an_effect() {
-    for (verb, fields) in EXAMPLES.into_iter().flatten() {
+/// Asserts that each example passes, and fails without its step.
+fn assert_effects(examples: &[Example]) {
+    for (verb, fields) in examples {
         let outcome = passes(fields);
         let mut shortened = scenario(fields);
         remove(&mut shortened.steps, verb);

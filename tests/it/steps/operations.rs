@@ -1,6 +1,6 @@
 //! Steps for operations, and what Raft guarantees after each.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 use crate::support::always_passes;
 use seaworthy::Outcome;
 use seaworthy::violation::Property;
@@ -44,6 +44,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
     ("backup", RESTORED),
     ("restore", RESTORED),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 const RESTORED: &str = r#""steps": [LED, { "backup": "f" }, { "propose": "x" }, { "until": { "that": "synced" } },
     { "crash": "f" }, { "restore": "f" }, { "restart": "f" }, { "assert": { "last_index": { "of": "f", "equals": 0 } } },

@@ -1,6 +1,6 @@
 //! Steps for processes, clocks and timers.
 
-use super::{Example, fails, passes, play, scenario};
+use super::{Example, assert_effects, fails, passes, play, scenario};
 use seaworthy::execute::Verdict;
 
 pub(crate) const EXAMPLES: &[Example] = &[
@@ -93,6 +93,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         r#""steps": [LED, { "crash": "all" }, { "stop": "nothing more is asked" }, { "assert": { "up": 3 } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn held_timers_survive_a_restart_and_run_again_in_the_liveness_check() {

@@ -1,6 +1,6 @@
 //! Steps for reads that bypass the log.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -15,6 +15,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": { "reads": { "kind": "local", "at_least": 1 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 const LEASED: &str = r#""raft": { "check_quorum": true, "lease_reads": true, "noop_on_election": true }"#;
 

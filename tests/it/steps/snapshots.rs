@@ -1,6 +1,6 @@
 //! Steps for snapshots, compaction, and held state machines.
 
-use super::{Example, fails, passes};
+use super::{Example, assert_effects, fails, passes};
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -36,6 +36,11 @@ pub(crate) const EXAMPLES: &[Example] = &[
         { "assert": { "committed": { "command": "x", "on": 1 } } }]"#,
     ),
 ];
+
+#[test]
+fn every_step_has_an_effect() {
+    assert_effects(EXAMPLES);
+}
 
 #[test]
 fn held_state_machines_stay_held_after_a_restart() {
