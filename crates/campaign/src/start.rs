@@ -76,3 +76,52 @@ fn starts_of_node(node: &Declaration) -> Vec<Scenario> {
     }
     starts
 }
+
+#[cfg(all(test, feature = "cli"))]
+mod tests {
+    use super::*;
+    use crate::tests::engine::Fake;
+
+    fn campaign(scenario: Option<Scenario>, bug: Option<&str>) -> Campaign {
+        Campaign::new("0x1".into(), "portfolio".into(), scenario, bug.map(String::from))
+    }
+
+    #[test]
+    fn a_drawn_campaign_tries_each_seed_size_and_setting_with_its_bug() {
+        Fake::register("all-starts");
+        let drawn = Campaign { implementation: Some("all-starts@1".into()), ..campaign(None, Some("bug")) };
+        let starts = StartCheck::of_campaign(&drawn).scenarios;
+
+        let is_off =
+            |start: &Scenario| start.program.settings.get("sync").is_some_and(|value| value == "off");
+        let found = Vec::from_iter(starts.iter().map(|start| (start.seed.0, start.nodes, is_off(start))));
+        assert_eq!(found, [(0, 3, false), (1 << 32, 3, false), (0, 5, false), (0, 3, true)]);
+        assert!(starts.iter().all(|start| start.mutation == drawn.mutation));
+    }
+
+    #[test]
+    fn the_start_of_a_written_scenario_keeps_its_bug_and_has_no_steps_calls_or_checks() {
+        let text = r#"{ "name": "written", "nodes": 5, "workload": {}, "steps": [{ "crash": 0 }] }"#;
+        let mut written = Scenario::parse("written.json", text).unwrap();
+        written.mutation = Some("bug".into());
+        written.program.while_forming = true;
+
+        let starts = StartCheck::of_campaign(&campaign(Some(written), None)).scenarios;
+        assert_eq!(starts.len(), 2);
+        for start in starts {
+            assert!(start.nodes == 5 && start.mutation.is_some() && !start.program.while_forming);
+            assert!(start.steps.is_empty() && start.workload.is_none() && matches!(start.end, End::Stop(_)));
+        }
+    }
+
+    #[test]
+    fn a_node_cannot_start_only_if_no_start_has_a_verdict() {
+        let good = start_of(&Scenario::new("start", 1), 0);
+        let bad = Scenario { mutation: Some("no_such_bug".into()), ..good.clone() };
+        for (scenarios, expected) in [([&bad, &bad], true), ([&bad, &good], false), ([&good, &bad], false)] {
+            let check =
+                StartCheck { scenarios: scenarios.map(Scenario::clone).into(), fails: OnceLock::new() };
+            assert_eq!(check.fails(), expected);
+        }
+    }
+}

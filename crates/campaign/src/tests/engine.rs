@@ -33,11 +33,11 @@ pub(super) struct Switches {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Fake(Arc<Mutex<Switches>>);
+pub(crate) struct Fake(Arc<Mutex<Switches>>);
 
 impl Fake {
     /// Registers a server. Each test needs its own name.
-    pub(super) fn register(name: &str) -> Self {
+    pub(crate) fn register(name: &str) -> Self {
         let server = Server {
             name: name.into(),
             version: "1".into(),

@@ -80,3 +80,40 @@ fn a_short_nearby_search_is_repeated_in_full_only_if_it_would_fail_the_check() {
     assert_eq!(check(NearbyRuns::ShortFirst, 0), (vec![8], Standing::AsExpected));
     assert_eq!(check(NearbyRuns::ShortFirst, 1), (vec![8, full], Standing::AsExpected));
 }
+
+/// Returns the capsule of an injected bug from an older version. Its first event is an election.
+fn capsule_of_election() -> Capsule {
+    let text = r#"{ "name": "two_votes", "nodes": 3, "seed": 5, "mutation": "vote_not_persisted",
+        "steps": [{ "campaign": 0 }, { "sleep": "30ms" }] }"#;
+    let scenario = Scenario::parse("two_votes.json", text).expect("the scenario is valid");
+    let mut capsule = Capsule::of(&scenario, &run(&scenario, 5), Limits::of(&scenario))
+        .expect("the build has the bug")
+        .expect("the run fails");
+    capsule.sim_version -= 1;
+    capsule
+}
+
+#[test]
+fn impossible_events_count_as_a_fix_only_with_the_option_and_a_search_that_finds_nothing() {
+    let mut fixed = capsule_of_election();
+    let failure = run(&fixed.scenario, 5);
+    fixed.scenario.mutation = None;
+    let election = serde_json::to_string(&fixed.schedule.event(1).unwrap()).unwrap();
+    let impossible = Capsule::parse(&fixed.to_json().replacen(&format!("{election},"), "", 1)).unwrap();
+
+    for (capsule, searches_after_impossible_events, finds, expected) in [
+        (&impossible, false, false, (vec![], false, Standing::NotReproduced)),
+        (&impossible, true, false, (vec![100], true, Standing::AsExpected)),
+        (&impossible, true, true, (vec![100], true, Standing::NotReproduced)),
+        (&fixed, true, false, (vec![], false, Standing::AsExpected)),
+    ] {
+        let mut lengths = Vec::new();
+        let search = &mut |runs| {
+            lengths.push(runs);
+            Ok(NearbySearch { runs, found: finds.then(|| failure.clone()), ..NearbySearch::default() })
+        };
+        let check = RegressionCheck { nearby_runs: NearbyRuns::ShortFirst, searches_after_impossible_events };
+        let checked = check.check(capsule, &Recordings::default(), search).unwrap();
+        assert_eq!((lengths, checked.has_impossible_events, checked.regression.standing), expected);
+    }
+}

@@ -1,9 +1,13 @@
 //! Tests of searches on a fake native server, and of what they need from the crates below: replays that
 //! confirm, cluster checkpoints, and capsules that know binaries.
 
+mod accepted;
 mod binaries;
 mod bookmarks;
-mod engine;
+mod endings;
+pub(crate) mod engine;
+mod evidence;
+mod examples;
 mod fixes;
 mod front_ends;
 mod origins;
@@ -12,6 +16,8 @@ mod replays;
 mod shrinks;
 mod starts;
 mod stops;
+mod stored;
+mod sweeps;
 
 use crate::{
     Accepted, Count, Ending, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Threaded,
