@@ -41,6 +41,8 @@
 
 mod aimed;
 mod canary;
+#[cfg(test)]
+mod checksums;
 mod compat;
 mod coverage;
 mod crashes;

@@ -82,3 +82,41 @@ impl Drawing<'_> {
 const fn is_repair(step: &Step) -> bool {
     matches!(step, Step::Restart(_) | Step::Resume(_) | Step::Heal | Step::Reconnect(_))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::servers::dealer::Dealer;
+    use seaworthy_node::{Abilities, ServerOffer};
+    use seaworthy_scenario::{ClientSet, Scenario};
+    use sim_core::RandomStream;
+
+    #[test]
+    fn working_clients_rest_after_a_repair_if_the_next_step_is_far_enough() {
+        let stop = || Step::StopClients(ClientSet::default());
+        let start = || Step::StartClients(ClientSet::default());
+
+        // The times are shares of the election timeout. Rests may begin after a repair at 100 or later.
+        for (steps, horizon, rests) in [
+            (vec![(100, Step::Heal)], 295, 1),
+            (vec![(100, Step::Heal)], 294, 0),
+            (vec![(99, Step::Heal)], 900, 0),
+            (vec![(100, Step::Kill(crate::one(0)))], 900, 0),
+            (vec![(0, stop()), (100, Step::Heal)], 900, 0),
+            (vec![(0, stop()), (50, start()), (100, Step::Heal)], 900, 1),
+        ] {
+            let server = ServerOffer::default();
+            let dealer = Dealer { seed: 0, abilities: Abilities::default() };
+            let stream = RandomStream::new(0, "rests", 0);
+            let mut drawing = Drawing::new(&server, dealer, stream, Scenario::new("rests", 3));
+            drawing.scenario.program.poll_interval = Some(POLL_INTERVAL_MAX);
+            drawing.horizon = drawing.of_timeout(Percent(horizon));
+            for (at, step) in &steps {
+                drawing.timeline.at(drawing.of_timeout(Percent(*at)), step.clone());
+            }
+
+            drawing.rests(drawing.of_timeout(Percent(100)));
+            assert_eq!(drawing.timeline.in_order().len(), steps.len() + 2 * rests, "{steps:?} {horizon}");
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! Tests of what is drawn for a server.
 
 mod endings;
+mod victims;
 
 use super::replace_workload;
 use crate::walk::for_each_step;
@@ -16,7 +17,7 @@ fn server(operations: &[ClientOperation], administration: &[&str]) -> Declaratio
     Declaration::new("server", "1").with_program(program(operations, administration))
 }
 
-fn program(operations: &[ClientOperation], administration: &[&str]) -> Program {
+pub(crate) fn program(operations: &[ClientOperation], administration: &[&str]) -> Program {
     let mut program = Program::default();
     program.has_files = true;
     program.has_sockets = true;

@@ -1,5 +1,8 @@
 //! Tests of the names and the scenarios of trials. `tests/it/servers/trials.rs` runs them.
 
+mod checksums;
+mod learning;
+
 use super::templates::tests::word;
 use super::*;
 use crate::servers::tests::{hit_roles, linux_server, offering_everything, with_roles};
