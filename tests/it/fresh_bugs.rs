@@ -5,6 +5,7 @@ use crate::support::root;
 use seaworthy::adapter::Mutation;
 use seaworthy::execute::{Limits, Outcome, Verdict, run};
 use seaworthy::scenario::{Expect, Scenario};
+use seaworthy::violation::Property;
 use test_host::bulk;
 
 /// The bugs whose impact shows only after a fault that waives properties. Their witnesses fail by an
@@ -15,10 +16,25 @@ fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
     run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
 }
 
+/// Returns each bug with the directory of its witness.
+fn bugs() -> impl Iterator<Item = (&'static str, Mutation)> {
+    let groups = [
+        ("fresh", Mutation::FRESH.to_vec()),
+        ("held_out", Mutation::HELD_OUT.to_vec()),
+        ("second_fresh", Mutation::SECOND_FRESH.to_vec()),
+        ("second_held_out", Mutation::SECOND_HELD_OUT.to_vec()),
+    ];
+    groups.into_iter().flat_map(|(directory, bugs)| bugs.into_iter().map(move |bug| (directory, bug)))
+}
+
+fn witness(directory: &str, bug: Mutation) -> Scenario {
+    let path = root().join(format!("tests/bugs/{directory}/{}.json", bug.name()));
+    Scenario::read(&path).unwrap_or_else(|error| panic!("{}", error.render(false, 120)))
+}
+
 fn check_witness(directory: &str, bug: Mutation) {
     let name = bug.name();
-    let path = root().join(format!("tests/bugs/{directory}/{name}.json"));
-    let faulty = Scenario::read(&path).unwrap_or_else(|error| panic!("{}", error.render(false, 120)));
+    let faulty = witness(directory, bug);
     assert_eq!(faulty.mutation.as_deref(), Some(name));
     let mut correct = faulty.clone();
     correct.mutation = None;
@@ -40,15 +56,18 @@ fn check_witness(directory: &str, bug: Mutation) {
 #[test]
 #[ignore = "slow"]
 fn every_witness_fails_with_its_bug_and_passes_without_it() {
-    for (directory, bugs) in [
-        ("fresh", Mutation::FRESH.as_slice()),
-        ("held_out", Mutation::HELD_OUT.as_slice()),
-        ("second_fresh", Mutation::SECOND_FRESH.as_slice()),
-        ("second_held_out", Mutation::SECOND_HELD_OUT.as_slice()),
-    ] {
-        for bug in bugs {
-            check_witness(directory, *bug);
-        }
+    for (directory, bug) in bugs() {
+        check_witness(directory, bug);
+    }
+}
+
+#[test]
+fn the_liveness_check_finds_the_bug_of_every_witness_that_makes_no_progress() {
+    let stalling = Vec::from_iter(bugs().filter(|(_, bug)| bug.breaks() == Property::Convergence.name()));
+    assert!(!stalling.is_empty());
+    for (directory, bug) in stalling {
+        let verdict = outcome(&witness(directory, bug), 0).verdict;
+        assert_eq!(verdict, Verdict::FailedAsExpected(Property::Convergence), "{bug:?}");
     }
 }
 

@@ -61,6 +61,36 @@ fn a_fault_that_is_replaced_does_not_fire_with_its_successor() {
 }
 
 #[test]
+fn a_waiting_fault_fires_only_on_its_node_and_until_a_step_ends_it() {
+    let crash_at = r#"{ "crash_at": { "node": 1, "operation": "next" } }"#;
+    let drop_after = r#"{ "drop_after": { "from": 0, "count": 1 } }"#;
+    let pin = r#"{ "pin": { "message": { "from": 0, "to": 1, "kind": "AppendEntries", "with_entries": true,
+        "drop": true } } }"#;
+    let timeout = r#"{ "pin": { "election_timeout": { "node": 1, "delays": ["200ms"] } } }"#;
+    let misdirect = |file| format!(r#"{{ "misdirect_write": {{ "nodes": 1, "file": "{file}", "at": 0 }} }}"#);
+    let write_after = |step: &str| format!("{step}, {WRITE}");
+    let on_another_node = |step: &str| write_after(&step.replacen('1', "2", 1));
+
+    for (step, then, count) in [
+        (crash_at, r#"{ "crash": 1 }"#.to_string(), 1),
+        (crash_at, on_another_node(crash_at), 0),
+        (crash_at, format!(r#"{{ "isolate": 1 }}, {}"#, on_another_node(crash_at)), 1),
+        (crash_at, write_after(r#"{ "fail_read": 1 }"#) + r#", { "restart": 1 }"#, 0),
+        (&misdirect("log"), write_after(&misdirect("tail")), 0),
+        (&misdirect("log"), write_after(&misdirect("log")), 1),
+        (drop_after, write_after(drop_after), 1),
+        (drop_after, write_after(r#"{ "drop_after": { "from": 1, "count": 0 } }"#), 0),
+        (pin, r#"{ "sleep": "100ms" }"#.to_string(), 1),
+        (pin, WRITE.to_string(), 0),
+        (pin, write_after(r#""unpin""#), 1),
+        (timeout, r#"{ "reboot": 2 }"#.to_string(), 1),
+    ] {
+        let lines = idle(&format!("{WRITE}, {step}, {then}"));
+        assert_eq!(lines.len(), count, "{step}, {then}: {lines:?}");
+    }
+}
+
+#[test]
 fn a_request_that_its_node_ignores_has_no_effect() {
     let cases = [
         ("campaign", "0", "1"),

@@ -3,6 +3,7 @@
 mod absences;
 mod accepted_findings;
 mod baselines;
+mod bookmarks;
 mod calm_default;
 mod campaigns;
 mod capsules;
@@ -17,6 +18,7 @@ mod cluster_state;
 mod conclusions;
 mod debugger;
 mod documentation;
+mod drill_needs;
 mod drills;
 #[cfg(feature = "mutations")]
 mod every_command;
@@ -66,6 +68,7 @@ mod point_of_no_return;
 mod project_file;
 mod provoke;
 mod recovery;
+mod run_ends;
 mod scenario_files;
 mod scenario_semantics;
 mod score;

@@ -184,6 +184,17 @@ fn the_run_without_faults_takes_snapshots_and_adds_a_voter() {
 }
 
 #[test]
+fn a_torn_write_at_an_early_or_a_late_operation_loses_no_acknowledged_write() {
+    for (process, operation) in [(ProcessId(0), 20), (ProcessId(1), 45), (JOINER, 3)] {
+        let mut sim = cluster(1);
+        sim.inject(&Fault::CrashAt { process, operation, when: CrashPoint::Torn }).unwrap();
+        run_workload(&mut sim);
+        assert_correct(&sim, &format!("node {process} crashed in operation {operation}"));
+        assert_eq!(sim.observer().1.crashes, [(process, Some(operation))]);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn crashes_at_any_storage_operation_lose_no_acknowledged_write() {
     let mut without_faults = cluster(1);

@@ -78,6 +78,13 @@ fn assert_found(bug: &str, property: Property, steps: &str, recovery: &str) {
 }
 
 #[test]
+fn each_bug_is_found_after_one_kind_of_recovery() {
+    for ((bug, property, steps), recovery) in BUGS.into_iter().zip(recoveries().iter().skip(1)) {
+        assert_found(bug, property, steps, recovery);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn bugs_are_found_after_each_kind_of_recovery() {
     for (bug, property, steps) in BUGS {
