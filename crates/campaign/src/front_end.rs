@@ -9,8 +9,16 @@ use seaworthy_scenario::Scenario;
 
 /// Supplies the scenarios of a campaign, and follows its runs.
 pub trait FrontEnd {
-    /// Returns the scenario that a seed draws, with the seed for its run, and its limits.
+    /// Returns the scenario that a seed draws, with the seed for its run, and its limits. The planner of
+    /// trials also draws scenarios that never run.
     fn draw(&self, seed: u64) -> (Scenario, Limits);
+
+    /// Makes the last changes to the scenario of a random run.
+    ///
+    /// # Errors
+    ///
+    /// If it is invalid. That ends the campaign.
+    fn prepare(&self, seed: u64, drawn: Scenario) -> Result<Scenario, Unavailable>;
 
     /// Returns whether the scenarios so far may get a further fault. Otherwise no trial follows them, and
     /// the planner does not look at them.

@@ -102,10 +102,15 @@ impl<M> Search<M> {
             search: self,
             caller: Location::caller(),
             has_own_steps: Cell::new(false),
+            invalid: Cell::new(None),
             error: Cell::new(None),
         };
         let mut results = CampaignResults::new(campaign.clone(), None);
         let ended = plan.run(&mut results, &test);
+        if let Some(scenario) = test.invalid.take() {
+            // From here, the message names the line of the test.
+            return check(&scenario);
+        }
         if let Some(error) = test.error.take() {
             return Err(error);
         }
@@ -142,6 +147,8 @@ struct Test<'a, M> {
     caller: &'static Location<'static>,
     /// Whether `configure` has changed a scenario so that it suits no trial.
     has_own_steps: Cell<bool>,
+    /// The scenario that `configure` has made invalid.
+    invalid: Cell<Option<Scenario>>,
     /// Why the test fails.
     error: Cell<Option<TestCaseError>>,
 }
@@ -159,14 +166,19 @@ impl<M> FrontEnd for Test<'_, M> {
             self.has_own_steps.set(true);
         }
 
-        let scenario = match PlannedRun::of(&scenario, &TestCase::of(&scenario)) {
-            Ok(run) => explored(&self.search.scope, seed, run.scenario),
-            Err(TestCaseError::Fail(message) | TestCaseError::Reject(message)) => {
-                panic!("the search at {}: {message}", self.caller)
-            }
-        };
         let limits = Limits::of(&scenario);
         (scenario, limits)
+    }
+
+    fn prepare(&self, seed: u64, drawn: Scenario) -> Result<Scenario, Unavailable> {
+        match PlannedRun::of(&drawn, &TestCase::of(&drawn)) {
+            Ok(run) => Ok(explored(&self.search.scope, seed, run.scenario)),
+            Err(error) => {
+                let name = drawn.name.clone();
+                self.invalid.set(Some(drawn));
+                Err(Unavailable { name, message: error.to_string() })
+            }
+        }
     }
 
     fn allows_trials(&self) -> bool {

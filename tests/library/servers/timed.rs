@@ -83,3 +83,12 @@ fn another_node_gets_a_random_run_even_without_time() {
     let message = failure(|| builder.search().run_for(Duration::ZERO));
     assert_has(&message, &["nothing holds", "replay: SEAWORTHY_SEED="]);
 }
+
+#[test]
+fn an_invalid_scenario_is_reported_at_the_line_of_the_search() {
+    let search = Cluster::builder().configure(|it| it.nodes = 0).search();
+    let place = format!("{}:{}:", file!(), line!() + 1);
+    let message = failure(|| search.run_for(Duration::ZERO));
+    assert!(message.starts_with(&place), "{message}");
+    assert_has(&message, &["replay: SEAWORTHY_SEED="]);
+}

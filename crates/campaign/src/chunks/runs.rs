@@ -125,7 +125,8 @@ impl Worker<'_, '_> {
         let Search { plan, clock, abilities, .. } = self.search;
         let _watching = clock.abandon_when(Clock::abandons_runs);
         let seed = plan.seed_of(number);
-        let (scenario, limits) = self.front_end.draw(seed);
+        let (drawn, limits) = self.front_end.draw(seed);
+        let scenario = self.front_end.prepare(seed, drawn)?;
         let recordings = Recordings::default();
 
         let plain = || Run::unchecked(&scenario).limits(limits);

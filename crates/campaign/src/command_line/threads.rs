@@ -53,6 +53,10 @@ impl FrontEnd for CommandLine<'_> {
         self.threaded.draw(seed)
     }
 
+    fn prepare(&self, _: u64, drawn: Scenario) -> Result<Scenario, Unavailable> {
+        Ok(drawn)
+    }
+
     fn allows_trials(&self) -> bool {
         true
     }

@@ -54,6 +54,10 @@ impl FrontEnd for Listener {
         scenario_of(&self.campaign, Strategy::Portfolio, seed)
     }
 
+    fn prepare(&self, _: u64, drawn: Scenario) -> Result<Scenario, Unavailable> {
+        Ok(drawn)
+    }
+
     fn allows_trials(&self) -> bool {
         self.allows_trials
     }
