@@ -116,6 +116,8 @@ mod state;
 mod table;
 mod tallies;
 mod task;
+#[cfg(test)]
+mod tests;
 mod unused;
 mod verdict;
 mod workload;
