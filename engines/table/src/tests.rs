@@ -3,6 +3,7 @@
 use crate::named::table_of;
 use crate::values::SpannedError;
 use seaworthy_node::FaultTolerance;
+use seaworthy_scenario::NODES_MAX;
 use seaworthy_server::{ConfigText, NativeTable, ServerTable, WarningKind};
 use sim_core::Span;
 
@@ -83,6 +84,22 @@ fn each_key_sets_its_value() {
         ("working_directory = '/data/'\nfiles = { './a' = '' }", |it| it.files[0].0 == "/data/a"),
         ("working_directory = '/data'\nfiles = { '/a' = '' }", |it| it.files[0].0 == "/a"),
         ("files = { a = '', ab = '' }", |it| it.files.len() == 2),
+        ("files = { './ab' = '', a = '' }", |it| it.files.len() == 2),
+        ("files.a = { text = '', mode = '400' }", |it| native(it).file_options.modes[0].1 == 0o400),
+        ("files.a = { text = '', mode = '777' }", |it| native(it).file_options.modes[0].1 == 0o777),
+        ("working_directory = '/data'\nfiles.a = { text = '', writable = true }", |it| {
+            native(it).file_options.writable == ["/data/a"]
+        }),
+        ("sizes = [0x10]", |it| it.sizes == [16]),
+        ("settings.a_1 = [+1.5, -2]", |it| it.settings[0].values == ["1.5", "-2"]),
+        ("folders = ['a']", |it| native(it).folders[0].path.is_none()),
+        ("folders.'/opt' = 'a'", |it| native(it).folders[0].path.as_deref() == Some("/opt")),
+        ("operator.after_start = [{ run = ['a'], timeout = '600s', output = 'b' }]", |it| {
+            native(it).operator[0].rule.timeout == Span::from_secs(600)
+        }),
+        ("operator.join = { run = ['a'], no_effect = ['b', 'c'], output = 'd' }", |it| {
+            native(it).operator[0].rule.no_effect == ["b", "c"]
+        }),
         ("files.a = { text = '', mode = '600' }", |it| {
             native(it).file_options.modes == [("a".into(), 0o600)]
         }),
@@ -123,6 +140,34 @@ fn an_error_points_at_the_wrong_value() {
         "like = «'other'»",
         "files.«'../a'» = ''",
         "files = { a = '', «'a/b'» = '' }",
+        "files = { './a/b' = '', «a» = '' }",
+        "files = { './a' = '', «'/a'» = '' }",
+        "working_directory = '/data'\nfiles = { '/data/a' = '', «a» = '' }",
+        "files.«'a//b'» = ''",
+        "files.«'a/./b'» = ''",
+        "files.«'{{ id }}'» = ''",
+        "files.a = «{ toml = '' }»",
+        "files.a = { text = '', mode = «'1000'» }",
+        "sizes = [«1000»]",
+        "bugs.«a-b» = ''",
+        "environment.«''» = ''",
+        "disk = «'1MB'»",
+        "user = «''»",
+        "root = «'{% if id %}'»",
+        "working_directory = «'data'»",
+        "folders = «'a'»",
+        "folders.«'a'» = 'b'",
+        "events = «{ tells = ['role'] }»",
+        "events.prefix = «\"a\\nb\"»",
+        "events = { prefix = '>', tells = [«'commit'»] }",
+        "events = { prefix = '>', differences = [«'other'»] }",
+        "operator.leader = «{}»",
+        "operator.leader = { run = ['a'], timeout = «'1s'» }",
+        "operator.leader = { run = ['a'], no_effect = «'b'» }",
+        "operator.setup = [{ run = ['a'], timeout = «'999us'» }]",
+        "operator.setup = [{ run = ['a'], output = «'1st'» }]",
+        "operator.administer.«'a b'» = ['a']",
+        "operator.administer.«setup» = ['a']",
         "files.a = { text = '', mode = «'377'» }",
         "files.a = «{ mode = '600' }»",
         "events.prefix = «' '»",
@@ -148,6 +193,15 @@ fn a_server_needs_one_program_and_one_client() {
         "[node.store]\nprogram = './store'\ngo = '.'\nclient = «'./client'»",
         "[node.store]\nserver = './cmd'\ngo = '.'\nmemory = «'1GiB'»",
         "[node.store]\nserver = «'./cmd@v1'»\ngo = '.'",
+        "[node.store]\nserver = «'./...'»\ngo = '.'",
+        "[node.store]\nserver = «'/cmd'»\ngo = '.'",
+        "[node.store]\nserver = «'-x'»\ngo = '.'",
+        "[node.store]\nserver = './cmd'\ngo = «''»",
+        "[node.store]\nserver = './cmd'\ngo = '.'\nfiles.a = { text = «''», mode = '600' }",
+        "[node.store]\nserver = './cmd'\ngo = '.'\nfiles.a = { text = «''», writable = true }",
+        "[node.store]\nprogram = './store'\nclient = ['./client', «\"\\u0000\"»]",
+        "[node.store]\nclient = './client'\n[node.store.roles.«a»]\nvotes = true\nserves_clients = true",
+        "[node.base]\ncommand = './node'\n[node.store]\nlike = «'base'»",
     ];
     assert_blamed(files.map(String::from));
 }
@@ -200,6 +254,11 @@ fn an_error_points_at_the_role_or_the_key_that_cannot_work() {
         format!("arguments = «['a']»\n{ROLES}arguments = ['b']"),
         format!("operator.leader = «['a']»\n{ROLES}operator.leader = ['b']"),
         format!("{ROLES}«sizes» = [3]"),
+        "roles = «{}»".to_string(),
+        format!("{ROLES}count = «0»"),
+        format!("{ROLES}[node.store.roles.«Proxy»]"),
+        format!("operator.join = «['a']»\n{ROLES}operator.join = ['b']\n[node.store.roles.proxy]"),
+        format!("{}count = [1, {NODES_MAX}]\n[node.store.roles.proxy]", ROLES.replace("voter", "«voter»")),
         format!("{ROLES}«heartbeat» = '1ms'"),
         format!("{ROLES}[node.store.roles.«witness»]\nvotes = true\ncount = [1, 2]"),
         format!("{ROLES}[node.store.roles.proxy]\noperator.leader = «['a']»"),
@@ -231,4 +290,28 @@ fn the_client_of_a_test_does_not_get_the_files_of_the_configured_client() {
             [has_files; 3]
         );
     }
+}
+
+#[test]
+fn the_role_of_a_variant_keeps_its_position_and_the_keys_that_it_does_not_replace() {
+    let base =
+        format!("[node.base]\n{PROGRAM}{}arguments = ['old']\ncount = 3\n", ROLES.replace("store", "base"));
+    let own = "[node.store]\nlike = 'base'\nroles.proxy.may_exit = true\nroles.voter.arguments = ['new']";
+    let server = read_for_test(&(base + own), "", false).unwrap();
+
+    let [voter, proxy] = &server.roles[..] else { panic!("expected two roles") };
+    assert_eq!((arguments(voter).as_str(), &voter.role.counts[..]), ("new", &[3][..]));
+    assert!(proxy.role.may_exit);
+}
+
+#[test]
+fn a_key_around_the_roles_is_valid_if_one_role_inherits_it() {
+    let outer = "arguments = ['outer']\noperator = { join = ['join'], remove = ['remove'] }\n";
+    let first = "[node.store.roles.proxy]\ncount = [1, 2]\noperator.after_start = [['start']]\n";
+    let server = read(&format!("{outer}{first}{ROLES}arguments = ['own']\ncount = [3, 5]"));
+
+    let [proxy, voter] = &server.roles[..] else { panic!("expected two roles") };
+    assert_eq!([arguments(proxy), hooks(proxy)], ["outer", "start"]);
+    assert_eq!([arguments(voter), hooks(voter)], ["own", "join remove"]);
+    assert_eq!(server.sizes, [3, 5]);
 }
