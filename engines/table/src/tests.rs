@@ -244,6 +244,12 @@ fn the_sizes_of_a_cluster_count_the_voters_of_all_roles() {
 }
 
 #[test]
+fn the_roles_may_have_exactly_the_most_nodes_together() {
+    let most = NODES_MAX - 1;
+    assert_eq!(read(&format!("{ROLES}count = {most}\n[node.store.roles.proxy]")).sizes, [most]);
+}
+
+#[test]
 fn an_error_points_at_the_role_or_the_key_that_cannot_work() {
     let keys = [
         "[node.store.roles.«a»]\nserves_clients = true".to_string(),

@@ -5,7 +5,7 @@ use super::{IDLE, RESTART, run, scenario};
 use crate::{FurtherSeeds, NearbyRuns, NewFailure, RegressionCheck, TriedSeeds};
 use seaworthy_failure::capsule::{Capsule, NearbySearch, Standing};
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_runner::Limits;
+use seaworthy_runner::{Limits, Watcher};
 use seaworthy_scenario::{Scenario, Seed};
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -46,6 +46,20 @@ fn a_failed_step_counts_among_further_seeds_only_if_the_option_says_so() {
     let steps = r#"{ "crash": 0 }, { "until": { "that": { "up": 3 }, "within": "1ms" } }"#;
     assert_eq!(further(scenario("further-steps", steps), true), (1, 0, Some(11), None, 1));
     assert_eq!(further(scenario("further-steps", steps), false), (20, 0, None, None, 0));
+}
+
+#[test]
+fn further_seeds_go_on_after_a_run_that_cannot_be_made() {
+    Fake::register("further-error").switches().forgets = true;
+    let scenario = &scenario("further-error", RESTART).seeded(Seed(10));
+    let events = AtomicU64::new(0);
+    let _watching = Watcher::abandon_when(move || events.fetch_add(1, Ordering::Relaxed) == 0);
+
+    let limits = Limits::of(scenario);
+    let tried =
+        FurtherSeeds { scenario, limits, counts_failed_steps: true, on_provisional: &|_| {} }.search();
+    assert!(tried.error.is_some());
+    assert_eq!(tried.failure.map(|run| run.outcome.seed), Some(12));
 }
 
 #[test]

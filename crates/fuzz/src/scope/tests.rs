@@ -277,6 +277,31 @@ fn nodes_ask_for_pre_votes_only_if_the_scope_lets_them() {
 }
 
 #[test]
+fn a_lower_limit_of_drift_holds_also_without_leases() {
+    let drifts = |scope: &Scope| {
+        let mut found = 0;
+        for seed in 0..300 {
+            let mut scenario = scope.draw(seed, None).unwrap();
+            let mut all = Vec::from_iter(scenario.clocks.values().map(|clock| clock.drift));
+            for_each_step(&mut scenario.steps, |step| {
+                if let Step::SetClock(clock) = step {
+                    all.push(clock.drift);
+                }
+            });
+            found += all.into_iter().flatten().filter(|drift| drift.ppm() != 0).count();
+        }
+        found
+    };
+
+    assert!(drifts(&with_options(|raft| raft.lease_reads = false)) > 0);
+    let steady = with_options(|raft| {
+        raft.lease_reads = false;
+        raft.clock_drift_max = Ratio::ZERO;
+    });
+    assert_eq!(drifts(&steady), 0);
+}
+
+#[test]
 #[ignore = "slow"]
 fn clocks_stay_within_what_the_leases_of_a_scope_allow() {
     let scope = with_options(|raft| {

@@ -3,6 +3,7 @@
 use super::*;
 use crate::commands::{CommandRule, Occasion};
 use crate::server::{Launch, LaunchError, Placement};
+use seaworthy_node::IdleChoice;
 
 fn template(text: &str) -> Template {
     Template { text: text.into(), span: 0..0 }
@@ -140,4 +141,28 @@ fn the_digest_covers_the_text_of_a_template_but_not_its_position() {
     moved.arguments[0].span = 7..10;
     assert_eq!(moved.essence(), table(&["a"]).essence());
     assert_ne!(moved.essence(), table(&["b"]).essence());
+}
+
+#[test]
+fn a_setting_or_a_bug_is_idle_only_if_it_matters_in_no_situation() {
+    let idle = |text: &str| {
+        let table = table(&[text]);
+        let choices = effects::idle_choices(&table, &Templates::checked(&table).unwrap());
+        Vec::from_iter(choices.into_iter().map(|choice| match choice {
+            IdleChoice::UnusedSetting { name } => format!("unused {name}"),
+            IdleChoice::EqualValues { name, .. } => format!("equal {name}"),
+            IdleChoice::Bug { name } => name,
+        }))
+    };
+
+    for (text, expected) in [
+        ("x", &["unused mode", "on", "off"][..]),
+        ("{{ settings.mode }} {{ bugs.on }} {{ bugs.off }}", &[]),
+        ("{{ 'x' if settings.mode else 'y' }} {{ bugs.on }}", &["equal mode", "off"]),
+        ("{{ settings.mode if bugs.off else '' }}", &["on"]),
+        ("{{ settings.mode if index == 2 and restart else '' }}", &["on", "off"]),
+        ("{{ bugs.on if settings.mode == '<b>' else false }}", &["off"]),
+    ] {
+        assert_eq!(idle(text), expected, "{text}");
+    }
 }

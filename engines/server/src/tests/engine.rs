@@ -29,6 +29,8 @@ pub(super) struct Journal {
     pub(super) hooks: Vec<(u16, usize)>,
     pub(super) signals: u32,
     pub(super) excused_assertions: u32,
+    /// Whether a thread could stall at each [`Act::NoteStalls`].
+    pub(super) may_stall: Vec<bool>,
 }
 
 #[derive(Clone)]
@@ -164,6 +166,7 @@ impl Scripted {
                     self.engine.journal().excused_assertions += 1;
                 }
             }
+            Act::NoteStalls => self.engine.journal().may_stall.push(!crate::machine::stalls(fx).is_idle()),
             Act::UnsupportedCall => ServerNode::note_refusal(UNSUPPORTED_CALL.into(), fx),
             Act::WorkAround => ServerNode::note_workaround(UNSUPPORTED_CALL, fx),
             Act::Sync => {

@@ -47,6 +47,8 @@ pub(super) enum Act {
     StopExpiry,
     /// Empties the store of the whole cluster.
     Forget,
+    /// Notes in the journal whether its threads may stall.
+    NoteStalls,
     Print(&'static str),
     DropLines,
 }

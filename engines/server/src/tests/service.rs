@@ -277,3 +277,13 @@ fn states_replace_the_final_reads_of_all_replicas_but_one_and_of_no_proxy() {
         assert!(is_read(3));
     }
 }
+
+#[test]
+fn a_share_of_no_sites_ends_both_random_stalls_and_drags() {
+    for drag in [false, true] {
+        let begin = format!("{{ 'stall_randomly': {{ 'nodes': 1, 'sites': '5%', 'drag': {drag} }} }}");
+        let end = "{ 'stall_randomly': { 'nodes': 1, 'sites': '0%' } }";
+        let fake = fake().acts("1", At(2), Act::NoteStalls).acts("1", At(5), Act::NoteStalls);
+        assert_eq!(fake.run(&[&begin, SLEEP, end, SLEEP].join(",")).journal.may_stall, [true, false]);
+    }
+}
