@@ -7,7 +7,7 @@ use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
 use sim_core::{ProcessId, Span};
 
-/// What a [`Task`] does.
+/// What a [`Task`](super::Task) does.
 #[derive(Clone, Debug)]
 pub enum Job {
     /// Prepares a new cluster.
@@ -34,7 +34,7 @@ pub enum Job {
     },
     /// Acknowledges the message that the client's last dequeue has returned.
     Acknowledge(Bytes),
-    /// Follows all changes, and reports each as an [event](ClientOutput::Event).
+    /// Follows all changes, and reports each as an [event](super::ClientOutput::Event).
     Watch,
     /// Does the same from a position on, until the time limit.
     WatchFrom {
@@ -74,7 +74,8 @@ pub enum Job {
     Leader,
     /// Sees whether the cluster serves through the node.
     Ping,
-    /// Asks nodes, and reports a failed [assertion](ClientOutput::Assertion) if their answers break a rule.
+    /// Asks nodes, and reports a failed [assertion](super::ClientOutput::Assertion) if their answers break a
+    /// rule.
     Invariant {
         /// The name of the rule.
         name: String,
