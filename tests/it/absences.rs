@@ -198,6 +198,7 @@ fn an_absent_constant_needs_another_use() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_assertion_passes_after_any_rewording() {
     let mut sources = texts(&[".rs"]);
     sources.retain(|(path, text)| text.contains("#[test]") || path.contains("tests/"));

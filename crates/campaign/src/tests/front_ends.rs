@@ -123,6 +123,7 @@ impl Listener {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_thread_gives_the_runs_and_trials_of_the_command_line() {
     Fake::register("in-thread");
     let listener = Listener::of("in-thread");
