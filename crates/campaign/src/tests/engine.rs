@@ -35,28 +35,31 @@ pub(super) struct Switches {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fake(Arc<Mutex<Switches>>);
 
+/// Returns the configuration of a fake server.
+pub(super) fn server(name: &str) -> Server {
+    Server {
+        name: name.into(),
+        version: "1".into(),
+        settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
+        bugs: Vec::new(),
+        idle_choices: Vec::new(),
+        sizes: vec![3, 5],
+        timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
+        start_interval: Span::from_millis(1),
+        fault_tolerance: seaworthy_node::FaultTolerance::Undeclared,
+        fail_on: Vec::new(),
+        events: None,
+        roster: Default::default(),
+        operator: None,
+        launch: Arc::new(|_| Ok(Launch::default())),
+    }
+}
+
 impl Fake {
     /// Registers a server. Each test needs its own name.
     pub(crate) fn register(name: &str) -> Self {
-        let server = Server {
-            name: name.into(),
-            version: "1".into(),
-            settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
-            bugs: Vec::new(),
-            idle_choices: Vec::new(),
-            sizes: vec![3, 5],
-            timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
-            start_interval: Span::from_millis(1),
-            fault_tolerance: seaworthy_node::FaultTolerance::Undeclared,
-            fail_on: Vec::new(),
-            events: None,
-            roster: Default::default(),
-            operator: None,
-            launch: Arc::new(|_| Ok(Launch::default())),
-        };
-
         let fake = Self::default();
-        let node = seaworthy_server::implementation(server, Arc::new(fake.clone()));
+        let node = seaworthy_server::implementation(server(name), Arc::new(fake.clone()));
         seaworthy_node::register(node.expect("the server is valid"));
         fake
     }

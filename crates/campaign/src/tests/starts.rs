@@ -1,21 +1,20 @@
 //! Tests of runs that begin with a copy of a cluster.
 
-use super::engine::Fake;
+use super::engine::{Fake, server};
 use super::{IDLE, RESTART, campaign, run, scenario, sweep};
 use core::time::Duration;
 use seaworthy_checker::record::Record;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::shrink::shrink;
 use seaworthy_fuzz::{Strategy, draw_for};
-use seaworthy_node::{Setting, TimeoutRange};
 use seaworthy_program::Thread;
 use seaworthy_runner::adapter::program::{Footprint, ForeignProcess, Fx, KeptStarts};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use seaworthy_runner::{KeptStart, Limits, Outcome, Reseed, Run};
 use seaworthy_scenario::{Scenario, Seed};
-use seaworthy_server::{Caller, ClientDescription, Engine, Launch, NoDescription, Server, ServerNode};
+use seaworthy_server::{Caller, ClientDescription, Engine, NoDescription, ServerNode};
 use sim_core::tcp::{Event, SocketId};
-use sim_core::{DiskError, Span, Stamp, WriteId};
+use sim_core::{DiskError, Stamp, WriteId};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, mpsc};
@@ -40,22 +39,6 @@ struct Keeping {
 impl Keeping {
     /// Registers a server. Each test needs its own name.
     fn register(name: &str, limit: Footprint) -> Arc<Self> {
-        let server = Server {
-            name: name.into(),
-            version: "1".into(),
-            settings: vec![Setting { name: "sync".into(), values: vec!["on".into(), "off".into()] }],
-            bugs: Vec::new(),
-            idle_choices: Vec::new(),
-            sizes: vec![3, 5],
-            timing: (100_000_000, TimeoutRange { min_ns: 500_000_000, max_ns: 1_000_000_000 }),
-            start_interval: Span::from_millis(1),
-            fault_tolerance: seaworthy_node::FaultTolerance::Undeclared,
-            fail_on: Vec::new(),
-            events: None,
-            roster: Default::default(),
-            operator: None,
-            launch: Arc::new(|_| Ok(Launch::default())),
-        };
         let engine = Arc::new(Self {
             fake: Fake::default(),
             kept: KeptStarts::new(limit),
@@ -63,7 +46,7 @@ impl Keeping {
             loses_copy: Arc::default(),
             on_start: Mutex::default(),
         });
-        let node = seaworthy_server::implementation(server, engine.clone());
+        let node = seaworthy_server::implementation(server(name), engine.clone());
         seaworthy_node::register(node.expect("the server is valid"));
         engine
     }
