@@ -11,11 +11,12 @@
 //! progress are abandoned, all finished ones are kept, and a later command goes on within each chunk.
 //!
 //! The results list a run without a verdict among the failures. It does not count as one, and ends the
-//! campaign only if the node cannot start at all.
+//! campaign only if the node cannot start at all, or if the front end rejects it, as a Rust test does.
 //!
-//! A server campaign abandons its runs immediately after Ctrl-C, and five seconds after its time limit. With
-//! several jobs, the abandoned runs leave gaps, which count as missing only if the number of runs was
-//! planned. If a failure in a gap ends the resumed campaign, the totals still include the runs after the gap.
+//! A server campaign abandons its runs immediately after Ctrl-C, and once its time limit and its
+//! [`Overtime`](crate::Overtime) have passed. With several jobs, the abandoned runs leave gaps, which count
+//! as missing only if the number of runs was planned. If a failure in a gap ends the resumed campaign, the
+//! totals still include the runs after the gap.
 
 mod collector;
 mod confirm;
