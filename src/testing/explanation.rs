@@ -47,7 +47,8 @@ impl ExplainedRun {
     ) -> Result<Self, Unavailable> {
         let (recorded, journal) = Journal::of(run);
         let (outcome, kept) = recorded?;
-        let is_call_or_wait = |step: &Step| matches!(step, Step::Call(_) | Step::Sleep(_) | Step::Until(_));
+        let is_call_or_wait =
+            |step: &Step| matches!(step, Step::Call(_) | Step::Sleep(_) | Step::Until(_) | Step::TryUntil(_));
         Ok(Self { outcome, kept, journal, has_only_calls: scenario.steps.iter().all(is_call_or_wait) })
     }
 

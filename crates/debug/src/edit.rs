@@ -105,6 +105,10 @@ pub(super) fn parted(step: &Step, under: &ActiveStep, now: VirtualTime, done: &[
             let behind = Until { within: left(until.within), ..until.clone() };
             around(sleep(past), Some(Step::Until(behind)))
         }
+        Step::TryUntil(until) => {
+            let behind = Until { within: left(until.within), ..until.clone() };
+            around(sleep(past), Some(Step::TryUntil(behind)))
+        }
         Step::Always(Always { that, during }) => {
             let always = |during: Span| {
                 (during > Span::ZERO).then_some(Step::Always(Always { that: that.clone(), during }))

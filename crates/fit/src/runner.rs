@@ -80,6 +80,7 @@ fn waive_builtin_only(steps: &mut [Step]) {
     for step in steps {
         match step {
             Step::Until(Until { that, .. })
+            | Step::TryUntil(Until { that, .. })
             | Step::Assert(Assert { that, .. })
             | Step::Always(Always { that, .. }) => that.leave_out_builtin_only(true),
             Step::If(If { that, .. }) => assume_builtin_only(that),

@@ -66,7 +66,12 @@ fn lacking(step: &Step, node: &Declaration) -> Option<Lack> {
     }
 
     let by_ability = match step {
-        Step::Stall(_) | Step::StallRandomly(_) if !node.abilities().can_stall => Some(Lack::Threads),
+        Step::Stall(_) | Step::StallRandomly(_) | Step::ReleaseThreads(_) if !node.abilities().can_stall => {
+            Some(Lack::Threads)
+        }
+        Step::Stall(stall) if stall.site.is_some() && !node.server().is_some_and(|it| it.stalls_at_sites) => {
+            Some(Lack::Other("is no native server, which a `stall` at a `site` needs: use `before` and `at`"))
+        }
         _ => abilities::against_step(step, node).map(Lack::Ability),
     };
     let other = match step {

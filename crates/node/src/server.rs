@@ -28,6 +28,8 @@ pub struct ServerOffer {
     pub prints_events: bool,
     /// How many voters it can lose and still serve.
     pub fault_tolerance: FaultTolerance,
+    /// Whether its engine can stall a thread before a file operation at a site.
+    pub stalls_at_sites: bool,
 }
 
 /// How many voters a server can lose and still serve: the key `fault_tolerance` of its configuration.

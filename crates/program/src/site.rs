@@ -64,7 +64,8 @@ pub struct Site {
     /// Whether the call has had its effect.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub is_after: bool,
-    /// The program's own frames, innermost first: 1 to [`Site::FRAMES_MAX`].
+    /// The program's own frames, innermost first: at most [`Site::FRAMES_MAX`]. Only a stall at a file
+    /// site can have none.
     pub frames: Vec<Frame>,
 }
 

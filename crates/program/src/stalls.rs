@@ -16,11 +16,28 @@ pub struct Stall {
     pub site: Site,
     /// Which visit of the site this is at this instant, from 1.
     pub nth: u32,
-    /// How long.
+    /// How long, or [`Stall::UNTIL_RELEASED`].
     pub span: Span,
     /// Its kind.
     #[serde(default, skip_serializing_if = "StallKind::is_plain")]
     pub kind: StallKind,
+}
+
+impl Stall {
+    /// The span of a stall that lasts until it is released, or until its process ends.
+    pub const UNTIL_RELEASED: Span = Span::MAX;
+
+    /// Returns whether it lasts until it is released.
+    #[must_use]
+    pub fn is_open_ended(&self) -> bool {
+        self.span == Self::UNTIL_RELEASED
+    }
+
+    /// Returns the time at which it ends by itself, if it begins `now`.
+    #[must_use]
+    pub fn end(&self, now: u64) -> Option<u64> {
+        (!self.is_open_ended()).then(|| now.saturating_add(self.span.nanos()))
+    }
 }
 
 /// The kind of a stall.
@@ -55,6 +72,8 @@ pub struct PlannedStall {
     pub is_after: Option<bool>,
     /// [Names](crate::Frame::is) of frames that the site has in this order, innermost first.
     pub frames: Vec<String>,
+    /// The number of the file site whose operations count in place of calls. The caller keeps the sites.
+    pub file_site: Option<usize>,
     /// Which matching visit from now on, from 1.
     pub nth: u32,
     /// How long.
@@ -65,7 +84,9 @@ pub struct PlannedStall {
 
 impl PlannedStall {
     fn matches_call(&self, call: &str, is_after: bool) -> bool {
-        self.call.as_ref().is_none_or(|own| own == call) && self.is_after.is_none_or(|own| own == is_after)
+        self.file_site.is_none()
+            && self.call.as_ref().is_none_or(|own| own == call)
+            && self.is_after.is_none_or(|own| own == is_after)
     }
 
     fn matches(&self, site: &Site) -> bool {
@@ -130,8 +151,12 @@ pub struct Stalls {
     visits: BTreeMap<u64, u64>,
     /// The current instant, and the keys of the sites that were visited in it.
     instant: (u64, Vec<u64>),
-    /// The true time at which all stalls so far are over.
+    /// The true time at which all stalls so far are over, apart from the open-ended ones.
     over_at: u64,
+    /// Whether a thread waits for its release.
+    is_holding: bool,
+    /// The stall that is due before the file operation of the current call.
+    due: Option<(StallKind, Span)>,
 }
 
 fn mix(first: u64, second: u64) -> u64 {
@@ -177,6 +202,21 @@ impl Stalls {
         *self = Self { dropped: std::mem::take(&mut self.dropped), ..Self::default() };
     }
 
+    /// Ends the planned stalls, and notes that all threads go on. Returns whether there was any such stall,
+    /// or a stalled thread at this true time.
+    pub fn release(&mut self, now: u64) -> bool {
+        let has_effect = !self.planned.is_empty() || self.has_stalled_thread(now);
+        self.dropped.append(&mut self.planned);
+        self.over_at = 0;
+        self.is_holding = false;
+        has_effect
+    }
+
+    /// Notes that the node starts again, so that no thread waits for its release any more.
+    pub const fn note_start(&mut self) {
+        self.is_holding = false;
+    }
+
     /// Returns the planned stalls that no thread has reached.
     pub fn missed(&self) -> impl Iterator<Item = &PlannedStall> {
         self.dropped.iter().chain(&self.planned)
@@ -198,7 +238,7 @@ impl Stalls {
     /// Returns whether a stall that has begun lasts beyond this true time.
     #[must_use]
     pub const fn has_stalled_thread(&self, now: u64) -> bool {
-        now < self.over_at
+        self.is_holding || now < self.over_at
     }
 
     /// Returns whether a thread can stall before or after a call with this name, at any site.
@@ -250,8 +290,42 @@ impl Stalls {
         Some(self.stall(key, site, kind, span))
     }
 
+    /// Returns whether a stall is planned at a file site.
+    #[must_use]
+    pub fn awaits_file_site(&self) -> bool {
+        self.planned.iter().any(|stall| stall.file_site.is_some())
+    }
+
+    /// Returns whether a thread must stall before a call for a file. `matches` says how many operations of
+    /// that call are at a file site. The engine must then call [`Self::begin_at_file`].
+    pub fn is_due_at_file(&mut self, matches: impl Fn(usize) -> usize) -> bool {
+        let is_due =
+            |stall: &mut PlannedStall| stall.file_site.is_some_and(|it| matches(it) >= stall.nth as usize);
+        let due = self.planned.extract_if(.., is_due);
+        self.due = due.map(|stall| (StallKind::of_one_visit(stall.kills), stall.span)).max();
+        self.due.is_some()
+    }
+
+    /// Returns the stall that [is due](Self::is_due_at_file), for a thread at this site.
+    pub fn begin_at_file(&mut self, site: &Site) -> Option<Stall> {
+        let (kind, span) = self.due.take()?;
+        Some(Stall { nth: 1, ..self.stall(site.key(), site, kind, span) })
+    }
+
+    /// Counts a file operation that begins. If no thread could stall before it, the next match takes its
+    /// place.
+    pub fn count_file_operation(&mut self, is_at: impl Fn(usize) -> bool) {
+        for stall in self.planned.iter_mut().filter(|stall| stall.file_site.is_some_and(&is_at)) {
+            stall.nth = stall.nth.saturating_sub(1).max(1);
+        }
+    }
+
     fn stall(&mut self, key: u64, site: &Site, kind: StallKind, span: Span) -> Stall {
-        self.over_at = self.over_at.max(self.instant.0.saturating_add(span.nanos()));
+        if span == Stall::UNTIL_RELEASED {
+            self.is_holding = true;
+        } else {
+            self.over_at = self.over_at.max(self.instant.0.saturating_add(span.nanos()));
+        }
         let visits = self.instant.1.iter().filter(|other| **other == key).count();
         Stall { site: site.clone(), nth: u32::try_from(visits).unwrap_or(u32::MAX), span, kind }
     }
@@ -357,6 +431,7 @@ mod tests {
         let span = Span::from_millis(5);
         let frames = vec!["a.go:1".to_string(), "f3".to_string()];
         stalls.plan(PlannedStall {
+            file_site: None,
             call: Some("Lock".into()),
             is_after: None,
             frames,

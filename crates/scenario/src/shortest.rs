@@ -129,7 +129,7 @@ impl<'a> Edits<'a> {
         }
         if stands_alone(owner, only.name.as_str()) {
             self.keep_only(object, &only.value);
-        } else if matches!(owner, "until" | "assert") && is_empty(&only.value) {
+        } else if matches!(owner, "until" | "try_until" | "assert") && is_empty(&only.value) {
             self.keep_only(object, &only.name);
         }
     }
@@ -137,7 +137,9 @@ impl<'a> Edits<'a> {
     fn field(&mut self, owner: &str, field: &ObjectProp<'_>) {
         let name = field.name.as_str();
         let is_inline = match owner {
-            "until" | "assert" | "always" | "if" | "builtin_only" => crate::Predicate::NAMES.contains(&name),
+            "until" | "try_until" | "assert" | "always" | "if" | "builtin_only" => {
+                crate::Predicate::NAMES.contains(&name)
+            }
             "call" => matches!(name, "get" | "delete"),
             _ => false,
         };

@@ -53,6 +53,9 @@ pub enum Errno {
     BeyondLimit = 4096,
     /// The same for the files [in memory](crate::MEMORY_FILES_MAX).
     BeyondMemory = 4097,
+    /// The call has had no effect, because its thread [must stall](crate::Host::stalls_before). No program
+    /// may see this: the engine makes the call again after the stall.
+    Stalls = 4098,
 }
 
 impl Errno {

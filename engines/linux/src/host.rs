@@ -17,6 +17,17 @@ pub trait Host {
     /// Adds a record to the run, usually as a [note](Effects::note) of the process.
     fn record(record: FileRecord, fx: &mut Effects<'_, Self::Process>);
 
+    /// Returns whether a thread may have to stall before a file operation.
+    fn awaits_stall_site(_fx: &mut Effects<'_, Self::Process>) -> bool {
+        false
+    }
+
+    /// Returns whether a thread must stall before a call that would make these operations. The call then
+    /// fails with [`Errno::Stalls`](crate::Errno::Stalls).
+    fn stalls_before(_operations: &[FileOperation], _fx: &mut Effects<'_, Self::Process>) -> bool {
+        false
+    }
+
     /// Returns the machines' part of the [run state](Effects::notebook).
     fn notebook<'a>(fx: &'a mut Effects<'_, Self::Process>) -> &'a mut Notebook;
 }

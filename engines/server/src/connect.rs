@@ -114,8 +114,9 @@ pub fn implementation(mut server: Server, engine: Arc<dyn Engine>) -> Result<Imp
     }
 
     let client = engine.describe_client()?;
-    let offer =
+    let mut offer =
         offer(&mut server, &client).map_err(|error| ConnectError::InvalidClient(error.to_string()))?;
+    offer.stalls_at_sites = engine.stalls_at_sites();
 
     let (heartbeat_ns, election) = server.timing;
     let mut program = Program::default();
@@ -202,6 +203,7 @@ fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer,
         idle_choices: idle_choices(server, client)?,
         prints_events: server.events.is_some(),
         fault_tolerance: server.fault_tolerance,
+        stalls_at_sites: false,
     })
 }
 

@@ -39,6 +39,11 @@ pub trait Engine: Send + Sync {
         false
     }
 
+    /// Returns whether it can stall a thread before a file operation at a site.
+    fn stalls_at_sites(&self) -> bool {
+        false
+    }
+
     /// Returns where those starts are kept. Without that, each run bootstraps its own cluster.
     fn kept_starts(&self) -> Option<&KeptStarts> {
         None

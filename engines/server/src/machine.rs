@@ -50,6 +50,16 @@ impl Host for MachineHost {
         fx.note(note.into());
     }
 
+    fn awaits_stall_site(fx: Fx<'_, '_>) -> bool {
+        let node = fx.id();
+        fx.notebook::<program::Notebook>().awaits_stall_site(node)
+    }
+
+    fn stalls_before(operations: &[FileOperation], fx: Fx<'_, '_>) -> bool {
+        let node = fx.id();
+        fx.notebook::<program::Notebook>().stalls_before(node, operations)
+    }
+
     fn notebook<'a>(fx: Fx<'a, '_>) -> &'a mut Notebook {
         page(fx)
     }
@@ -82,6 +92,7 @@ pub struct Machine<T = ()> {
 impl<T> Machine<T> {
     /// Mounts the disk and starts the clocks. Also returns whether the disk is new.
     pub fn start(has_strict_files: bool, life: u32, fx: Fx<'_, '_>) -> (Self, bool) {
+        stalls(fx).note_start();
         let (files, is_new_disk) = Files::mount(LOG, has_strict_files, fx);
         let machine = Self {
             files,

@@ -226,7 +226,7 @@ impl Capsule {
         scenario.implementation = self.running_label().or(scenario.implementation);
         for step in &mut scenario.steps {
             let names: Vec<&mut String> = match step {
-                Step::Stall(stall) => stall.at.0.iter_mut().collect(),
+                Step::Stall(stall) if stall.site.is_none() => stall.at.0.iter_mut().collect(),
                 Step::StallRandomly(stalls) => stalls.at.0.iter_mut().collect(),
                 step => step.sites_mut().into_iter().filter_map(|site| site.at.as_mut()).collect(),
             };
@@ -272,7 +272,7 @@ impl Capsule {
                 Step::Stall(stall) if draws.coin() => {
                     stall.nth = *draws.pick(&[1, 2, 3, stall.nth.saturating_add(1)])
                 }
-                Step::Stall(stall) => stall.span = scaled(stall.span, draws, 100),
+                Step::Stall(stall) if !stall.is_open_ended() => stall.span = scaled(stall.span, draws, 100),
                 Step::CrashAt(CrashAt { site: Some(_), operation: OperationRef::Coming(nth), .. })
                 | Step::KillAt(KillAt { site: Some(_), operation: OperationRef::Coming(nth), .. }) => {
                     *nth = *draws.pick(&[1, 2, 3, nth.saturating_add(1)]);

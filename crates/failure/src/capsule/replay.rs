@@ -107,8 +107,13 @@ impl Observer<MessageFacts, Note> for Reached {
 impl Reached {
     /// Returns whether the run has missed the stall or site of a step, perhaps because its line has moved.
     fn lacks(&self, step: &Step) -> bool {
-        matches!(step, Step::Stall(stall) if !self.stalls.contains(&(stall.nodes.clone(), stall.span)))
-            || step.site().is_some_and(|site| self.missed_sites.contains(site))
+        match step {
+            Step::Stall(stall) => !self.stalls.iter().any(|(node, span)| {
+                // Only the run knows which node a name or a role stands for.
+                *span == stall.span && (*node == stall.nodes || stall.nodes.literal().is_none())
+            }),
+            _ => step.site().is_some_and(|site| self.missed_sites.contains(site)),
+        }
     }
 }
 

@@ -93,6 +93,7 @@ pub(crate) const fn of_step(step: &Step) -> &'static [FaultKind] {
         | Step::Resume(_)
         | Step::Stall(_)
         | Step::StallRandomly(_)
+        | Step::ReleaseThreads(_)
         | Step::HoldApplies(_)
         | Step::CompleteApply(_)
         | Step::ReleaseApplies(_) => &[Pauses],
@@ -120,6 +121,7 @@ pub(crate) const fn of_step(step: &Step) -> &'static [FaultKind] {
         }
         Step::Sleep(_)
         | Step::Until(_)
+        | Step::TryUntil(_)
         | Step::Assert(_)
         | Step::Always(_)
         | Step::Bind(_)

@@ -31,7 +31,7 @@ const NOT_DRAWN: [(&str, &[&str]); 11] = [
     ("adds something to a crash only for a program with files or sockets", &["kill", "kill_at"]),
     (
         "needs a whole program",
-        &["stall", "stall_randomly", "administer", "await_service", "reset_connections"],
+        &["stall", "stall_randomly", "release_threads", "administer", "await_service", "reset_connections"],
     ),
     ("belongs to the strategy `reactive`", &["provoke", "hold_pending"]),
     (
@@ -48,7 +48,10 @@ const NOT_DRAWN: [(&str, &[&str]); 11] = [
             "restore",
         ],
     ),
-    ("checks or waits for something, which may not happen", &["until", "assert", "always", "await_clients"]),
+    (
+        "checks or waits for something, which may not happen",
+        &["until", "try_until", "assert", "always", "await_clients"],
+    ),
     ("only names or describes something", &["pick", "mark", "note"]),
     ("only selects other steps, or ends the run", &["repeat", "choose", "stop"]),
     (

@@ -175,6 +175,7 @@ impl Injection {
                 before: None,
                 after: None,
                 at: Frames(vec![line]),
+                site: None,
                 nth: 1,
                 span: self.stall_span(script),
                 kill: false,

@@ -197,7 +197,9 @@ impl<'s> Course<'s> {
         let sleep = Step::Sleep(Sleep::For(past));
 
         match step.as_ref()? {
-            Step::Sleep(_) | Step::Until(_) | Step::Always(_) | Step::AwaitClients(_) => Some(vec![sleep]),
+            Step::Sleep(_) | Step::Until(_) | Step::TryUntil(_) | Step::Always(_) | Step::AwaitClients(_) => {
+                Some(vec![sleep])
+            }
             Step::Provoke(provoke) => {
                 Some(vec![Step::Provoke(Provoke { stop_after: Some(past), ..provoke.clone() })])
             }

@@ -69,7 +69,7 @@ impl Finder<'_> {
             }
 
             let name = match step {
-                Step::Until(it) => it.bind.as_ref(),
+                Step::Until(it) | Step::TryUntil(it) => it.bind.as_ref(),
                 Step::Assert(it) => it.bind.as_ref(),
                 Step::Propose(it) => it.bind.as_ref(),
                 Step::Read(it) => it.bind.as_ref(),

@@ -9,11 +9,15 @@ use crate::observers::{Cluster, all_nodes};
 use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
 use seaworthy_program::{PlannedStall, Stalls};
-use seaworthy_scenario::{Jump, Scenario};
+use seaworthy_scenario::{FileSite, Jump, Scenario};
 use sim_core::ProcessId;
 
-/// Describes where a thread is to stall.
-pub(crate) fn point(stall: &PlannedStall) -> String {
+/// Describes where a thread is to stall. `site` is its file site, if it has one.
+pub(crate) fn point(stall: &PlannedStall, site: Option<&FileSite>) -> String {
+    if let Some(site) = site {
+        return format!(" before the {site}");
+    }
+
     let side = if stall.is_after == Some(true) { "after" } else { "before" };
     let mut text = stall.call.as_ref().map(|call| format!(" {side} `{call}`")).unwrap_or_default();
     if !stall.frames.is_empty() {
@@ -38,7 +42,8 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &S
 
     for (index, stall) in notebook.missed_stalls() {
         let node = all_nodes(sim).nth(index).expect("only nodes stall");
-        let point = point(stall).trim_start().to_string();
+        let site = stall.file_site.map(|number| &notebook.stall_sites[number]);
+        let point = point(stall, site).trim_start().to_string();
         caveats.push(Caveat::new(CaveatFacts::MissedStall { node, point }, &[]));
     }
     if notebook.has_opaque_entries {
@@ -103,6 +108,14 @@ impl Driver<'_> {
     /// Returns the stalls that are still to come on a node.
     pub(crate) fn stalls(&mut self, node: ProcessId) -> &mut Stalls {
         self.sim.notebook_mut::<Notebook>().stalls(node)
+    }
+
+    /// Lets the stalled threads of a node go on, and cancels its planned stalls.
+    pub(crate) fn release_threads(&mut self, node: ProcessId) {
+        let now = self.sim.now().nanos();
+        let has_effect = self.stalls(node).release(now);
+        self.result.add_effect(has_effect);
+        self.request(node, Request::EndStalls);
     }
 
     /// Draws the random stalls from now on with another seed. The sites stay, because a step has chosen them.

@@ -67,7 +67,7 @@ fn of_steps(steps: &[Step], keys: &mut Vec<Key>) {
         match step {
             Step::Call(call) => keys.extend(call.op.key().cloned()),
             Step::Read(read) => keys.extend(read.key.clone()),
-            Step::Until(until) => of_predicate(&until.that, keys),
+            Step::Until(until) | Step::TryUntil(until) => of_predicate(&until.that, keys),
             Step::Assert(assert) => of_predicate(&assert.that, keys),
             Step::Always(always) => of_predicate(&always.that, keys),
             Step::If(condition) => of_predicate(&condition.that, keys),

@@ -124,7 +124,7 @@ impl<'a> Examples<'a> {
         for step in steps {
             self.add(step.verb(), file, step);
             match step {
-                Step::Until(until) => self.predicate(file, &until.that),
+                Step::Until(until) | Step::TryUntil(until) => self.predicate(file, &until.that),
                 Step::Assert(assert) => self.predicate(file, &assert.that),
                 Step::Always(always) => self.predicate(file, &always.that),
                 Step::If(condition) => self.predicate(file, &condition.that),

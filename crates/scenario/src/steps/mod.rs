@@ -165,6 +165,9 @@ steps! {
         "sleep" Sleep(Sleep);
         /// Waits until a predicate holds. The scenario fails if it does not in time.
         "until" Until(Until);
+        /// Waits as `until` does, but the scenario goes on if the predicate does not hold in time. The name
+        /// in `bind` then keeps its nodes, or stands for no node if it is new.
+        "try_until" TryUntil(Until);
         /// Fails the scenario unless a predicate holds now.
         "assert" Assert(Assert);
         /// Lets time pass while a predicate must hold.
@@ -286,10 +289,13 @@ steps! {
         "set_crash_mode" SetCrashMode(SetCrashMode);
     }
     Processes "Threads of programs" {
-        /// Stalls one thread at a lock, call or write.
+        /// Stalls one thread at a lock, call, write or file operation.
         "stall" Stall(StallThread);
         /// Stalls threads at random.
         "stall_randomly" StallRandomly(StallRandomly);
+        /// Lets the stalled threads of nodes go on, and cancels each `stall` of theirs that has not begun.
+        /// `stall_randomly` stays in force.
+        "release_threads" ReleaseThreads(Nodes);
     }
     Processes "Timers and clocks" {
         /// Holds election and heartbeat timers: they fire only by `tick` until released, even after a crash.

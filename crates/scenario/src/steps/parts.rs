@@ -36,6 +36,22 @@ impl Predicate {
         targets.iter().any(depends_on_leader)
     }
 
+    /// Returns the only nodes whose leadership decides its result, if it names them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn possible_leaders(&self) -> Option<&Target> {
+        let among = match self {
+            Self::SingleLeader(asked) => asked.among.as_ref()?,
+            Self::NoLeader(asked) => asked.among.as_ref()?,
+            _ => return None,
+        };
+
+        // The predicate itself counts as one such target.
+        let mut targets = Vec::new();
+        add_targets_of(self, &mut targets);
+        (targets.iter().filter(|target| depends_on_leader(target)).count() == 1).then_some(among)
+    }
+
     /// Replaces each `builtin_only` by the constant that helps the predicate to have the `wanted` result.
     #[doc(hidden)]
     pub fn leave_out_builtin_only(&mut self, wanted: bool) {

@@ -1,4 +1,4 @@
-//! File sites, which limit a crash or a disk error to certain file operations of a program.
+//! File sites, which limit a crash, a disk error or a stall to certain file operations of a program.
 
 use crate::steps::{Checker, Step};
 use crate::wildcard::matches_whole;
@@ -152,6 +152,7 @@ impl Step {
             Self::CrashAt(crash) => crash.site.as_deref(),
             Self::KillAt(kill) => kill.site.as_deref(),
             Self::FailWrite(fail) => fail.site.as_deref(),
+            Self::Stall(stall) => stall.site.as_deref(),
             _ => None,
         }
     }
@@ -162,6 +163,7 @@ impl Step {
             Self::CrashAt(crash) => Vec::from_iter(crash.site.as_deref_mut()),
             Self::KillAt(kill) => Vec::from_iter(kill.site.as_deref_mut()),
             Self::FailWrite(fail) => Vec::from_iter(fail.site.as_deref_mut()),
+            Self::Stall(stall) => Vec::from_iter(stall.site.as_deref_mut()),
             Self::Repeat(repeat) => repeat.steps.iter_mut().flat_map(Self::sites_mut).collect(),
             Self::Choose(branches) => {
                 branches.iter_mut().flat_map(|branch| &mut branch.steps).flat_map(Self::sites_mut).collect()
@@ -217,6 +219,10 @@ mod tests {
             (json!({ "fail_write": { "nodes": 0, "what": "append", "site": sync } }), "never fails"),
             (json!({ "fail_write": { "nodes": 0, "what": "fsync", "site": write } }), "never fails"),
             (json!({ "fail_write": { "nodes": 0, "what": "fsync", "site": long } }), "4097 bytes"),
+            (json!({ "stall": { "nodes": 0, "site": {} } }), "an empty site"),
+            (json!({ "stall": { "nodes": 0, "site": sync, "before": "fsync" } }), "at one point"),
+            (json!({ "stall": { "nodes": 0, "site": sync, "at": "cut" } }), "at one point"),
+            (json!({ "stall": { "nodes": 0, "site": sync, "kill": true } }), "never kills"),
         ] {
             let text = json!({ "name": "x", "nodes": 1, "steps": [step] }).to_string();
             let error = Scenario::parse("x.json", &text).unwrap_err().render(false, 200);

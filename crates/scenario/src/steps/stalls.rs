@@ -3,6 +3,7 @@
 use crate::form::{read_forms, schema};
 use crate::steps::Checker;
 use crate::steps::on_nodes;
+use crate::steps::sites::FileSite;
 use crate::target::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, Serializer};
@@ -11,15 +12,16 @@ use sim_core::{Ratio, Span};
 /// The most frames by which a site is known.
 const FRAMES_MAX: usize = seaworthy_record::record::Site::FRAMES_MAX;
 
-/// Stalls one thread of each node: the next thread that reaches a matching lock, call or write. The other
-/// threads go on. The node may be down now. Only Go programs and servers have threads: the scenario is
-/// skipped for other nodes.
+/// Stalls one thread of each node: the next thread that reaches a matching lock, call, write or file
+/// operation. The other threads go on. The node may be down now. Only Go programs and servers have threads:
+/// the scenario is skipped for other nodes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(extend("examples" = [
     { "nodes": "leader", "after": "StoreLogs", "for": "1s" },
     { "nodes": 1, "before": "Lock", "at": ["state.go:96", "runLeader"], "nth": 2, "for": "420ms" },
     { "nodes": 2, "before": "Rename", "for": "100ms", "kill": true },
+    { "nodes": 1, "site": { "action": "rename", "path": "*/db.tmp*" } },
 ]))]
 pub struct StallThread {
     /// The nodes.
@@ -35,16 +37,54 @@ pub struct StallThread {
     /// Where the program makes that call. Default: anywhere.
     #[serde(default, skip_serializing_if = "Frames::is_empty")]
     pub at: Frames,
+    /// The thread stalls before a file operation at this site, in place of `before`, `after` and `at`. The
+    /// operations count as for `crash_at`. Only for a native server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub site: Option<Box<FileSite>>,
     /// Stalls at the n-th match from now on. Default 1: the next match.
     #[serde(default = "first", skip_serializing_if = "is_first")]
     #[schemars(range(min = 1))]
     pub nth: u32,
-    /// How long.
-    #[serde(rename = "for")]
+    /// How long. Default: until `release_threads`, the end of the process, or the liveness check.
+    #[serde(rename = "for", default = "until_released", skip_serializing_if = "is_until_released")]
     pub span: Span,
-    /// Whether the node is killed at the end of the stall. Default false: the thread goes on.
+    /// Whether the node is killed at the end of `for`. Default false: the thread goes on.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub kill: bool,
+}
+
+impl StallThread {
+    /// The `span` of a stall without `for`, which lasts until it is released.
+    pub const UNTIL_RELEASED: Span = seaworthy_record::record::Stall::UNTIL_RELEASED;
+
+    /// Returns a stall before the `nth` operation at a site, which lasts until it is released.
+    #[must_use]
+    pub fn at_site(nodes: Target, site: FileSite, nth: u32) -> Self {
+        Self {
+            nodes,
+            before: None,
+            after: None,
+            at: Frames::default(),
+            site: Some(Box::new(site)),
+            nth,
+            span: Self::UNTIL_RELEASED,
+            kill: false,
+        }
+    }
+
+    /// Returns whether it lasts until it is released.
+    #[must_use]
+    pub fn is_open_ended(&self) -> bool {
+        is_until_released(&self.span)
+    }
+}
+
+const fn until_released() -> Span {
+    StallThread::UNTIL_RELEASED
+}
+
+fn is_until_released(span: &Span) -> bool {
+    *span == StallThread::UNTIL_RELEASED
 }
 
 const fn first() -> u32 {
@@ -153,7 +193,22 @@ fn check(stall: &StallThread, c: &mut Checker) {
 
     c.under("at", |c| check_frames(&stall.at, c));
     c.under("nth", |c| c.between(stall.nth.into(), 1, u32::MAX.into()));
-    c.under("for", |c| c.time(stall.span));
+    if let Some(site) = &stall.site {
+        c.wrong_if(stall.before.is_some() || stall.after.is_some() || !stall.at.is_empty(), || {
+            "a thread stalls at one point: expected `site` without `before`, `after` and `at`\n\
+             a line or a function belongs in the `at` of the site"
+                .to_owned()
+        });
+        c.under("site", |c| site.check(c));
+    }
+
+    if stall.is_open_ended() {
+        c.wrong_if(stall.kill, || {
+            "a stall without an end never kills: expected `for` with `kill`".to_owned()
+        });
+    } else {
+        c.under("for", |c| c.time(stall.span));
+    }
 }
 
 fn check_frames(frames: &Frames, c: &mut Checker) {

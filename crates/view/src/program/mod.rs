@@ -58,6 +58,9 @@ pub(crate) fn length(span: Span) -> String {
 
 /// Returns ``stalled for 420 ms before `Lock` at raft.go:312``.
 pub(crate) fn stall_in_words(stall: &Stall) -> String {
+    if stall.is_open_ended() {
+        return format!("stalled {}, until its release", stall.site);
+    }
     let end = if stall.kind == StallKind::Kill { ", to be killed there" } else { "" };
     format!("stalled for {} {}{end}", length(stall.span), stall.site)
 }

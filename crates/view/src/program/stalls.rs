@@ -43,7 +43,7 @@ impl Stalled {
     /// that may be the drift of its clock.
     pub(crate) fn is_cut_short(&self) -> bool {
         let is_early = |end: Stamp| end.at.since(self.begin.at).nanos() < self.stall.span.nanos() / 10 * 9;
-        self.has_gone_on && self.end.is_some_and(is_early)
+        self.has_gone_on && !self.stall.is_open_ended() && self.end.is_some_and(is_early)
     }
 
     /// Returns whether a record comes during the stall.

@@ -11,6 +11,7 @@
 //! | `freeing.rs` | when a removed file is freed |
 //! | `lookups.rs` | which calls want a file that a crash has lost or damaged |
 //! | `paths.rs` | what a path names |
+//! | `stalls.rs` | before which calls a thread stalls |
 //! | `queries.rs`, `updates.rs`, `syncs.rs` | the rules of the three kinds of call |
 
 mod answers;
@@ -19,6 +20,7 @@ mod freeing;
 mod lookups;
 mod paths;
 mod queries;
+mod stalls;
 mod syncs;
 mod updates;
 
@@ -188,6 +190,11 @@ impl<H: Host> Files<H> {
             Err(errno) => return Some(Err(errno)),
         };
         let Some(request) = self.sync_after(handle, call, &answer) else { return Some(Ok(answer)) };
+        if let FileCall::Sync(_) = call
+            && let Err(errno) = self.stall_before_sync(request.inode(), fx)
+        {
+            return Some(Err(errno));
+        }
         self.begin_sync(waiter, request, answer, epoch, fx);
         None
     }
@@ -230,6 +237,8 @@ impl<H: Host> Files<H> {
     }
 
     fn change(&mut self, inode: Inode, change: Change, fx: Fx<'_, '_, H>) -> Result<(), Errno> {
+        self.stall_before_change(inode, &change, fx)?;
+
         let time = self.time;
         let modified = match change.entries() {
             [None, None] => [Some(inode), None],

@@ -22,6 +22,13 @@ pub(super) struct SyncRequest {
     reporter: Option<Handle>,
 }
 
+impl SyncRequest {
+    /// Returns the file or directory that its record names.
+    pub(super) const fn inode(self) -> Inode {
+        self.coverage.scope.inode
+    }
+}
+
 /// A sync in progress.
 #[derive(Clone, Debug)]
 pub(super) struct RunningSync {
@@ -84,7 +91,7 @@ impl<H: Host> Files<H> {
         epoch: u64,
         fx: Fx<'_, '_, H>,
     ) {
-        let inode = request.coverage.scope.inode;
+        let inode = request.inode();
         let path = paths::of_inode(self.view(fx.tree()), inode);
         let operation = self.record(inode, FileAction::Sync, path, fx);
         let sync = fx.sync_only(request.coverage, epoch);
@@ -114,7 +121,7 @@ impl<H: Host> Files<H> {
     /// Returns whether the handle of a sync has a failure to report, which it then never reports again.
     fn take_error(&mut self, request: SyncRequest, fx: Fx<'_, '_, H>) -> bool {
         let Some(open) = request.reporter.and_then(|handle| self.open.get_mut(&handle)) else { return false };
-        match request.coverage.scope.inode {
+        match request.inode() {
             Inode::ALL => fx.take_sync_error(&mut open.disk_errors),
             // The program may have closed the handle meanwhile, and opened another file.
             inode => inode == open.inode && fx.take_sync_error(&mut open.errors),

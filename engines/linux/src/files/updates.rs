@@ -29,6 +29,7 @@ impl<H: Host> Files<H> {
         match update {
             Update::Open { path, flags, mode } => return self.open_path(inode, path, flags, mode, fx),
             Update::Write { offset, flags, bytes } => {
+                self.stall_before_write(inode, flags, bytes, fx)?;
                 return self.write(handle, offset, flags, bytes, fx);
             }
             Update::Store { offset, bytes } if is_in_memory(inode) => {

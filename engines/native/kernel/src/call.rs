@@ -58,6 +58,8 @@ pub(crate) enum Incomplete {
     Failed(Errno),
     /// It must be made again.
     Waits(Wait),
+    /// It must be made again after a stall before its file operation.
+    Stalls,
     /// It has replaced the registers of its thread, or ended the thread.
     Leaves,
     /// We cannot answer as Linux would, for this reason. The run has no verdict.
@@ -75,7 +77,7 @@ impl fmt::Display for Incomplete {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Failed(error) => f.write_str(error.description().unwrap_or("an unknown error")),
-            Self::Waits(_) => f.write_str("it waits"),
+            Self::Waits(_) | Self::Stalls => f.write_str("it waits"),
             Self::Leaves => f.write_str("it has ended"),
             Self::Unsupported(why) => f.write_str(why),
         }
@@ -128,6 +130,8 @@ pub(crate) enum OnSignal {
 pub(crate) struct Attempt {
     /// Whether it has waited before.
     pub(crate) is_repeated: bool,
+    /// Whether it has stalled before a file operation.
+    pub(crate) has_stalled: bool,
     /// The time at which it gives up.
     deadline: Option<u64>,
     /// The bytes or items that it has moved so far.

@@ -40,6 +40,10 @@ impl Engine for NativeEngine {
         Some(SETUP_LIMIT)
     }
 
+    fn stalls_at_sites(&self) -> bool {
+        true
+    }
+
     fn may_diverge(&self) -> bool {
         true
     }

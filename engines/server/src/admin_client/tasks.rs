@@ -153,15 +153,33 @@ pub(crate) fn poll(
     nodes: &[ProcessId],
     limit: Span,
 ) -> Result<SmallMap<ProcessId, Reply>, Halt> {
+    begin_poll(driver, nodes, limit);
+    driver.await_state(limit, &|sim| nodes.iter().all(|node| has_replied(sim, *node)))?;
+    Ok(core::mem::take(&mut state(driver).leaders.replies))
+}
+
+/// Sends the questions of a [`poll`].
+pub(crate) fn begin_poll(driver: &mut Driver<'_>, nodes: &[ProcessId], limit: Span) {
     state(driver).leaders.replies.clear();
     for node in nodes.iter().copied() {
         assign(driver, Task::new(Job::Leader, node, limit));
     }
+}
 
-    let have_all_replied =
-        |cluster: &ClusterState| nodes.iter().all(|node| cluster.leaders.replies.contains_key(node));
-    driver.await_state(limit, &|sim| state_in(sim).is_some_and(have_all_replied))?;
-    Ok(core::mem::take(&mut state(driver).leaders.replies))
+/// Returns whether a node has replied to the current poll.
+pub(crate) fn has_replied(sim: &Cluster<'_>, node: ProcessId) -> bool {
+    state_in(sim).is_some_and(|cluster| cluster.leaders.replies.contains_key(&node))
+}
+
+/// Returns whether a fault may keep a node from answering the admin client: a pause, a stalled thread, held
+/// writes, or a link between the two that passes nothing.
+pub(crate) fn is_held(sim: &Cluster<'_>, node: ProcessId) -> bool {
+    let client = ProcessId(sim.count() - 1);
+    sim.is_paused(node)
+        || sim.is_stalled(node)
+        || !sim.is_clear(client, node)
+        || !sim.is_clear(node, client)
+        || sim.notebook::<Notebook>().is_some_and(|it| it.has_stalled_thread(node, sim.now()))
 }
 
 /// Waits for the calls that are open or requested. Each ends at its time limit.

@@ -4,7 +4,7 @@
 //! it need not serve, may exit, and blocks every later `join`.
 
 use super::damage;
-use crate::admin_client::tasks::{ask_last, assign, operate, reachable, state};
+use crate::admin_client::tasks::{ask_last, assign, is_held, operate, reachable, state};
 use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
 use seaworthy_checker::record::{Directive, StepRefusal};
@@ -139,7 +139,8 @@ fn add_server(driver: &mut Driver<'_>, process: ProcessId, within: Span) -> Resu
     Ok(answered)
 }
 
-/// Asks the members in turn, until one may have taken the request. The subject itself comes last.
+/// Asks the members in turn, until one may have taken the request. Held nodes come late, and the subject
+/// itself comes last.
 fn change_members(
     driver: &mut Driver<'_>,
     name: &str,
@@ -149,6 +150,7 @@ fn change_members(
     let deadline = driver.sim.now().after(within);
     let mut nodes = reachable(driver);
     nodes.retain(|node| state(driver).layout[*node].role.administers(name));
+    ask_last(&mut nodes, &|node| is_held(&driver.sim, node));
     ask_last(&mut nodes, &|node| node == subject);
 
     let mut answered = Answered::unasked("no member can be reached".into());

@@ -163,7 +163,7 @@ impl ClusterKind for ThroughClients {
             start::finish_bootstrap(driver, &self.server)?;
         }
         if step.needs_leader() {
-            leaders::find_leaders(driver, &self.server)?;
+            leaders::find_leaders_for(driver, &self.server, step.predicate())?;
         }
         if let Step::Call(_) = step {
             clients(driver).reachable = layout(driver).endpoints(&reachable(driver));
@@ -179,7 +179,7 @@ impl ClusterKind for ThroughClients {
         is_over: &mut dyn FnMut(&Evaluator<'_>) -> bool,
     ) -> Result<(), Halt> {
         if predicate.needs_leader() {
-            leaders::poll_until(driver, &self.server, deadline, is_over)
+            leaders::poll_until(driver, &self.server, predicate, deadline, is_over)
         } else {
             driver.watch_records(predicate, deadline, is_over)
         }

@@ -22,6 +22,7 @@ impl RecordedStall {
             before: (!site.is_after).then(|| site.call.clone()),
             after: site.is_after.then(|| site.call.clone()),
             at: Frames(site.frames.iter().map(Frame::to_string).collect()),
+            site: None,
             nth: *nth,
             span: *span,
             kill: *kind == StallKind::Kill,

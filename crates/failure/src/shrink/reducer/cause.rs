@@ -13,6 +13,10 @@ use seaworthy_scenario::{Family, Scenario, Sleep, Step, document, index_of_step}
 const HEAL_ALL: &str = r#"["heal", { "release": "all" }, { "release_timers": "all" }, { "resume": "all" },
     { "release_writes": "all" }, { "restart": "crashed" }]"#;
 
+/// Ends the stalls of threads.
+const END_STALLS: &str =
+    r#"[{ "stall_randomly": { "nodes": "all", "sites": "0%" } }, { "release_threads": "all" }]"#;
+
 /// How long a repair waits, in longest election timeouts. That lets a healthy cluster recover even after a
 /// few split votes.
 const TIMEOUTS: u64 = 10;
@@ -43,10 +47,7 @@ impl Cause {
         let wait = [Step::Sleep(Sleep::For(scenario.raft.election_timeout.1.times(TIMEOUTS)))];
         let mut heal: Vec<Step> = document(HEAL_ALL).expect("these are steps");
         if reducer.abilities.can_stall {
-            heal.push(
-                document(r#"{ "stall_randomly": { "nodes": "all", "sites": "0%" } }"#)
-                    .expect("this is a step"),
-            );
+            heal.extend(document::<Vec<Step>>(END_STALLS).expect("these are steps"));
         }
         let mut passes = |steps: Vec<Step>| passes_after(reducer, scenario, steps, failed);
         Some(Self {

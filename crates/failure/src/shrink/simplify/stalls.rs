@@ -30,8 +30,8 @@ pub(crate) fn earlier(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 /// Returns a stall at the first match, and with rounder lengths.
 pub(crate) fn simpler(stall: &StallThread) -> Vec<Step> {
     let first = (stall.nth > 1).then(|| StallThread { nth: 1, ..stall.clone() });
-    let rounder =
-        super::times::rounder(stall.span).into_iter().map(|span| StallThread { span, ..stall.clone() });
+    let spans = if stall.is_open_ended() { Vec::new() } else { super::times::rounder(stall.span) };
+    let rounder = spans.into_iter().map(|span| StallThread { span, ..stall.clone() });
     first.into_iter().chain(rounder).map(Step::Stall).collect()
 }
 

@@ -6,9 +6,10 @@
 use super::Fx;
 use core::any::Any;
 use seaworthy_outcome::{CallLog, Caveat, LoadedFiles, ServerWarning};
-use seaworthy_program::{PlannedStall, Stalls};
-use sim_core::ProcessId;
+use seaworthy_program::{FileOperation, PlannedStall, Stalls};
+use seaworthy_scenario::FileSite;
 use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -50,6 +51,8 @@ pub struct Notebook {
     /// The processes that have printed more than their records hold.
     pub(crate) cut_logs: SmallSet<ProcessId>,
     stalls: Vec<Stalls>,
+    /// The file sites of planned stalls, by their numbers.
+    pub(crate) stall_sites: Vec<FileSite>,
     installs: SmallMap<ProcessId, Installs>,
     extensions: Vec<Box<dyn Extension>>,
 }
@@ -172,6 +175,39 @@ impl Notebook {
             self.stalls.resize_with(node.index() + 1, Stalls::default);
         }
         &mut self.stalls[node.index()]
+    }
+
+    /// Returns whether a thread of a node is stalled at this time.
+    #[must_use]
+    pub fn has_stalled_thread(&self, node: ProcessId, now: VirtualTime) -> bool {
+        self.stalls.get(node.index()).is_some_and(|stalls| stalls.has_stalled_thread(now.nanos()))
+    }
+
+    /// Returns the number by which planned stalls know a file site.
+    pub(crate) fn number_stall_site(&mut self, site: &FileSite) -> usize {
+        self.stall_sites.iter().position(|other| other == site).unwrap_or_else(|| {
+            self.stall_sites.push(site.clone());
+            self.stall_sites.len() - 1
+        })
+    }
+
+    /// Returns whether a stall waits for a file site on a node.
+    #[must_use]
+    pub fn awaits_stall_site(&self, node: ProcessId) -> bool {
+        self.stalls.get(node.index()).is_some_and(Stalls::awaits_file_site)
+    }
+
+    /// Returns whether a thread of a node must stall before a call that makes these operations.
+    pub fn stalls_before(&mut self, node: ProcessId, operations: &[FileOperation]) -> bool {
+        let matches = |site: usize| operations.iter().filter(|it| self.stall_sites[site].matches(it)).count();
+        self.stalls.get_mut(node.index()).is_some_and(|stalls| stalls.is_due_at_file(matches))
+    }
+
+    /// Counts an operation that begins, for the stalls at file sites.
+    pub(super) fn count_for_stalls(&mut self, node: ProcessId, operation: &FileOperation) {
+        if let Some(stalls) = self.stalls.get_mut(node.index()) {
+            stalls.count_file_operation(|site| self.stall_sites[site].matches(operation));
+        }
     }
 
     /// Returns the planned stalls that no thread has reached, each with the number of its node.

@@ -3,7 +3,8 @@
 //! They wait in the run state, which no crash or wipe changes. The disk learns of one only when its operation
 //! begins, and from then on it is like a fault that has counted all operations.
 //!
-//! A fault at a site replaces the counted fault of the same kind, and the same faults disarm both.
+//! A fault at a site replaces the counted fault of the same kind, and the same faults disarm both. A
+//! stall at a site counts the same operations, but waits among the other stalls of its node.
 
 use super::{Fx, Notebook, page};
 use seaworthy_program::{FileAction, FileOperation};
@@ -45,10 +46,13 @@ pub fn visit_site(operation: &FileOperation, fx: Fx<'_, '_>) {
         return;
     }
 
+    let node = fx.id();
+    fx.notebook::<Notebook>().count_for_stalls(node, operation);
+
     let is_sync = operation.action == FileAction::Sync;
     let failure = if is_sync { SiteFaultKind::FailSync } else { SiteFaultKind::FailChange };
     for kind in [SiteFaultKind::Crash, failure] {
-        let key = (fx.id(), kind);
+        let key = (node, kind);
         let armed = page::<SiteFaults>(fx).0.get_mut(&key);
         let Some(armed) = armed.filter(|armed| armed.site.matches(operation)) else { continue };
         if armed.after > 0 {

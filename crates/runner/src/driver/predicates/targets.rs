@@ -23,6 +23,13 @@ impl Evaluator<'_> {
         self.sorted(target, None)
     }
 
+    /// Returns the nodes of such a target, unless it has an error.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn known_nodes(&self, target: &Target) -> Option<Vec<ProcessId>> {
+        self.nodes_of(target).ok()
+    }
+
     fn sorted(&self, target: &Target, draws: Option<&mut RandomStream>) -> Result<Vec<ProcessId>, Unmet> {
         let mut nodes = self.collect(target, draws)?;
         nodes.sort_unstable();

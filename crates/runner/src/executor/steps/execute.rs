@@ -16,6 +16,7 @@ impl Executor<'_> {
             // flow.rs
             Step::Sleep(sleep) => self.sleep(step, *sleep),
             Step::Until(until) => self.watching_lines(&until.that, |executor| executor.until(until)),
+            Step::TryUntil(until) => self.watching_lines(&until.that, |executor| executor.try_until(until)),
             Step::Assert(assert) => self.assert(assert),
             Step::Always(always) => self.watching_lines(&always.that, |executor| executor.always(always)),
             Step::Bind(bind) => self.nodes(step, &bind.to).map(|nodes| self.bind(&bind.name, nodes)),
@@ -102,6 +103,7 @@ impl Executor<'_> {
             // stalls.rs
             Step::Stall(stall) => self.stall(step, stall),
             Step::StallRandomly(stall) => self.stall_randomly(step, stall),
+            Step::ReleaseThreads(nodes) => self.release_threads(step, nodes),
 
             // operations.rs, replace.rs, servers.rs
             Step::Administer(administer) => self.administer(step, administer),

@@ -71,25 +71,44 @@ impl Executor<'_> {
     }
 
     pub(super) fn until(&mut self, until: &Until) -> Result<(), Halt> {
+        let Some(Reason { text: reason, detail }) = self.wait("until", until)? else { return Ok(()) };
+
+        let predicate = text(&until.that);
+        let within = until.within;
+        let detail = self.with_clause(detail, &until.that);
+        Err(self.driver.failed(None, Facts::UntilTimedOut { predicate, within, reason, detail }))
+    }
+
+    pub(super) fn try_until(&mut self, until: &Until) -> Result<(), Halt> {
+        if self.wait("try_until", until)?.is_none() {
+            return Ok(());
+        }
+
+        self.driver.track_step("try_until", None);
+        let start = format_args!("gave up after {} waiting until", until.within);
+        self.annotate_predicate(start, &until.that, None);
+        if let Some(name) = until.bind.as_ref().filter(|name| !self.driver.memory.names.contains_key(name)) {
+            self.bind(name, Vec::new());
+        }
+        Ok(())
+    }
+
+    /// Waits until a predicate holds, and binds its node. Returns why it does not hold, if the time is over.
+    fn wait(&mut self, verb: &'static str, until: &Until) -> Result<Option<Reason>, Halt> {
         let deadline = self.driver.sim.now().after(until.within);
-        let that = self.demanded("until", &until.that)?;
+        let that = self.demanded(verb, &until.that)?;
         self.driver.advance_until(&that, deadline)?;
 
         let subject = match self.driver.evaluator().explain(&that) {
             Ok(subject) => subject,
-            Err(Unmet::False(Reason { text: reason, detail })) => {
-                let predicate = text(&until.that);
-                let within = until.within;
-                let detail = self.with_clause(detail, &until.that);
-                let facts = Facts::UntilTimedOut { predicate, within, reason, detail };
-                return Err(self.driver.failed(None, facts));
-            }
-            Err(Unmet::Error(error)) => return Err(self.not_evaluated("until", &until.that, &error)),
+            Err(Unmet::False(reason)) => return Ok(Some(reason)),
+            Err(Unmet::Error(error)) => return Err(self.not_evaluated(verb, &until.that, &error)),
         };
 
-        self.driver.track_predicate("until", &that);
+        self.driver.track_predicate(verb, &that);
         self.annotate_predicate("waited until", &until.that, subject);
-        self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)
+        self.bind_result(until.bind.as_ref(), subject.into_iter().collect(), NOT_ABOUT_ONE)?;
+        Ok(None)
     }
 
     pub(super) fn assert(&mut self, assert: &Assert) -> Result<(), Halt> {

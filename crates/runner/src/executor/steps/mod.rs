@@ -355,6 +355,7 @@ fn before_nodes(step: &Step) -> String {
         Step::SendSnapshot(_) => "send a snapshot from".to_string(),
         Step::DropAfter(_) => "drop the messages of".to_string(),
         Step::SlowDisk(_) => "set the speed of the disk of".to_string(),
+        Step::ReleaseThreads(_) => "release the threads of".to_string(),
         Step::Wipe(_) => "wipe the disk of".to_string(),
         Step::Rot(_) => "rot a byte on the disk of".to_string(),
         _ => format!("{verb} on"),

@@ -1,13 +1,14 @@
 //! Steps that stall threads of programs.
 
 use super::marks::mark_kind;
-use crate::driver::Halt;
+use crate::adapter::program::Notebook;
 use crate::driver::run_state::point;
+use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::executor::steps::Lazy;
 use crate::observers::idle::Trigger;
 use seaworthy_program::{PlannedStall, RandomStalls};
-use seaworthy_scenario::{StallRandomly, StallThread, Step, Target};
+use seaworthy_scenario::{Nodes, StallRandomly, StallThread, Step, Target};
 use sim_core::{ProcessId, RandomStream, Ratio, Span};
 
 /// The longest drag, unless the step sets it.
@@ -28,7 +29,9 @@ impl Executor<'_> {
     pub(super) fn stall(&mut self, step: &Step, stall: &StallThread) -> Result<(), Halt> {
         let nodes = self.nodes_with_threads(step, &stall.nodes)?;
         let call = stall.before.as_ref().or(stall.after.as_ref());
+        let site = stall.site.as_deref();
         let planned = PlannedStall {
+            file_site: site.map(|it| self.driver.sim.notebook_mut::<Notebook>().number_stall_site(it)),
             call: call.cloned(),
             is_after: call.map(|_| stall.after.is_some()),
             frames: stall.at.0.clone(),
@@ -38,14 +41,14 @@ impl Executor<'_> {
         };
 
         let list = self.listed(&nodes);
-        let point = Lazy(|| point(&planned));
+        let point = Lazy(|| point(&planned, site));
+        let span =
+            Lazy(|| if stall.is_open_ended() { String::new() } else { format!(" for {}", stall.span) });
         let nth =
             Lazy(|| if stall.nth > 1 { format!(" (match {} from now)", stall.nth) } else { String::new() });
         let end = if stall.kill { ", then kill the node" } else { "" };
-        self.driver.annotate(
-            mark_kind(step),
-            format_args!("stall a thread of {list} for {}{point}{nth}{end}", stall.span),
-        );
+        self.driver
+            .annotate(mark_kind(step), format_args!("stall a thread of {list}{span}{point}{nth}{end}"));
 
         for node in nodes {
             self.driver.stalls(node).plan(planned.clone());
@@ -98,14 +101,25 @@ impl Executor<'_> {
         Ok(())
     }
 
-    /// Returns the nodes of a step. Fails unless all of them have threads.
+    pub(super) fn release_threads(&mut self, step: &Step, nodes: &Nodes) -> Result<(), Halt> {
+        self.nodes_with_threads(step, &nodes.nodes)?;
+        self.for_each_node(step, nodes, Driver::release_threads)
+    }
+
+    /// Returns the nodes of a step. Fails unless all of them have threads that can stall in this way.
     fn nodes_with_threads(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
         let nodes = self.nodes(step, target)?;
-        match nodes.iter().find(|node| !self.driver.kinds[**node].abilities().can_stall) {
-            Some(node) => Err(self.driver.impossible(format!(
-                "node {node} is not a Go program or a server, and has no threads to stall"
-            ))),
-            None => Ok(nodes),
+        for node in nodes.iter().copied() {
+            let kind = &self.driver.kinds[node];
+            let refusal = if kind.abilities().can_stall {
+                seaworthy_fit::refusal(step, kind.declaration())
+            } else {
+                Some(format!("node {node} is not a Go program or a server, and has no threads to stall"))
+            };
+            if let Some(why) = refusal {
+                return Err(self.driver.impossible(why));
+            }
         }
+        Ok(nodes)
     }
 }

@@ -56,7 +56,8 @@ impl PrintedLines {
             matches!(predicate, Predicate::Printed(Printed { since: None, .. }))
                 || predicate.parts().iter().any(has_no_mark)
         }
-        !matches!(step, Step::Until(_) | Step::Always(_)) && step.predicate().is_some_and(has_no_mark)
+        !matches!(step, Step::Until(_) | Step::TryUntil(_) | Step::Always(_))
+            && step.predicate().is_some_and(has_no_mark)
     }
 
     pub(super) fn add(&mut self, node: ProcessId, text: &str) {

@@ -24,6 +24,7 @@ impl LinkTraffic {
         // Not `Step::blocks`, which allocates: every run pays for this search.
         steps.iter().any(|step| match step {
             Step::Until(Until { that, .. })
+            | Step::TryUntil(Until { that, .. })
             | Step::Assert(Assert { that, .. })
             | Step::Always(Always { that, .. }) => asks_for_links(that),
             Step::If(If { that, then, otherwise }) => {

@@ -7,6 +7,7 @@ use jsonc_parser::ast::Value;
 const STEPS: &[(&str, &str)] = &[
     ("sleep", "\"300ms\""),
     ("until", "{ \"that\": \"single_leader\", \"within\": \"5s\" }"),
+    ("try_until", "{ \"that\": \"single_leader\", \"within\": \"5s\" }"),
     ("assert", "{ \"committed\": { \"command\": \"x\", \"on\": 3 } }"),
     ("always", "{ \"that\": \"single_leader\", \"for\": \"2s\" }"),
     ("bind", "{ \"name\": \"old\", \"to\": \"leader\" }"),
@@ -57,6 +58,7 @@ const STEPS: &[(&str, &str)] = &[
     ("set_crash_mode", "{ \"nodes\": \"all\", \"keep\": \"prefix\" }"),
     ("stall", "{ \"nodes\": 0, \"before\": \"Lock\", \"at\": \"raft.go:312\", \"for\": \"400ms\" }"),
     ("stall_randomly", "{ \"nodes\": \"all\", \"sites\": \"5%\", \"longest\": \"1s\" }"),
+    ("release_threads", "0"),
     ("hold_timers", "0"),
     ("release_timers", "0"),
     ("tick", "{ \"nodes\": 0, \"timer\": \"election\" }"),
@@ -209,7 +211,7 @@ const EVERYWHERE: &[(&str, &str)] = &[
 pub(super) fn of(key: &str, around: Option<&str>) -> Option<String> {
     let entry = format!("\"{key}\": {}", value(key, around)?);
     Some(match around {
-        Some(verb @ ("assert" | "until" | "pin")) => format!("{{ \"{verb}\": {{ {entry} }} }}"),
+        Some(verb @ ("assert" | "until" | "try_until" | "pin")) => format!("{{ \"{verb}\": {{ {entry} }} }}"),
         Some("steps" | "then" | "else" | "that" | "all" | "any" | "not" | "pins") => format!("{{ {entry} }}"),
         _ => entry,
     })
@@ -219,7 +221,9 @@ fn value(key: &str, around: Option<&str>) -> Option<&'static str> {
     let table = match around {
         None => FIELDS,
         Some("steps" | "then" | "else") => STEPS,
-        Some("assert" | "until" | "always" | "if" | "that" | "all" | "any" | "not") => PREDICATES,
+        Some("assert" | "until" | "try_until" | "always" | "if" | "that" | "all" | "any" | "not") => {
+            PREDICATES
+        }
         Some("pin" | "pins") => PINS,
         Some(_) => EVERYWHERE,
     };

@@ -103,8 +103,8 @@ pub struct If {
 written_in_full!(If);
 with_inline_field!(If, THAT, "an object with a predicate and `then`");
 
-/// Waits until a predicate holds. The scenario fails if it does not in time. Takes the predicate, or an
-/// object.
+/// Waits until a predicate holds. If it does not in time, `until` fails the scenario and `try_until` goes on.
+/// Takes the predicate, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Until", transform = or_predicate)]
@@ -193,12 +193,13 @@ fn or_text(schema: &mut schemars::Schema) {
 }
 
 impl Step {
-    /// Returns the predicate of an `until`, `assert`, `always` or `if`.
+    /// Returns the predicate of an `until`, `try_until`, `assert`, `always` or `if`.
     #[must_use]
     #[inline]
     pub const fn predicate(&self) -> Option<&Predicate> {
         match self {
             Self::Until(Until { that, .. })
+            | Self::TryUntil(Until { that, .. })
             | Self::Assert(Assert { that, .. })
             | Self::Always(Always { that, .. })
             | Self::If(If { that, .. }) => Some(that),

@@ -40,7 +40,8 @@ pub(crate) struct RunningProgram {
 #[derive(Clone, Debug)]
 struct StalledThread {
     id: u32,
-    until: u64,
+    /// When it goes on, unless it waits for its release.
+    until: Option<u64>,
     site: Site,
     kind: StallKind,
 }
@@ -88,14 +89,14 @@ impl RunningProgram {
     pub(crate) fn skip_to(&mut self, time: u64) {
         let skipped = time.saturating_sub(self.machine.now()).max(1);
         self.machine.skip(skipped);
-        for thread in &mut self.stalled {
-            thread.until += skipped;
+        for until in self.stalled.iter_mut().filter_map(|thread| thread.until.as_mut()) {
+            *until += skipped;
         }
     }
 
     /// Sets the timer of the process for the program's next deadline, or for that of its role.
     pub(crate) fn set_wake(&mut self, of_role: Option<u64>, fx: Fx<'_, '_>) {
-        let stalls = self.stalled.iter().map(|thread| thread.until);
+        let stalls = self.stalled.iter().filter_map(|thread| thread.until);
         let next = stalls.chain(self.timer).chain(of_role).min();
         self.machine.set_wake(next, fx);
     }
@@ -126,7 +127,7 @@ impl RunningProgram {
     /// Lets all stalled threads go on in the next step. Returns whether there are any.
     pub(crate) fn release_stalled_threads(&mut self) -> bool {
         for thread in &mut self.stalled {
-            thread.until = 0;
+            thread.until = Some(0);
             thread.kind = StallKind::Plain;
         }
         self.has_stalled_threads()

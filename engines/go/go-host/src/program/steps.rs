@@ -74,7 +74,7 @@ fn step(role: &mut dyn Role, fx: Fx<'_, '_>) {
             }
             Output::Stalled { id, stall } => {
                 let program = role.program();
-                let until = program.machine.now().saturating_add(stall.span.nanos());
+                let until = stall.end(program.machine.now());
                 program.stalled.push(StalledThread { id, until, site: stall.site.clone(), kind: stall.kind });
                 fx.note(ProgramNote::Stalled(stall).into());
             }
@@ -92,7 +92,7 @@ impl RunningProgram {
     /// Lets the threads go on whose stalls are over. Returns false if one of those ends in a kill.
     fn continue_threads(&mut self, fx: Fx<'_, '_>) -> bool {
         let now = self.machine.now();
-        for thread in self.stalled.extract_if(.., |thread| thread.until <= now) {
+        for thread in self.stalled.extract_if(.., |thread| thread.until.is_some_and(|it| it <= now)) {
             if thread.kind == StallKind::Kill {
                 fx.keep_machine_running();
                 fx.stop();

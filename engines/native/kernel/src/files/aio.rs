@@ -140,7 +140,9 @@ impl Current<'_> {
     fn submit_all(&mut self, queue: QueueId, count: i64, list: u64) -> Result {
         let count = offset_of(count)?;
         self.kernel.files.requests.queue(queue)?;
-        for index in 0..count {
+        for index in self.thread().attempt.progress..count {
+            // After a stall, the call goes on with this request.
+            self.thread().attempt.progress = index;
             let address = self.read::<u64>(list.wrapping_add(8 * index));
             match address.and_then(|address| self.submit(queue, address)) {
                 Err(Incomplete::Failed(_)) if index > 0 => return Ok(index),

@@ -93,6 +93,10 @@ impl Current<'_> {
 
     /// Passes on a write to a file of the disk, once one to that open file has begun as those of the SDKs do.
     pub(super) fn copy_assertions(&mut self, file: FileId, bytes: &[u8]) {
+        // A write that has stalled passed them on in its first attempt.
+        if self.thread().attempt.has_stalled {
+            return;
+        }
         if (bytes.starts_with(PREFIX) || self.open_file(file).has_assertions) && self.reports_assertions() {
             self.open_file(file).has_assertions = true;
             self.world.report(Report::Asserted { process: self.process.0, bytes });

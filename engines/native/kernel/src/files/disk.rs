@@ -59,6 +59,7 @@ pub(super) fn answer_of(result: FileResult) -> Result<FileAnswer> {
             "needs more than {} MiB of shared memory and files in `/dev/shm`",
             seaworthy_linux::MEMORY_FILES_MAX >> 20
         )),
+        seaworthy_linux::Errno::Stalls => Incomplete::Stalls,
         _ => Errno::new(int(error.number())).into(),
     })
 }

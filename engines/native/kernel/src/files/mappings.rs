@@ -362,10 +362,13 @@ impl Current<'_> {
             if let Contents::Disk(DiskFile { inode, offset, sharing: Sharing::Writable, .. }) =
                 region.contents
             {
-                self.thread().attempt.progress = region.range.end;
                 let sync =
                     SyncCall::Data { start: offset, end: offset + (region.range.end - region.range.start) };
-                self.sync_disk(self.kernel.files.mapped[&inode], sync)?;
+                let result = self.sync_disk(self.kernel.files.mapped[&inode], sync);
+                if !matches!(result, Err(Incomplete::Stalls)) {
+                    self.thread().attempt.progress = region.range.end;
+                }
+                result?;
             }
         }
         Ok(0)

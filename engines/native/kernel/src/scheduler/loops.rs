@@ -210,7 +210,11 @@ impl Current<'_> {
 
     fn pause(&mut self) -> Result<()> {
         let now = self.kernel.now;
+        let is_excused = self.kernel.holds_thread();
         let thread = self.thread();
+        if is_excused {
+            thread.idle_rounds = thread.idle_rounds.min(DOUBLINGS_MAX);
+        }
         if thread.idle_rounds >= PAUSES_MAX {
             if thread.busy_wait.is_some_and(|wait| wait.is_doubtful) {
                 return Err(Incomplete::Unsupported(format!(

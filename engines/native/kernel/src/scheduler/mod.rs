@@ -234,6 +234,10 @@ impl Current<'_> {
                 return Ok(());
             }
             Err(Incomplete::Waits(wait)) => self.interrupt(wait),
+            Err(Incomplete::Stalls) => {
+                self.stall_before_operation(call.number);
+                return Ok(());
+            }
             Err(Incomplete::Leaves) => None,
             Err(unsupported @ Incomplete::Unsupported(_)) => {
                 if let Some(shown) = shown {

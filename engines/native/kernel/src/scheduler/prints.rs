@@ -55,6 +55,11 @@ impl Current<'_> {
             return Ok(false);
         }
 
+        let is_excused = self.kernel.holds_thread();
+        let thread = self.thread();
+        if is_excused {
+            thread.prints = thread.prints.min(ROUND * ROUNDS_PER_DOUBLING * DOUBLINGS_MAX);
+        }
         let rounds = thread.prints / ROUND;
         if rounds > ROUNDS_MAX {
             let why = "a thread spins in a loop that only prints, and no other thread ends it";

@@ -4,6 +4,7 @@
 //! else lets a thread run, or adds one, must call [`Kernel::rouse`].
 
 use crate::call::{Event, OnSignal, Wait};
+use crate::stalls::UNTIL_RELEASED;
 use crate::{Kernel, State, TaskId, Thread};
 use sim_core::small_map::SmallSet;
 
@@ -147,6 +148,7 @@ impl Kernel {
 /// Returns the time at which the pause or the wait of a thread ends.
 const fn next_time_of(thread: &Thread, now: u64) -> Option<u64> {
     match thread.state {
+        _ if thread.paused_until == UNTIL_RELEASED => None,
         _ if thread.paused_until > now => Some(thread.paused_until),
         State::Waits(wait) => wait.until,
         State::Computes | State::Calls => None,

@@ -4,6 +4,8 @@
 //! time it gets there, it visits the [`Stalls`](seaworthy_program::Stalls) of its machine, which decide. A
 //! stall at a line can expose a data race, since threads otherwise switch only at calls. While no stall is to
 //! come, no stack is read, and only the heads of busy waits have breakpoints.
+//!
+//! The disk decides on a stall at a file site: it refuses the call, which the thread makes again afterwards.
 
 mod breakpoints;
 mod code;
@@ -24,6 +26,9 @@ use syscalls::Sysno;
 
 /// The most frames of a thread or a death.
 const FRAMES_MAX: usize = 32;
+
+/// The `paused_until` of a thread that waits for its release. No timer is set for it.
+pub(crate) const UNTIL_RELEASED: u64 = u64::MAX;
 
 /// The stall of a thread. The scheduler only knows its `paused_until`.
 #[derive(Clone, Debug, Default)]
@@ -90,6 +95,11 @@ impl Kernel {
         are_any
     }
 
+    /// Returns whether a thread waits for its release. Others may then spin for any time.
+    pub(crate) fn holds_thread(&self) -> bool {
+        self.threads.values().any(|thread| thread.paused_until == UNTIL_RELEASED)
+    }
+
     fn stack_of(&self, thread: &crate::Thread, position: Position, frames_max: usize) -> Stack {
         let space = self.processes.get(&thread.process).and_then(|process| self.spaces.get(process.space));
         space.map(|it| Stack::read(it, &thread.context.registers, position, frames_max)).unwrap_or_default()
@@ -117,8 +127,7 @@ impl Current<'_> {
     }
 
     fn begin_stall(&mut self, stall: Stall) {
-        let until = self.kernel.now.saturating_add(stall.span.nanos());
-        self.thread().paused_until = until;
+        self.thread().paused_until = stall.end(self.kernel.now).unwrap_or(UNTIL_RELEASED);
         self.thread().stall.current = Some(stall.clone());
         self.world.report(Report::Stalled(stall));
     }
@@ -137,6 +146,19 @@ impl Current<'_> {
         if let Some(call) = Call::of(&self.thread().context.registers) {
             self.visit_call(call.number, false);
         }
+    }
+
+    /// Lets the thread stall in a call that has come to a file site. It then makes that call again.
+    pub(crate) fn stall_before_operation(&mut self, call: Sysno) {
+        let attempt = &mut self.thread().attempt;
+        // A repeated call would wait for a sync that it has not begun.
+        attempt.is_repeated = false;
+        attempt.has_stalled = true;
+
+        let site =
+            Site { call: call.name().into(), is_after: false, frames: self.frames_of_site(Position::Call) };
+        let stall = self.world.stalls().begin_at_file(&site).expect("the disk has found a stall that is due");
+        self.begin_stall(stall);
     }
 
     /// Lets the thread stall after a call that has returned.

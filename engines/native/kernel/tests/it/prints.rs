@@ -28,7 +28,15 @@ fn no_thread_stalls_at_a_print() {
     for call in ["write", "writev", "getrandom"] {
         let call = Some(call.into());
         let span = Span::from_millis(1);
-        stalls.plan(PlannedStall { call, is_after: None, frames: Vec::new(), nth: 1, span, kills: false });
+        stalls.plan(PlannedStall {
+            file_site: None,
+            call,
+            is_after: None,
+            frames: Vec::new(),
+            nth: 1,
+            span,
+            kills: false,
+        });
     }
     let mut sim = start(vec![PROGRAM.setup(&["loud"])], 1);
     assert!(sim.request(FIRST, Request::Stalls(stalls)));

@@ -31,7 +31,7 @@ fn last_stack(program: &Program, arguments: &[&str]) -> Vec<String> {
 
 fn at(frames: &[&str]) -> PlannedStall {
     let frames = frames.iter().map(ToString::to_string).collect();
-    PlannedStall { call: None, is_after: None, frames, nth: 1, span: SPAN, kills: false }
+    PlannedStall { file_site: None, call: None, is_after: None, frames, nth: 1, span: SPAN, kills: false }
 }
 
 fn plan(all: impl IntoIterator<Item = PlannedStall>) -> Stalls {
@@ -229,6 +229,7 @@ fn random_stalls_give_the_same_run_twice() {
 fn random_stalls_replay_as_planned_ones() {
     needs!(native_engine);
     let planned = |Stall { site, nth, span, .. }: &Stall| PlannedStall {
+        file_site: None,
         call: Some(site.call.clone()),
         is_after: Some(site.is_after),
         frames: names(&site.frames),

@@ -6,6 +6,7 @@ use seaworthy_program::{Output, PlannedStall, Site};
 /// Returns a stall at the `nth` point, whatever its site. The engine does not look at its length.
 fn anywhere(nth: u32) -> PlannedStall {
     PlannedStall {
+        file_site: None,
         call: None,
         is_after: None,
         frames: Vec::new(),
