@@ -22,6 +22,19 @@ impl Frame {
         Self { function, file: String::new(), line: 0 }
     }
 
+    /// Returns the frame of code without a name, such as `libraft.so.2+0x1a2b`. `address` is the one that its
+    /// file gives it, so it does not depend on where that file is loaded.
+    #[must_use]
+    pub fn in_stripped_file(file: &str, address: u64) -> Self {
+        Self::without_line(format!("{file}+{address:#x}"))
+    }
+
+    /// Returns whether it is [in a stripped file](Self::in_stripped_file).
+    #[must_use]
+    pub fn is_stripped(&self) -> bool {
+        !self.has_line() && self.function.contains("+0x")
+    }
+
     /// Returns whether it has a file and a line.
     #[must_use]
     pub const fn has_line(&self) -> bool {

@@ -4,7 +4,7 @@
 //! times do not count. The path of a failed step counts without its numbers: `steps[3]` and `steps[7]` both
 //! become `steps[#]`.
 
-use super::{Facts, Response, RuleId, SecondLeader, quotes};
+use super::{Facts, Response, RuleId, SecondLeader, offsets, quotes};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ impl Kind {
             quoted: match facts {
                 // The message is a constant, and two may differ only in a digit.
                 Facts::ServerAssertion { message, .. } => message.clone(),
-                _ => without_numbers(&quoted),
+                _ => offsets::restore(facts, without_numbers(&quoted)),
             },
             subject: without_numbers(&subject),
         }

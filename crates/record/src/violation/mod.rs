@@ -36,6 +36,7 @@ mod kind;
 mod necessity;
 pub(crate) mod needs;
 mod no_verdict;
+mod offsets;
 mod old_texts;
 mod outside;
 mod parts;
@@ -53,6 +54,7 @@ mod tests;
 pub use as_value::BrokenRule;
 pub use facts::{Facts, RuleId};
 pub use necessity::Necessity;
+pub use offsets::{CALLED_FROM, UNKNOWN_LOCATION};
 pub use parts::Hindrance;
 pub use parts::{
     Anomaly, Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction, Quorum,

@@ -1,7 +1,7 @@
 //! The signature of a violation: its `Kind` as one line of text, which files store.
 
 use super::kind::{Kind, without_numbers};
-use super::{Property, RuleId, anomaly, file_names, old_texts, quotes};
+use super::{Property, RuleId, anomaly, file_names, offsets, old_texts, quotes};
 use core::cmp::Ordering;
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -45,10 +45,15 @@ impl Signature {
     }
 
     /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left out
-    /// the message of an error in JSON, some reasons for a death, and the anomaly in the answers of a server.
-    /// Such a signature stands for any.
+    /// the message of an error in JSON, some reasons for a death, the offset of a crash in a stripped file,
+    /// and the anomaly in the answers of a server. Such a signature stands for any.
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
+        self.covers_at_same_place(found)
+            || offsets::vaguer(&found.text).into_iter().any(|it| self.covers_at_same_place(&Self::new(it)))
+    }
+
+    fn covers_at_same_place(&self, found: &Self) -> bool {
         let plain = quotes::without_fatal_line(&found.text);
         self == found
             || found.refines(self)

@@ -7,7 +7,7 @@
 
 use super::{Fx, Notebook};
 use seaworthy_checker::record::ProgramNote;
-use seaworthy_checker::violation::Violation;
+use seaworthy_checker::violation::{CALLED_FROM, UNKNOWN_LOCATION, Violation};
 use seaworthy_program::{Death, DeathKind};
 use sim_core::PanicReport;
 
@@ -29,7 +29,13 @@ pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
 /// Returns what the records say about a death.
 #[must_use]
 pub fn panic_report(Death { kind, message, stack }: &Death) -> PanicReport {
-    let place = stack.first().map_or_else(|| "unknown location".to_string(), ToString::to_string);
+    let place = match &stack[..] {
+        [] => UNKNOWN_LOCATION.to_string(),
+        [callee, caller, ..] if *kind != DeathKind::Exit && callee.is_stripped() && !caller.is_stripped() => {
+            format!("{callee}{CALLED_FROM}{caller}")
+        }
+        [first, ..] => first.to_string(),
+    };
     PanicReport { message: message.clone(), place, kind: Some(*kind) }
 }
 

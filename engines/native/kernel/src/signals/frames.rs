@@ -78,6 +78,9 @@ impl Current<'_> {
         self.write(frame, SignalFrame { context, info: cause.info(signal), ..SignalFrame::ZERO })?;
 
         let thread = self.thread();
+        if signal.is_crash() && !thread.signals.handles_crash() {
+            thread.signals.crash = Some(Box::new((signal, registers)));
+        }
         let own = if action.has(libc::SA_NODEFER) { 0 } else { signal.bit() };
         thread.signals.mask |= (action.mask | own) & !Signal::UNBLOCKABLE;
         if thread.signals.interrupted.len() >= FRAMES_MAX {
@@ -117,6 +120,9 @@ impl Current<'_> {
         thread.context.registers = registers;
         thread.context.vectors = vectors;
         thread.signals.mask = saved.mask & !Signal::UNBLOCKABLE;
+        if !thread.signals.handles_crash() {
+            thread.signals.crash = None;
+        }
         Incomplete::Leaves
     }
 

@@ -19,7 +19,7 @@ use crate::{Current, Kernel, Report, TaskId, Thread, unsupported};
 use core::fmt;
 use frames::SignalStack;
 use pending::{PENDING_MAX, Pending};
-use seaworthy_trap::Vectors;
+use seaworthy_trap::{Registers, Vectors};
 use sim_core::small_map::SmallMap;
 use syscalls::Errno;
 
@@ -44,6 +44,14 @@ impl Signal {
 
     /// The signals that no program can block or catch.
     const UNBLOCKABLE: u64 = Self(libc::SIGKILL).bit() | Self(libc::SIGSTOP).bit();
+
+    /// Returns whether it reports a fault or an abort of the program.
+    const fn is_crash(self) -> bool {
+        matches!(
+            self.0,
+            libc::SIGSEGV | libc::SIGBUS | libc::SIGILL | libc::SIGFPE | libc::SIGTRAP | libc::SIGABRT
+        )
+    }
 
     pub(crate) fn new(number: i32) -> Result<Self> {
         fail_if(!(1..=64).contains(&number), Errno::EINVAL)?;
@@ -182,9 +190,23 @@ pub(crate) struct ThreadSignals {
     stack: SignalStack,
     /// The vector registers that each handler has interrupted, by the address of its frame.
     interrupted: SmallMap<u64, Vectors>,
+    /// The signal of a crash whose handler has not returned, and the registers at that crash.
+    crash: Option<Box<(Signal, Registers)>>,
 }
 
 impl ThreadSignals {
+    /// Returns the registers at the crash whose handler causes this end of the process, if one does.
+    pub(crate) fn crash_behind(&self, end: End) -> Option<&Registers> {
+        let (signal, registers) = self.crash.as_deref()?;
+        // A handler that has jumped out has restored the mask.
+        let is_raised_again = matches!(end, End::Killed(last) if last == *signal);
+        (is_raised_again || self.handles_crash()).then_some(registers)
+    }
+
+    fn handles_crash(&self) -> bool {
+        self.crash.as_ref().is_some_and(|crash| self.blocks(crash.0))
+    }
+
     const fn blocks(&self, signal: Signal) -> bool {
         self.mask & signal.bit() != 0
     }

@@ -9,6 +9,7 @@
 
 mod breakpoints;
 mod code;
+mod crashes;
 mod stack;
 
 pub(crate) use breakpoints::{AllBreakpoints, INT3};
@@ -101,8 +102,19 @@ impl Kernel {
     }
 
     fn stack_of(&self, thread: &crate::Thread, position: Position, frames_max: usize) -> Stack {
+        self.stack_at(thread, &thread.context.registers, position, frames_max)
+    }
+
+    /// Reads the stack that a thread had with these registers.
+    fn stack_at(
+        &self,
+        thread: &crate::Thread,
+        registers: &Registers,
+        position: Position,
+        frames_max: usize,
+    ) -> Stack {
         let space = self.processes.get(&thread.process).and_then(|process| self.spaces.get(process.space));
-        space.map(|it| Stack::read(it, &thread.context.registers, position, frames_max)).unwrap_or_default()
+        space.map(|it| Stack::read(it, registers, position, frames_max)).unwrap_or_default()
     }
 }
 

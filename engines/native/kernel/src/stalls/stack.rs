@@ -64,6 +64,8 @@ pub(super) struct Stack {
     pub(super) frames: Vec<Frame>,
     /// Whether the innermost of them calls a function that takes a lock.
     pub(super) takes_lock: bool,
+    /// The innermost frame outside the system, if it is in a stripped file and `frames` leaves it out.
+    pub(super) stripped_callee: Option<Frame>,
 }
 
 /// A stack that is being read, from the innermost function outwards.
@@ -81,6 +83,10 @@ impl Walk {
     }
 
     fn add(&mut self, owner: Owner, frame: impl FnOnce() -> Frame) {
+        if owner == Owner::Program && self.own.frames.is_empty() {
+            self.own.stripped_callee = self.of_dependencies.first().filter(|it| it.is_stripped()).cloned();
+        }
+
         let frames = match owner {
             Owner::System => return,
             Owner::Dependency if !self.adopts => &mut self.of_dependencies,
@@ -98,9 +104,7 @@ impl Walk {
         let place = code.binary.place(address, cursor.is_in_call);
         let most = code.owner();
         if place.calls.is_empty() && place.rule != Rule::Signal && code.binary.is_stripped() {
-            self.add(most.min(Owner::Dependency), || {
-                Frame::without_line(format!("{}+{address:#x}", code.name()))
-            });
+            self.add(most.min(Owner::Dependency), || Frame::in_stripped_file(&code.name(), address));
         }
 
         for call in &place.calls {

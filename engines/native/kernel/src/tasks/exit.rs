@@ -67,6 +67,11 @@ impl Current<'_> {
         Incomplete::Leaves
     }
 
+    fn death_by(&self, end: End) -> Death {
+        let (kind, message) = end.death();
+        Death { kind, message, stack: self.stack_at_end(end) }
+    }
+
     /// Ends this process with all its threads. The caller must return the result at once.
     pub(crate) fn end_process(&mut self, end: End) -> Incomplete {
         self.tell_tracer(match end {
@@ -78,16 +83,14 @@ impl Current<'_> {
         if id == self.kernel.first {
             if self.kernel.death.is_none() {
                 self.kernel.end = Some(end);
+                self.kernel.death = Some(self.death_by(end));
             }
-            let (kind, message) = end.death();
-            self.die(kind, message);
         } else if self.process().command.is_some() {
             if let Some(command) = self.command() {
                 command.note_end(id, end);
             }
         } else if end.status() != 0 && self.kernel.death.is_none() {
-            let (kind, message) = end.death();
-            let death = Death { kind, message, stack: self.stack() };
+            let death = self.death_by(end);
             let has_exited = matches!(end, End::Exited(_));
             self.world.report(Report::ChildFailed { death, shell_status: end.shell_status(), has_exited });
         }
