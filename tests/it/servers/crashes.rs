@@ -15,7 +15,7 @@ fn fails_until_accepted(project: &Project, scenario: &str, texts: &[&str]) {
     project.ends(&run, 0, &["known"]);
 }
 
-fn violations(project: &Project, run: &str) -> Vec<Violation> {
+pub(super) fn violations(project: &Project, run: &str) -> Vec<Violation> {
     let output = project.ends(&format!("{run} --format json"), 1, &[]);
     let (_, rest) = output.split_once(r#""violations":"#).expect("the run has failed");
     serde_json::Deserializer::from_str(rest).into_iter().flatten().next().expect("a list follows")

@@ -19,6 +19,7 @@ mod gdb;
 #[cfg(feature = "mutations")]
 mod guide;
 mod habits;
+mod holds;
 mod hooks;
 mod hosts;
 mod images;
@@ -41,6 +42,7 @@ mod setup;
 mod starts;
 mod store_model;
 mod strace;
+mod stripped;
 mod summaries;
 mod trials;
 mod undecided;

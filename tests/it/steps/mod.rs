@@ -22,6 +22,7 @@ mod setup;
 mod snapshots;
 mod step_fields;
 mod truth_table;
+mod waits;
 
 use crate::support::{fails, passes, play, scenario};
 use seaworthy::execute::Verdict;
@@ -30,7 +31,8 @@ use seaworthy::scenario::Step;
 /// The verb of a step, and the fields of a scenario that fails without it.
 type Example = (&'static str, &'static str);
 
-const EXAMPLES: [&[Example]; 9] = [
+const EXAMPLES: [&[Example]; 10] = [
+    waits::EXAMPLES,
     links::EXAMPLES,
     messages::EXAMPLES,
     processes::EXAMPLES,
@@ -82,7 +84,8 @@ fn every_verb_has_an_example() {
     let elsewhere =
         ["sleep", "until", "assert", "always", "bind", "pick", "mark", "note", "choose", "if", "propose"];
     // These need a whole program. The tests of engines/go/go and of servers have one.
-    let of_programs = ["stall", "stall_randomly", "administer", "await_service", "reset_connections"];
+    let of_programs =
+        ["stall", "stall_randomly", "release_threads", "administer", "await_service", "reset_connections"];
     let shown: Vec<&str> = EXAMPLES.into_iter().flatten().map(|(verb, _)| *verb).chain(of_programs).collect();
     let missing: Vec<&str> =
         Step::verbs().filter(|verb| !shown.contains(verb) && !elsewhere.contains(verb)).collect();

@@ -142,6 +142,18 @@ fn a_step_names_the_leader_of_a_server_only_if_a_client_or_events_show_it() {
 }
 
 #[test]
+fn only_an_engine_that_offers_it_stalls_at_a_file_site_but_any_program_releases_its_threads() {
+    let stall = step(r#"{ "stall": { "nodes": 0, "site": { "action": "sync" } } }"#);
+    assert!(can_do(&stall, &server_of(ServerOffer { stalls_at_sites: true, ..ServerOffer::default() })));
+    assert!(!can_do(&stall, &server(&[Put, Get])));
+    assert!(!can_do(&stall, &program(|it| it.has_files = true)));
+
+    let release = step(r#"{ "release_threads": 0 }"#);
+    assert!(can_do(&release, &program(|_| {})));
+    assert!(!can_do(&release, &complete()));
+}
+
+#[test]
 fn adapting_removes_steps_inside_blocks_and_leaves_no_block_empty() {
     let repeat = r#"{ "repeat": { "times": 2, "steps": [{ "transfer": 1 }] } }"#;
     assert!(refusal(&step(repeat), &plain()).is_none() && deep_refusal(&step(repeat), &plain()).is_some());
