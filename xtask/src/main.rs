@@ -9,6 +9,7 @@ mod job;
 mod options;
 mod passes;
 mod plan;
+mod processor_time;
 mod program;
 mod schedule;
 mod tasks;

@@ -12,11 +12,14 @@ Options:
                    or of `figures` for each node
   --seeds N        the most seeds with which `figures` runs each example scenario,
                    or the seeds of each server of `native` and `stores`
-  --output PATH    the file of `playground`, or the directory of `dist`
-  --only NODE      a node of `figures`, a server of `native`, `findings` or `stores`,
-                   or a package of `go-tests`; repeatable [default: all]
+  --seed N         the seed of the campaigns of `known-bugs` [default: 1]
+  --minutes N      the processor minutes of each of them [default: 5 or 10, by version]
+  --output PATH    the file of `playground`, or the directory of `dist` or `known-bugs`
+  --only NODE      a node of `figures`, a server of `native`, `findings` or `stores`, a version of
+                   `known-bugs` or `known-scenarios`, or a package of `go-tests`; repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
-  --again          also run the nightly tasks and the longest tests that have passed on the same files
+  --again          also run the nightly tasks and the longest tests that have passed on the same files,
+                   and repeat the campaigns that `known-bugs` has kept
   --install        install missing tools with apt-get, rustup or micromamba, and download servers
   --online         let `deny` fetch the database of security advisories
   --allow-missing  pass even if a task is skipped because a tool is missing
@@ -47,6 +50,8 @@ pub(crate) struct Options {
     pub(crate) size: Option<Size>,
     pub(crate) runs: Option<u64>,
     pub(crate) seeds: Option<u64>,
+    pub(crate) seed: Option<u64>,
+    pub(crate) minutes: Option<u64>,
     pub(crate) output: Option<PathBuf>,
     pub(crate) only: Vec<String>,
     pub(crate) built: Option<PathBuf>,
@@ -73,6 +78,8 @@ impl Options {
                 }
                 "--runs" => options.runs = Some(value()?.parse().context("--runs needs a number")?),
                 "--seeds" => options.seeds = Some(value()?.parse().context("--seeds needs a number")?),
+                "--seed" => options.seed = Some(value()?.parse().context("--seed needs a number")?),
+                "--minutes" => options.minutes = Some(value()?.parse().context("--minutes needs a number")?),
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
                 "--only" => options.only.push(value()?.to_string()),
                 "--built" => options.built = Some(std::path::absolute(value()?)?),

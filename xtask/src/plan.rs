@@ -134,6 +134,15 @@ static TASKS: &[Task] = &[
     task("playground", When::ByName, playground::run, "write playground.html"),
     task("scorecard", When::ByName, scorecard::run, "measure the scorecards of the manual again"),
     task("figures", When::ByName, examples::figures::run, "measure the results of the examples again"),
+    task(
+        "known-scenarios",
+        When::ByName,
+        native::known_scenarios,
+        "each scenario of `known-bugs` shows its bug",
+    )
+    .with_native_runs(),
+    task("known-bugs", When::ByName, native::known_bugs, "how soon the search finds published bugs")
+        .with_native_runs(),
 ];
 
 /// The tasks of the check before a commit. Each runs if the path of a changed file begins or ends with one of

@@ -6,6 +6,7 @@ use serde_json::Value;
 use std::ffi::OsString;
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// A program, and the node that it runs.
 #[derive(Clone)]
@@ -53,15 +54,19 @@ impl<'a> Program<'a> {
         }
     }
 
-    /// Runs a command with this standard input, and accepts any exit code. See [`Job::command`] for the
-    /// arguments.
-    pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<CommandOutput> {
+    /// Returns a command of the program. See [`Job::command`] for the arguments.
+    pub(crate) fn command(&self, arguments: &str) -> Command {
         let mut words = self.launcher.clone();
         words.push(self.path.clone().into());
         let mut command = self.job.command(&words[0], "");
         command.args(&words[1..]).args(self.job.arguments(arguments));
         command.args(&self.node).args(&self.project);
+        command
+    }
 
+    /// Runs a command with this standard input, and accepts any exit code.
+    pub(crate) fn attempt(&self, arguments: &str, input: &str) -> Result<CommandOutput> {
+        let mut command = self.command(arguments);
         if !input.is_empty() {
             write(self.job.temporary("input"), input)?;
             command.stdin(File::open(self.job.temporary("input"))?);

@@ -3,7 +3,8 @@
 //! Times depend on the machine, so only a command that fails can fail this task.
 
 use crate::builds;
-use crate::job::{Job, output, read};
+use crate::job::{Job, output};
+use crate::processor_time;
 use crate::tasks::first_use::failure;
 use crate::tasks::one_build::readme_property_test;
 use anyhow::{Context, Result, ensure};
@@ -36,24 +37,13 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     Ok(())
 }
 
+/// This task runs alone, so no other task adds to the time.
 fn report_cost<T>(job: &Job, command: &str, run: impl FnOnce() -> Result<T>) -> Result<T> {
-    let before = processor_time_of_children()?;
+    let before = processor_time::of_ended_children()?;
     let result = run()?;
-    let time = processor_time_of_children()? - before;
+    let time = processor_time::of_ended_children()? - before;
     job.note(&format!("{} processor seconds: {command}", time.as_secs()));
     Ok(result)
-}
-
-/// Returns the time of all commands that have ended. This task runs alone, so no other task adds to it.
-fn processor_time_of_children() -> Result<Duration> {
-    const TICK: Duration = Duration::from_millis(10);
-    /// The index of `cutime` among the fields after the program's name. `cstime` follows it.
-    const USER_TIME: usize = 13;
-
-    let status = read("/proc/self/stat")?;
-    let (_, fields) = status.rsplit_once(") ").context("the status has no name")?;
-    let ticks: Result<u32, _> = fields.split(' ').skip(USER_TIME).take(2).map(str::parse::<u32>).sum();
-    Ok(TICK * ticks?)
 }
 
 /// Runs one test at a time, so that the time between two lines of output is that of one test.

@@ -6,7 +6,7 @@ use crate::builds;
 use crate::job::{Job, files, output, read, write};
 use crate::tools;
 use crate::tools::debian::ROOT_CERTIFICATE;
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use sha2::{Digest, Sha256};
 use std::ffi::OsString;
 use std::fs;
@@ -28,19 +28,24 @@ pub(super) const SERVERS: [&str; 11] = [
     "kafka",
 ];
 
-const RESTATE: &str = "@restatedev/restate-server-linux-x64@1.8.1";
+const RESTATE_PACKAGE: &str = "@restatedev/restate-server-linux-x64";
+const RESTATE_VERSION: &str = "1.8.1";
 const VAULT: &str = "vault=2.0.1";
 const SEAWEEDFS: &str = "seaweedfs=4.18";
 const OVS: &str = "openvswitch-common libbpf1 libelf1 libevent-2.1-7 libnuma1 libunbound8 libxdp1";
+const DQLITE_1_18: &str = "go-dqlite libdqlite0 libc6 libuv1t64 libsqlite3-0 liblz4-1 libxxhash0";
 const JRAFT_VERSION: &str = "1.4.0";
 
-const NATS_MODULE: &str = "github.com/nats-io/nats-server/v2@v2.15.4";
+const NATS_MODULE: &str = "github.com/nats-io/nats-server/v2";
+const NATS_VERSION: &str = "2.15.4";
 const NATS_TOOLCHAIN: &str = "go1.27.0";
 const ETCD_PACKAGE: &str = "go.etcd.io/etcd/server/v3/etcdmain@v3.7.5";
 const ETCD_MAIN: &str = r#"package main
 import ("os"; "go.etcd.io/etcd/server/v3/etcdmain")
 func main() { etcdmain.Main(os.Args) }
 "#;
+
+const DEBIAN_KEYS: &str = "/usr/share/keyrings/debian-archive-keyring.gpg";
 
 const KAFKA_POM: &str = "examples/native/kafka/pom.xml";
 
@@ -64,9 +69,16 @@ pub(super) fn get(job: &Job, server: &str) -> Result<Package> {
         "etcd" => (debian(job, "etcd-server")?.join("usr/bin/etcd"), FoundBy::SearchPath),
         "nats" => (debian(job, "nats-server")?.join("usr/sbin/nats-server"), FoundBy::SearchPath),
         "etcd-3.7.5" => (etcd_from_source(job)?, FoundBy::Variable("ETCD_3_7_5")),
-        "nats-2.15.4" => (nats_from_source(job)?, FoundBy::Variable("NATS_2_15_4")),
+        "etcd-3.4.7" => (tools::conda_programs(job, "etcd=3.4.7")?, FoundBy::Variable("ETCD_3_4_7")),
+        "etcd-3.4.9" => (tools::conda_programs(job, "etcd=3.4.9")?, FoundBy::Variable("ETCD_3_4_9")),
+        "nats-2.15.4" => (nats_from_source(job, NATS_VERSION)?, FoundBy::Variable("NATS_2_15_4")),
+        "nats-2.11.3" => (nats_from_source(job, "2.11.3")?, FoundBy::Variable("NATS_2_11_3")),
+        "nats-2.11.5" => (nats_from_source(job, "2.11.5")?, FoundBy::Variable("NATS_2_11_5")),
         "dqlite" => (dqlite(job)?, FoundBy::Variable("DQLITE")),
-        "restate" => (restate(job)?.join("package/bin/restate-server"), FoundBy::SearchPath),
+        "dqlite-1.18.1" => (debian_13(job, DQLITE_1_18)?, FoundBy::Variable("DQLITE_1_18")),
+        "restate" => (restate(job, RESTATE_VERSION)?.join("bin/restate-server"), FoundBy::SearchPath),
+        "restate-1.7.2" => (restate(job, "1.7.2")?, FoundBy::Variable("RESTATE_1_7_2")),
+        "restate-1.7.4" => (restate(job, "1.7.4")?, FoundBy::Variable("RESTATE_1_7_4")),
         "ovsdb" => (debian(job, OVS)?, FoundBy::Variable("OVS")),
         "vault" => (tools::conda_programs(job, VAULT)?, FoundBy::Variable("VAULT")),
         "seaweedfs" => (tools::conda_programs(job, SEAWEEDFS)?, FoundBy::Variable("SEAWEEDFS")),
@@ -114,12 +126,42 @@ fn debian(job: &Job, packages: &str) -> Result<PathBuf> {
             tools::apt_get(job, "update")?;
             download()?;
         }
-
-        for archive in files(&downloads, ".deb")? {
-            output(job.command("dpkg", "--extract").arg(archive).arg(directory))?;
-        }
-        Ok(())
+        extract_all(job, &downloads, directory)
     })
+}
+
+/// Unpacks packages of Debian 13 from the system's mirror. It leaves the system's lists of packages alone.
+fn debian_13(job: &Job, packages: &str) -> Result<PathBuf> {
+    tools::unpacked(job, &format!("trixie {packages}"), |directory| {
+        let mut targets = job.command("apt-get", "indextargets --format $(REPO_URI)");
+        let mirrors = output(targets.arg("Label: Debian"))?;
+        let mirror = mirrors.lines().next().context("apt has no mirror of Debian")?;
+
+        let downloads = job.temporary("trixie");
+        write(
+            downloads.join("sources.list"),
+            format!("deb [signed-by={DEBIAN_KEYS}] {mirror} trixie main\n"),
+        )?;
+        fs::create_dir_all(downloads.join("lists/partial"))?;
+        for action in ["update", &format!("download {packages}")] {
+            let mut apt =
+                job.command("apt-get", "-qq -o Dir::Etc::SourceParts=- -o Dir::State::Status=/dev/null");
+            for (option, name) in
+                [("Etc::SourceList", "sources.list"), ("State::Lists", "lists"), ("Cache", "")]
+            {
+                apt.arg("-o").arg(assignment(&format!("Dir::{option}"), downloads.join(name)));
+            }
+            output(apt.args(job.arguments(action)).current_dir(&downloads))?;
+        }
+        extract_all(job, &downloads, directory)
+    })
+}
+
+fn extract_all(job: &Job, downloads: &Path, directory: &Path) -> Result<()> {
+    for archive in files(downloads, ".deb")? {
+        output(job.command("dpkg", "--extract").arg(archive).arg(directory))?;
+    }
+    Ok(())
 }
 
 /// Builds etcd from a module of our own, because `go install` refuses the `replace` lines in its `go.mod`.
@@ -135,10 +177,10 @@ fn etcd_from_source(job: &Job) -> Result<PathBuf> {
     })
 }
 
-fn nats_from_source(job: &Job) -> Result<PathBuf> {
+fn nats_from_source(job: &Job, version: &str) -> Result<PathBuf> {
     let go = tools::go(job)?;
-    tools::unpacked(job, "nats-2.15.4", |directory| {
-        let mut install = go_command(job, &go, &format!("install {NATS_MODULE}"), directory);
+    tools::unpacked(job, &format!("nats-{version}"), |directory| {
+        let mut install = go_command(job, &go, &format!("install {NATS_MODULE}@v{version}"), directory);
         output(install.env("GOTOOLCHAIN", NATS_TOOLCHAIN)).map(drop)
     })
 }
@@ -156,16 +198,18 @@ fn dqlite(job: &Job) -> Result<PathBuf> {
     debian(job, "go-dqlite libdqlite0 libraft2")
 }
 
-fn restate(job: &Job) -> Result<PathBuf> {
+fn restate(job: &Job, version: &str) -> Result<PathBuf> {
     tools::file(job, ROOT_CERTIFICATE)?;
     let npm = tools::program(job, "npm")?;
 
-    let name = RESTATE.trim_start_matches('@').replace(['/', '@'], "-");
-    tools::unpacked(job, &name, |directory| {
-        output(job.command(npm, &format!("pack --silent {RESTATE}")).current_dir(job.temporary("")))?;
+    let package = format!("{RESTATE_PACKAGE}@{version}");
+    let name = package.trim_start_matches('@').replace(['/', '@'], "-");
+    let unpacked = tools::unpacked(job, &name, |directory| {
+        output(job.command(npm, &format!("pack --silent {package}")).current_dir(job.temporary("")))?;
         output(job.command("tar", &format!("--extract --file $TMP/{name}.tgz --directory")).arg(directory))
             .map(drop)
-    })
+    })?;
+    Ok(unpacked.join("package"))
 }
 
 fn kafka(job: &Job) -> Result<PathBuf> {
@@ -218,7 +262,9 @@ mod tests {
 
         assert_eq!(examples, servers);
         let readme = read("examples/native/README.md").unwrap();
-        for text in [RESTATE, NATS_MODULE, NATS_TOOLCHAIN, ETCD_PACKAGE, ETCD_MAIN] {
+        let restate = format!("{RESTATE_PACKAGE}@{RESTATE_VERSION}");
+        let nats = format!("{NATS_MODULE}@v{NATS_VERSION}");
+        for text in [restate.as_str(), &nats, DQLITE_1_18, NATS_TOOLCHAIN, ETCD_PACKAGE, ETCD_MAIN] {
             assert!(readme.contains(text), "{text}");
         }
     }

@@ -1,0 +1,1 @@
+//! Tests the scoring and the causes without servers.
