@@ -238,8 +238,9 @@ impl<'a> Page<'a> {
             format!("- `{}` in [{name}]({})\n", example.text, example.file)
         });
         // The example scenarios run on the built-in node, so entries for programs bring their own examples.
-        let own = definition.and_then(|takes| takes.get("examples")?.as_array()).into_iter().flatten();
-        let own = own.map(|value| {
+        let own =
+            definition.into_iter().chain(entry.takes).find_map(|takes| takes.get("examples")?.as_array());
+        let own = own.into_iter().flatten().map(|value| {
             let json = json!({ name: value }).to_string();
             let line = match Step::from_json(&json) {
                 Ok(step) => one_line(&step),

@@ -295,6 +295,7 @@ steps! {
         "stall_randomly" StallRandomly(StallRandomly);
         /// Lets the stalled threads of nodes go on, and cancels each `stall` of theirs that has not begun.
         /// `stall_randomly` stays in force.
+        #[schemars(schema_with = "stalls::nodes_with_example")]
         "release_threads" ReleaseThreads(Nodes);
     }
     Processes "Timers and clocks" {

@@ -1,11 +1,10 @@
 //! Steps that stall threads of a node that is a whole program.
 
 use crate::form::{read_forms, schema};
-use crate::steps::Checker;
-use crate::steps::on_nodes;
 use crate::steps::sites::FileSite;
+use crate::steps::{Checker, Nodes, on_nodes};
 use crate::target::Target;
-use schemars::JsonSchema;
+use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize, Serializer};
 use sim_core::{Ratio, Span};
 
@@ -77,6 +76,13 @@ impl StallThread {
     pub fn is_open_ended(&self) -> bool {
         is_until_released(&self.span)
     }
+}
+
+/// Returns the schema of `release_threads`, which no example scenario of the built-in node can show.
+pub(super) fn nodes_with_example(generator: &mut SchemaGenerator) -> Schema {
+    let mut schema = generator.subschema_for::<Nodes>();
+    schema.insert("examples".to_owned(), serde_json::json!(["all"]));
+    schema
 }
 
 const fn until_released() -> Span {

@@ -103,8 +103,7 @@ pub struct If {
 written_in_full!(If);
 with_inline_field!(If, THAT, "an object with a predicate and `then`");
 
-/// Waits until a predicate holds. If it does not in time, `until` fails the scenario and `try_until` goes on.
-/// Takes the predicate, or an object.
+/// Waits until a predicate holds, for a limited time. Takes the predicate, or an object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "Self", deny_unknown_fields)]
 #[schemars(rename = "Until", transform = or_predicate)]
