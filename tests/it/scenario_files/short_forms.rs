@@ -88,7 +88,8 @@ fn every_step_and_predicate_calls_its_nodes_nodes_and_takes_a_single_required_fi
             let is_single = object["required"].as_array().is_some_and(|required| required.len() == 1)
                 && object.get("allOf").is_none_or(|rules| !rules.to_string().contains("oneOf"));
             // These need one of several further fields.
-            let needs_more = ["set_clock", "set_crash_mode", "slow_disk", "restart_with"].contains(&&**name);
+            let needs_more =
+                ["set_clock", "set_crash_mode", "slow_disk", "restart_with", "stall"].contains(&&**name);
             assert!(!is_single || needs_more || definition.get("anyOf").is_some(), "{name}");
         }
     }

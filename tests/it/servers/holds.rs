@@ -13,9 +13,9 @@ const RESULT: &str = "the file has Abcd.";
 
 /// Returns a project with the store of one node, next to which `worker.c` runs once.
 fn with_worker(name: &str) -> Project {
-    let keys = "program = 'sh'\nfolders = ['store', 'worker']\n\
-        arguments = ['-c', '[ -e /data/ran ] || { : >/data/ran; sync; worker & }; exec store serve /data on']";
-    let project = Project::new(name, keys);
+    let script = "[ -e /data/ran ] || { : >/data/ran; sync; worker & }; exec store serve /data on";
+    let keys = format!("program = 'sh'\nfolders = ['store', 'worker']\narguments = ['-c', '{script}']");
+    let project = Project::new(name, &keys);
     project.compile(include_str!("worker.c"), "-O1 -s -pthread -o worker");
     project
 }

@@ -35,7 +35,7 @@ impl Kind {
             quoted: match facts {
                 // The message is a constant, and two may differ only in a digit.
                 Facts::ServerAssertion { message, .. } => message.clone(),
-                _ => offsets::restore(facts, without_numbers(&quoted)),
+                _ => offsets::restore(facts, without_numbers(&quoted), without_numbers),
             },
             subject: without_numbers(&subject),
         }

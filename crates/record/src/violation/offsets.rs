@@ -10,7 +10,6 @@
 //! | any of those, or any place of a signal | `unknown location` |
 
 use super::Facts;
-use super::kind::without_numbers;
 use super::quotes::without_fatal_line;
 use sim_core::DeathKind;
 
@@ -26,8 +25,9 @@ const OFFSET: &str = "+0x";
 /// What the message of a death by a signal contains.
 const SIGNAL: &str = " was ended by SIG";
 
-/// Puts the offset of a crash back into the `quoted` text of its signature.
-pub(super) fn restore(facts: &Facts, quoted: String) -> String {
+/// Puts the offset of a crash back into the `quoted` text of its signature, from which `blank` has removed
+/// all numbers.
+pub(super) fn restore(facts: &Facts, quoted: String, blank: fn(&str) -> String) -> String {
     let Facts::Panicked { location, death, .. } = facts else { return quoted };
     let (callee, caller) = location.split_at(location.find(CALLED_FROM).unwrap_or(location.len()));
     // The reason for an exit is in its message, and its place is often that of a shell or a logger.
@@ -35,20 +35,20 @@ pub(super) fn restore(facts: &Facts, quoted: String) -> String {
         return quoted;
     }
 
-    match quoted.strip_suffix(&format!("({})", without_numbers(location))) {
-        Some(message) => format!("{message}({callee}{})", without_numbers(caller)),
+    match quoted.strip_suffix(&format!("({})", blank(location))) {
+        Some(message) => format!("{message}({callee}{})", blank(caller)),
         None => quoted,
     }
 }
 
 /// Returns the signatures of the same death with a vaguer place.
-pub(super) fn vaguer(signature: &str) -> Vec<String> {
+pub(super) fn vaguer(signature: &str, blank: fn(&str) -> String) -> Vec<String> {
     let plain = without_fatal_line(signature);
     let fatal_line = &signature[plain.len()..];
     let Some((message, place)) = message_and_place(plain) else { return Vec::new() };
 
     let (callee, caller) = place.split_once(CALLED_FROM).unzip();
-    let callee = without_numbers(callee.unwrap_or(place));
+    let callee = blank(callee.unwrap_or(place));
     let places = if callee.ends_with("+#") {
         vec![UNKNOWN_LOCATION, &callee]
     } else {

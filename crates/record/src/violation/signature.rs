@@ -50,7 +50,9 @@ impl Signature {
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
         self.covers_at_same_place(found)
-            || offsets::vaguer(&found.text).into_iter().any(|it| self.covers_at_same_place(&Self::new(it)))
+            || offsets::vaguer(&found.text, without_numbers)
+                .into_iter()
+                .any(|it| self.covers_at_same_place(&Self::new(it)))
     }
 
     fn covers_at_same_place(&self, found: &Self) -> bool {

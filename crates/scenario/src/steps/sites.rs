@@ -223,6 +223,7 @@ mod tests {
             (json!({ "stall": { "nodes": 0, "site": sync, "before": "fsync" } }), "at one point"),
             (json!({ "stall": { "nodes": 0, "site": sync, "at": "cut" } }), "at one point"),
             (json!({ "stall": { "nodes": 0, "site": sync, "kill": true } }), "never kills"),
+            (json!({ "stall": { "nodes": 0 } }), "neither a place nor a length"),
         ] {
             let text = json!({ "name": "x", "nodes": 1, "steps": [step] }).to_string();
             let error = Scenario::parse("x.json", &text).unwrap_err().render(false, 200);

@@ -199,8 +199,9 @@ fn check(stall: &StallThread, c: &mut Checker) {
 
     c.under("at", |c| check_frames(&stall.at, c));
     c.under("nth", |c| c.between(stall.nth.into(), 1, u32::MAX.into()));
+    let has_point = stall.before.is_some() || stall.after.is_some() || !stall.at.is_empty();
     if let Some(site) = &stall.site {
-        c.wrong_if(stall.before.is_some() || stall.after.is_some() || !stall.at.is_empty(), || {
+        c.wrong_if(has_point, || {
             "a thread stalls at one point: expected `site` without `before`, `after` and `at`\n\
              a line or a function belongs in the `at` of the site"
                 .to_owned()
@@ -209,6 +210,9 @@ fn check(stall: &StallThread, c: &mut Checker) {
     }
 
     if stall.is_open_ended() {
+        c.wrong_if(!has_point && stall.site.is_none(), || {
+            "neither a place nor a length: expected `for`, `site`, `before`, `after` or `at`".to_owned()
+        });
         c.wrong_if(stall.kill, || {
             "a stall without an end never kills: expected `for` with `kill`".to_owned()
         });

@@ -69,6 +69,21 @@ fn a_leader_that_stalls_with_its_lock_is_replaced() {
 }
 
 #[test]
+fn a_stall_without_a_length_lasts_until_its_release() {
+    let directory = directory("release");
+    let run = |release: &str| {
+        let stall = r#"{ "stall": { "nodes": 0, "before": "Write", "at": "Propose" } }, { "propose": "x" }"#;
+        let follows = r#"{ "until": { "role": { "nodes": 0, "is": "follower" } } }"#;
+        let steps = format!(r#"{{ "elect": 0 }}, {stall}, {{ "sleep": "9s" }}, {release}, {follows}"#);
+        write(&directory, &format!(r#""steps": [{steps}]"#));
+        on("threaded", &directory, "run s.json")
+    };
+    let release = r#"{ "release_threads": 0 }"#;
+    assert_eq!(run(release).ends(0, &["until its release"]).stdout, run(release).stdout);
+    run(r#""heal""#).ends(1, &["expected within 5s that"]);
+}
+
+#[test]
 fn any_node_of_a_program_can_be_elected() {
     let directory = directory("elect");
     let elect = |node| {

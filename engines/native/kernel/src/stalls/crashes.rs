@@ -1,8 +1,8 @@
 //! Finds the place of a crash in a stripped file, which has only an address to tell it from other crashes.
 //!
-//! The stack at a death may hide that place in two ways. It leaves out code without names if it has frames of
-//! the program's own code. And a handler may have caught the signal, so that the process ends in that handler:
-//! Go's does so for a crash in a library in C.
+//! The stack at a death may hide that place in two ways. It leaves out code without names if it has frames
+//! of the program's own code. And a handler may have caught the signal, so that the process ends in that
+//! handler: Go's does so for a crash in a library in C.
 
 use super::stack::{Position, Stack};
 use super::{FRAMES_MAX, position};
