@@ -2,7 +2,7 @@
 //!
 //! Each server runs `examples/native/faults.json` twice without a network. The second run has another user,
 //! another number of threads, and its own copies of Seaworthy, the server and the client. Both reports must
-//! be equal. They include a digest of all runs.
+//! be equal. They include a digest of all runs. ovsdb-server must also pass the scenarios for its hooks.
 
 use super::packages::{self, Package, SERVERS};
 use super::{assignment, check_each, copy_examples, is_supported, rate, selected};
@@ -25,6 +25,9 @@ const NAMESPACES: [&str; 2] = ["unshare --net", "unshare --map-current-user --ne
 
 /// Changes to the user that owns no files.
 const OTHER_USER: &str = "setpriv --reuid 65534 --regid 65534 --clear-groups";
+
+/// The scenarios of ovsdb-server that run its hooks, which `faults.json` leaves out.
+const OVSDB_SCENARIOS: [&str; 2] = ["administration", "replace_member"];
 
 /// The circumstances of one of the two runs.
 struct Site {
@@ -120,6 +123,14 @@ fn check(job: &Job, sites: &[Site; 2], server: &str, package: &Package) -> Resul
         let title = format!("seeds {seeds:?}, {trap}");
         let digest = compare(&outputs[0], &outputs[1], count).with_context(|| title.clone())?;
         job.say(format!("{server}: {title}: twice the digest {digest}; {}", rates.join(", ")));
+    }
+
+    if server == "ovsdb" {
+        let program = sites[0].program(job, server, Vec::from_iter(variables[0].clone()));
+        for scenario in OVSDB_SCENARIOS {
+            program.passes(&format!("run scenarios/{scenario}.json"))?;
+            job.say(format!("{server}: {scenario} passes"));
+        }
     }
     Ok(())
 }
