@@ -1,6 +1,6 @@
 //! The versions of the benchmark, and the published bugs of each.
 
-use super::causes::{dqlite, etcd};
+use super::causes::{dqlite, etcd, nats, restate};
 use super::run::{Run, Violation};
 
 /// A released version of a server. One campaign scores all its entries.
@@ -65,6 +65,22 @@ pub(super) const VERSIONS: &[Version] = &[
         needs_strace: true,
         entries: DQLITE,
     },
+    Version {
+        node: "nats-2.11.3",
+        title: "NATS 2.11.3",
+        example: "nats",
+        minutes: 5,
+        needs_strace: true,
+        entries: NATS,
+    },
+    Version {
+        node: "restate-1.7.2",
+        title: "Restate 1.7.2",
+        example: "restate",
+        minutes: 5,
+        needs_strace: false,
+        entries: RESTATE,
+    },
 ];
 
 const ETCD: &[Entry] = &[
@@ -91,6 +107,12 @@ const ETCD: &[Entry] = &[
         fixed: "etcd-3.7.5",
         symptoms: &["watch_went_back"],
         has_cause: etcd::watch_outlives_restore,
+    },
+    Entry {
+        scenario: "17780_revision_back_after_compaction",
+        fixed: "etcd-3.7.5",
+        symptoms: &["position_reused", "position_went_back"],
+        has_cause: etcd::compaction_loses_revision,
     },
     Entry {
         scenario: "18089_compaction_drops_deletion",
@@ -126,3 +148,17 @@ const DQLITE: &[Entry] = &[
         has_cause: dqlite::write_outlasts_term,
     },
 ];
+
+const NATS: &[Entry] = &[Entry {
+    scenario: "6951_catch_up_after_vote",
+    fixed: "nats-2.11.5",
+    symptoms: &["stream_consistency", "replica_consistency", "linearizability"],
+    has_cause: nats::old_entry_after_vote,
+}];
+
+const RESTATE: &[Entry] = &[Entry {
+    scenario: "5110_repair_overtakes_find_tail",
+    fixed: "restate-1.7.4",
+    symptoms: &["less than known_global_tail"],
+    has_cause: restate::tail_search_panics,
+}];

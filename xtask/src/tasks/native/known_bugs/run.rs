@@ -33,7 +33,12 @@ pub(super) enum Action {
     Boot,
     Print(String),
     Sync(String),
-    Rename { from: String, to: String },
+    /// An operation on this path returns a disk error.
+    DiskError(String),
+    Rename {
+        from: String,
+        to: String,
+    },
 }
 
 /// A line of `--strace`.
@@ -54,7 +59,7 @@ impl Run {
 
         // Most records are about messages and timers, and take long to parse.
         let is_wanted = |line: &&str| {
-            [r#""booted":"#, r#""printed":"#, r#"{"file":"#].into_iter().any(|key| line.contains(key))
+            [r#""booted":"#, r#""printed":"#, r#"{"file"#].into_iter().any(|key| line.contains(key))
         };
         let mut events = Vec::new();
         for line in trace.lines().filter(is_wanted) {
@@ -88,6 +93,11 @@ pub(super) fn last_print(events: &[&Event], text: &str) -> Option<usize> {
     events.iter().rposition(|event| event.prints(text))
 }
 
+/// Returns the number of events that print a text.
+pub(super) fn count_prints(events: &[&Event], text: &str) -> usize {
+    events.iter().filter(|event| event.prints(text)).count()
+}
+
 impl Violation {
     fn parse(violation: &Value) -> Result<Self> {
         Ok(Self {
@@ -111,6 +121,8 @@ impl Event {
         let text = |value: &Value| value.as_str().map(String::from);
         let action = if let Some(printed) = text(&note["printed"]) {
             Action::Print(printed)
+        } else if let Some(path) = text(&note["file_failed"]["path"]) {
+            Action::DiskError(path)
         } else if note["file"]["action"] == "sync" {
             Action::Sync(text(&note["file"]["path"])?)
         } else {
@@ -134,6 +146,15 @@ impl<'a> SystemCall<'a> {
         let thread = words.next()?;
         let (name, rest) = words.next()?.split_once('(')?;
         Some(Self { node, thread, name, rest })
+    }
+
+    /// Returns the first argument, if it is a descriptor.
+    pub(super) fn descriptor(&self) -> Option<&'a str> {
+        self.rest.strip_prefix("descriptor=")?.split(',').next()
+    }
+
+    pub(super) fn result(&self) -> &'a str {
+        self.rest.rsplit(" = ").next().unwrap_or_default()
     }
 
     /// Returns the bytes of the call's first quoted argument. `--strace` shows only the first 64.

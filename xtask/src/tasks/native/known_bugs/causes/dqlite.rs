@@ -1,4 +1,4 @@
-//! The causes in canonical/raft 0.15.0. It logs nothing, so they come from the messages that it writes.
+//! The causes in canonical/raft 0.15.0. It logs nothing, so they come from the messages of its nodes.
 //!
 //! A message begins with its type and the length of its header. Every field has 64 bits.
 
@@ -7,6 +7,9 @@ use std::collections::BTreeMap;
 
 const APPEND_ENTRIES: u64 = 1;
 const APPEND_ENTRIES_RESULT: u64 = 2;
+
+/// The length of the two fields before a header.
+const PREAMBLE_BYTES: usize = 16;
 
 /// The length of a result's header.
 const RESULT_BYTES: u64 = 24;
@@ -34,13 +37,17 @@ enum Message {
     },
 }
 
+/// What a node does, in the order of its system calls.
+enum Step {
+    Sends(Message),
+    Receives(Message),
+    StoresTerm(u64),
+}
+
 impl Message {
-    fn sent_by(call: &SystemCall<'_>) -> Option<Self> {
-        if !matches!(call.name, "write" | "writev") {
-            return None;
-        }
-        match words(&call.bytes())[..] {
-            [APPEND_ENTRIES, _, term, index, previous_term, _commit, count, first_term] => {
+    fn parse(bytes: &[u8]) -> Option<Self> {
+        match words(bytes)[..] {
+            [APPEND_ENTRIES, _, term, index, previous_term, _commit, count, first_term, ..] => {
                 let first = (count > 0).then(|| Entry { index: index.saturating_add(1), term: first_term });
                 Some(Self::Append { term, previous: Entry { index, term: previous_term }, first })
             }
@@ -52,22 +59,51 @@ impl Message {
     }
 }
 
-/// 336: the series of leaders in Figure 8 of the Raft paper. A follower acknowledges the entry of an old term
-/// with which a leader's log ends. A later leader has a conflicting entry from a term between those two.
+/// Returns the steps of all nodes.
+fn steps(run: &Run) -> Vec<(u64, Step)> {
+    // A node reads the type and the length of a header first, and the header with its next call.
+    let mut preambles: BTreeMap<(u64, Option<&str>), Vec<u8>> = BTreeMap::new();
+    let mut steps = Vec::new();
+    for call in run.system_calls() {
+        let step = match call.name {
+            "write" | "writev" => Message::parse(&call.bytes()).map(Step::Sends),
+            "pwrite64" => match words(&call.bytes())[..] {
+                [METADATA_FORMAT, _version, term, _vote] => Some(Step::StoresTerm(term)),
+                _ => None,
+            },
+            "read" if !call.result().starts_with('-') => {
+                let bytes = call.bytes();
+                let preamble = preambles.insert((call.node, call.descriptor()), bytes.clone());
+                let preamble = preamble.filter(|preamble| preamble.len() == PREAMBLE_BYTES);
+                preamble.and_then(|preamble| Message::parse(&[preamble, bytes].concat())).map(Step::Receives)
+            }
+            _ => None,
+        };
+        steps.extend(step.map(|step| (call.node, step)));
+    }
+    steps
+}
+
+/// 336: the series of leaders in Figure 8 of the Raft paper. A leader's log ends with an entry of an old
+/// term, and the leader receives an acknowledgement of it. A later leader has a conflicting entry from a term
+/// between those two.
 pub(crate) fn old_term_commit(run: &Run, _: &Violation) -> bool {
-    // The first message of a leader names the end of its log.
-    let mut ends: BTreeMap<u64, Entry> = BTreeMap::new();
+    // By term. The first message of a leader names the end of its log.
+    let mut ends: BTreeMap<u64, (u64, Entry)> = BTreeMap::new();
     let mut committed: BTreeMap<u64, Entry> = BTreeMap::new();
 
-    for message in run.system_calls().filter_map(|call| Message::sent_by(&call)) {
-        match message {
-            Message::Result { term, is_accepted, last_index } => {
-                if let Some(end) = ends.get(&term).filter(|end| is_accepted && last_index >= end.index) {
+    for (node, step) in steps(run) {
+        match step {
+            Step::Receives(Message::Result { term, is_accepted: true, last_index }) => {
+                if let Some((leader, end)) = ends.get(&term)
+                    && *leader == node
+                    && last_index >= end.index
+                {
                     committed.insert(term, *end);
                 }
             }
-            Message::Append { term, previous, first } => {
-                ends.entry(term).or_insert(previous);
+            Step::Sends(Message::Append { term, previous, first }) => {
+                ends.entry(term).or_insert((node, previous));
                 let replaces_commit = |entry: Entry| {
                     committed.range(..term).any(|(leader_term, old)| {
                         entry.index <= old.index && old.term < entry.term && entry.term < *leader_term
@@ -77,32 +113,31 @@ pub(crate) fn old_term_commit(run: &Run, _: &Violation) -> bool {
                     return true;
                 }
             }
+            _ => {}
         }
     }
     false
 }
 
-/// 367: a node crashes at the end of a write to its log. It has stored a new term, and has answered no leader
-/// of that term.
+/// 367: a node crashes at the end of a write to its log. It has stored a new term, and knows no leader of
+/// that term.
 pub(crate) fn write_outlasts_term(run: &Run, violation: &Violation) -> bool {
     let Some(last) = call_before_signal(run, violation) else { return false };
     // A write ends in the kernel's queue, or in another thread, which then signals an event descriptor.
     let ends_write = last.name == "io_getevents" || (last.name == "read" && words(&last.bytes()).len() == 1);
 
-    let mut has_new_term = false;
     let mut stored_term = 0;
-    for call in run.system_calls().filter(|call| call.node == last.node) {
-        if call.name == "pwrite64"
-            && let [METADATA_FORMAT, _version, term, _vote] = words(&call.bytes())[..]
-        {
-            has_new_term |= term > stored_term;
-            stored_term = term;
-        }
-        if matches!(Message::sent_by(&call), Some(Message::Result { term, .. }) if term == stored_term) {
-            has_new_term = false;
+    let mut last_term_with_leader = 0;
+    for (_, step) in steps(run).into_iter().filter(|(node, _)| *node == last.node) {
+        match step {
+            Step::StoresTerm(term) => stored_term = term,
+            Step::Sends(Message::Append { term, .. }) | Step::Receives(Message::Append { term, .. }) => {
+                last_term_with_leader = last_term_with_leader.max(term);
+            }
+            _ => {}
         }
     }
-    ends_write && has_new_term
+    ends_write && stored_term > last_term_with_leader
 }
 
 /// Returns the last call of the thread that has crashed, before those of Go's signal handler.

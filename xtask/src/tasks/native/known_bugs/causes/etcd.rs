@@ -1,9 +1,15 @@
 //! The causes in etcd 3.4.7, from its log lines and its file operations.
 
-use crate::tasks::native::known_bugs::run::{Action, Event, Run, Violation, last_life, last_print};
+use crate::tasks::native::known_bugs::run::{
+    Action, Event, Run, Violation, count_prints, last_life, last_print,
+};
+use serde_json::Value;
 use std::collections::BTreeSet;
 
 const DATABASE: &str = "/data/member/snap/db";
+
+/// The file that a defragmentation writes begins with this.
+const COPY: &str = "/data/member/snap/db.tmp";
 
 /// Each node prints this line when it has read its log.
 const RAFT_STARTS: &str = "newRaft ";
@@ -26,7 +32,7 @@ pub(crate) fn restore_waits_for_compaction(run: &Run, violation: &Violation) -> 
         let events = run.events_of(Some(node), violation.record);
         let life = last_life(&events);
         last_print(life, RESTORE_STARTS) > last_print(life, RESTORE_ENDS)
-            && last_print(life, COMPACTION_STARTS) > last_print(life, "finished scheduled compaction")
+            && count_prints(life, COMPACTION_STARTS) > count_prints(life, "finished scheduled compaction")
     })
 }
 
@@ -40,8 +46,7 @@ pub(crate) fn reply_before_sync(run: &Run, violation: &Violation) -> bool {
     // The sync of that entry may have begun. A second one would show that it has ended.
     let is_log_sync = |event: &&&Event| matches!(&event.action, Action::Sync(path) if path.ends_with(".wal"));
     let syncs = events[..boot].iter().filter(is_log_sync).count();
-    // A crash in a compaction can lower the revision too.
-    nodes(run).len() == 1 && syncs <= 1 && last_print(&events[..boot], COMPACTION_STARTS).is_none()
+    nodes(run).len() == 1 && syncs <= 1 && !compaction_loses_revision(run, violation)
 }
 
 /// 15271: the node of the watch has restored a snapshot since its last start.
@@ -49,21 +54,48 @@ pub(crate) fn watch_outlives_restore(run: &Run, violation: &Violation) -> bool {
     last_print(last_life(&run.events_before(violation)), RESTORE_STARTS).is_some()
 }
 
+/// 17780: a node finds an unfinished compaction in its database, and cannot resume it. The revision of that
+/// compaction is gone, so it seems to lie in the future.
+pub(crate) fn compaction_loses_revision(run: &Run, violation: &Violation) -> bool {
+    // In a cluster, the violation may name a correct node that disagrees with this one.
+    nodes(run).into_iter().any(|node| {
+        let events = run.events_of(Some(node), violation.record);
+        events.iter().enumerate().any(|(index, event)| {
+            // The node prints this line after its attempt, whether that has succeeded or not.
+            resumed_revision(event).is_some_and(|revision| {
+                last_print(last_life(&events[..index]), &compaction_at(&revision)).is_none()
+            })
+        })
+    })
+}
+
+fn resumed_revision(event: &Event) -> Option<Value> {
+    let Action::Print(line) = &event.action else { return None };
+    let (_, rest) = line.split_once(r#""scheduled-compact-revision":"#)?;
+    rest.trim_end_matches('}').parse().ok()
+}
+
+/// Returns the end of the line with which a compaction starts.
+fn compaction_at(revision: &Value) -> String {
+    format!(r#"{COMPACTION_STARTS}","revision":{revision}}}"#)
+}
+
 /// 18089: the skipped event is a deletion, and a node has compacted at exactly its revision.
 pub(crate) fn deletion_is_compacted(run: &Run, violation: &Violation) -> bool {
     let skipped = &violation.facts["skipped"];
-    let compaction = format!(r#"{COMPACTION_STARTS}","revision":{}}}"#, skipped["position"]);
+    let compaction = compaction_at(&skipped["position"]);
     skipped["content"].as_str().is_some_and(|content| content.contains("delete"))
         && run.events.iter().any(|event| event.record <= violation.record && event.prints(&compaction))
 }
 
-/// 18810: the last defragmentation of the node has failed, and the node has not restarted since.
+/// 18810: a defragmentation of the node has failed, and the node has not restarted since.
 pub(crate) fn defragmentation_failed(run: &Run, violation: &Violation) -> bool {
-    let events = run.events_before(violation);
-    let life = last_life(&events);
     // The node may panic before it prints the error.
-    last_print(life, "starting defragment") > last_print(life, "finished defragment")
-        && violation.facts["death"] == "runtime_error"
+    let is_failure = |event: &&Event| {
+        matches!(&event.action, Action::DiskError(path) if path.starts_with(COPY))
+            || event.prints("failed to defragment")
+    };
+    last_life(&run.events_before(violation)).iter().any(is_failure)
 }
 
 /// 20271: a defragmentation of the old database has replaced the database of a snapshot.
@@ -81,7 +113,7 @@ pub(crate) fn defragmentation_replaces_snapshot(run: &Run, violation: &Violation
     let start = last_print(&events[..last], "starting defragment");
     let has_switched = |event: &&Event| event.action == Action::Boot || event.prints("closing old backend");
     let switch = events[before..last].iter().position(has_switched).map_or(last, |offset| before + offset);
-    copy.contains("db.tmp")
+    copy.starts_with(COPY)
         && snapshot.ends_with(".snap.db")
         && start.is_some_and(|start| start < switch)
         && last_print(last_life(&events), "failed to recover v3 backend").is_some()

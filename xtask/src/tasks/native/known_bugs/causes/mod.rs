@@ -5,3 +5,5 @@
 
 pub(super) mod dqlite;
 pub(super) mod etcd;
+pub(super) mod nats;
+pub(super) mod restate;
