@@ -35,6 +35,8 @@ pub(super) enum Action {
     Sync(String),
     /// An operation on this path returns a disk error.
     DiskError(String),
+    /// The node starts, and its crash has lost or torn writes to these paths.
+    LostWrites(Vec<String>),
     Rename {
         from: String,
         to: String,
@@ -58,9 +60,8 @@ impl Run {
         let violations = about.get("violations").and_then(Value::as_array).into_iter().flatten();
 
         // Most records are about messages and timers, and take long to parse.
-        let is_wanted = |line: &&str| {
-            [r#""booted":"#, r#""printed":"#, r#"{"file"#].into_iter().any(|key| line.contains(key))
-        };
+        let keys = [r#""booted":"#, r#""printed":"#, r#"{"file"#, r#"{"unsynced":"#];
+        let is_wanted = |line: &&str| keys.into_iter().any(|key| line.contains(key));
         let mut events = Vec::new();
         for line in trace.lines().filter(is_wanted) {
             events.extend(Event::parse(&serde_json::from_str(line)?));
@@ -123,6 +124,11 @@ impl Event {
             Action::Print(printed)
         } else if let Some(path) = text(&note["file_failed"]["path"]) {
             Action::DiskError(path)
+        } else if let Some(unsynced) = note["unsynced"].as_array() {
+            let is_lost_write =
+                |it: &&Value| it["survival"] != "kept" && it["operation"]["action"]["write"].is_object();
+            let writes = unsynced.iter().filter(is_lost_write);
+            Action::LostWrites(writes.filter_map(|it| text(&it["operation"]["path"])).collect())
         } else if note["file"]["action"] == "sync" {
             Action::Sync(text(&note["file"]["path"])?)
         } else {

@@ -8,8 +8,8 @@ use crate::job::read;
 use serde_json::{Value, json};
 
 /// Returns a run with one violation of node 0 at its end. A line is `NODE boot`, `NODE sync PATH`,
-/// `NODE error PATH`, `NODE rename FROM TO`, or `NODE TEXT` for a line that the node prints. The first has
-/// the record number 1.
+/// `NODE error PATH`, `NODE lost PATH`, `NODE kept PATH`, `NODE rename FROM TO`, or `NODE TEXT` for a line
+/// that the node prints. The first has the record number 1.
 fn run_of(lines: &[&str], property: &str, facts: &Value, calls: &[String]) -> Run {
     let mut trace = String::new();
     for (number, line) in (1..).zip(lines) {
@@ -20,6 +20,10 @@ fn run_of(lines: &[&str], property: &str, facts: &Value, calls: &[String]) -> Ru
             ["boot"] => json!({ "booted": { "process": process } }),
             ["sync", path] => noted(json!({ "file": { "action": "sync", "path": path } })),
             ["error", path] => noted(json!({ "file_failed": { "action": "write", "path": path } })),
+            [survival @ ("lost" | "kept"), path] => {
+                let operation = json!({ "action": { "write": {} }, "path": path });
+                noted(json!({ "unsynced": [{ "operation": operation, "survival": survival }] }))
+            }
             ["rename", from, to] => noted(json!({ "file": { "action": { "rename": to }, "path": from } })),
             _ => noted(json!({ "printed": text })),
         };
@@ -149,9 +153,12 @@ fn a_reused_revision_is_a_missing_sync_or_a_compaction_that_cannot_resume() {
     let explain =
         |lines: &[&str]| from_trace(&[&["0 newRaft a"], lines].concat(), "stream_consistency", &facts);
     let sync = "0 sync 0.wal";
-    assert_eq!(explain(&[sync, "0 sync db", "0 boot", sync]), "14370");
-    assert_eq!(explain(&[sync, sync, "0 boot"]), "");
-    assert_eq!(explain(&[sync, "1 newRaft b", "0 boot"]), "");
+    assert_eq!(explain(&["0 sync db", "0 boot", sync]), "14370");
+    assert_eq!(explain(&[sync, "0 boot", "0 lost 0.wal"]), "14370");
+    assert_eq!(explain(&[sync, "0 error 0.wal", "0 boot"]), "14370");
+    assert_eq!(explain(&[sync, "0 boot", "0 lost db", "0 kept 0.wal"]), "", "the sync has ended");
+    assert_eq!(explain(&[sync, sync, "0 boot", "0 lost 0.wal"]), "", "a later entry is lost");
+    assert_eq!(explain(&["1 newRaft b", "0 boot"]), "");
     assert_eq!(explain(&[sync]), "");
 
     let compacts = r#"0 {"msg":"compact tree index","revision":3}"#;

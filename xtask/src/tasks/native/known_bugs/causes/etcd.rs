@@ -38,15 +38,25 @@ pub(crate) fn restore_waits_for_compaction(run: &Run, violation: &Violation) -> 
 
 /// 14370: the only node has shown a revision, and restarts before it has synced that entry.
 pub(crate) fn reply_before_sync(run: &Run, violation: &Violation) -> bool {
-    let Some(reply) = violation.facts["first"]["record"].as_u64() else { return false };
+    let Some(call) = violation.facts["first"]["record"].as_u64() else { return false };
     let mut events = run.events_before(violation);
-    events.retain(|event| event.record > reply);
+    events.retain(|event| event.record > call);
     let Some(boot) = events.iter().position(|event| event.action == Action::Boot) else { return false };
 
-    // The sync of that entry may have begun. A second one would show that it has ended.
-    let is_log_sync = |event: &&&Event| matches!(&event.action, Action::Sync(path) if path.ends_with(".wal"));
-    let syncs = events[..boot].iter().filter(is_log_sync).count();
-    nodes(run).len() == 1 && syncs <= 1 && !compaction_loses_revision(run, violation)
+    let is_log = |path: &String| path.ends_with(".wal");
+    let is_log_sync = |event: &&&Event| matches!(&event.action, Action::Sync(path) if is_log(path));
+    let is_loss = |event: &&Event| match &event.action {
+        Action::DiskError(path) => is_log(path),
+        Action::LostWrites(paths) => paths.iter().any(is_log),
+        _ => false,
+    };
+    // A trace shows only the start of a sync. A second one means that the first has ended.
+    let is_unsynced = match events[..boot].iter().filter(is_log_sync).count() {
+        0 => true,
+        1 => events.iter().any(is_loss),
+        _ => false,
+    };
+    nodes(run).len() == 1 && is_unsynced && !compaction_loses_revision(run, violation)
 }
 
 /// 15271: the node of the watch has restored a snapshot since its last start.
