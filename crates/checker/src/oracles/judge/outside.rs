@@ -20,6 +20,12 @@ impl Judge {
         self.outside.as_deref().is_some_and(|outside| outside.is_replaced(state))
     }
 
+    /// Returns whether a read of a server's key that finds this value now would tell the oracles nothing new.
+    #[must_use]
+    pub fn is_beyond_doubt(&self, state: &Pair) -> bool {
+        self.outside.as_deref().is_some_and(|outside| outside.is_beyond_doubt(state))
+    }
+
     /// Returns whether these values of a server's log lack one that was acknowledged without a position.
     #[must_use]
     pub fn lacks_published(&self, values: &[Option<Bytes>]) -> bool {

@@ -56,6 +56,10 @@ impl Outside {
         self.store.is_replaced(state)
     }
 
+    pub(in crate::oracles) fn is_beyond_doubt(&self, state: &Pair) -> bool {
+        self.store.is_beyond_doubt(state)
+    }
+
     pub(in crate::oracles) fn lacks_published(&self, values: &[Option<Bytes>]) -> bool {
         self.appends.is_any_missing(values)
     }

@@ -223,6 +223,23 @@ impl Store {
         !may_be_last && !self.appended.contains(&state.0)
     }
 
+    /// Returns whether this is the only state that a key can have now, and no read has contradicted it. Its
+    /// write must have begun after the answers to all others.
+    pub(super) fn is_beyond_doubt(&self, state: &Pair) -> bool {
+        let key = &state.0;
+        let mut writers = self.accesses.values().filter(|it| it.writes.iter().any(|write| write.0 == *key));
+        let since = match writers.next_back() {
+            Some(last) if last.writes.contains(state) && writers.all(|it| it.end() < last.began.number) => {
+                last.end()
+            }
+            None if state.1.is_none() => 0,
+            _ => return false,
+        };
+
+        let mut later = self.accesses.values().filter(|it| it.began.number > since && it.answered.is_some());
+        since < u64::MAX && self.is_complete() && !later.any(|it| it.contradicts(state))
+    }
+
     /// Returns whether the model has all that the calls say about each key.
     pub(super) fn is_complete(&self) -> bool {
         !self.has_recovery && self.appended.is_empty()
@@ -283,6 +300,17 @@ impl Access {
 
     fn keys(&self) -> impl Iterator<Item = &Bytes> {
         self.reads.iter().chain(&self.writes).map(|(key, _)| key)
+    }
+
+    /// Returns whether its answer shows another current state of a key.
+    fn contradicts(&self, state: &Pair) -> bool {
+        let (key, value) = state;
+        let is_in_range = self.prefix.as_ref().is_some_and(|prefix| key.0.starts_with(&prefix.0));
+        let differs = match self.reads.iter().find(|read| read.0 == *key) {
+            Some(read) => read != state,
+            None => is_in_range && value.is_some(),
+        };
+        differs && self.kind != Kind::OldRange
     }
 
     /// Returns the record of its answer. Without one, it may take effect at any later time.

@@ -111,3 +111,35 @@ fn a_range_never_shows_half_a_transaction_even_of_one_with_an_unknown_outcome() 
         "{what}"
     );
 }
+
+#[test]
+fn a_value_is_beyond_doubt_if_its_write_came_last_and_no_read_has_missed_it() {
+    let history = || servers().puts("a", 2).puts("b", 4);
+    let put = |outcome| history().calls(Action::Put(bytes("c")), outcome, None);
+    let get = |value| history().calls(Action::Get, Outcome::Read(Some(bytes(value))), None);
+    let ranged = |revision, text| history().requests(1, range("k", revision), found(text, None));
+
+    for (index, (run, expected)) in [
+        (servers().requests(1, range("k", None), found("", None)), "-"),
+        (history(), "b"),
+        (history().calls(Action::Delete, Outcome::Done, None), "-"),
+        (put(Outcome::Refused), "b"),
+        (put(Outcome::Unknown), ""),
+        // The write with the unknown outcome may still come last.
+        (put(Outcome::Unknown).puts("a", 6), ""),
+        (get("b"), "b"),
+        (get("a"), ""),
+        (get("a").puts("c", 6), "c"),
+        (ranged(None, "k0=b"), "b"),
+        (ranged(None, ""), ""),
+        (ranged(Some(2), "k0=a"), "b"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let judge = run.judge();
+        let state = |value: &str| (bytes("k0"), (value != "-").then(|| bytes(value)));
+        let values = ["-", "a", "b", "c"].into_iter().filter(|value| judge.is_beyond_doubt(&state(value)));
+        assert_eq!(String::from_iter(values), expected, "case {index}");
+    }
+}
