@@ -52,6 +52,9 @@ fn ignores_raft_option(node: &Declaration) -> String {
 fn of_abilities(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys) {
     let abilities = node.abilities();
     let program = &scenario.program;
+    if matches!(&scenario.end, End::Live(live) if live.brief) && node.server().is_none() {
+        unused.add("end.live.brief", &on(node, "is not a server"));
+    }
     if !program.settings.is_empty() && node.settings().is_empty() {
         unused.add("program.settings", &on(node, "has no settings"));
     }

@@ -47,6 +47,11 @@ pub struct Live {
     /// command, membership changes, and a transfer. Servers ignore it. Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     pub each_request: bool,
+    /// Whether a server gets the brief check, as in most random runs. It still finds lost writes, nodes that
+    /// do not serve and replicas that differ, but repeats fewer calls. Default: false.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub brief: bool,
     /// The drills that check service after the liveness check, at most 100. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drills: Vec<Drill>,

@@ -22,6 +22,27 @@ fn keys_that_never_take_a_write_again_fail_the_run() {
 
 #[test]
 #[ignore = "slow"]
+fn the_brief_check_finds_a_lost_write_a_silent_node_and_a_locked_key_and_repeats_itself() {
+    needs!(native_engine);
+    let project = Project::raft_store("brief", "", "");
+    for (bug, case, text) in [
+        ("no_sync", "power", "A write is missing at the end"),
+        ("node_hangs", "restart_one", "node 1 did not serve Get within"),
+        ("one_key_locked", "failover", "no node served Put on the key k2"),
+    ] {
+        let full = std::fs::read_to_string(project.path().join(format!("{case}.json"))).unwrap();
+        project.write("brief.json", &full.replacen('{', r#"{ "end": { "live": { "brief": true } },"#, 1));
+
+        project.switch("", "no_revisions");
+        project.ends("run brief.json --seed 1", 0, &[]);
+        project.switch(bug, "no_revisions");
+        let run = || project.ends("run brief.json --seed 1", 1, &[text, "--digest"]);
+        assert_eq!(run(), run());
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn each_kind_of_call_must_succeed_again() {
     needs!(native_engine);
     let project = Project::raft_store("kinds", "", "");

@@ -30,6 +30,7 @@ use core::ops::ControlFlow::{self, Break, Continue};
 use refusals::Reads;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::{Driver, Halt};
+use seaworthy_scenario::End;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 use tasks::{ask_last, layout, operate, poll, reachable, state, supervise_with_new_members};
@@ -152,6 +153,11 @@ impl<'r, 's> AdminClient<'r, 's> {
         let result = wait(self);
         self.hurries_until = VirtualTime::ZERO;
         result
+    }
+
+    /// Returns whether the scenario asks for the brief liveness check.
+    pub(crate) fn is_brief(&self) -> bool {
+        matches!(&self.driver.scenario.end, End::Live(live) if live.brief)
     }
 
     /// Returns the nodes that must work, whether or not they serve clients.

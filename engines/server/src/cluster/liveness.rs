@@ -2,6 +2,9 @@
 //! Everything is read back at once, and again when the cluster has settled. Then the replicas are compared,
 //! each kind of call must succeed again, each lease must expire, and each watch must report a new write.
 //!
+//! The *brief* check reads everything back only in the settled cluster, repeats few calls, and waits for no
+//! lease. It must still find each lost write, each member that does not serve, and replicas that differ.
+//!
 //! A node whose disk has failed may stop at any time. So it first gets calls, and is then restarted.
 //!
 //! If the scenario asks for it, bare quorums must serve before everything is healed (`quorum/`).

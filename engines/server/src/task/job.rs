@@ -50,6 +50,8 @@ pub enum Job {
         /// The revision whose state it reads. `None` for the current state.
         revision: Option<u64>,
     },
+    /// Reads all keys with this prefix, only to choose those that need a get. No oracle checks its result.
+    UncheckedRange(Bytes),
     /// Runs a transaction.
     Transact(Transaction),
     /// Acts on a key that expires. A grant returns the name of its lease, and a renewal whether it was alive.
@@ -173,6 +175,7 @@ impl Job {
             Self::Watch => ClientOperation::Watch,
             Self::WatchFrom { .. } => ClientOperation::WatchFrom,
             Self::Range { revision, .. } => on_range(*revision),
+            Self::UncheckedRange(_) => ClientOperation::Range,
             Self::Transact(_) => ClientOperation::Transact,
             Self::Lease { action, .. } => on_lease(action),
             Self::Permission { call, .. } => on_permission(&call.action),
@@ -199,6 +202,7 @@ impl Job {
             Get | Read | Dequeue => CallKind::Read,
             CompareAndSwap => CallKind::CompareAndSwap,
             Delete => CallKind::Delete,
+            Range if matches!(self, Self::UncheckedRange(_)) => return None,
             Range => CallKind::Range,
             RangeAt => CallKind::RangeAt,
             WatchFrom => CallKind::WatchFrom,
@@ -306,7 +310,9 @@ impl Job {
             (Position, Self::WatchFrom { position, .. }) => Argument::Number(*position),
             (Pause, Self::WatchFrom { pause, .. }) => Argument::Duration(*pause),
 
-            (Prefix, Self::Range { prefix, .. }) => Argument::Key(prefix.0.to_vec()),
+            (Prefix, Self::Range { prefix, .. } | Self::UncheckedRange(prefix)) => {
+                Argument::Key(prefix.0.to_vec())
+            }
             (Revision, Self::Range { revision: Some(revision), .. }) => Argument::Number(*revision),
             (Reads, Self::Transact(transaction)) => Argument::Reads(&transaction.reads),
             (Conditions, Self::Transact(transaction)) => Argument::Conditions(&transaction.expected),

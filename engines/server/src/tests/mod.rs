@@ -2,6 +2,7 @@
 //!
 //! A case is a [`Fake`], the steps of a scenario, and the [summary](Ran::summary) of its run.
 
+mod brief;
 mod clients;
 mod declarations;
 mod ends;

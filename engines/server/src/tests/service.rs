@@ -15,7 +15,7 @@ use seaworthy_node::FaultTolerance;
 const ALL: &str = "012";
 const AWAIT_SERVICE: &str = "{ 'sleep': '3s' }, { 'await_service': 'all' }";
 
-fn with_workload(operations: &[ClientOperation], keys: &str) -> Fake {
+pub(super) fn with_workload(operations: &[ClientOperation], keys: &str) -> Fake {
     let workload =
         format!("'workload': {{ 'clients': 1, 'operations': 12, 'think': ['10ms', '20ms'] {keys} }}");
     fake().with(|it| it.client.operations = operations.into()).keys(&workload)

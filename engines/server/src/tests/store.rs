@@ -36,6 +36,11 @@ impl Store {
                 Action::Put(value) => drop(self.keys.insert(call.key_text(), value.clone())),
                 _ => return found(self.keys.get(&call.key_text())),
             },
+            Job::UncheckedRange(prefix) => {
+                let pairs = self.keys.iter().map(|(key, value)| (bytes(key), value.clone()));
+                let pairs = pairs.filter(|(key, _)| key.0.starts_with(&prefix.0)).collect();
+                return Served { pairs, ..Served::default() };
+            }
 
             Job::Append(value) => {
                 self.log.push(value.clone());

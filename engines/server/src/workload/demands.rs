@@ -4,6 +4,9 @@
 //! - No healthy node may let all calls of a kind time out. It may answer them with an error.
 //! - A node that has served before gets a warning for such errors, unless only leaders seem to serve them.
 //!
+//! The brief check repeats the plain write and read. Of the other kinds and keys, it takes only those whose
+//! last call has failed.
+//!
 //! A call rests on nothing from before the healing: a revision may be compacted by now, and a lease may have
 //! expired. These writes replace the values of the run, so they come after those have been read back.
 
@@ -54,9 +57,15 @@ impl AdminClient<'_, '_> {
 
     /// Returns the first kind of call that the cluster no longer serves, or that hangs at a node.
     pub(crate) fn await_operations(&mut self) -> Result<Option<BrokenPromise>, Outage> {
-        let keys = self.knowledge().keys.writable();
+        let mut keys = self.knowledge().keys.writable();
+        let mut kinds = clients(self.driver).served.kinds();
+        if self.is_brief() {
+            keys = self.knowledge().keys.few_writable();
+            kinds.retain(|kind| self.is_in_brief_check(*kind));
+        }
+
         let mut errors = SmallMap::new();
-        for kind in clients(self.driver).served.kinds() {
+        for kind in kinds {
             let broken = match kind {
                 CallKind::Execute => match own_commands::await_each_node(self) {
                     Ok(()) => None,
@@ -78,6 +87,16 @@ impl AdminClient<'_, '_> {
             self.driver.warn(Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&detail));
         }
         Ok(None)
+    }
+
+    /// Returns whether the brief check repeats a kind of call. Each node must answer a write and a read.
+    fn is_in_brief_check(&mut self, kind: CallKind) -> bool {
+        let has_served_read = |node| self.reads.get(node).is_some_and(|reads| reads.has_served);
+        match kind {
+            CallKind::Write | CallKind::Execute | CallKind::Query => true,
+            CallKind::Read => !self.nodes.iter().all(has_served_read),
+            _ => self.knowledge().failing.contains(&kind),
+        }
     }
 
     fn await_kind(

@@ -132,6 +132,15 @@ impl Knowledge {
 
     /// Notes what the result of any client's call shows.
     pub(crate) fn note_result(&mut self, job: &Job, reply: &Reply) {
+        self.keys.note_doubt(job, reply);
+        if let Some(kind) = job.kind() {
+            if reply.error().is_some() {
+                self.failing.insert(kind);
+            } else {
+                self.failing.remove(&kind);
+            }
+        }
+
         let Reply::Served(served) = reply else { return };
         self.keys.note_success(job);
         let highest = self.log.note_result(job, served).max(served.position);
@@ -176,6 +185,7 @@ pub(crate) fn record_of_job(job: &Job, server: &ConnectedServer) -> Note {
         Job::State => Request::State,
         Job::Setup => Request::Administer("setup".into()),
         Job::Ping => Request::Administer("ping".into()),
+        Job::UncheckedRange(_) => Request::Administer("unchecked range".into()),
         Job::Administer { name, .. } => Request::Administer(name.as_str().into()),
         Job::Watch | Job::WatchFrom { .. } | Job::Leader | Job::Invariant { .. } => {
             unreachable!("these run next to the open call")
@@ -208,9 +218,9 @@ fn answer(job: &Job, served: &Served) -> Answer {
         Job::Dequeue { .. } => Answer::Message(served.value()),
         Job::State => Answer::State(served.value().unwrap_or_default()),
 
-        // These return nothing.
+        // These return nothing to check.
         Job::Publish(_) | Job::Enqueue(_) | Job::Acknowledge(_) => Answer::Done,
-        Job::Setup | Job::Ping | Job::Administer { .. } => Answer::Done,
+        Job::Setup | Job::Ping | Job::UncheckedRange(_) | Job::Administer { .. } => Answer::Done,
         Job::Key(_)
         | Job::Permission { .. }
         | Job::Watch

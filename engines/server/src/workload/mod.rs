@@ -43,6 +43,7 @@ mod turn;
 mod watches;
 
 pub(crate) use dispatch::{CHECKED_READS, Memory, is_reserved, record_of_job, record_of_reply};
+pub(crate) use final_reads::Reading;
 pub(crate) use keys::Key;
 pub(crate) use keys::permissions::users;
 pub(crate) use offer::{
@@ -65,6 +66,7 @@ use seaworthy_node::ServerOffer;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use sim_core::ProcessId;
+use sim_core::small_map::SmallSet;
 use watches::Watchers;
 
 /// The prefix of each value that the admin client writes.
@@ -110,6 +112,8 @@ pub(crate) struct Knowledge {
     watchers: Watchers,
     queries: Queries,
 
+    /// The kinds of call whose last one has failed.
+    failing: SmallSet<CallKind>,
     /// The highest position or revision that a client has seen.
     highest_position: u64,
     /// The number of writes that the admin client has tried.

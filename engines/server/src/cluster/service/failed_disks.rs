@@ -7,7 +7,7 @@
 use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{CallKind, Job};
-use crate::workload::{CHECKED_READS, Demand, Key};
+use crate::workload::{CHECKED_READS, Demand, Key, Reading};
 use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::Halt;
@@ -42,7 +42,7 @@ impl AdminClient<'_, '_> {
         if let Some(probe) = ignore_outage(self.write_elsewhere(node))? {
             drop(self.read(&probe.read, node)?);
         }
-        drop(self.read_all(node, false)?);
+        drop(self.read_all(node, Reading::AfterDiskError)?);
         self.try_kinds(&CHECKED_READS, node)
     }
 

@@ -22,6 +22,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The name of the key that the admin client writes. No scenario can name it.
 const PROBE_NAME: &str = "Probe";
 
+/// The brief liveness check gives further calls to at most this many keys.
+const DOUBTFUL_KEYS_MAX: usize = 3;
+
 /// A key of the store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Key {
@@ -84,6 +87,8 @@ pub(crate) struct KnownKeys {
     written: BTreeSet<u64>,
     /// The keys of the workload that a purge has yet to delete.
     unpurged: BTreeSet<u64>,
+    /// The keys among the `used` ones whose last write has failed, in the order of those writes.
+    doubtful: Vec<u64>,
 }
 
 impl KnownKeys {
@@ -106,6 +111,28 @@ impl KnownKeys {
         if let Job::Key(Call { key, action: Action::Put(_), .. }) = job {
             self.written.insert(*key);
         }
+    }
+
+    /// Notes whether a write has failed. A fault may then have left its key locked, or its value undecided.
+    pub(crate) fn note_doubt(&mut self, job: &Job, reply: &Reply) {
+        let Job::Key(Call { key, action: Action::Put(_) | Action::Cas(..) | Action::Delete, .. }) = job
+        else {
+            return;
+        };
+        // Such a call has not reached a server.
+        if matches!(reply, Reply::Unconnected(_)) {
+            return;
+        }
+
+        self.doubtful.retain(|other| other != key);
+        if reply.error().is_some() && self.used.contains_key(key) {
+            self.doubtful.push(*key);
+        }
+    }
+
+    /// Returns whether a key is one of the last few whose writes have failed.
+    pub(crate) fn is_doubtful(&self, number: u64) -> bool {
+        self.doubtful.iter().rev().take(DOUBTFUL_KEYS_MAX).any(|key| *key == number)
     }
 
     /// Notes whether the next purge must delete the key of a call of the workload.
@@ -145,6 +172,14 @@ impl KnownKeys {
         let keys =
             Vec::from_iter(self.all().filter(|key| key.name.is_none() || self.written.contains(&key.number)));
         if keys.is_empty() { vec![Key::probe()] } else { keys }
+    }
+
+    /// Returns those of the writable keys that are doubtful, or else the first.
+    pub(crate) fn few_writable(&self) -> Vec<Key> {
+        let (doubtful, mut others): (Vec<_>, Vec<_>) =
+            self.writable().into_iter().partition(|key| self.is_doubtful(key.number));
+        others.truncate(1);
+        if doubtful.is_empty() { others } else { doubtful }
     }
 }
 

@@ -1,17 +1,23 @@
 //! `Range` and `RangeAt`, which read the keys of the workload, of transactions or of leases.
 
 use super::transactions;
+use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, Served, bytes};
 use crate::workload::leases;
 use crate::workload::turn::{Draw, Turn};
-use seaworthy_checker::record::{Answer, Bytes, Found};
+use seaworthy_checker::record::{Action, Answer, Bytes, Call, Found};
 use seaworthy_kv::ServerWork;
+use seaworthy_node::ClientOperation;
+use sim_core::ProcessId;
 
 /// How the keys of the workload begin. A number follows.
 const WORKLOAD_PREFIX: &str = "k";
 
 /// Half of the reads of an old revision go back at most this far.
 const RECENT_REVISIONS: u64 = 8;
+
+/// A range costs less than this many gets.
+const GETS_PER_RANGE: usize = 3;
 
 pub(crate) fn draw(turn: &Turn<'_>) -> Job {
     Job::Range { prefix: draw_prefix(turn), revision: None }
@@ -47,6 +53,40 @@ pub(crate) fn demand(work: ServerWork, revision: Option<u64>) -> Vec<Job> {
     let prefixes =
         [WORKLOAD_PREFIX].into_iter().chain((work.transaction > 0).then_some(transactions::PREFIX));
     prefixes.map(|prefix| Job::Range { prefix: bytes(prefix), revision }).collect()
+}
+
+/// Asks a node for one range, and removes from `reads` the gets of the keys whose values are beyond doubt.
+///
+/// The range is no evidence: only a get can tell a lost write from a broken range. So each key keeps its get
+/// if the range fails, or shows a value that may be wrong.
+pub(crate) fn spare_gets(
+    admin: &mut AdminClient<'_, '_>,
+    reads: &mut Vec<Job>,
+    node: ProcessId,
+) -> Result<(), Outage> {
+    let gets = reads.iter().filter_map(key_of_workload).count();
+    if gets < GETS_PER_RANGE || !admin.server.offer.offers(ClientOperation::Range) {
+        return Ok(());
+    }
+
+    if let Attempt::Served(served) = admin.attempt(Job::UncheckedRange(bytes(WORKLOAD_PREFIX)), node)? {
+        let found = served.found();
+        let judge = &admin.driver.sim.observer().judge;
+        let is_beyond_doubt = |key: Bytes| {
+            let value = found.value_of(&key).cloned();
+            judge.is_beyond_doubt(&(key, value))
+        };
+        reads.retain(|read| !key_of_workload(read).is_some_and(is_beyond_doubt));
+    }
+    Ok(())
+}
+
+/// Returns the key of a get, if it is one of the workload's keys.
+fn key_of_workload(read: &Job) -> Option<Bytes> {
+    match read {
+        Job::Key(call @ Call { action: Action::Get, key_name: None, .. }) => Some(bytes(&call.key_text())),
+        _ => None,
+    }
 }
 
 pub(crate) fn answer(revision: Option<u64>, served: &Served) -> Answer {

@@ -18,6 +18,7 @@ use seaworthy_checker::record::{Answer, Bytes, Found, LeaseAction};
 use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_node::ClientOperation;
 use sim_core::Span;
+use std::collections::BTreeSet;
 
 /// How the key of a lease begins. A number follows.
 pub(crate) const PREFIX: &str = "lease";
@@ -34,6 +35,8 @@ const LEASES_MAX: usize = 64;
 pub(crate) struct KnownLeases {
     /// The keys that they have tried to write with a lease, the oldest first.
     keys: Vec<Bytes>,
+    /// Those that the brief liveness check has found absent. It does not read them again.
+    ended: BTreeSet<Bytes>,
 }
 
 impl KnownLeases {
@@ -57,7 +60,7 @@ impl KnownLeases {
 
     /// Returns the keys that the admin client checks, the newest first.
     fn checked_keys(&self) -> Vec<Bytes> {
-        self.keys.iter().rev().take(LEASES_MAX).cloned().collect()
+        self.keys.iter().rev().take(LEASES_MAX).filter(|key| !self.ended.contains(*key)).cloned().collect()
     }
 
     /// Returns the admin client's grant of a new lease, and a further call on that lease.
@@ -185,7 +188,9 @@ pub(crate) fn answer(key: &Bytes, action: &LeaseAction, served: &Served) -> Answ
 /// Reads each key once, so that the oracle finds the leases that have ended too early.
 pub(crate) fn read_back(admin: &mut AdminClient<'_, '_>) -> Result<(), Outage> {
     for key in keys_to_check(admin) {
-        exists(admin, &key)?;
+        if !exists(admin, &key)? && admin.is_brief() {
+            admin.knowledge().leases.ended.insert(key);
+        }
     }
     Ok(())
 }
