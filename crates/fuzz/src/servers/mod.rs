@@ -111,15 +111,16 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     let steps = drawing.steps(back);
     let has_quorum_end =
         drawing.victims.may_lose_voter && dealer.deal_to_run("bare quorum", [true, false, false, false]);
-    let mut scenario = Scenario { steps, end: ending(has_quorum_end), ..drawing.scenario };
+    let is_brief = dealer.deal_to_run("brief end", [true, true, true, false]);
+    let mut scenario = Scenario { steps, end: ending(has_quorum_end, is_brief), ..drawing.scenario };
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
 }
 
-/// Returns the usual liveness check, or the one that begins with bare quorums.
-pub(crate) fn ending(has_quorum_end: bool) -> End {
+/// Returns the full or the brief liveness check. Either may begin with bare quorums.
+pub(crate) fn ending(has_quorum_end: bool, is_brief: bool) -> End {
     let core = if has_quorum_end { Core::Quorum(Quorum::default()) } else { Core::All };
-    End::Live(Live { core, ..Live::default() })
+    End::Live(Live { core, brief: is_brief, ..Live::default() })
 }
 
 impl<'a> Drawing<'a> {

@@ -62,6 +62,9 @@ pub const RUNS_PER_CHUNK: u8 = 4;
 /// the trial longer.
 const INJECTIONS_MAX: usize = 3;
 
+/// One of this many trials gets the full liveness check, which costs more than all the steps after a fault.
+const FULL_END_ONE_IN: u64 = 8;
+
 /// All that turns the scenario of a seed into that of a trial. The default changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(into = "String", try_from = "String")]
@@ -146,11 +149,17 @@ impl Trial {
             injection.write(&mut script)?;
         }
 
-        script.scenario.end = ending(self.has_quorum_end);
+        script.scenario.end = ending(self.has_quorum_end, self.has_brief_end(script.scenario.seed.0));
         script.scenario.events_max = script.scenario.events_max.into_iter().chain(self.events_max).min();
         script.scenario.origin = Origin::Trial(self.to_string()).into();
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;
         Ok(script.scenario)
+    }
+
+    /// Draws whether it gets the brief liveness check. The trials of one seed differ in that.
+    fn has_brief_end(&self, seed: u64) -> bool {
+        let unlimited = Self { events_max: None, ..self.clone() };
+        !stream_for(seed, &format!("the last check of {unlimited}")).one_in(FULL_END_ONE_IN)
     }
 
     /// Returns the trial that has made a scenario, if any.

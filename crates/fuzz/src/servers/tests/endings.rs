@@ -19,6 +19,30 @@ fn a_quarter_of_the_runs_that_may_lose_a_voter_end_with_bare_quorums() {
     assert!((20..=30).contains(&percent), "{percent}% of {RUNS} runs");
 }
 
+fn is_brief(scenario: &Scenario) -> bool {
+    matches!(&scenario.end, End::Live(live) if live.brief)
+}
+
+#[test]
+fn a_quarter_of_the_runs_get_the_full_check_and_an_eighth_of_the_trials_of_each_seed() {
+    let node = offering_everything();
+    let runs = drawn(&node);
+    let percent = runs.iter().filter(|scenario| !is_brief(scenario)).count() * 100 / runs.len();
+    assert!((20..=30).contains(&percent), "{percent}% of {RUNS} runs");
+
+    for parent in runs.into_iter().take(4) {
+        let ends_briefly =
+            |word: &str| is_brief(&word.parse::<Trial>().unwrap().scenario(parent.clone(), &node).unwrap());
+        let mut full = 0;
+        for round in 0..160 {
+            let word = format!("restart+kill,{round},0,0,0");
+            assert_eq!(ends_briefly(&word), ends_briefly(&format!("{word}+limit:9")));
+            full += u32::from(!ends_briefly(&word));
+        }
+        assert!((8..=36).contains(&full), "{full} of 160 trials");
+    }
+}
+
 #[test]
 fn a_server_without_fault_tolerance_gets_no_bare_quorum() {
     let mut program = program(&[ClientOperation::Put, ClientOperation::Get], &[]);
