@@ -3,6 +3,7 @@
 #![expect(clippy::disallowed_types, reason = "a campaign may be bounded by wall time; no run ever sees it")]
 
 use core::time::Duration;
+use seaworthy_failure::parallel::Unwanted;
 use seaworthy_fuzz::run_seed;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Unavailable, Watcher, Watching};
@@ -188,6 +189,13 @@ impl Clock {
     pub(crate) fn abandon_when(self: &Arc<Self>, is_due: fn(&Self) -> bool) -> Watching {
         let clock = Arc::clone(self);
         Watcher::abandon_when(move || is_due(&clock))
+    }
+
+    /// Abandons the runs of a server on this thread with all others, or once they are `unwanted`.
+    pub(crate) fn abandon_if_unwanted(self: &Arc<Self>, unwanted: &Unwanted) -> Watching {
+        let clock = Arc::clone(self);
+        let unwanted = unwanted.clone();
+        Watcher::abandon_when(move || unwanted.is_set() || clock.abandons_runs())
     }
 
     /// Returns whether the chunks in progress must end now.

@@ -36,7 +36,7 @@ impl ConfirmedKinds {
 
     /// Returns whether a confirmed run stands for this one in every report.
     pub(crate) fn cover(&self, run: &FailedRun, accepted: &Accepted) -> bool {
-        // The trials of a chunk have one number, and are made in order.
+        // The trials of a chunk have one number, and are confirmed in order.
         let is_better = |(number, record): &(u64, u64)| *number <= run.run && *record <= run.record;
         self.kinds().get(&Kind::of(run, accepted)).is_some_and(|runs| runs.iter().any(is_better))
     }

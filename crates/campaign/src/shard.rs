@@ -38,7 +38,6 @@ impl PendingChunks {
     }
 
     /// Returns how many of them come before the chunk of this shard with that number.
-    #[cfg(feature = "cli")]
     pub(crate) fn count_before(&self, number: u64) -> u64 {
         self.missing.partition_point(|chunk| *chunk < number) as u64
             + number.saturating_sub(self.next) / self.every

@@ -68,8 +68,8 @@ impl Tape {
         run.observer(&mut self.records).log(&mut self.steps)
     }
 
-    /// Takes the records that a run has skipped from an `earlier` one. Returns all, unless they are too many.
-    pub fn fill_gap(&mut self, mut earlier: Vec<(Stamp, Record)>) -> &[(Stamp, Record)] {
+    /// Takes the records that a run has skipped from an `earlier` one.
+    pub fn fill_gap(&mut self, mut earlier: Vec<(Stamp, Record)>) {
         if let Some(records) = &mut self.records.0
             && let Some(last) = records.windows(2).position(|pair| pair[0].0.number + 1 < pair[1].0.number)
         {
@@ -79,6 +79,11 @@ impl Tape {
         }
 
         self.records.0.take_if(|records| records.len() > RECORDS_MAX);
+    }
+
+    /// Returns all records, or none if they are too many.
+    #[must_use]
+    pub fn records(&self) -> &[(Stamp, Record)] {
         self.records.0.as_deref().unwrap_or_default()
     }
 }

@@ -3,7 +3,7 @@
 use super::{Search, UNPOISONED, Worker};
 use crate::clock::Clock;
 use crate::failure::finding_of;
-use crate::{DrawnRun, EndedRun, NewFailure, Plan};
+use crate::{DrawnRun, EndedRun, FrontEnd, NewFailure, Plan};
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
@@ -21,7 +21,7 @@ pub(super) struct Label<'a> {
     pub(super) is_sampled: bool,
 }
 
-impl Worker<'_, '_> {
+impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Passes a run that counts to the front end, and returns whether the campaign may go on. `failed`
     /// describes the run if it has failed or has no verdict.
     pub(super) fn pass_on(&self, run: EndedRun<'_>, failed: Option<&FailedRun>) -> Flow {

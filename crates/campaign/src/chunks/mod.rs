@@ -4,11 +4,12 @@
 //! finish in any order, and join the results in order. So threads, interruptions and shards change no run.
 //! Only the trials of a chunk also depend on earlier chunks of its shard (`waves.rs`).
 //!
-//! A [`Worker`] makes the runs of a chunk (`runs.rs`), and then its trials (`trials.rs`). The [`Collector`]
-//! takes the finished chunks in order, and does with each what `decision.rs` says.
+//! A [`Worker`] adds the runs of a chunk (`runs.rs`), and then its trials (`trials.rs`). Several threads can
+//! share that work (`pieces.rs`). The [`Collector`] takes the finished chunks in order, and does with each
+//! what `decision.rs` says.
 //!
 //! A signal or the time limit cuts the chunks in progress. The runs of a server are slow, so those in
-//! progress are abandoned, all finished ones are kept, and a later command goes on within each chunk.
+//! progress are abandoned. Each chunk keeps the runs before those, and a later command goes on from there.
 //!
 //! The results list a run without a verdict among the failures. It does not count as one, and ends the
 //! campaign only if the node cannot start at all, or if the front end rejects it, as a Rust test does.
@@ -22,12 +23,15 @@ mod collector;
 mod confirm;
 mod counter;
 mod decision;
+mod pieces;
 mod runs;
 mod trials;
 mod waves;
 
 pub(crate) use collector::Collector;
 pub use counter::Count;
+#[cfg(all(test, feature = "cli"))]
+pub(crate) use pieces::{Made, Piece};
 
 use crate::clock::Clock;
 use crate::examples::ConfirmedKinds;
@@ -38,9 +42,9 @@ use core::time::Duration;
 use counter::RunCounter;
 use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun};
-use seaworthy_failure::parallel::Flow;
+use seaworthy_failure::parallel::{Flow, complete};
 use seaworthy_fuzz::States;
-use seaworthy_fuzz::trials::Trial;
+use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
 use seaworthy_runner::Unavailable;
 use std::collections::BTreeSet;
@@ -93,8 +97,7 @@ impl Plan<'_> {
 
         for position in 0..search.chunk_count() {
             let Some(mut chunk) = search.begin(position) else { break };
-            worker.add_runs(&mut chunk);
-            worker.add_trials(&mut chunk);
+            complete(&worker, &mut chunk);
             if collector.add(chunk) == Flow::Stop {
                 break;
             }
@@ -123,11 +126,10 @@ pub(crate) struct Search<'a> {
     to_shrink: Mutex<BTreeSet<Option<Signature>>>,
 }
 
-/// Makes the runs and the trials of chunks. Each thread has its own, so a front end need not be `Sync`.
-#[derive(Clone, Copy)]
-pub(crate) struct Worker<'w, 'a> {
+/// Makes the runs and the trials of chunks. Its front end must be `Sync` only if threads share it.
+pub(crate) struct Worker<'w, 'a, F: ?Sized> {
     pub(crate) search: &'w Search<'a>,
-    pub(crate) front_end: &'w dyn FrontEnd,
+    pub(crate) front_end: &'w F,
 }
 
 /// A chunk that a worker is filling, or has finished.
@@ -138,8 +140,11 @@ pub(crate) struct ChunkWork {
     added: Count,
     states: States,
     examples: Examples,
-    /// Whether it gets no further random run, because the campaign has enough or the node cannot start.
-    has_enough_runs: bool,
+    /// The planner after it has chosen the next trial. It joins the chunk with the result of that trial.
+    planner: Option<TrialPlanner>,
+    /// Whether it gets no further random run: one was abandoned, the campaign has enough, or the node cannot
+    /// start.
+    has_last_run: bool,
     /// Whether the front end has ended the campaign with its last run.
     is_rejected: bool,
     /// Why its next run cannot be made.
@@ -199,8 +204,7 @@ impl<'a> Search<'a> {
     }
 
     /// Returns how many pending chunks must be collected before the trials at a position may begin.
-    #[cfg(feature = "cli")]
-    pub(crate) fn chunks_before_trials(&self, position: u64) -> u64 {
+    fn chunks_before_trials(&self, position: u64) -> u64 {
         if !self.plan.campaign.has_trials {
             return 0;
         }
@@ -217,9 +221,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Notes a run that was abandoned, if it has taken long since `watch` was started.
-    fn note_abandoned(&self, seed: u64, trial: Option<&Trial>, watch: Watch) {
-        let took = watch.elapsed();
+    /// Notes a run that was abandoned, if it has taken long.
+    fn note_abandoned(&self, seed: u64, trial: Option<&Trial>, took: Duration) {
         if self.clock.has_cut_long_run(took) {
             self.overlong.lock().expect(UNPOISONED).push(AbandonedRun { seed, trial: trial.cloned(), took });
         }

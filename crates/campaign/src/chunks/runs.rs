@@ -4,16 +4,30 @@ use super::confirm::Label;
 use super::{ChunkWork, Search, Worker};
 use crate::clock::{Clock, Watch};
 use crate::trial_runner::TrialRunner;
-use crate::{DrawnRun, EndedRun};
+use crate::{DrawnRun, EndedRun, FrontEnd};
 use core::ops::Range;
+use core::time::Duration;
 use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, RunFigures};
 use seaworthy_failure::determinism;
-use seaworthy_failure::parallel::Flow;
+use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
-use seaworthy_fuzz::trials::{InjectionPoints, ObservedRun, TrialPlanner};
+use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario};
+
+/// A run that has ended, and is not confirmed yet.
+pub(crate) struct MadeRun {
+    scenario: Scenario,
+    limits: Limits,
+    outcome: Result<Outcome, Unavailable>,
+    recordings: Recordings,
+    /// The states that it reached, if they are counted.
+    states: Option<States>,
+    /// Its injection points, if trials follow.
+    points: Option<InjectionPoints>,
+    took: Duration,
+}
 
 /// What a chunk needs of one run.
 pub(crate) struct FinishedRun {
@@ -23,48 +37,60 @@ pub(crate) struct FinishedRun {
     outcome: Outcome,
     failed: Option<FailedRun>,
     recordings: Recordings,
-    /// The states that it reached, if they are counted.
     states: Option<States>,
-    /// Its injection points, if trials follow.
     points: Option<InjectionPoints>,
 }
 
-impl Worker<'_, '_> {
-    /// Adds runs to a chunk, until it has all of them or enough new failures, no run can be made, or the
-    /// clock ends it.
-    pub(crate) fn add_runs(&self, work: &mut ChunkWork) {
-        for number in self.missing_runs(work) {
-            // The first run of a fast node is made even after the time limit: an empty chunk would end
-            // the campaign, and drop the later chunks of other threads.
-            let is_first = work.added.runs == 0;
-            let Some(run) = self.make_run(number, is_first) else { return };
-            if self.add_run(work, run) == Flow::Stop {
-                return;
-            }
-        }
+impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
+    /// Returns the number of the next run of a chunk, unless it has all of them or enough new failures, no
+    /// run can be made, or the clock ends it.
+    pub(super) fn next_run(&self, work: &ChunkWork) -> Option<u64> {
+        let number = self.missing_runs(work).next()?;
+        self.has_time_for_run(work.added.runs == 0).then_some(number)
+    }
+
+    /// Returns whether a run may begin. `is_first` says whether it is the first of its chunk in this command.
+    fn has_time_for_run(&self, is_first: bool) -> bool {
+        let Search { clock, abilities, .. } = self.search;
+        // The first run of a fast node is made even after the time limit: an empty chunk would end the
+        // campaign, and drop the later chunks of other threads.
+        if abilities.is_opaque { !clock.abandons_runs() } else { is_first || !clock.is_urgent() }
     }
 
     /// Returns the numbers of the runs that a chunk still needs.
     pub(crate) fn missing_runs(&self, work: &ChunkWork) -> Range<u64> {
-        if work.has_enough_runs || work.error.is_some() {
+        if work.has_last_run || work.error.is_some() {
             return 0..0;
         }
         let first = work.chunk.number * self.search.plan.campaign.runs_per_chunk();
         first + work.chunk.runs..first + self.search.earlier.length(work.chunk.number)
     }
 
-    /// Makes the run with this number, unless the clock prevents or abandons it. `is_first` says whether it
-    /// is the first of its chunk in this command.
-    pub(crate) fn make_run(&self, number: u64, is_first: bool) -> Option<Result<FinishedRun, Unavailable>> {
-        let Search { plan, clock, abilities, .. } = self.search;
-        if (abilities.is_opaque && clock.abandons_runs()) || (!is_first && clock.is_urgent()) {
+    /// Makes and confirms the run with this number, unless the clock prevents or abandons it.
+    #[cfg(feature = "cli")]
+    pub(crate) fn run_and_confirm(
+        &self,
+        number: u64,
+        is_first: bool,
+    ) -> Option<Result<FinishedRun, Unavailable>> {
+        if !self.has_time_for_run(is_first) {
             return None;
         }
+        self.confirm_run(number, self.make_run(number, &Unwanted::default()))
+    }
 
+    /// Replays the run with this number if it needs that. Returns `None` if either of them was abandoned.
+    pub(super) fn confirm_run(
+        &self,
+        number: u64,
+        made: Result<MadeRun, Unavailable>,
+    ) -> Option<Result<FinishedRun, Unavailable>> {
+        let Search { plan, .. } = self.search;
         let watch = Watch::start();
-        let finished = self.run_and_confirm(number);
+        let took = made.as_ref().map_or(Duration::ZERO, |run| run.took);
+        let finished = made.and_then(|run| self.finish_run(number, run));
         if finished.as_ref().is_err_and(Unavailable::is_abandoned) {
-            self.search.note_abandoned(plan.seed_of(number), None, watch);
+            self.search.note_abandoned(plan.seed_of(number), None, took + watch.elapsed());
             return None;
         }
 
@@ -73,14 +99,14 @@ impl Worker<'_, '_> {
         (has_verdict || !plan.stop.is_set()).then_some(finished)
     }
 
-    /// Adds the next run to its chunk, and returns whether the chunk may get further ones.
-    pub(crate) fn add_run(&self, work: &mut ChunkWork, run: Result<FinishedRun, Unavailable>) -> Flow {
+    /// Adds the next run to its chunk.
+    pub(crate) fn add_run(&self, work: &mut ChunkWork, run: Result<FinishedRun, Unavailable>) {
         let Search { plan, abilities, counter, .. } = self.search;
         let FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points } = match run {
             Ok(run) => run,
             Err(error) => {
                 work.error = Some(error);
-                return Flow::Stop;
+                return;
             }
         };
 
@@ -117,13 +143,14 @@ impl Worker<'_, '_> {
         }
 
         let is_enough = is_new && plan.is_enough(plan.count_new(&chunk.failed), &chunk.failed);
-        work.has_enough_runs = work.is_rejected || is_enough || self.search.cannot_start(chunk);
-        if work.has_enough_runs { Flow::Stop } else { Flow::Continue }
+        work.has_last_run = work.is_rejected || is_enough || self.search.cannot_start(chunk);
     }
 
-    fn run_and_confirm(&self, number: u64) -> Result<FinishedRun, Unavailable> {
+    /// Makes the run with this number, unless the front end rejects its scenario.
+    pub(super) fn make_run(&self, number: u64, unwanted: &Unwanted) -> Result<MadeRun, Unavailable> {
         let Search { plan, clock, abilities, .. } = self.search;
-        let _watching = clock.abandon_when(Clock::abandons_runs);
+        let _watching = clock.abandon_if_unwanted(unwanted);
+        let watch = Watch::start();
         let seed = plan.seed_of(number);
         let (drawn, limits) = self.front_end.draw(seed);
         let scenario = self.front_end.prepare(seed, drawn)?;
@@ -132,14 +159,16 @@ impl Worker<'_, '_> {
         let plain = || Run::unchecked(&scenario).limits(limits);
         let mut states = None;
         let mut points = None;
-        let result = if plan.counts_states {
+        let outcome = if plan.counts_states {
             let mut coverage = Coverage::new(scenario.nodes);
             let result = plain().observer(&mut coverage).run_for_report();
             states = Some(coverage.states());
             result
         } else if plan.campaign.has_trials && self.front_end.allows_trials() {
-            let learn = &mut |run: ObservedRun<'_>| points = Some(TrialPlanner::points_of(run));
-            TrialRunner::default().run(&scenario, limits, 0, &recordings, learn)
+            TrialRunner::default().run(&scenario, limits, 0).map(|run| {
+                points = Some(TrialPlanner::points_of(run.observed(&scenario)));
+                run.record(&scenario, limits, &recordings)
+            })
         } else if !abilities.may_diverge {
             plain().run_for_report()
         } else {
@@ -148,9 +177,16 @@ impl Worker<'_, '_> {
             let result = tape.attach(plain()).run_for_report();
             result.inspect(|outcome| recordings.add(&scenario, limits, outcome, tape))
         };
+        Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took: watch.elapsed() })
+    }
+
+    fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {
+        let MadeRun { scenario, limits, outcome, recordings, states, points, .. } = run;
+        let _watching = self.search.clock.abandon_when(Clock::abandons_runs);
+        let seed = self.search.plan.seed_of(number);
         let note_error =
             |error: &_| self.note_error(DrawnRun { seed, trial: None, scenario: &scenario }, error);
-        let mut outcome = result.inspect_err(note_error)?;
+        let mut outcome = outcome.inspect_err(note_error)?;
 
         // The first run shows at once if a server never repeats itself.
         let label =

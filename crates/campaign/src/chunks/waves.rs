@@ -5,8 +5,8 @@
 //! each, because most is learned there. Later ones are wider, and their chunks divide the injection points
 //! among them.
 //!
-//! The results store everything that a chunk learned, so a resumed campaign chooses the same trials. A thread
-//! whose trials must wait makes the random runs of later chunks.
+//! The results store everything that a chunk learned, so a resumed campaign chooses the same trials. If a
+//! wave has fewer chunks than there are threads, several threads work on each chunk (`pieces.rs`).
 
 use crate::Shard;
 use core::ops::Range;
@@ -15,11 +15,11 @@ use seaworthy_fuzz::trials::{InjectionPoints, Share};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-/// A wave is one chunk wider for each of this many chunks before it. Faster growth would use more threads
-/// sooner, but more chunks would choose their trials without each other's results.
+/// A wave is one chunk wider for each of this many chunks before it. Faster growth would need fewer
+/// forecasts, but more chunks would choose their trials without each other's results.
 const CHUNKS_PER_LANE: u64 = 4;
 
-/// The widest wave. The limit keeps a long campaign learning, but also caps the threads that make trials.
+/// The widest wave. The limit keeps a long campaign learning, but also caps the trials that can run at once.
 const LANES_MAX: u64 = 64;
 
 /// Returns the wave of a chunk. Both count only the chunks of one shard.

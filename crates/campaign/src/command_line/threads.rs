@@ -8,7 +8,7 @@ use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, Su
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
-use seaworthy_failure::parallel::{Flow, in_order, in_stages};
+use seaworthy_failure::parallel::{Flow, complete, in_order, in_series};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
@@ -104,20 +104,20 @@ impl Threaded<'_> {
         let front_end = &CommandLine { threaded: self, on_failure };
         let mut collector = Collector::new(search, results, &mut save);
 
-        let add_runs = |position| {
-            let mut work = search.begin(position)?;
-            self.add_pipelined_runs(search, front_end, &mut work);
-            Worker { search, front_end }.add_runs(&mut work);
-            Some(work)
-        };
-        let needs = &|position| search.chunks_before_trials(position);
-        let add_trials = |mut work| {
-            Worker { search, front_end }.add_trials(&mut work);
-            work
-        };
-        in_stages(search.chunk_count(), self.threads, add_runs, needs, add_trials, |_, work| {
-            collector.add(work)
-        });
+        let worker = &Worker { search, front_end };
+        let collect = |_, work| collector.add(work);
+        if self.plan.campaign.has_trials {
+            in_series(search.chunk_count(), self.threads, worker, collect);
+        } else {
+            // No chunk waits for another, so each thread makes whole chunks.
+            let fill = |position| {
+                let mut work = search.begin(position)?;
+                self.add_pipelined_runs(worker, &mut work);
+                complete(worker, &mut work);
+                Some(work)
+            };
+            in_order(search.chunk_count(), self.threads, fill, collect);
+        }
 
         let summary = collector.finish()?;
         let write_error = write_error.or_else(|| file?.finish(results).err());
@@ -131,16 +131,15 @@ impl Threaded<'_> {
 
     /// Makes several runs of a chunk at once, if the program declares `pipelining`. If it fails there, the
     /// chunk still lacks the remaining runs.
-    fn add_pipelined_runs(&self, search: &Search<'_>, front_end: &CommandLine<'_>, work: &mut ChunkWork) {
+    fn add_pipelined_runs(&self, worker: &Worker<'_, '_, CommandLine<'_>>, work: &mut ChunkWork) {
         let Some(pipeline) = self.program.and_then(|program| program.pipeline()) else { return };
-        let worker = Worker { search, front_end };
         let missing = worker.missing_runs(work);
-        let make_run = |index| {
-            pipeline
-                .run(|| Worker { search, front_end }.make_run(missing.start + index, index == 0))
-                .flatten()
-        };
-        in_order(missing.end - missing.start, Pipeline::RUNS, make_run, |_, run| worker.add_run(work, run));
+        let make_run =
+            |index| pipeline.run(|| worker.run_and_confirm(missing.start + index, index == 0)).flatten();
+        in_order(missing.end - missing.start, Pipeline::RUNS, make_run, |_, run| {
+            worker.add_run(work, run);
+            if worker.missing_runs(work).is_empty() { Flow::Stop } else { Flow::Continue }
+        });
     }
 
     /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.

@@ -1,7 +1,7 @@
 //! An engine that behaves like the native one, without any program. Its store is in the run state.
 
 use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Action, Bytes, Hash64, ProgramNote};
+use seaworthy_checker::record::{Action, Bytes, FileAction, FileOperation, Hash64, ProgramNote};
 use seaworthy_node::{ClientOperation, Setting, TimeoutRange};
 use seaworthy_program::Thread;
 use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx, Notebook, page};
@@ -25,6 +25,8 @@ pub(super) struct Switches {
     pub(super) forgets: bool,
     /// Whether a call of node 1 returns the number of clusters so far.
     pub(super) diverges: bool,
+    /// Whether each node syncs a file at regular times, which gives trials their injection points.
+    pub(super) has_files: bool,
     pub(super) refuses_copies: bool,
     /// Whether the engine itself panics at the restart of a node.
     pub(super) panics: bool,
@@ -105,6 +107,9 @@ impl Engine for Fake {
         let files = [("libc.so.6", 7), ("server", switches.build)];
         state.files.extend(files.map(|(name, hash)| LoadedFile { name: name.into(), hash: Hash64(hash) }));
 
+        if switches.has_files {
+            fx.set_timer(WAKE, SYNC_INTERVAL);
+        }
         Box::new(Process { caller: None, can_copy: !switches.refuses_copies })
     }
 
@@ -135,7 +140,21 @@ impl Store {
     }
 }
 
-/// A client, or a node that does nothing.
+const SYNC_INTERVAL: Span = Span::from_millis(200);
+
+/// Reports the sync of one of many files, and the system calls that make a long run costly.
+fn sync_file(fx: Fx<'_, '_>) {
+    const WORDS: [&str; 8] = ["log", "vote", "state", "index", "table", "lock", "keys", "users"];
+    let turn = fx.now().nanos() / SYNC_INTERVAL.nanos();
+    let word = |number: u64| WORDS[usize::try_from(number % 8).expect("it is small")];
+    let path = format!("/{}/{}", word(turn / 8), word(turn));
+
+    fx.note(ProgramNote::File(FileOperation::new(turn, FileAction::Sync, &path)).into());
+    fx.note(ProgramNote::SystemCalls { count: 10 * turn, hash: Hash64(0), observed: Vec::new() }.into());
+    fx.set_timer(WAKE, SYNC_INTERVAL);
+}
+
+/// A client, or a node that does almost nothing.
 #[derive(Clone, Debug)]
 struct Process {
     caller: Option<Caller>,
@@ -167,7 +186,7 @@ impl ForeignProcess for Process {
     fn on_socket(&mut self, _: SocketId, _: &Event<Message>, _: Fx<'_, '_>) {}
 
     fn on_wake(&mut self, fx: Fx<'_, '_>) {
-        let Some(caller) = &mut self.caller else { return };
+        let Some(caller) = &mut self.caller else { return sync_file(fx) };
         let now = fx.now().nanos();
 
         caller.on_time(now, fx);

@@ -35,7 +35,7 @@ impl<T> List<T> {
 }
 
 /// A front end that draws what the command line draws.
-struct Listener {
+pub(super) struct Listener {
     campaign: Campaign,
     allows_trials: bool,
     failures_max: u64,
@@ -78,7 +78,7 @@ impl FrontEnd for Listener {
 
 impl Listener {
     /// Returns the front end for a registered server.
-    fn of(name: &str) -> Self {
+    pub(super) fn of(name: &str) -> Self {
         let campaign = Campaign { has_trials: true, ..Search::of_node(format!("{name}@1"), 0).campaign };
         Self {
             campaign,

@@ -18,6 +18,7 @@ mod starts;
 mod stops;
 mod stored;
 mod sweeps;
+mod threads;
 
 use crate::{
     Accepted, Count, Ending, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Threaded,
@@ -31,6 +32,7 @@ use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::{Scope, Strategy};
+use seaworthy_node::Declaration;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Watcher};
 use seaworthy_scenario::Scenario;
 use std::sync::{Arc, Mutex};
@@ -143,12 +145,11 @@ impl Search {
         self.resume(CampaignResults::new(self.campaign.clone(), self.bound()))
     }
 
-    fn resume(&self, mut results: CampaignResults) -> Result<Ended, Unavailable> {
-        let node = seaworthy_node::find(self.campaign.node()).expect("it is registered");
-        let plan = Plan {
+    fn plan<'a>(&'a self, node: &'a Declaration, scope: &'a Scope, accepted: &'a Accepted) -> Plan<'a> {
+        Plan {
             campaign: &self.campaign,
-            node: Some(node.declaration()),
-            scope: &Scope::default(),
+            node: Some(node),
+            scope,
             seeds: self.seeds,
             shard: Shard { index: self.shard.0, count: self.shard.1 },
             bound: self.bound(),
@@ -156,10 +157,17 @@ impl Search {
             shrinks_in_time: false,
             failures_max: self.failures_max,
             counts_kinds: false,
-            accepted: &Accepted::default(),
+            accepted,
             counts_states: false,
             stop: &self.stop,
-        };
+        }
+    }
+
+    fn resume(&self, mut results: CampaignResults) -> Result<Ended, Unavailable> {
+        let scope = Scope::default();
+        let accepted = Accepted::default();
+        let node = seaworthy_node::find(self.campaign.node()).expect("it is registered");
+        let plan = self.plan(node.declaration(), &scope, &accepted);
 
         let mut progress = Vec::new();
         let provisional = Mutex::new(Vec::new());

@@ -14,11 +14,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
 
 /// Sets a flag at the first event after this many runs.
-fn stop_after(runs: u64, stop: &StopFlag) -> Watching {
+pub(super) fn stop_after(runs: u64, stop: &StopFlag) -> Watching {
     let ended = AtomicU64::new(0);
     let stop = stop.clone();
     Watcher::show_with(move |position| {
-        if ended.fetch_add(u64::from(position.is_none()), Ordering::Relaxed) == runs && position.is_some() {
+        if ended.fetch_add(u64::from(position.is_none()), Ordering::Relaxed) >= runs && position.is_some() {
             stop.0.store(true, Ordering::Relaxed);
         }
     })

@@ -4,10 +4,12 @@
 //! interrupted campaign goes on with the same trials.
 //!
 //! Each shard learns alone and prefers its own share of the injection points, so `merge` rejects two versions
-//! of a chunk whose trials differ. The first trials must wait for each other, so a short campaign with many
-//! jobs spends more than half of its time on random runs. Random runs still hit known failures, because each
-//! depends only on its seed.
+//! of a chunk whose trials differ. Random runs still hit known failures, because each depends only on its
+//! seed.
+//!
+//! The planner takes one result after the other. Idle threads make the trials of its forecast meanwhile.
 
+mod forecast;
 mod ranking;
 mod starts;
 
@@ -96,6 +98,7 @@ struct Planned {
 }
 
 /// The trial to make next.
+#[derive(PartialEq)]
 pub struct NextTrial {
     /// What a replay needs besides the seed.
     pub trial: Trial,

@@ -3,8 +3,15 @@
 //!
 //! The results do not depend on which thread did which piece of work.
 
+mod queue;
+mod series;
+
+pub use queue::{Ending, Queue, Report, Task};
+pub use series::{Next, Series, Unwanted, complete};
+
+use core::convert::Infallible;
 use seaworthy_runner::Watcher;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError, mpsc};
 
 /// Whether to continue.
@@ -26,64 +33,36 @@ pub fn in_order<R: Send>(
     work: impl Fn(u64) -> Option<R> + Sync,
     take: impl FnMut(u64, R) -> Flow,
 ) {
-    in_stages(count, jobs, work, &|_| 0, |result| result, take);
+    in_series(count, jobs, &Whole(work), take);
 }
 
-/// Does the same as [`in_order`], but passes each result through `finish` first. That begins only once `take`
-/// has had as many results as its index `needs`. Meanwhile, the threads begin later work.
-///
-/// A later index must need at least as many results, and none may need its own.
-pub fn in_stages<R: Send>(
-    count: u64,
-    jobs: usize,
-    work: impl Fn(u64) -> Option<R> + Sync,
-    needs: &(dyn Fn(u64) -> u64 + Sync),
-    finish: impl Fn(R) -> R + Sync,
-    mut take: impl FnMut(u64, R) -> Flow,
-) {
+/// Does the same as [`in_order`] for work whose pieces any thread can make.
+pub fn in_series<S>(count: u64, jobs: usize, series: &S, mut take: impl FnMut(u64, S::State) -> Flow)
+where
+    S: Series<State: Send, Piece: Send + Sync, Made: Send> + Sync,
+{
     if jobs <= 1 {
         for index in 0..count {
-            let Some(result) = work(index) else { return };
-            if take(index, finish(result)) == Flow::Stop {
+            let Some(mut state) = series.begin(index) else { return };
+            complete(series, &mut state);
+            if take(index, state) == Flow::Stop {
                 return;
             }
         }
         return;
     }
 
-    let state =
-        Mutex::new(QueueState { next: 0, end: count, taken: 0, begun: VecDeque::new(), is_stopped: false });
-    let queue = Queue { ahead_max: 64 * jobs as u64, needs, state, changed: Condvar::new() };
+    let shared = &Shared { queue: Mutex::new(Queue::new(series, count, jobs)), changed: Condvar::new() };
     let (sender, receiver) = mpsc::channel();
     std::thread::scope(|scope| {
-        let _stops = StopsWhenDropped(&queue);
+        let _stops = StopsWhenDropped(shared);
         for _ in 0..jobs {
             let sender = sender.clone();
-            let queue = &queue;
-            let work = &work;
-            let finish = &finish;
             let watcher = Watcher::current();
             scope.spawn(move || {
                 let _watching = watcher.install();
-                let _stops = StopsWhenDropped(queue);
-                while let Some((index, begun)) = queue.next() {
-                    let is_ready = begun.is_some() || needs(index) == 0;
-                    let result = match sim_core::catch(|| begun.or_else(|| work(index))) {
-                        Ok(Some(begun)) if is_ready => sim_core::catch(|| Some(finish(begun))),
-                        Ok(Some(begun)) => {
-                            queue.put_back(index, begun);
-                            continue;
-                        }
-                        ended => ended,
-                    };
-
-                    if !matches!(result, Ok(Some(_))) {
-                        queue.change(|state| state.end = state.next);
-                    }
-                    if sender.send((index, result)).is_err() {
-                        return;
-                    }
-                }
+                let _stops = StopsWhenDropped(shared);
+                shared.work(series, &sender);
             });
         }
         drop(sender);
@@ -99,73 +78,83 @@ pub fn in_stages<R: Send>(
                     return;
                 }
                 due += 1;
-                queue.change(|state| state.taken = due);
+                shared.lock().note_taken();
+                shared.changed.notify_all();
             }
         }
     });
 }
 
-/// Hands out the indexes in order, and again those that have had to wait for earlier results.
-struct Queue<'a, R> {
-    /// How far threads may run ahead, so that few results wait for their turn.
-    ahead_max: u64,
-    needs: &'a (dyn Fn(u64) -> u64 + Sync),
-    state: Mutex<QueueState<R>>,
+/// Work without pieces: each series ends when it has begun.
+struct Whole<F>(F);
+
+impl<R, F: Fn(u64) -> Option<R>> Series for Whole<F> {
+    type State = R;
+    type Piece = Infallible;
+    type Made = ();
+    type Tools = ();
+
+    fn begin(&self, index: u64) -> Option<R> {
+        self.0(index)
+    }
+
+    fn needs(&self, _: u64) -> u64 {
+        0
+    }
+
+    fn next(&self, _: &mut R, _: bool) -> Next<Infallible> {
+        Next::End
+    }
+
+    fn forecast(&self, _: &R) -> Vec<Infallible> {
+        Vec::new()
+    }
+
+    fn make(&self, _: &Infallible, (): &mut (), _: &Unwanted) {}
+
+    fn add(&self, _: &mut R, _: &Infallible, (): ()) {}
+}
+
+/// The queue of all threads.
+struct Shared<'a, S: Series> {
+    queue: Mutex<Queue<'a, S>>,
     changed: Condvar,
 }
 
-struct QueueState<R> {
-    next: u64,
-    /// The first index whose work does not begin.
-    end: u64,
-    /// The number of results that the caller has taken.
-    taken: u64,
-    /// The results that are still to be finished, in order.
-    begun: VecDeque<(u64, R)>,
-    is_stopped: bool,
-}
+impl<'a, S: Series> Shared<'a, S> {
+    /// Performs tasks until there are no more, and sends the result of each series that ends.
+    fn work(&self, series: &S, results: &mpsc::Sender<(u64, Ending<S>)>) {
+        let mut tools = S::Tools::default();
+        let mut queue = self.lock();
+        while !queue.is_over() {
+            let Some(task) = queue.take_task() else {
+                queue = self.changed.wait(queue).unwrap_or_else(PoisonError::into_inner);
+                continue;
+            };
+            drop(queue);
+            let report = task.perform(series, &mut tools);
 
-impl<R> Queue<'_, R> {
-    /// Returns an index with its result if that can be finished, or else a new index. Blocks while there is
-    /// neither, and returns `None` once there is no more work.
-    fn next(&self) -> Option<(u64, Option<R>)> {
-        let mut state = self.lock();
-        while !state.is_stopped && state.taken < state.end {
-            if state.begun.front().is_some_and(|(index, _)| (self.needs)(*index) <= state.taken) {
-                return state.begun.pop_front().map(|(index, begun)| (index, Some(begun)));
+            // The thread keeps the lock until it has its next task, so it tends to stay with its series.
+            queue = self.lock();
+            self.changed.notify_all();
+            if queue.add(report).is_some_and(|ended| results.send(ended).is_err()) {
+                return;
             }
-            if state.next < state.end && state.next - state.taken < self.ahead_max {
-                state.next += 1;
-                return Some((state.next - 1, None));
-            }
-            state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        None
     }
 
-    fn put_back(&self, index: u64, begun: R) {
-        self.change(|state| {
-            let position = state.begun.partition_point(|(other, _)| *other < index);
-            state.begun.insert(position, (index, begun));
-        });
-    }
-
-    fn change(&self, change: impl FnOnce(&mut QueueState<R>)) {
-        change(&mut self.lock());
-        self.changed.notify_all();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, QueueState<R>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, Queue<'a, S>> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// Stops the queue when a thread ends. After a panic, the others would wait for its result forever.
-struct StopsWhenDropped<'a, R>(&'a Queue<'a, R>);
+struct StopsWhenDropped<'s, 'a, S: Series>(&'s Shared<'a, S>);
 
-impl<R> Drop for StopsWhenDropped<'_, R> {
+impl<S: Series> Drop for StopsWhenDropped<'_, '_, S> {
     fn drop(&mut self) {
-        self.0.change(|state| state.is_stopped = true);
+        self.0.lock().stop();
+        self.0.changed.notify_all();
     }
 }
 
@@ -249,27 +238,69 @@ mod tests {
         assert_eq!(results.len(), 1_000);
     }
 
+    /// Series that count to 6, and wait after 2 until they are ready. Each forecast has a wrong piece.
+    #[derive(Default)]
+    struct Counting {
+        taken: Mutex<Vec<Vec<u64>>>,
+    }
+
+    struct Counted {
+        index: u64,
+        made: Vec<u64>,
+    }
+
+    /// A piece that panics once it is dropped, and never ends otherwise.
+    const WRONG: u64 = 99;
+
+    impl Series for Counting {
+        type State = Counted;
+        type Piece = u64;
+        type Made = u64;
+        type Tools = ();
+
+        fn begin(&self, index: u64) -> Option<Self::State> {
+            (index < 40).then_some(Counted { index, made: Vec::new() })
+        }
+
+        fn needs(&self, index: u64) -> u64 {
+            index / 3 * 3
+        }
+
+        fn next(&self, Counted { index, made }: &mut Counted, is_ready: bool) -> Next<u64> {
+            assert!(!is_ready || self.taken.lock().unwrap().len() as u64 >= self.needs(*index));
+            match made.len() as u64 {
+                2 if !is_ready => Next::Wait,
+                6 => Next::End,
+                count => Next::Piece(count),
+            }
+        }
+
+        fn forecast(&self, Counted { made, .. }: &Counted) -> Vec<u64> {
+            [WRONG].into_iter().chain(made.len() as u64 + 1..8).collect()
+        }
+
+        fn make(&self, piece: &u64, (): &mut (), unwanted: &Unwanted) -> u64 {
+            while *piece == WRONG {
+                assert!(!unwanted.is_set(), "an injected panic");
+                std::thread::yield_now();
+            }
+            piece + 1
+        }
+
+        fn add(&self, counted: &mut Counted, _: &u64, made: u64) {
+            counted.made.push(made);
+        }
+    }
+
     #[test]
-    fn a_result_is_finished_once_and_only_after_those_that_it_needs() {
+    fn a_series_gets_only_the_pieces_that_it_asks_for_and_a_wrong_forecast_is_abandoned() {
         for jobs in [1, 2, 7] {
-            let taken = Mutex::new(Vec::new());
-            let needs = |index: u64| index / 3 * 3;
-            let finish = |index| {
-                assert!(taken.lock().unwrap().len() as u64 >= needs(index));
-                index + 1
-            };
-            in_stages(
-                500,
-                jobs,
-                |index| (index < 400).then_some(index),
-                &needs,
-                finish,
-                |_, result| {
-                    taken.lock().unwrap().push(result);
-                    Flow::Continue
-                },
-            );
-            assert_eq!(taken.into_inner().unwrap(), Vec::from_iter(1..=400));
+            let series = Counting::default();
+            in_series(50, jobs, &series, |_, Counted { made, .. }| {
+                series.taken.lock().unwrap().push(made);
+                Flow::Continue
+            });
+            assert_eq!(series.taken.into_inner().unwrap(), [[1, 2, 3, 4, 5, 6]; 40]);
         }
     }
 
