@@ -32,7 +32,7 @@ const COARSE: [Simplify; 9] = [
     },
 ];
 
-const FINE: [Simplify; 19] = [
+const FINE: [Simplify; 18] = [
     |file| file.down.clear(),
     |file| file.pins.clear(),
     |file| file.network.links.clear(),
@@ -57,12 +57,13 @@ const FINE: [Simplify; 19] = [
             live.core = Core::All;
         }
     },
-    |file| {
-        if let End::Live(live) = &mut file.end {
-            live.brief = false;
-        }
-    },
 ];
+
+fn with_full_check(file: &mut Scenario) {
+    if let End::Live(live) = &mut file.end {
+        live.brief = false;
+    }
+}
 
 /// Resets the disks of single nodes, except their journals.
 fn reset_disks(file: &mut Scenario) {
@@ -115,6 +116,7 @@ pub(crate) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
     for simplify in FINE {
         changed |= attempt(reducer, plan, simplify);
     }
+    changed |= attempt(reducer, plan, with_full_check);
     changed |= fewer_drills(reducer, plan);
     changed |= reset_own_settings(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
