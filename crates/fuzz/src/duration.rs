@@ -28,6 +28,8 @@ pub(crate) fn of_chain(chain: &Provoke, raft: &RaftOptions) -> Span {
 fn of_step(step: &Step, raft: &RaftOptions) -> Span {
     match step {
         Step::Sleep(Sleep::For(span)) => *span,
+        Step::TryUntil(until) => until.within,
+        Step::Call(call) if call.wait => call.within,
         Step::Read(read) => read.within,
         Step::Replace(replace) => replace.within,
         Step::Provoke(chain) => of_chain(chain, raft),

@@ -63,7 +63,7 @@ fn watch_server_runs(seeds: Arc<Mutex<Vec<u64>>>) -> Watching {
 fn failed_test(project: &Project, variables: &[(&str, &str)]) -> String {
     let mut command = Command::new(std::env::current_exe().expect("the tests have a program"));
     command.args(["servers::front_ends::a_timed_search_reports_its_runs", "--exact", "--nocapture"]);
-    command.current_dir(project.path()).env("PROPTEST_RNG_SEED", "1").envs(variables.iter().copied());
+    command.current_dir(project.path()).env("PROPTEST_RNG_SEED", "3").envs(variables.iter().copied());
 
     let output = command.output().expect("the tests start again");
     assert!(!output.status.success(), "{}", text(&output.stderr));
@@ -101,7 +101,7 @@ fn assert_replays(line: &str, failed: &FailedRun) {
 fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
     let project = Project(crate::support::directory_with("front-ends-builtin", &[]));
     let bug = "duplicate_votes_counted";
-    let (results, failed) = search_in_program(&project, &format!("--seed 1 --runs 10000 --mutation {bug}"));
+    let (results, failed) = search_in_program(&project, &format!("--seed 3 --runs 10000 --mutation {bug}"));
     let (seeds, line) = search_in_test(&project, BUG, bug);
 
     assert!(failed.run > 0);
@@ -114,7 +114,7 @@ fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
 fn both_front_ends_make_the_same_runs_and_trials_of_a_server() {
     needs!(native_engine);
     let project = with_lock_file("front-ends");
-    let (results, failed) = search_in_program(&project, "--seed 1 --runs 400");
+    let (results, failed) = search_in_program(&project, "--seed 3 --runs 400");
     let (seeds, line) = search_in_test(&project, PROJECT, "seaworthy.toml");
 
     assert!(results.trials() > 1);

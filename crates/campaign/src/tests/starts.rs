@@ -281,7 +281,7 @@ fn a_job_waits_only_for_the_cluster_that_it_needs() {
 
 #[test]
 #[ignore = "slow"]
-fn the_drawn_runs_of_a_block_bootstrap_four_clusters_that_take_turns() {
+fn the_drawn_runs_of_a_block_have_four_starts_with_one_cluster_for_chains_and_one_for_the_others() {
     let engine = Keeping::register("drawn", NO_LIMIT);
     let node = seaworthy_node::find("drawn").unwrap();
     let abilities = node.declaration().abilities();
@@ -295,7 +295,7 @@ fn the_drawn_runs_of_a_block_bootstrap_four_clusters_that_take_turns() {
     // A busy or a long run has a pace of its own, with fewer operations.
     assert!(seeds.iter().any(|seed| drawn(*seed).workload.unwrap().operations < 10_000));
     assert!(seeds.iter().all(|seed| drawn(*seed).steps != drawn(seed + 1).steps));
-    assert_eq!(engine.clusters_of(|| Vec::from_iter(seeds.iter().map(|seed| run(&drawn(*seed), *seed)))), 4);
+    assert_eq!(engine.clusters_of(|| Vec::from_iter(seeds.iter().map(|seed| run(&drawn(*seed), *seed)))), 8);
 
     let options = |seed| Scenario { steps: Vec::new(), seed: Seed(0), ..drawn(seed) }.to_json();
     assert!((0..16).map(options).collect::<BTreeSet<_>>().len() >= 4);
@@ -318,8 +318,9 @@ fn a_campaign_has_the_same_results_with_any_number_of_threads_and_copies() {
     assert_eq!(results.runs(), 8);
     assert_eq!(progress, [1, 2, 3, 4, 5, 6, 7, 8].map(|runs| (runs, 0)));
 
-    // Each of two checkpoints may be bootstrapped once more, for replays.
-    assert!((2..=4).contains(&engine.fake.take_clusters()));
+    // Each of two starts has a further checkpoint for its chains. Each checkpoint may be bootstrapped once
+    // more, for replays.
+    assert!((4..=8).contains(&engine.fake.take_clusters()));
     engine.clusters_of(|| assert_eq!(campaign("campaign", 2).unwrap().0, results));
 }
 

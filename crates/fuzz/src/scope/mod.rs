@@ -15,7 +15,7 @@ mod tests;
 pub use error::ScopeError;
 
 use crate::portfolio::{draw_sized, draw_sized_for};
-use crate::{FaultKind, Strategy, crashes, duration, fault_kinds, stream_for};
+use crate::{FaultKind, Strategy, crashes, duration, fault_kinds, servers, stream_for};
 use core::fmt;
 use seaworthy_node::Declaration;
 use seaworthy_scenario::{NODES_MAX, RaftOptions, Scenario, Seed, Step};
@@ -175,6 +175,14 @@ impl Scope {
 
     /// Changes a drawn scenario so that it is within the scope.
     fn narrow(&self, scenario: &mut Scenario, node: Option<&Declaration>) -> Result<(), ScopeError> {
+        // A chain without its partitions would have no load, and hardly any faults.
+        if !self.allows(FaultKind::Partitions) && servers::is_chain(scenario) {
+            return Err(ScopeError::StrategyNeedsFault {
+                strategy: self.strategy,
+                kind: FaultKind::Partitions,
+            });
+        }
+
         if let Some(change) = &self.options {
             options::apply(scenario, change, node)?;
         }

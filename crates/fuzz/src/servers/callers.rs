@@ -8,6 +8,8 @@ use seaworthy_scenario::{Client, Scenario, Step, Target};
 /// over the time after bootstrap. Their clients inherit the faults of the workload's clients.
 pub fn replace_workload(scenario: &mut Scenario, seed: u64, calls: Vec<Step>) {
     scenario.workload = None;
+    // The calls of a chain are on keys, which the test's server need not have.
+    scenario.steps.retain(|step| !matches!(step, Step::Call(_)));
 
     // The first call waits for the cluster, as `start_clients` did.
     let start = scenario.steps.iter().position(|step| matches!(step, Step::StartClients(_)));

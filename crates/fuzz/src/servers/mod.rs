@@ -2,15 +2,18 @@
 //!
 //! A campaign has hundreds of such runs, not millions. Faults hide each other's bugs, because a cluster
 //! without a leader writes nothing. So each run repeats one to three kinds of fault under load. Their
-//! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model.
+//! times are shares of the shortest election timeout. Only damaged files are beyond Raft's model. Some runs
+//! are chains (`chain.rs`) instead, which have hardly any load.
 //!
 //! If the engine uses cluster checkpoints, the start seed decides everything that a checkpoint depends on:
 //! the size, the settings, the version, the environment and the further kinds of call. The runs from one
 //! checkpoint differ in their steps, their seeds, and the mix, pace and habits of their clients. The Go
-//! engine uses no checkpoints, because bootstrap is a small part of its runs.
+//! engine uses no checkpoints, because bootstrap is a small part of its runs. The chains of a start have a
+//! checkpoint of their own, because their client is a further process.
 
 mod bootstrap;
 mod callers;
+mod chain;
 pub(crate) mod dealer;
 mod faults;
 mod idle;
@@ -23,6 +26,7 @@ pub(crate) mod victims;
 mod workload;
 
 pub use callers::replace_workload;
+pub(crate) use chain::is_chain;
 
 use crate::shares::Percent;
 use crate::stream_for;
@@ -107,8 +111,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     }
     drawing.workload(work);
 
-    let back = drawing.absence(&mut stream_for(start_seed, "absence"));
-    let steps = drawing.steps(back);
+    let steps = drawing.steps(start_seed);
     let has_quorum_end =
         drawing.victims.may_lose_voter && dealer.deal_to_run("bare quorum", [true, false, false, false]);
     let is_brief = dealer.deal_to_run("brief end", [true, true, true, false]);
@@ -145,9 +148,33 @@ impl<'a> Drawing<'a> {
         drawing
     }
 
-    /// Draws the length and the remaining steps of the run, and returns all steps. Its faults begin after
-    /// `back`, when a node returns from its absence.
-    fn steps(&mut self, back: Span) -> Vec<Step> {
+    /// Draws the remaining steps of the run, and returns all steps.
+    fn steps(&mut self, start_seed: u64) -> Vec<Step> {
+        let is_chain = self.deals_chain();
+        if !is_chain {
+            let back = self.absence(&mut stream_for(start_seed, "absence"));
+            self.faults_under_load(back);
+        }
+
+        let bootstrap = if self.scenario.program.while_forming { self.bootstrap() } else { Vec::new() };
+        let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);
+        // The version with which the nodes begin must stay the first step.
+        let index = usize::from(matches!(steps.first(), Some(Step::RestartWith(_))));
+        steps.splice(index..index, bootstrap);
+        if is_chain {
+            steps.extend(self.chain());
+        }
+
+        if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
+            steps.push(Step::AwaitService(AwaitService { nodes: self.victims.target() }));
+            steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
+        }
+        steps
+    }
+
+    /// Draws the length of the run, and puts its faults on the timeline. They begin after `back`, when a node
+    /// returns from its absence.
+    fn faults_under_load(&mut self, back: Span) {
         self.length();
         let outage_end = if back == Span::ZERO { self.outage() } else { Span::ZERO };
         let back = if back.max(outage_end) == Span::ZERO { self.opening() } else { back };
@@ -166,18 +193,6 @@ impl<'a> Drawing<'a> {
         self.lulls(first.max(back));
         self.rests(first.max(back));
         self.await_expiry();
-
-        let bootstrap = if self.scenario.program.while_forming { self.bootstrap() } else { Vec::new() };
-        let mut steps = core::mem::take(&mut self.timeline).steps(self.horizon);
-        // The version with which the nodes begin must stay the first step.
-        let index = usize::from(matches!(steps.first(), Some(Step::RestartWith(_))));
-        steps.splice(index..index, bootstrap);
-
-        if !self.has_damage() && self.stream.one_in(FINAL_KILL_ONE_IN) {
-            steps.push(Step::AwaitService(AwaitService { nodes: self.victims.target() }));
-            steps.push(Step::Kill(Nodes { nodes: self.victims.target() }));
-        }
-        steps
     }
 
     /// Returns a share of the shortest election timeout. One percent is rounded up, so that time advances.

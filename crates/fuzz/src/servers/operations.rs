@@ -10,7 +10,7 @@ use seaworthy_scenario::{RestartWith, Step, Target, Version};
 use sim_core::Span;
 
 /// Which administrative operations a run repeats.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Administration {
     None,
     One,
@@ -51,6 +51,16 @@ impl Drawing<'_> {
         }
     }
 
+    /// Returns whether the run was dealt administrative operations or a replacement.
+    pub(super) fn has_operations(&self) -> bool {
+        let is_offered = !plain_operations(self.server).is_empty();
+        (is_offered && self.dealt_administration() != Administration::None) || self.has_replacement()
+    }
+
+    fn dealt_administration(&self) -> Administration {
+        self.dealer.deal_to_run("administration", Administration::CARDS)
+    }
+
     /// Repeats one administrative operation or all, in half of the runs. Crashes interrupt some of them.
     pub(super) fn administration(&mut self, first: Span) {
         let mut names = plain_operations(self.server);
@@ -58,7 +68,7 @@ impl Drawing<'_> {
             return;
         }
         self.stream.shuffle(&mut names);
-        match self.dealer.deal_to_run("administration", Administration::CARDS) {
+        match self.dealt_administration() {
             Administration::None => return,
             Administration::One => names.truncate(1),
             Administration::All => {}

@@ -4,8 +4,6 @@
 //! |---|---|
 //! | `processes.rs` | kills, power losses, shutdowns, pauses of nodes and clients, stalled threads |
 //! | `network.rs` | partitions, bad links, reset connections |
-//! | `quorums.rs` | partitions that force one quorum after another |
-//! | `recovery.rs` | crashes while a node starts, catches up or votes |
 //! | `disks.rs`, `damage.rs` | slow, full and failing disks; damaged and lost files |
 //! | `clocks.rs` | jumps and drift |
 //! | `openings.rs` | a long outage; a leader that stalls during a lease or a held message; a slow watch |
@@ -16,8 +14,8 @@ mod disks;
 mod network;
 mod openings;
 mod processes;
-mod quorums;
-mod recovery;
+
+pub(super) use network::end_of_partition;
 
 use super::Drawing;
 use crate::shares::{Percent, weighted};
@@ -51,9 +49,6 @@ pub(super) enum Fault {
     Pause,
     PausedClient,
     Partition,
-    Quorums,
-    InterruptedRecovery,
-    InterruptedElection,
     BadLinks,
     Reset,
     SlowDisk,
@@ -66,16 +61,13 @@ pub(super) enum Fault {
 impl Fault {
     /// Crashes and partitions weigh most, because their effect depends on timing and shape, so they need many
     /// tries. Every other kind keeps enough weight to occur in a campaign of a few hundred runs.
-    const WEIGHTS: [(Self, u32); 15] = [
+    const WEIGHTS: [(Self, u32); 12] = [
         (Self::Kill, 13),
         (Self::PowerLoss, 11),
         (Self::Shutdown, 2),
         (Self::Pause, 4),
         (Self::PausedClient, 2),
         (Self::Partition, 9),
-        (Self::Quorums, 3),
-        (Self::InterruptedRecovery, 7),
-        (Self::InterruptedElection, 4),
         (Self::BadLinks, 2),
         (Self::Reset, 2),
         (Self::SlowDisk, 2),
@@ -110,7 +102,6 @@ impl Drawing<'_> {
     fn can_have(&self, kind: Fault) -> bool {
         match kind {
             Fault::Damage => self.victims.has_minority() && self.server.voters_hold_all_data(),
-            Fault::Quorums | Fault::InterruptedElection => self.victims.has_minority(),
             Fault::Pause | Fault::Partition => self.scenario.nodes > 1,
             _ => true,
         }
@@ -144,12 +135,8 @@ impl Drawing<'_> {
             Fault::DiskError => self.disk_error(at),
             Fault::Clock => self.wrong_clock(at),
 
-            // These are sequences, and a second one would undo the first.
-            Fault::InterruptedRecovery | Fault::InterruptedElection | Fault::Quorums | Fault::Damage
-                if at < self.sequence_end => {}
-            Fault::InterruptedRecovery => self.sequence_end = self.interrupt_recovery(at),
-            Fault::InterruptedElection => self.sequence_end = self.interrupt_election(at),
-            Fault::Quorums => self.sequence_end = self.force_quorums(at),
+            // This is a sequence, and a second one would undo the first.
+            Fault::Damage if at < self.sequence_end => {}
             Fault::Damage => self.sequence_end = self.damage(at),
         }
     }

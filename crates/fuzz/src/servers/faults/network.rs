@@ -56,7 +56,7 @@ impl Shape {
 }
 
 /// Returns the step that ends a `partition`, and leaves cut and held links as they are.
-pub(super) fn end_of_partition() -> Step {
+pub(in crate::servers) fn end_of_partition() -> Step {
     partition_into(vec![Target::All])
 }
 

@@ -19,7 +19,7 @@ const SLOW_START_ONE_IN: u64 = 4;
 
 impl Fault {
     /// Returns the step of a kill or a power loss.
-    pub(super) const fn step(self, nodes: Target) -> Step {
+    pub(in crate::servers) const fn step(self, nodes: Target) -> Step {
         if matches!(self, Self::Kill) { Step::Kill(Nodes { nodes }) } else { Step::Crash(Crash::of(nodes)) }
     }
 }
@@ -123,23 +123,23 @@ impl Drawing<'_> {
 
     /// Ends a node at one of its next file operations, and starts it again.
     pub(in crate::servers) fn crash_in_write(&mut self, at: Span, kind: Fault, node: Target) {
-        self.arm_crash(at, kind, node, &[8, 40]);
+        let step = self.armed_crash(kind, node, &[8, 40]);
+        self.timeline.at(at, step);
 
         // This also starts a node whose operation came after the restart that was meant for it.
         self.restart_after(at.plus(self.of_timeout(Percent(50))), Target::Crashed);
     }
 
-    /// Arms a crash within the next N file operations of a node, with N drawn from `bounds`.
-    pub(super) fn arm_crash(&mut self, at: Span, kind: Fault, node: Target, bounds: &[u64]) {
+    /// Returns a crash within the next N file operations of a node, with N drawn from `bounds`.
+    pub(in crate::servers) fn armed_crash(&mut self, kind: Fault, node: Target, bounds: &[u64]) -> Step {
         let most = *self.stream.pick(bounds);
         let coming = self.stream.between(1, most);
-        let step = if kind == Fault::Kill {
+        if kind == Fault::Kill {
             let when = *self.stream.pick(&[CrashPoint::Before, CrashPoint::After]);
             Step::KillAt(KillAt { node, operation: OperationRef::Coming(coming), when, site: None })
         } else {
             Step::CrashAt(crash_at(node, coming, &mut self.stream))
-        };
-        self.timeline.at(at, step);
+        }
     }
 
     pub(super) fn pause(&mut self, at: Span) {

@@ -24,7 +24,7 @@ fn is_brief(scenario: &Scenario) -> bool {
 }
 
 #[test]
-fn a_quarter_of_the_runs_get_the_full_check_and_an_eighth_of_the_trials_of_each_seed() {
+fn a_quarter_of_the_runs_get_the_full_check_and_so_does_a_trial_whose_word_does_not_say_otherwise() {
     let node = offering_everything();
     let runs = drawn(&node);
     let percent = runs.iter().filter(|scenario| !is_brief(scenario)).count() * 100 / runs.len();
@@ -33,13 +33,8 @@ fn a_quarter_of_the_runs_get_the_full_check_and_an_eighth_of_the_trials_of_each_
     for parent in runs.into_iter().take(4) {
         let ends_briefly =
             |word: &str| is_brief(&word.parse::<Trial>().unwrap().scenario(parent.clone(), &node).unwrap());
-        let mut full = 0;
-        for round in 0..160 {
-            let word = format!("restart+kill,{round},0,0,0");
-            assert_eq!(ends_briefly(&word), ends_briefly(&format!("{word}+limit:9")));
-            full += u32::from(!ends_briefly(&word));
-        }
-        assert!((8..=36).contains(&full), "{full} of 160 trials");
+        let words = ["restart", "restart+quorum+limit:9", "restart+brief", "restart+quorum+brief+limit:9"];
+        assert_eq!(words.map(ends_briefly), [false, false, true, true]);
     }
 }
 

@@ -1,9 +1,10 @@
 //! Tests of what is drawn for a server.
 
+mod chains;
 mod endings;
 mod victims;
 
-use super::replace_workload;
+use super::{is_chain, replace_workload};
 use crate::walk::for_each_step;
 use crate::{FaultKind, Scope, Strategy, draw_for, duration, within_model};
 use seaworthy_node::{ClientOperation, Declaration, NodeRole, Program, ServerOffer, Setting};
@@ -26,6 +27,7 @@ pub(crate) fn program(operations: &[ClientOperation], administration: &[&str]) -
         sizes: vec![3, 1, 5],
         operations: operations.to_vec(),
         administration: administration.iter().map(ToString::to_string).collect(),
+        stalls_at_sites: true,
         ..ServerOffer::default()
     });
 
@@ -34,6 +36,12 @@ pub(crate) fn program(operations: &[ClientOperation], administration: &[&str]) -
 
 fn drawn(node: &Declaration) -> Vec<Scenario> {
     (0..RUNS).map(|seed| draw_for(Strategy::Portfolio, seed, node)).collect()
+}
+
+/// Returns as many runs that are no chains.
+fn drawn_with_load(node: &Declaration) -> Vec<Scenario> {
+    let all = (0..).map(|seed| draw_for(Strategy::Portfolio, seed, node));
+    all.filter(|it| !is_chain(it)).zip(0..RUNS).map(|(scenario, _)| scenario).collect()
 }
 
 pub(crate) fn offering_everything() -> Declaration {
@@ -148,18 +156,6 @@ fn runs_have_several_sizes() {
 }
 
 #[test]
-fn some_quorums_of_five_nodes_follow_one_with_which_they_share_one_node() {
-    let has_pivot = |scenario: &&Scenario| {
-        let quorums = Vec::from_iter(scenario.steps.iter().filter_map(|step| match step {
-            Step::Partition(partition) => partition.groups[0].literal().filter(|nodes| nodes.len() == 3),
-            _ => None,
-        }));
-        quorums.windows(2).any(|pair| pair[0].iter().filter(|node| pair[1].contains(node)).count() == 1)
-    };
-    assert!(with_everything().iter().filter(has_pivot).count() > 20);
-}
-
-#[test]
 fn in_a_ring_each_of_five_nodes_reaches_two_others() {
     let is_ring = |steps: &[Step]| {
         let mut lost = [0; 5];
@@ -214,8 +210,10 @@ fn some_runs_begin_with_the_long_absence_of_one_node() {
         });
         slept >= scenario.raft.election_timeout.0.times(4)
     };
-    let count = with_everything().iter().filter(is_absence).count();
-    assert!((100..200).contains(&count), "{count}");
+    let mut with_peers = with_everything();
+    with_peers.retain(|it| it.nodes > 1 && !is_chain(it));
+    let percent = 100 * with_peers.iter().filter(is_absence).count() / with_peers.len();
+    assert!((12..25).contains(&percent), "{percent}");
 }
 
 #[test]
@@ -284,7 +282,7 @@ fn the_first_sixteen_runs_of_each_block_have_each_operation_and_each_value_of_a_
 #[ignore = "slow"]
 fn a_few_runs_have_patient_clients_and_a_fault_that_can_outlast_their_patience() {
     let node = linux_server(&[ClientOperation::Put, ClientOperation::Get]);
-    let mut patient = drawn(&node);
+    let mut patient = drawn_with_load(&node);
     patient.retain(|it| it.workload.as_ref().unwrap().give_up >= Span::from_secs(30));
     assert!((10..80).contains(&patient.len()), "{}", patient.len());
 
@@ -310,14 +308,16 @@ fn a_few_runs_have_patient_clients_and_a_fault_that_can_outlast_their_patience()
 fn some_clients_hold_messages_or_delete_everything_if_they_can() {
     use ClientOperation::{Acknowledge, Delete, Dequeue, Enqueue, Get, Put};
     let habits = |operations: &[ClientOperation]| {
-        let works = drawn(&linux_server(operations)).into_iter().map(|it| it.workload.unwrap().server);
-        let works = Vec::from_iter(works);
+        let with_load = drawn_with_load(&linux_server(operations)).into_iter();
+        let works = Vec::from_iter(with_load.map(|it| it.workload.unwrap().server));
         let holds = works.iter().filter(|it| it.hold > Span::ZERO).count();
-        (holds, (50..150).contains(&works.iter().filter(|it| it.purge > Span::ZERO).count()))
+        let purges = works.iter().filter(|it| it.purge > Span::ZERO).count();
+        [holds, purges].map(|count| (10 * count + works.len() / 2) / works.len())
     };
-    assert_eq!(habits(&[Enqueue, Dequeue, Acknowledge]), (500, true));
-    assert_eq!(habits(&[Put, Get, Delete]), (0, true));
-    assert_eq!(habits(&[Put, Get]), (0, false));
+    // These are tenths of the runs.
+    assert_eq!(habits(&[Enqueue, Dequeue, Acknowledge]), [5, 1]);
+    assert_eq!(habits(&[Put, Get, Delete]), [0, 1]);
+    assert_eq!(habits(&[Put, Get]), [0, 0]);
 }
 
 #[test]
@@ -356,30 +356,8 @@ fn count_with_sequence(sequence: &[&str]) -> usize {
 }
 
 #[test]
-fn some_crashes_hit_a_node_while_it_starts_or_catches_up() {
-    assert!(count_with_sequence(&["sleep", "crash_at", "restart"]) > 30);
-    assert!(count_with_sequence(&["join", "kill_at", "restart", "stop_clients"]) > 5);
-}
-
-#[test]
 fn some_nodes_start_on_a_slow_disk() {
     assert!(count_with_sequence(&["slow_disk", "restart"]) > 100);
-}
-
-#[test]
-fn some_voters_return_from_a_crash_into_a_quorum_with_the_old_leader() {
-    let mut count = 0;
-    for Scenario { steps, .. } in with_everything() {
-        for (index, window) in steps.windows(3).enumerate() {
-            let [Step::Partition(_), Step::Reconnect(_), Step::Disarm(voters)] = window else { continue };
-            for voter in voters.nodes.literal().unwrap().into_iter().map(Target::node) {
-                let is_its_crash = |step: &Step| matches!(step, Step::CrashAt(crash) if crash.node == voter);
-                assert!(steps[..index].iter().any(is_its_crash), "{steps:?}");
-            }
-            count += 1;
-        }
-    }
-    assert!(count > 30, "{count}");
 }
 
 #[test]
@@ -393,8 +371,8 @@ fn in_some_runs_the_clients_work_in_bursts() {
 }
 
 #[test]
-fn clients_that_stop_start_again() {
-    for scenario in with_everything() {
+fn clients_that_stop_start_again_except_in_a_chain() {
+    for scenario in drawn_with_load(&offering_everything()) {
         let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));
         assert_ne!(last, Some("stop_clients"));
     }
@@ -423,7 +401,7 @@ fn most_checkpoints_of_a_linux_server_save_idle_time_and_their_clients_rest() {
             scenarios[usize::try_from(node.abilities().start_seed(seed)).unwrap()].program
         );
         let last = scenario.steps.iter().map(Step::verb).rfind(|verb| verb.ends_with("_clients"));
-        assert_ne!(last, Some("stop_clients"));
+        assert_eq!(last == Some("stop_clients"), is_chain(scenario));
     }
 
     for sixteen in scenarios.chunks_exact(16) {
@@ -456,7 +434,7 @@ pub(crate) fn with_roles() -> Declaration {
 /// Returns the verb of each step about single nodes, with each role that it hits. Repairs are left out.
 pub(crate) fn hit_roles(scenario: &Scenario) -> BTreeSet<(String, String)> {
     let others = "restart resume reconnect disarm release release_writes partition cut join hold set_link \
-                  reset_connections";
+                  reset_connections bind";
     let mut hits = BTreeSet::new();
     let inner = scenario.steps.iter().flat_map(Step::blocks).flatten();
     for step in
