@@ -32,9 +32,9 @@ use std::path::Path;
 impl<M> Search<M> {
     /// Searches for this much real time, as `seaworthy fuzz --time` does. Call it in a plain `#[test]`.
     ///
-    /// On a native server, about half of the time goes to trials, which each inject one targeted fault. Other
-    /// nodes get only random runs. The time limit interrupts neither the first run nor the work on a failure.
-    /// Each call draws new seeds. `PROPTEST_RNG_SEED=N` gives it those of `seaworthy fuzz --seed N`.
+    /// On a native server, about two thirds of the time go to trials with a targeted fault or an overlap.
+    /// Other nodes get only random runs. The time limit interrupts neither the first run nor the work on a
+    /// failure. Each call draws new seeds. `PROPTEST_RNG_SEED=N` gives it those of `seaworthy fuzz --seed N`.
     ///
     /// `configure` changes a scenario before a trial adds its fault, and before a discovery run sets its
     /// steps and client pace. A trial takes its calls from those generated for its seed.

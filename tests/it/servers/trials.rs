@@ -33,6 +33,18 @@ __attribute__((constructor)) static void check(void) {
 const REWRITE: &str =
     "operator.administer.rewrite = ['sh', '-c', 'echo x >> /data/new; mv /data/new /data/current']";
 
+/// Makes the store assert at each start that `PACK` has found nothing wrong.
+const NOT_OUTDATED: &str = r#"
+__attribute__((constructor)) static void check(void) {
+    assert(access("/data/outdated", F_OK) != 0);
+}
+"#;
+
+/// An operation that goes wrong if the log grows by more than a few writes before it renames its file.
+const PACK: &str = "operator.administer.pack = ['sh', '-c', 'wc -c < /data/log > /data/new && \
+                    mv /data/new /data/size && growth=$(($(wc -c < /data/log) - $(cat /data/size))) && \
+                    if [ $growth -gt 100 ]; then touch /data/outdated; fi']";
+
 /// Makes the store print one message with a random word at each start.
 const RANDOM_WORD: &str = r#"
 __attribute__((constructor)) static void greet(void) {
@@ -196,6 +208,25 @@ fn a_trial_kills_a_node_before_an_operation_completes_and_repeats_the_operation(
 
 #[test]
 #[ignore = "slow"]
+fn an_overlap_holds_an_operation_at_its_rename_while_the_clients_write() {
+    needs!(native_engine);
+    let project = extended("overlap", NOT_OUTDATED, PACK);
+    let search = "fuzz --seed 1 --runs 12 --max-fail 1 --no-shrink";
+    project.ends(&format!("{search} --no-trials"), 0, &["PASS 12 runs on"]);
+
+    let words =
+        ["a thread of node 0 is held during writes (rename of /data/", "within `pack`)", "/data/outdated"];
+    let output = project.ends(search, 1, &words);
+    let line =
+        output.lines().find_map(|line| line.strip_prefix("replay: ")?.split_once(" replay ")).unwrap().1;
+    assert!(line.contains("+overlap:thread:writes,0,"), "{line}");
+
+    project.ends(&format!("replay {line} --output trial.json"), 1, &["reproduced: the digest is the same"]);
+    project.ends("run trial.json", 1, &["/data/outdated"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn neither_jobs_nor_resuming_change_what_is_learned_about_a_line() {
     needs!(native_engine);
     let project = extended("same-lines", RANDOM_WORD, "");
@@ -243,7 +274,11 @@ fn a_correct_cluster_passes_its_trials_and_the_report_says_what_was_not_tried() 
     needs!(native_engine);
     let project = Project::raft_store("trials", "", "members");
     let search = format!("fuzz --seed 1 --runs {} --html page.html", bulk(4, 200));
-    project.ends(&search, 0, &[" trials on store", "file sites: ", "new injection point"]);
+    project.ends(
+        &search,
+        0,
+        &[" trials on store", "file sites: ", "pairs of work tried", "new injection point"],
+    );
     assert!(
         std::fs::read_to_string(project.path().join("page.html")).unwrap().contains("What was not tried")
     );

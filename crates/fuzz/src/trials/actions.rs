@@ -9,6 +9,7 @@
 //! raise `SIM_VERSION`.
 
 use super::discovery::OPERATION_LENGTH;
+use super::overlaps::{self, Held, Work};
 use super::script::Script;
 use super::{Injection, TrialError};
 use crate::one;
@@ -17,8 +18,8 @@ use crate::shares::Percent;
 use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
-    AwaitService, Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames,
-    KillAt, Name, Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
+    Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
+    Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,
 };
 use sim_core::Span;
 
@@ -34,32 +35,58 @@ pub(super) enum Action {
     CrashAll,
     Error,
     FullDisk,
+    Shutdown,
+    /// Holds something while this work runs to its end.
+    Overlap(Held, Work),
+
+    // The planner no longer chooses these, because overlaps cover them. Stored trials still name them.
     Stall,
     CutOff,
     Pause,
-    Shutdown,
     /// An administrative operation. At a file operation, the thread stalls meanwhile.
     Administer(String),
 }
 
 impl Action {
-    /// The faults for any injection point, for file operations only, and for the other points only.
-    pub(super) const ANYWHERE: [Self; 3] = [Self::Crash, Self::Kill, Self::CrashAll];
-    pub(super) const AT_FILES: [Self; 3] = [Self::Error, Self::FullDisk, Self::Stall];
-    pub(super) const ELSEWHERE: [Self; 3] = [Self::CutOff, Self::Pause, Self::Shutdown];
+    /// The actions that have a word of their own.
+    pub(super) const SIMPLE: [Self; 9] = [
+        Self::Crash,
+        Self::Kill,
+        Self::CrashAll,
+        Self::Error,
+        Self::FullDisk,
+        Self::Shutdown,
+        Self::Stall,
+        Self::CutOff,
+        Self::Pause,
+    ];
 
-    /// Returns the actions for a file operation if `is_at_file`, and otherwise those for the other injection
-    /// points.
-    pub(super) fn all(is_at_file: bool, server: &ServerOffer) -> Vec<Self> {
-        let own = if is_at_file { Self::AT_FILES } else { Self::ELSEWHERE };
-        let operations = server.administration.iter().filter(|name| *name != ServerOffer::JOIN);
-        Self::ANYWHERE.into_iter().chain(own).chain(operations.cloned().map(Self::Administer)).collect()
+    /// Returns the faults that the planner tries at a file operation if `is_at_file`, and otherwise at the
+    /// other injection points.
+    pub(super) const fn faults(is_at_file: bool) -> &'static [Self] {
+        if is_at_file {
+            &[Self::Crash, Self::Kill, Self::CrashAll, Self::Error, Self::FullDisk]
+        } else {
+            &[Self::Crash, Self::Kill, Self::CrashAll, Self::Shutdown]
+        }
     }
 
-    /// Returns whether the action is allowed during bootstrap. If all nodes crashed then, none might show
-    /// that the simulator can run the server, and the run would have no verdict.
+    /// Returns whether a server can get it at a file operation if `is_at_file`, and otherwise elsewhere.
+    pub(super) fn is_offered(&self, is_at_file: bool, server: &ServerOffer) -> bool {
+        match self {
+            Self::Overlap(Held::Thread, _) if !(is_at_file && server.stalls_at_sites) => false,
+            Self::Overlap(_, work) => Work::all(server).contains(work),
+            Self::Stall => is_at_file,
+            Self::CutOff | Self::Pause => !is_at_file,
+            Self::Administer(name) => name != ServerOffer::JOIN && server.administers(name),
+            fault => Self::faults(is_at_file).contains(fault),
+        }
+    }
+
+    /// Returns whether a fault is allowed during bootstrap. If all nodes crashed then, none might show that
+    /// the simulator can run the server, and the run would have no verdict.
     pub(super) const fn suits_bootstrap(&self) -> bool {
-        !matches!(self, Self::CrashAll | Self::Administer(_))
+        !matches!(self, Self::CrashAll)
     }
 
     const fn ends_process(&self) -> bool {
@@ -71,7 +98,7 @@ impl Injection {
     /// Replaces the steps after the injection point.
     pub(super) fn write(&self, script: &mut Script<'_>) -> Result<(), TrialError> {
         let place = &self.place;
-        let is_offered = Action::all(place.visit.is_some(), script.server).contains(&self.action);
+        let is_offered = self.action.is_offered(place.visit.is_some(), script.server);
         let suits_node = match &self.action {
             Action::Administer(name) => script.victims.of_operation(name).contains(&place.node),
             _ => true,
@@ -96,18 +123,32 @@ impl Injection {
             script.sleep(place.offset);
         }
 
-        let interrupted = self.interrupted_operation(script, next.as_ref());
-        if let Some((site, nth)) = &place.visit {
-            self.arm(site, *nth, interrupted.is_some(), script);
+        if let Action::Overlap(held, work) = &self.action {
+            let release = overlaps::hold_at(*held, place, script)?;
+            self.reach_file_operation(next, script)?;
+            overlaps::write(self, work, release, script)?;
+        } else {
+            let interrupted = self.interrupted_operation(script, next.as_ref());
+            if let Some((site, nth)) = &place.visit {
+                self.arm(site, *nth, interrupted.is_some(), script);
+            }
+            self.reach_file_operation(next, script)?;
+            self.strike(script);
+            self.recover(script);
+            self.end(interrupted, script);
+        }
+        script.keep_clients();
+        Ok(())
+    }
+
+    /// Goes on with the `next` step of the parent until the file operation is made, if the place has one.
+    fn reach_file_operation(&self, next: Option<Step>, script: &mut Script<'_>) -> Result<(), TrialError> {
+        if self.place.visit.is_some() {
             match next.ok_or(TrialError::DoesNotFit)? {
                 Step::Sleep(_) => script.sleep(Span::from_nanos(1)),
                 cause => script.add(cause),
             }
         }
-        self.strike(script);
-        self.recover(script);
-        self.end(interrupted, script);
-        script.keep_clients();
         Ok(())
     }
 
@@ -209,6 +250,8 @@ impl Injection {
                 script.add(Step::FreeDisk(one(node)));
             }
 
+            Action::Overlap(..) => unreachable!("an overlap writes its own steps"),
+
             Action::Stall => outage(script),
             Action::CutOff => {
                 script.cut_off(node);
@@ -242,7 +285,7 @@ impl Injection {
 
         if self.action.ends_process()
             && script.victims.voters.contains(&self.place.node)
-            && has_isolated_node(&script.scenario.steps)
+            && script.has_isolated_node()
         {
             return change_sides(script, self.place.node);
         }
@@ -255,8 +298,7 @@ impl Injection {
         }
     }
 
-    /// Ends some trials with a restart, and repeats the `interrupted` operation before one. A power loss
-    /// shows what the node left unsynced. A kill keeps the damage that a power loss would undo.
+    /// Ends some trials with a restart, and repeats the `interrupted` operation before one.
     fn end(&self, interrupted: Option<Name>, script: &mut Script<'_>) {
         // The first error at a site comes alone, so that a known failure after a crash cannot hide it.
         if self.action == Action::Error && self.round == 0 {
@@ -270,24 +312,12 @@ impl Injection {
         let repeated = if was_killed || script.stream.coin() { interrupted } else { None };
         // The first one does not mix kills and power losses, so that neither hides the bugs of the other.
         let kills = if repeated.is_some() && self.round == 0 { was_killed } else { script.stream.coin() };
-        let restart = |script: &mut Script<'_>| {
-            // The restart would hide that the node is stuck.
-            script.add(Step::AwaitService(AwaitService { nodes: Target::node(node) }));
-            if kills {
-                script.kill(node);
-            } else {
-                script.crash(node);
-            }
-            script.restart_crashed();
-            script.wait(Percent(30));
-        };
-
         if restarts {
-            restart(script);
+            script.last_restart(node, kills);
         }
         if let Some(operation) = repeated {
             repeat(script, &operation, node);
-            restart(script);
+            script.last_restart(node, kills);
         }
     }
 }
@@ -336,15 +366,6 @@ fn outage(script: &mut Script<'_>) {
     work_if_bootstrapped(script, Percent(10));
     script.await_election();
     work_if_bootstrapped(script, Percent(30));
-}
-
-fn has_isolated_node(steps: &[Step]) -> bool {
-    let mut since_repair =
-        steps.iter().rev().take_while(|step| !matches!(step, Step::Reconnect(_) | Step::Heal));
-    since_repair.any(|step| match step {
-        Step::If(condition) => has_isolated_node(&condition.then),
-        step => matches!(step, Step::Isolate(_)),
-    })
 }
 
 /// Restarts a node on the side of the isolated ones, and later returns it to the others. It is all that

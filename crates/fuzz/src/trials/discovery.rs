@@ -4,6 +4,7 @@
 //! counted without knowing the server.
 
 use super::TrialError;
+use super::overlaps::{self, CATCH_UP_LENGTH, SHORT_ABSENCE, Work};
 use super::script::Script;
 use crate::one;
 use crate::servers::steps::plain_operations;
@@ -25,6 +26,8 @@ pub(super) enum Discovery {
     Operations,
     Restart,
     Replacement,
+    /// Writes, and then the catch-up of a node that stays up.
+    Lag,
     Bootstrap,
 }
 
@@ -32,6 +35,8 @@ pub(super) enum Discovery {
 pub(super) struct Phase {
     /// The work, such as "an election".
     pub(super) name: String,
+    /// The piece that overlaps know it as.
+    pub(super) work: Work,
     pub(super) steps: Range<usize>,
     /// The node that does it, if that is known.
     pub(super) node: Option<u16>,
@@ -40,8 +45,15 @@ pub(super) struct Phase {
 }
 
 impl Discovery {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Election, Self::CatchUp, Self::Operations, Self::Restart, Self::Replacement, Self::Bootstrap];
+    pub(super) const ALL: [Self; 7] = [
+        Self::Election,
+        Self::CatchUp,
+        Self::Operations,
+        Self::Restart,
+        Self::Lag,
+        Self::Replacement,
+        Self::Bootstrap,
+    ];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
@@ -50,6 +62,7 @@ impl Discovery {
             Self::Operations => "operations",
             Self::Restart => "restart",
             Self::Replacement => "replacement",
+            Self::Lag => "lag",
             Self::Bootstrap => "forming",
         }
     }
@@ -59,7 +72,7 @@ impl Discovery {
         match self {
             Self::Election | Self::CatchUp => victims.has_minority(),
             Self::Operations => !plain_operations(script.server).is_empty(),
-            Self::Restart => true,
+            Self::Restart | Self::Lag => true,
             Self::Replacement => victims.has_minority() && script.server.administers(ServerOffer::REMOVE),
             Self::Bootstrap => victims.voters.len() > 1 && !script.server.restarts_differently,
         }
@@ -89,6 +102,7 @@ impl Discovery {
             Self::Operations => operations(script),
             Self::Restart => vec![restart(script, node)],
             Self::Replacement => replacement(script, node),
+            Self::Lag => lag(script),
             Self::Bootstrap => Vec::new(),
         })
     }
@@ -106,10 +120,11 @@ fn set_pace(script: &mut Script<'_>) {
     }
 }
 
-fn phase(script: &mut Script<'_>, name: &str, node: Option<u16>, write: &dyn Fn(&mut Script<'_>)) -> Phase {
+fn phase(script: &mut Script<'_>, work: Work, node: Option<u16>, write: &dyn Fn(&mut Script<'_>)) -> Phase {
     let first = script.scenario.steps.len();
     write(script);
-    Phase { name: name.to_string(), steps: first..script.scenario.steps.len(), node, has_promises: true }
+    let steps = first..script.scenario.steps.len();
+    Phase { name: work.in_words(), work, steps, node, has_promises: true }
 }
 
 fn election(script: &mut Script<'_>, node: u16) -> Phase {
@@ -121,7 +136,7 @@ fn election(script: &mut Script<'_>, node: u16) -> Phase {
     }
     script.add(step);
 
-    let phase = phase(script, "an election", None, &|script| {
+    let phase = phase(script, Work::Election, None, &|script| {
         script.await_election();
         script.await_election();
     });
@@ -142,11 +157,26 @@ fn catch_up(script: &mut Script<'_>, node: u16) -> Phase {
     script.restart_crashed();
     script.wait(Percent(60));
     script.reconnect(node);
-    phase(script, "a catch-up", Some(node), &|script| script.wait(Percent(600)))
+    let phase = phase(script, Work::LongCatchUp, Some(node), &|script| script.wait(Percent(600)));
+    Phase { name: "a catch-up".to_string(), ..phase }
+}
+
+fn lag(script: &mut Script<'_>) -> Vec<Phase> {
+    let mut phases = vec![phase(script, Work::Writes, None, &|script| script.work(Percent(20)))];
+    script.wait(Percent(20));
+
+    if script.victims.has_minority() {
+        let node = one_of(&script.victims.voters, &mut script.stream);
+        overlaps::catch_up(script, node, SHORT_ABSENCE);
+        let phase = phase(script, Work::ShortCatchUp, Some(node), &|script| script.wait(CATCH_UP_LENGTH));
+        // The long catch-up has the same promises.
+        phases.push(Phase { has_promises: false, ..phase });
+    }
+    phases
 }
 
 fn operation(script: &mut Script<'_>, name: &str, node: u16, length: Percent) -> Phase {
-    let phase = phase(script, &format!("`{name}`"), Some(node), &|script| {
+    let phase = phase(script, Work::Operation(name.to_string()), Some(node), &|script| {
         script.administer(name, node);
         script.wait(length);
     });
@@ -175,7 +205,7 @@ fn restart(script: &mut Script<'_>, node: u16) -> Phase {
     script.work(Percent(30));
     script.crash(node);
     script.wait(Percent(20));
-    let phase = phase(script, "a restart", Some(node), &|script| {
+    let phase = phase(script, Work::Restart, Some(node), &|script| {
         script.restart_crashed();
         script.wait(Percent(200));
     });
@@ -190,7 +220,7 @@ fn replacement(script: &mut Script<'_>, node: u16) -> Vec<Phase> {
             script.await_election();
             script.work(Percent(30));
             script.wait(Percent(60));
-            phases.push(operation(script, name, node, Percent(200)));
+            phases.push(Phase { work: Work::Membership, ..operation(script, name, node, Percent(200)) });
         }
     }
     phases

@@ -5,7 +5,7 @@
 //! assertion, or a stage of an election, a catch-up or an operation. A *trial* repeats the steps of a passing
 //! run, its *parent*, up to an injection point. It injects one fault there, and lets the cluster recover. The
 //! parent is a random run, another trial, or a *discovery run*, which causes one kind of work in a quiet
-//! cluster.
+//! cluster. An *overlap* is a trial that holds the work of a discovery run, and runs other work meanwhile.
 //!
 //! The scenario of a trial depends only on its seed, its name and the node.
 //!
@@ -14,16 +14,18 @@
 //! | module | job |
 //! |---|---|
 //! | `discovery.rs`, `actions.rs`, `script.rs` | the steps of discovery runs and of faults |
+//! | `overlaps/` | the pieces of work, and the steps of an overlap |
 //! | `text.rs` | a trial as one word, for replay lines and results; and as a sentence |
 //! | `survey/` | finds the injection points in the records of a run |
 //! | `templates.rs` | learns which words of log lines vary |
-//! | `points.rs` | what is known about each injection point |
+//! | `points/` | what is known about each injection point, and about each piece of work |
 //! | `planner/` | chooses the next trials |
 //! | `reach.rs` | says what was not tried |
 
 mod actions;
 mod crashes;
 mod discovery;
+mod overlaps;
 mod planner;
 mod points;
 mod reach;
@@ -53,17 +55,14 @@ use seaworthy_scenario::{FileSite, Origin, Scenario};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
-/// The number of random runs before each series of trials. In a campaign they share a cluster checkpoint, and
-/// their chunk is the unit of work for threads, shards and results. Server runs are slow, so a larger chunk
-/// would delay the first trials. A smaller one would leave too little budget for a group of trials.
+/// The number of random runs before each series of trials. In a campaign they have one start, and their chunk
+/// is the unit of work for threads, shards and results. Server runs are slow, so a larger chunk would delay
+/// the first trials. A smaller one would leave too little budget for a group of trials.
 pub const RUNS_PER_CHUNK: u8 = 4;
 
 /// The most faults that one trial injects. Later faults hit the recovery from earlier ones, but each makes
 /// the trial longer.
 const INJECTIONS_MAX: usize = 3;
-
-/// One of this many trials gets the full liveness check, which costs more than all the steps after a fault.
-const FULL_END_ONE_IN: u64 = 8;
 
 /// All that turns the scenario of a seed into that of a trial. The default changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +74,8 @@ pub struct Trial {
     injections: Vec<Injection>,
     /// Whether its liveness check begins with bare quorums, whatever that of its parent does.
     has_quorum_end: bool,
+    /// Whether it gets the brief liveness check.
+    has_brief_end: bool,
     /// The number of events after which it ends without a verdict.
     events_max: Option<u64>,
 }
@@ -144,22 +145,21 @@ impl Trial {
             discovery.write(&mut script)?;
         }
 
+        let callers = script.scenario.callers();
         for injection in &self.injections {
             script.stream = stream_for(script.scenario.seed.0, &injection.to_string());
             injection.write(&mut script)?;
         }
+        // Without the client of a chain, the run would differ from that of its parent from the start.
+        if script.scenario.callers() != callers {
+            return Err(TrialError::DoesNotFit);
+        }
 
-        script.scenario.end = ending(self.has_quorum_end, self.has_brief_end(script.scenario.seed.0));
+        script.scenario.end = ending(self.has_quorum_end, self.has_brief_end);
         script.scenario.events_max = script.scenario.events_max.into_iter().chain(self.events_max).min();
         script.scenario.origin = Origin::Trial(self.to_string()).into();
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;
         Ok(script.scenario)
-    }
-
-    /// Draws whether it gets the brief liveness check. The trials of one seed differ in that.
-    fn has_brief_end(&self, seed: u64) -> bool {
-        let unlimited = Self { events_max: None, ..self.clone() };
-        !stream_for(seed, &format!("the last check of {unlimited}")).one_in(FULL_END_ONE_IN)
     }
 
     /// Returns the trial that has made a scenario, if any.

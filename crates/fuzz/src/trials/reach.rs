@@ -1,4 +1,4 @@
-//! Reports which injection points a search reached, and which faults it did not try there.
+//! Reports which injection points a search reached, and which faults and overlaps it did not try.
 
 use super::points::{InjectionPoint, InjectionPoints, Kind, POINTS_MAX};
 use seaworthy_text::escaped;
@@ -26,6 +26,10 @@ pub struct Reach {
     pub new_in_last_quarter: Option<usize>,
     /// Whether further injection points were dropped, because there are too many of one kind.
     pub is_full: bool,
+    /// The number of pairs of work that overlaps can try.
+    pub overlaps: usize,
+    /// Those that none has tried: the work that is held, and the work that runs meanwhile.
+    pub untried_overlaps: Vec<(String, String)>,
 }
 
 impl Reach {
@@ -50,6 +54,7 @@ impl Reach {
         let new = points.all.keys().filter(|name| !early_points.contains_key(*name)).count();
         let counts = points.counts();
         let sites = counts.get(&Kind::Site).copied().unwrap_or(0);
+        let untried = points.pieces.pairs().filter(|(.., is_made)| !is_made);
         Self {
             sites,
             sites_without_crash: names(|it| it.kind == Kind::Site && !it.has_crash),
@@ -58,6 +63,8 @@ impl Reach {
             untried_moments: names(|it| it.kind != Kind::Site && it.all_tries() <= it.skips),
             new_in_last_quarter: (with_trials >= PARTS).then_some(new),
             is_full: counts.values().any(|count| *count >= POINTS_MAX),
+            overlaps: points.pieces.pairs().count(),
+            untried_overlaps: untried.map(|(held, other, _)| (held.in_words(), other.in_words())).collect(),
         }
     }
 
@@ -86,17 +93,52 @@ impl Reach {
         [numbers, trend]
     }
 
-    /// Returns the summary with at most `sites_max` untried sites. `hint` follows the number of the others.
+    /// Returns the summary with at most `sites_max` lines of untried sites, and as many of untried overlaps.
+    /// `hint` follows the number of the others.
     #[must_use]
     pub fn lines(&self, sites_max: usize, hint: &str) -> Vec<String> {
-        let mut sites = self.untried_sites();
-        if sites.len() > sites_max {
-            let more = sites.split_off(sites_max).len();
-            sites.push(format!("and {more} more site{}{hint}", if more == 1 { "" } else { "s" }));
-        }
+        let shortened = |mut lines: Vec<String>, noun: &str| {
+            if lines.len() > sites_max {
+                let more = lines.split_off(sites_max).len();
+                lines.push(format!("and {more} more {noun}{}{hint}", if more == 1 { "" } else { "s" }));
+            }
+            lines.into_iter().map(|line| format!("  {line}"))
+        };
 
         let [numbers, trend] = self.summary();
-        [numbers].into_iter().chain(sites.iter().map(|site| format!("  {site}"))).chain([trend]).collect()
+        let mut lines = vec![numbers];
+        lines.extend(shortened(self.untried_sites(), "site"));
+        lines.extend(self.overlap_summary());
+        lines.extend(shortened(self.untried_pairs(), "line"));
+        lines.push(trend);
+        lines
+    }
+
+    /// Returns how many pairs of work were tried, or `None` for results from before overlaps existed.
+    #[must_use]
+    pub fn overlap_summary(&self) -> Option<String> {
+        let tried = self.overlaps.saturating_sub(self.untried_overlaps.len());
+        (self.overlaps > 0).then(|| format!("overlaps: {tried} of {} pairs of work tried", self.overlaps))
+    }
+
+    /// Returns a line for each piece of work that lacks some overlaps, and one for all pieces that were never
+    /// held. It is safe to print.
+    #[must_use]
+    pub fn untried_pairs(&self) -> Vec<String> {
+        let mut never_held = Vec::new();
+        let mut lines = Vec::new();
+        for pairs in self.untried_overlaps.chunk_by(|one, other| one.0 == other.0) {
+            let held = pairs[0].0.as_str();
+            if pairs.len().pow(2) == self.overlaps {
+                never_held.push(held);
+            } else {
+                let others = Vec::from_iter(pairs.iter().map(|(_, other)| other.as_str()));
+                lines.push(format!("not tried: holding {held} during {}", others.join(", ")));
+            }
+        }
+
+        let first = (!never_held.is_empty()).then(|| format!("not tried: holding {}", never_held.join(", ")));
+        first.into_iter().chain(lines).map(|line| escaped(&line).to_string()).collect()
     }
 
     /// Returns a line for each site that lacks a fault, first those that lack both. It is safe to print.

@@ -1,11 +1,13 @@
 //! Appends steps to a scenario. Its times are shares of the shortest election timeout.
 
-use crate::servers::steps::{administer, with_peers};
+use crate::servers::steps::{administer, election_time, with_peers};
 use crate::servers::victims::Victims;
 use crate::shares::Percent;
 use crate::{one, stream_for};
 use seaworthy_node::ServerOffer;
-use seaworthy_scenario::{Call, ClientSet, Crash, Cut, Links, Name, Nodes, Scenario, Sleep, Step, Target};
+use seaworthy_scenario::{
+    AwaitService, Call, ClientSet, Crash, Cut, Links, Name, Nodes, Scenario, Sleep, Step, Target,
+};
 use sim_core::{InFlight, RandomStream, Span};
 
 /// Each client of a test makes one call in this time, but only a few in a row, so that some are left.
@@ -29,7 +31,9 @@ impl<'a> Script<'a> {
             let calls = Vec::from_iter(calls_of(&name, &scenario).cloned());
             (name, calls)
         };
-        let calls = scenario.callers().into_iter().map(with_calls).collect();
+        // Beside a workload, the calls are those of a chain.
+        let callers = if scenario.workload.is_none() { scenario.callers() } else { Vec::new() };
+        let calls = callers.into_iter().map(with_calls).collect();
         let victims = Victims::of(&scenario, server);
         Self { stream: stream_for(scenario.seed.0, "tour"), scenario, server, victims, calls }
     }
@@ -50,9 +54,8 @@ impl<'a> Script<'a> {
         self.sleep(self.span(share));
     }
 
-    /// Waits for as long as most elections take. Some nodes first let the lease of their leader end.
     pub(super) fn await_election(&mut self) {
-        self.sleep(self.scenario.raft.election_timeout.1.times(2).plus(self.span(Percent(50))));
+        self.sleep(election_time(&self.scenario));
     }
 
     pub(super) fn stop_clients(&mut self) {
@@ -92,6 +95,10 @@ impl<'a> Script<'a> {
         }
     }
 
+    pub(super) fn has_isolated_node(&self) -> bool {
+        has_isolated_node(&self.scenario.steps)
+    }
+
     pub(super) fn restart_crashed(&mut self) {
         self.add(Step::Restart(Nodes { nodes: Target::Crashed }));
     }
@@ -102,6 +109,20 @@ impl<'a> Script<'a> {
 
     pub(super) fn crash(&mut self, node: u16) {
         self.add(Step::Crash(Crash::of(Target::node(node))));
+    }
+
+    /// Restarts a node after its recovery. A power loss shows what it left unsynced. A kill keeps the damage
+    /// that a power loss would undo.
+    pub(super) fn last_restart(&mut self, node: u16, kills: bool) {
+        // The restart would hide that the node is stuck.
+        self.add(Step::AwaitService(AwaitService { nodes: Target::node(node) }));
+        if kills {
+            self.kill(node);
+        } else {
+            self.crash(node);
+        }
+        self.restart_crashed();
+        self.wait(Percent(30));
     }
 
     /// Cuts the links between a node and its peers. Clients still reach it.
@@ -123,6 +144,15 @@ impl<'a> Script<'a> {
             step.wait = true;
         }
     }
+}
+
+fn has_isolated_node(steps: &[Step]) -> bool {
+    let mut since_repair =
+        steps.iter().rev().take_while(|step| !matches!(step, Step::Reconnect(_) | Step::Heal));
+    since_repair.any(|step| match step {
+        Step::If(condition) => has_isolated_node(&condition.then),
+        step => matches!(step, Step::Isolate(_)),
+    })
 }
 
 fn calls_of<'a>(client: &Name, scenario: &'a Scenario) -> impl Iterator<Item = &'a Call> {

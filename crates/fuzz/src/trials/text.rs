@@ -2,15 +2,18 @@
 //!
 //! The word begins with the kind of discovery run or `random`, and each injection follows after a `+`. An
 //! injection consists of its action, its round and its place: step, nanoseconds and node. A file operation
-//! adds its visit, action, path and line. `+quorum` asks for bare quorums at the end. The event limit comes
-//! last:
+//! adds its visit, action, path and line. `+quorum` asks for bare quorums at the end, and `+brief` for the
+//! brief liveness check. The event limit comes last:
 //!
 //! ```text
-//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582+quorum+limit:200000
+//! election+crash,0,5,1204000,2,1,sync,/data/@.wal,wal.go:582+quorum+brief+limit:200000
 //! ```
+//!
+//! The action of an overlap names what it holds and what runs meanwhile, as in `overlap:disk:election`.
 
 use super::actions::Action;
 use super::discovery::Discovery;
+use super::overlaps::{Held, Work};
 use super::{INJECTIONS_MAX, Injection, Place, Trial, TrialError};
 use core::fmt;
 use core::str::FromStr;
@@ -20,7 +23,9 @@ use sim_core::Span;
 
 const RANDOM: &str = "random";
 const ADMINISTER: &str = "administer:";
+const OVERLAP: &str = "overlap:";
 const QUORUM: &str = "+quorum";
+const BRIEF: &str = "+brief";
 
 /// The characters that get a percent sign. A `*` becomes `@`.
 const ENCODED: &AsciiSet =
@@ -40,6 +45,11 @@ fn number<T: FromStr>(field: &str) -> Result<T, TrialError> {
     field.parse().map_err(|_| TrialError::Malformed)
 }
 
+/// Returns a text without a suffix, and whether it had that.
+fn without_suffix<'a>(text: &'a str, suffix: &str) -> (&'a str, bool) {
+    text.strip_suffix(suffix).map_or((text, false), |rest| (rest, true))
+}
+
 impl Trial {
     /// Describes its faults and the run that they hit. The text may contain a server's words.
     ///
@@ -53,6 +63,7 @@ impl Trial {
             Some(Discovery::Operations) => "a run that calls the admin operations",
             Some(Discovery::Restart) => "a run that restarts a node",
             Some(Discovery::Replacement) => "a run that replaces a member",
+            Some(Discovery::Lag) => "a run in which a node misses a few writes",
             Some(Discovery::Bootstrap) => "a run that bootstraps the cluster",
         };
         let Some((last, earlier)) = self.injections.split_last() else {
@@ -78,6 +89,14 @@ impl Injection {
             Action::CutOff => format!("node {node} is cut off from its peers"),
             Action::Pause => format!("node {node} is paused"),
             Action::Shutdown => format!("node {node} is shut down"),
+            Action::Overlap(held, work) => {
+                let what = match held {
+                    Held::Thread => "a thread",
+                    Held::Disk => "the disk",
+                    Held::Link => "one direction of the links",
+                };
+                format!("{what} of node {node} is held during {}", work.in_words())
+            }
             Action::Administer(name) => format!("`{name}` starts on node {node}"),
         };
         match (point, visit) {
@@ -95,6 +114,9 @@ impl fmt::Display for Trial {
         if self.has_quorum_end {
             f.write_str(QUORUM)?;
         }
+        if self.has_brief_end {
+            f.write_str(BRIEF)?;
+        }
         self.events_max.map_or(Ok(()), |events| write!(f, "{}{events}", Origin::TRIAL_LIMIT))
     }
 }
@@ -107,17 +129,17 @@ impl FromStr for Trial {
             Some((rest, events)) => (rest, Some(number(events)?)),
             None => (text, None),
         };
-        let without_quorum = text.strip_suffix(QUORUM);
-        let has_quorum_end = without_quorum.is_some();
+        let (text, has_brief_end) = without_suffix(text, BRIEF);
+        let (text, has_quorum_end) = without_suffix(text, QUORUM);
 
-        let mut parts = without_quorum.unwrap_or(text).split('+');
+        let mut parts = text.split('+');
         let name = parts.next().unwrap_or_default();
         let discovery = Discovery::ALL.into_iter().find(|discovery| discovery.name() == name);
         if (discovery.is_none() && name != RANDOM) || parts.clone().count() > INJECTIONS_MAX {
             return Err(TrialError::Malformed);
         }
         let injections = parts.map(str::parse).collect::<Result<_, _>>()?;
-        Ok(Self { discovery, injections, has_quorum_end, events_max })
+        Ok(Self { discovery, injections, has_quorum_end, has_brief_end, events_max })
     }
 }
 
@@ -150,6 +172,7 @@ impl fmt::Display for Action {
             Self::CutOff => "cut_off",
             Self::Pause => "pause",
             Self::Shutdown => "shutdown",
+            Self::Overlap(held, work) => return write!(f, "{OVERLAP}{}:{work}", held.name()),
             Self::Administer(name) => return write!(f, "{ADMINISTER}{}", encode(Some(name))),
         })
     }
@@ -159,12 +182,43 @@ impl FromStr for Action {
     type Err = TrialError;
 
     fn from_str(text: &str) -> Result<Self, TrialError> {
-        let mut faults = [Self::ANYWHERE, Self::AT_FILES, Self::ELSEWHERE].into_iter().flatten();
+        if let Some(rest) = text.strip_prefix(OVERLAP) {
+            let (held, work) = rest.split_once(':').ok_or(TrialError::Malformed)?;
+            let held = Held::ALL.into_iter().find(|it| it.name() == held).ok_or(TrialError::Malformed)?;
+            return Ok(Self::Overlap(held, work.parse()?));
+        }
+
         let action = match text.strip_prefix(ADMINISTER) {
             Some(name) => decode(name)?.map(Self::Administer),
-            None => faults.find(|fault| fault.to_string() == text),
+            None => Self::SIMPLE.into_iter().find(|fault| fault.to_string() == text),
         };
         action.ok_or(TrialError::Malformed)
+    }
+}
+
+impl fmt::Display for Work {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Writes => "writes",
+            Self::Election => "election",
+            Self::ShortCatchUp => "short_catch_up",
+            Self::LongCatchUp => "long_catch_up",
+            Self::Restart => "restart",
+            Self::Membership => "membership",
+            Self::Operation(name) => return write!(f, "{ADMINISTER}{}", encode(Some(name))),
+        })
+    }
+}
+
+impl FromStr for Work {
+    type Err = TrialError;
+
+    fn from_str(text: &str) -> Result<Self, TrialError> {
+        let work = match text.strip_prefix(ADMINISTER) {
+            Some(name) => decode(name)?.map(Self::Operation),
+            None => Self::COMMON.into_iter().find(|work| work.to_string() == text),
+        };
+        work.ok_or(TrialError::Malformed)
     }
 }
 
@@ -223,3 +277,4 @@ macro_rules! stored_as_text {
 
 stored_as_text!(Trial);
 stored_as_text!(Place);
+stored_as_text!(Work);

@@ -86,4 +86,5 @@ pub(super) fn add_to_page(results: &CampaignResults, page: &mut Document) {
     page.heading("What was not tried");
     page.list(&reach.summary());
     page.list(&reach.untried_sites());
+    page.list(&Vec::from_iter(reach.overlap_summary().into_iter().chain(reach.untried_pairs())));
 }

@@ -1,4 +1,4 @@
-//! Chooses the trials that follow some random runs, until they have cost as much as those.
+//! Chooses the trials that follow some random runs, until they have used up their budget.
 //!
 //! Each choice depends only on the [`TrialContext`] and on the [`TrialPlanner`], which results store. So an
 //! interrupted campaign goes on with the same trials.
@@ -10,27 +10,38 @@
 //! The planner takes one result after the other. Idle threads make the trials of its forecast meanwhile.
 
 mod forecast;
+mod pairs;
+mod planned;
 mod ranking;
 mod starts;
 
 use super::Trial;
+use super::actions::Action;
 use super::discovery::{Discovery, Phase};
-use super::points::{InjectionPoints, Kind, add};
+use super::points::{InjectionPoints, Pieces, add};
 use super::survey::{ObservedRun, PROCESS_COST, join_random_names, survey};
 use crate::servers::victims::Victims;
 use crate::{Scope, limits_for, stream_for, within_model};
+use planned::{Planned, in_order};
 use seaworthy_node::Declaration;
 use seaworthy_runner::Verdict;
-use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use sim_core::RandomStream;
+use sim_core::order::sort_by_key;
 
-/// Discovery runs get one part of the budget, and trials with a fault get this many. The ratio trades finding
-/// new injection points against trying the known ones.
-const TARGETED_PARTS: u64 = 4;
+/// The trials of a chunk may cost this many times as much as its random runs.
+const BUDGET_FACTOR: u64 = 2;
+
+/// The kinds of trial, each with its parts of the budget. After a change, run `cargo xtask known-bugs`.
+const PARTS: [(TrialKind, u64); 3] =
+    [(TrialKind::Discovery, 1), (TrialKind::Fault, 3), (TrialKind::Overlap, 4)];
 
 /// One in this many trials ends with bare quorums, as many as of the random runs.
 const QUORUM_END_ONE_IN: u64 = 4;
+
+/// One in this many trials gets the full liveness check, which costs more than all the steps after a fault.
+const FULL_END_ONE_IN: u64 = 8;
 
 /// A trial without a verdict counts as one of this many parts of the budget. Its real cost is not stable. The
 /// charge is high, so that a chunk makes only a few of these trials.
@@ -45,6 +56,24 @@ const EVENTS_FACTOR: u64 = 10;
 
 /// The lowest such limit. It lets the liveness check wait minutes for a cluster whose random runs are short.
 const EVENTS_MIN: u64 = 200_000;
+
+#[derive(Clone, Copy)]
+enum TrialKind {
+    Discovery,
+    /// A fault at an injection point.
+    Fault,
+    Overlap,
+}
+
+impl TrialKind {
+    const fn cost_in(self, points: &InjectionPoints) -> u64 {
+        match self {
+            Self::Discovery => points.tour_cost,
+            Self::Fault => points.aimed_cost,
+            Self::Overlap => points.overlap_cost,
+        }
+    }
+}
 
 /// One of several searches that run side by side, and cannot see each other.
 #[derive(Clone, Copy, Debug)]
@@ -86,15 +115,13 @@ pub struct TrialPlanner {
     planned: Vec<Planned>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Planned {
-    seed: Seed,
-    trial: Trial,
-    /// The targeted injection point, or `None` for a discovery run. Results files store this field's name.
-    moment: Option<(String, Kind)>,
-    /// The cost of the steps that it shares with the trial before it.
-    shared_cost: u64,
+/// What has become of a planned trial.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Ending {
+    Passed,
+    Failed,
+    /// It was not made. That counts as a try, so that it is not chosen again at once.
+    Skipped,
 }
 
 /// The trial to make next.
@@ -113,10 +140,14 @@ impl TrialPlanner {
         &self.learned
     }
 
-    /// Returns whether the trials have cost as much as the random runs.
+    /// Returns whether the trials have used up their budget.
     #[must_use]
     pub const fn is_done(&self) -> bool {
-        self.learned.trial_cost() >= self.learned.random_cost
+        self.learned.trial_cost() >= self.budget()
+    }
+
+    const fn budget(&self) -> u64 {
+        self.learned.random_cost.saturating_mul(BUDGET_FACTOR)
     }
 
     /// Returns the injection points of a random run of a server, for [`Self::add_random_run`].
@@ -139,6 +170,10 @@ impl TrialPlanner {
         if self.learned.trial_cost() == 0 {
             join_random_names(&mut self.learned, context.known);
             self.learned.retain_news(context.known);
+            // The report then knows the pairs that were not tried.
+            if let Some(server) = context.node.server() {
+                self.learned.pieces.merge(&Pieces::of(server));
+            }
         }
 
         let longest_run = context.known.longest_run.max(self.learned.longest_run);
@@ -153,13 +188,15 @@ impl TrialPlanner {
                 self.planned.last().expect("a plan has at least a discovery run");
             let drawn = (context.draw)(seed.0);
             let has_quorum_end = draws_quorum_end(trial, &drawn, context);
-            let trial = Trial { has_quorum_end, events_max, ..trial.clone() };
+            let has_brief_end =
+                !stream_for(seed.0, &format!("the last check of {trial}")).one_in(FULL_END_ONE_IN);
+            let trial = Trial { has_quorum_end, has_brief_end, events_max, ..trial.clone() };
             match trial.scenario(drawn, context.node) {
                 Ok(scenario) if context.scope.admits(&scenario) => {
                     return Some(NextTrial { trial, scenario });
                 }
-                Ok(_) => self.skip(self.learned.random_cost / OUT_OF_SCOPE_PARTS),
-                Err(_) => self.skip(0),
+                Ok(_) => self.count(self.budget() / OUT_OF_SCOPE_PARTS, Ending::Skipped),
+                Err(_) => self.count(0, Ending::Skipped),
             }
         }
         None
@@ -168,15 +205,19 @@ impl TrialPlanner {
     /// Returns the name of the injection point that the next trial targets, if it has a fault.
     #[must_use]
     pub fn next_point(&self) -> Option<String> {
-        self.planned.last()?.moment.as_ref().map(|(name, _)| name.clone())
+        let Planned { trial, moment, held, .. } = self.planned.last()?;
+        let Some(held) = held else { return moment.as_ref().map(|(name, _)| name.clone()) };
+        Some(match &trial.injections.last()?.place.visit {
+            Some((site, _)) => format!("{site}, within {}", held.in_words()),
+            None => format!("the start of {}", held.in_words()),
+        })
     }
 
     /// Learns from the run of the next trial.
     pub fn add_trial(&mut self, run: ObservedRun<'_>, context: &TrialContext<'_>) {
-        let Some(Planned { trial, shared_cost, .. }) = self.planned.last().cloned() else { return };
+        let Some(Planned { trial, moment, shared_cost, .. }) = self.planned.last().cloned() else { return };
         let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, context.node), true);
-        let cost =
-            cost.map_or(self.learned.random_cost / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
+        let cost = cost.map_or(self.budget() / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
 
         let has_failed = !news.signatures.is_empty();
         let is_known = |it| context.known.signatures.contains(it) || self.learned.signatures.contains(it);
@@ -186,37 +227,37 @@ impl TrialPlanner {
             news.retain_news(earlier);
         }
         self.learned.merge(&news);
-        self.count(cost, has_failed);
+        self.count(cost, if has_failed { Ending::Failed } else { Ending::Passed });
 
-        // The later trials of this group with the same action would probably fail in the same way.
-        if is_repetition && let Some(injection) = trial.injections.last() {
+        // The later trials of this group with the same fault would probably fail in the same way.
+        if is_repetition
+            && moment.is_some()
+            && let Some(injection) = trial.injections.last()
+        {
             add(self.learned.wasted.entry(injection.action.to_string()).or_default(), cost);
             self.planned
                 .retain(|it| it.trial.injections.last().is_none_or(|other| other.action != injection.action));
         }
     }
 
-    /// Passes over the next trial. It counts as a try, so that it is not chosen again at once.
-    fn skip(&mut self, cost: u64) {
-        let target = self.planned.last().and_then(|it| it.moment.clone());
-        self.count(cost, false);
-        if let Some(point) = target.and_then(|(name, _)| self.learned.all.get_mut(&name)) {
-            add(&mut point.skips, 1);
-        }
-    }
-
-    /// Counts the next trial as made. Each costs something, so that a budget ends.
-    fn count(&mut self, cost: u64, has_failed: bool) {
-        let Some(Planned { trial, moment: target, .. }) = self.planned.pop() else { return };
+    /// Counts the next trial. Each costs something, so that a budget ends.
+    fn count(&mut self, cost: u64, ending: Ending) {
+        let Some(Planned { trial, moment, held, .. }) = self.planned.pop() else { return };
         let cost = cost.max(PROCESS_COST);
 
-        if let Some(((name, kind), injection)) = target.zip(trial.injections.last()) {
-            let point = self.learned.entry(name, kind);
-            add(point.tries.entry(injection.action.to_string()).or_default(), 1);
-            add(&mut point.failures, has_failed.into());
-            add(&mut self.learned.aimed_cost, cost);
-        } else {
-            add(&mut self.learned.tour_cost, cost);
+        match (trial.injections.last().map(|injection| &injection.action), moment, held) {
+            (Some(Action::Overlap(_, other)), _, Some(held)) => {
+                self.learned.pieces.count(held, other, ending != Ending::Skipped);
+                add(&mut self.learned.overlap_cost, cost);
+            }
+            (Some(action), Some((name, kind)), _) => {
+                let point = self.learned.entry(name, kind);
+                add(point.tries.entry(action.to_string()).or_default(), 1);
+                add(&mut point.failures, (ending == Ending::Failed).into());
+                add(&mut point.skips, (ending == Ending::Skipped).into());
+                add(&mut self.learned.aimed_cost, cost);
+            }
+            _ => add(&mut self.learned.tour_cost, cost),
         }
 
         if self.is_done() {
@@ -229,12 +270,19 @@ impl TrialPlanner {
         let mut all = context.known.clone();
         all.merge(&self.learned);
 
-        // Each lane makes up for only its part of the discovery runs that are overdue.
-        let weighed = |known: u64, own: u64| (known / context.lane.count).saturating_add(own);
-        let tour_cost = weighed(context.known.tour_cost, self.learned.tour_cost);
-        let aimed_cost = weighed(context.known.aimed_cost, self.learned.aimed_cost);
-        if tour_cost.saturating_mul(TARGETED_PARTS) > aimed_cost {
-            let group = ranking::group(&all, context, &mut self.stream(context));
+        // The kind that is furthest behind comes first. Each lane makes up for only its part of that.
+        let mut kinds = PARTS;
+        sort_by_key(&mut kinds, |(kind, parts)| {
+            let known = kind.cost_in(context.known) / context.lane.count;
+            known.saturating_add(kind.cost_in(&self.learned)) / parts
+        });
+
+        for (kind, _) in kinds {
+            let group = match kind {
+                TrialKind::Discovery => break,
+                TrialKind::Fault => ranking::group(&all, context, &mut self.stream(context)),
+                TrialKind::Overlap => pairs::group(&all, context),
+            };
             if !group.is_empty() {
                 return group;
             }
@@ -266,7 +314,7 @@ impl TrialPlanner {
         }
 
         let trial = Trial { discovery: Some(discovery), ..Trial::default() };
-        Planned { seed, trial, moment: None, shared_cost: 0 }
+        Planned { seed, trial, moment: None, held: None, shared_cost: 0 }
     }
 }
 

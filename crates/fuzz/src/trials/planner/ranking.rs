@@ -8,8 +8,7 @@
 //! judgements. Each doubling of an injection point's visits also adds 1, because random faults seldom hit
 //! rare points.
 
-use super::{Planned, TrialContext};
-use crate::trials::Injection;
+use super::{Planned, TrialContext, in_order};
 use crate::trials::actions::Action;
 use crate::trials::discovery::Discovery;
 use crate::trials::points::{InjectionPoint, InjectionPoints, Kind, Sighting, VISITS_MAX};
@@ -72,7 +71,7 @@ const _: () = {
     assert!(FOR_BASIC_SITE > GROUP_MARGIN);
 };
 
-/// An action rests while its known failures have taken more than one of this many parts of all trials' cost.
+/// An action rests while its known failures have taken more than one of this many parts of all faults' cost.
 /// A known bug then cannot use up the budget, and the action still returns later to find other bugs.
 const WASTE_PARTS: u64 = 16;
 
@@ -134,25 +133,23 @@ impl<'a> Pair<'a> {
     }
 }
 
-/// Returns the best trials with a common parent, the latest injection point first. One copy of the cluster
-/// moves along the parent, so a group pays for its shared steps once, and a job holds only one copy.
+/// Returns the best trials with a common parent.
 pub(super) fn group(
     all: &InjectionPoints,
     context: &TrialContext<'_>,
     stream: &mut RandomStream,
 ) -> Vec<Planned> {
-    let Some(server) = context.node.server() else { return Vec::new() };
     let is_wasteful =
-        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.trial_cost() / WASTE_PARTS));
+        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.aimed_cost / WASTE_PARTS));
     let actions = [false, true].map(|is_at_file| {
-        Vec::from_iter(Action::all(is_at_file, server).into_iter().filter(|action| !is_wasteful(action)))
+        Vec::from_iter(Action::faults(is_at_file).iter().filter(|action| !is_wasteful(action)))
     });
 
     let wants_basic = !stream.one_in(OTHERS_ONE_IN);
     let mut pairs = Vec::new();
     for (name, point) in &all.all {
         let Some(sighting) = point.sightings.first() else { continue };
-        for action in &actions[usize::from(sighting.place.visit.is_some())] {
+        for &action in &actions[usize::from(sighting.place.visit.is_some())] {
             let tries = point.tries.get(&action.to_string()).copied().unwrap_or(0);
             let pair = Pair { name, point, action, tries, rank: 0 };
             let rank = pair.rank(context, wants_basic).saturating_add(stream.between(0, BY_CHANCE_MAX));
@@ -163,20 +160,11 @@ pub(super) fn group(
     }
     sort_by_key(&mut pairs, |pair| pair.rank);
 
-    let mut chosen = with_one_parent(&pairs, if wants_basic { GROUP_MAX } else { OTHERS_MAX }, stream);
-    sort_by_key(&mut chosen, |(_, sighting)| (sighting.place.step, sighting.place.offset));
-
-    let mut planned = Vec::new();
-    let mut shared_cost = 0;
-    for (pair, Sighting { seed, parent, place, cost }) in chosen {
-        let trial =
-            parent.with(Injection { action: pair.action.clone(), round: pair.tries, place: place.clone() });
-        let point = Some((pair.name.to_string(), pair.point.kind));
-        planned.push(Planned { seed: *seed, trial, moment: point, shared_cost });
-        shared_cost = *cost;
-    }
-    planned.reverse();
-    planned
+    let chosen = with_one_parent(&pairs, if wants_basic { GROUP_MAX } else { OTHERS_MAX }, stream);
+    in_order(chosen.into_iter().map(|(pair, sighting)| {
+        let moment = Some((pair.name.to_string(), pair.point.kind));
+        (sighting, Planned { moment, ..Planned::at(sighting, pair.action.clone(), pair.tries) })
+    }))
 }
 
 /// Chooses a parent for the first pair, and returns up to `count` good pairs of that parent.

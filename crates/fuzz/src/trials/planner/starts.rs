@@ -1,4 +1,7 @@
 //! Chooses the seeds of discovery runs. The first rounds try each value of each setting on a cheap cluster.
+//!
+//! They begin with the last values. The first value is the default, and users add the others to make rare
+//! work happen, such as a snapshot.
 
 use super::TrialContext;
 use crate::servers::dealer::Dealer;
@@ -28,7 +31,10 @@ pub(super) fn seed_of_round(round: u64, context: &TrialContext<'_>) -> Seed {
 
     let other_values = |seed| {
         let dealer = Dealer { seed, abilities: context.node.abilities() };
-        settings.iter().filter(|it| *dealer.value_of(it) != it.values[round % it.values.len()]).count()
+        settings
+            .iter()
+            .filter(|it| it.values.iter().rev().cycle().nth(round) != Some(dealer.value_of(it)))
+            .count()
     };
     let seeds = core::iter::repeat_with(|| stream.bits()).take(SEEDS);
     let mut candidates = Vec::from_iter(seeds.map(|seed| (other_values(seed), seed)));

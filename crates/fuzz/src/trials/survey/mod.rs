@@ -2,6 +2,7 @@
 //!
 //! A *cost* is a number of system calls. Unlike time, it is the same on every machine.
 
+mod holds;
 mod shapes;
 mod stages;
 
@@ -72,6 +73,9 @@ pub(super) fn survey(
     survey.find_stages(phases);
 
     let mut points = InjectionPoints::default();
+    if may_be_parent {
+        points.pieces = survey.find_pieces(phases);
+    }
     for (name, (mut point, visits)) in core::mem::take(&mut survey.found) {
         point.visits = visits.len() as u64;
         if may_be_parent && trial.injections.len() < INJECTIONS_MAX {
@@ -234,13 +238,16 @@ impl<'a> Survey<'a> {
 
     /// Chooses a visit that a trial can return to. A discovery run is short, so any of its visits will do.
     fn sighting(&self, name: &str, mut visits: Vec<Visit>) -> Option<Sighting> {
-        let seed = self.run.outcome.seed;
         if self.trial.discovery.is_some() {
-            stream_for(seed, name).shuffle(&mut visits);
+            stream_for(self.run.outcome.seed, name).shuffle(&mut visits);
         }
+        visits.into_iter().find_map(|visit| self.sighting_of(visit))
+    }
 
-        let (visit, place) = visits.iter().find_map(|visit| Some((visit, self.place(*visit)?)))?;
-        Some(Sighting { seed: Seed(seed), parent: self.trial.clone(), place, cost: self.costs[visit.index] })
+    fn sighting_of(&self, visit: Visit) -> Option<Sighting> {
+        let seed = Seed(self.run.outcome.seed);
+        let place = self.place(visit)?;
+        Some(Sighting { seed, parent: self.trial.clone(), place, cost: self.costs[visit.index] })
     }
 
     /// Returns the place of a visit, unless it lies outside the steps or within one that cannot be cut.

@@ -7,6 +7,7 @@
 use super::shapes::masked;
 use super::{BEFORE_PATH, Survey, Visit};
 use crate::trials::discovery::{Discovery, Phase};
+use crate::trials::overlaps::Work;
 use crate::trials::points::Kind;
 use core::ops::Range;
 use seaworthy_checker::record::{ClientNote, FileAction, ProgramNote, Record, Request};
@@ -22,18 +23,19 @@ const SYNCS_OF_EACH: usize = 3;
 
 /// What a node has done in a phase, as indexes of records.
 #[derive(Default)]
-struct Part {
+pub(super) struct Part {
     node: u16,
     /// Its file operations and its lines.
-    all: Vec<usize>,
+    pub(super) all: Vec<usize>,
     /// Its syncs, each with the shape of its path.
-    syncs: Vec<(usize, String)>,
+    pub(super) syncs: Vec<(usize, String)>,
 }
 
 impl Survey<'_> {
     pub(super) fn find_stages(&mut self, phases: &[Phase]) {
-        for phase in phases {
-            let records = self.index_of_step(phase.steps.start)..self.index_of_step(phase.steps.end);
+        // The calls of several clients have no stages.
+        for phase in phases.iter().filter(|phase| phase.work != Work::Writes) {
+            let records = self.records_of(phase);
             if let Some(node) = phase.node {
                 let part = self.part(node, records.clone());
                 self.add_part(phase, &phase.name, &part);
@@ -44,7 +46,7 @@ impl Survey<'_> {
                 continue;
             }
 
-            let connected = self.victims.voters.iter().copied().filter(|node| !self.is_isolated(*node));
+            let connected = self.connected_voters().into_iter();
             let mut parts = Vec::from_iter(connected.map(|node| self.part(node, records.clone())));
             sort_by_key(&mut parts, |part| part.syncs.first().map_or(usize::MAX, |(index, _)| *index));
             for (part, order) in parts.iter().zip(["first", "second", "third"]) {
@@ -53,14 +55,23 @@ impl Survey<'_> {
         }
     }
 
-    /// Returns whether the discovery run isolated a node, which then takes no part in an election.
+    /// Returns the indexes of the records of a phase.
+    pub(super) fn records_of(&self, phase: &Phase) -> Range<usize> {
+        self.index_of_step(phase.steps.start)..self.index_of_step(phase.steps.end)
+    }
+
+    /// Returns the voters that the discovery run did not isolate. Only those take part in an election.
+    pub(super) fn connected_voters(&self) -> Vec<u16> {
+        self.victims.voters.iter().copied().filter(|node| !self.is_isolated(*node)).collect()
+    }
+
     fn is_isolated(&self, node: u16) -> bool {
         self.run.records.iter().any(|(_, record)| {
             matches!(record, Record::Injected { fault: Fault::Isolate { process, .. } } if process.0 == node)
         })
     }
 
-    fn part(&self, node: u16, records: Range<usize>) -> Part {
+    pub(super) fn part(&self, node: u16, records: Range<usize>) -> Part {
         let mut part = Part { node, ..Part::default() };
         for index in records {
             let record = &self.run.records[index].1;
@@ -97,19 +108,31 @@ impl Survey<'_> {
     }
 
     /// Finds the file operations that may complete an operation, however many come before them.
-    fn find_completion(&mut self, phase: &Phase, Part { node, all, .. }: &Part) {
+    fn find_completion(&mut self, phase: &Phase, part: &Part) {
         let actions =
             [(SiteAction::Sync, "sync"), (SiteAction::Rename, "rename"), (SiteAction::Remove, "removal")];
         for (action, noun) in actions {
-            let has_action = |index: &&usize| match ProgramNote::of(&self.run.records[**index].1) {
-                Some((_, ProgramNote::File(operation))) => SiteAction::of(&operation.action) == action,
-                _ => false,
-            };
-            if let Some(index) = all.iter().rfind(has_action) {
-                let visit = Visit { index: *index, node: *node, is_at_file: true };
+            if let Some(index) = self.last_of(action, part) {
+                let visit = Visit { index, node: part.node, is_at_file: true };
                 self.add(format!("the last {noun} of {}", phase.name), Kind::Completion, visit);
             }
         }
+    }
+
+    /// Returns the index of a node's last file operation with this action.
+    pub(super) fn last_of(&self, action: SiteAction, part: &Part) -> Option<usize> {
+        part.all.iter().copied().rfind(|index| match ProgramNote::of(&self.run.records[*index].1) {
+            Some((_, ProgramNote::File(operation))) => SiteAction::of(&operation.action) == action,
+            _ => false,
+        })
+    }
+
+    /// Returns the index of the first request for an operation in a phase.
+    pub(super) fn request_in(&self, phase: &Phase) -> Option<usize> {
+        self.records_of(phase).find(|index| {
+            let note = ClientNote::of(&self.run.records[*index].1);
+            matches!(note, Some((_, ClientNote::Request(Request::Administer(_)))))
+        })
     }
 
     /// Finds the request for an operation and its answer. Those exist even if the node shows nothing.

@@ -1,9 +1,8 @@
 //! Checksums of the scenarios of trials, and of what the planner chooses. See [`crate::checksums`].
 
 use super::learning::{file, observed, printed};
-use super::site;
+use super::{actions, site};
 use crate::checksums::{assert_unchanged, line, servers};
-use crate::trials::actions::Action;
 use crate::trials::discovery::Discovery;
 use crate::trials::{Injection, InjectionPoints, Place, Share, Trial, TrialContext, TrialPlanner};
 use crate::{Scope, Strategy, draw_for, within_model};
@@ -16,13 +15,13 @@ fn the_scenarios_of_trials_are_unchanged() {
     let lines = servers().map(|(name, node)| {
         let stream = &mut RandomStream::new(1, "trials", 0);
         let mut all = Vec::new();
-        for (seed, discovery) in (0..21).zip(Discovery::ALL.map(Some).into_iter().chain([None]).cycle()) {
+        for (seed, discovery) in (0..16).zip(Discovery::ALL.map(Some).into_iter().chain([None]).cycle()) {
             let drawn = draw_for(Strategy::Portfolio, seed, &node);
             let parent = Trial { discovery, ..Trial::default() };
             let Ok(scenario) = parent.scenario(drawn.clone(), &node) else { continue };
 
             for visit in [None, Some((site("/log", "log.c:7"), 2))] {
-                for action in Action::all(visit.is_some(), node.server().unwrap()) {
+                for action in actions(visit.is_some(), node.server().unwrap()) {
                     let place = Place {
                         step: stream.index(scenario.steps.len()),
                         offset: Span::ZERO,
@@ -41,9 +40,9 @@ fn the_scenarios_of_trials_are_unchanged() {
 }
 
 /// Returns records in which two nodes store something during each of the first steps.
-fn records_of(scenario: &Scenario) -> Vec<(usize, u64, Record)> {
+pub(super) fn records_of(scenario: &Scenario) -> Vec<(usize, u64, Record)> {
     let mut records = Vec::new();
-    for step in 0..scenario.steps.len().min(16) {
+    for step in 0..scenario.steps.len().min(20) {
         for node in [0, 1] {
             records.push((step, 5, file(node, FileAction::Sync, ["/log", "/vote"][step % 2])));
             records.push((step, 5, printed(node, "stored")));
@@ -61,7 +60,7 @@ fn the_choices_of_the_planner_are_unchanged() {
     let random_run = observed(&parent, &records_of(&parent), TrialPlanner::points_of);
 
     // After the first rounds, the seed of a discovery run needs no search.
-    let mut known = InjectionPoints { tours: (0..600).collect(), ..InjectionPoints::default() };
+    let mut known = InjectionPoints { tours: (0..700).collect(), ..InjectionPoints::default() };
     let mut lines = Vec::new();
     for (chunk, (index, count)) in (0..).zip([(0, 1), (0, 2), (1, 2)]) {
         let lane = Share { index, count };
@@ -101,7 +100,7 @@ fn the_seeds_of_the_first_discovery_runs_are_unchanged() {
             .scenario
     };
     let rounds = [0, 1, 2].map(first);
-    for (scenario, value) in rounds.iter().zip(["lazy", "always"]) {
+    for (scenario, value) in rounds.iter().zip(["always", "lazy"]) {
         assert_eq!((scenario.nodes, scenario.program.settings["sync"].as_str()), (3, value));
     }
     assert_unchanged("discovery", &[line("the first three rounds", rounds.map(|scenario| scenario.seed))]);

@@ -2,19 +2,30 @@
 
 mod checksums;
 mod learning;
+mod overlapping;
 
+use super::overlaps::{Held, Work};
 use super::templates::tests::word;
 use super::*;
 use crate::servers::tests::{hit_roles, linux_server, offering_everything, with_roles};
 use crate::{FaultKind, Scope, Strategy, draw_for, replace_workload};
 use seaworthy_checker::record::{Assertion, AssertionKind, ProgramNote, Record};
-use seaworthy_node::ClientOperation;
+use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_runner::Run;
 use seaworthy_scenario::{Administer, Call, CrashPoint, Operation, SiteAction, Sleep, Step, Target};
 use sim_core::{ProcessId, RandomStream, Stamp, VirtualTime};
 
 fn site(path: &str, at: &str) -> FileSite {
     FileSite { action: Some(SiteAction::Write), path: Some(path.into()), at: Some(at.into()) }
+}
+
+/// Returns each action that a trial can name, at a file operation if `is_at_file`.
+fn actions(is_at_file: bool, server: &ServerOffer) -> Vec<Action> {
+    let operations = server.administration.iter().cloned().map(Action::Administer);
+    let overlaps =
+        Work::all(server).into_iter().flat_map(|work| Held::ALL.map(|it| Action::Overlap(it, work.clone())));
+    let all = Action::SIMPLE.into_iter().chain(operations).chain(overlaps);
+    all.filter(|action| action.is_offered(is_at_file, server)).collect()
 }
 
 fn text(stream: &mut RandomStream) -> String {
@@ -28,7 +39,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
     let stream = &mut RandomStream::new(1, "words", 0);
     for seed in 0..1_000 {
         let visit = stream.coin().then(|| (site(&text(stream), &text(stream)), stream.between(1, 9)));
-        let action = stream.pick(&Action::all(visit.is_some(), node.server().unwrap())).clone();
+        let action = stream.pick(&actions(visit.is_some(), node.server().unwrap())).clone();
         let place =
             Place { step: stream.index(9), offset: Span::from_nanos(stream.below(3)), node: 0, visit };
         let discovery = stream.coin().then(|| *stream.pick(&Discovery::ALL));
@@ -36,6 +47,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
             discovery,
             injections: vec![Injection { action, round: stream.bits(), place }; stream.index(4)],
             has_quorum_end: stream.coin(),
+            has_brief_end: stream.coin(),
             events_max: stream.coin().then(|| stream.between(1, 999)),
         };
 
@@ -66,11 +78,13 @@ fn each_action_fits_each_step_of_each_discovery_run_and_keeps_the_steps_before_i
         let steps = scenario_of(&parent).steps;
         for (step, kind) in steps.iter().enumerate() {
             for visit in [None, Some((site("/data/*.log", "log.c:7"), 2))] {
-                for action in Action::all(visit.is_some(), node.server().unwrap()) {
+                for action in actions(visit.is_some(), node.server().unwrap()) {
                     let offset = Span::from_nanos(matches!(kind, Step::Sleep(_)).into());
                     let place = Place { step, offset, node: 1, visit: visit.clone() };
                     let trial = parent.with(Injection { action, round: 0, place });
-                    if trial.to_string().contains(":remove") && steps[..=step].iter().any(is_removal) {
+                    if trial.to_string().contains("+administer:remove")
+                        && steps[..=step].iter().any(is_removal)
+                    {
                         assert_eq!(trial.scenario(drawn.clone(), &node), Err(TrialError::DoesNotFit));
                         continue;
                     }
@@ -106,7 +120,13 @@ fn a_trial_keeps_the_clients_of_a_test_and_repeats_none_of_their_calls() {
     drawn.test_code.model = true;
     replace_workload(&mut drawn, 1, calls.clone());
 
-    for word in ["restart", "random+kill,0,1,0,0", "random+pause,1,4,0,0", "restart+crash,0,1,0,0"] {
+    for word in [
+        "restart",
+        "random+kill,0,1,0,0",
+        "random+pause,1,4,0,0",
+        "restart+crash,0,1,0,0",
+        "lag+overlap:disk:writes,0,1,0,0",
+    ] {
         let scenario = word.parse::<Trial>().unwrap().scenario(drawn.clone(), &node).unwrap();
         assert_eq!(scenario.callers(), drawn.callers(), "{word}");
         assert!(calls.iter().all(|call| scenario.steps.iter().filter(|step| *step == call).count() <= 1));
@@ -119,7 +139,7 @@ fn a_trial_outside_the_scope_is_skipped() {
     let first_discovery = |scope: &Scope| {
         let draw = &|_| Scope { nodes: Some(vec![3]), ..Scope::default() }.draw(1, Some(node)).unwrap();
         // After the first rounds, the seed of a discovery run needs no search.
-        let known = &InjectionPoints { tours: (0..600).collect(), ..InjectionPoints::default() };
+        let known = &InjectionPoints { tours: (0..700).collect(), ..InjectionPoints::default() };
         let whole = Share { index: 0, count: 1 };
         let context = TrialContext { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
 
@@ -236,14 +256,13 @@ fn no_trial_hits_a_role_that_suffers_no_faults() {
     let mut hit = std::collections::BTreeSet::new();
     for (seed, discovery) in (0..60).zip(Discovery::ALL.into_iter().cycle()) {
         let drawn = draw_for(Strategy::Portfolio, seed, &node);
-        for action in Action::all(false, node.server().unwrap()) {
+        for action in actions(false, node.server().unwrap()) {
             for number in 0..drawn.nodes {
                 let place = Place { step: 5, offset: Span::ZERO, node: number, visit: None };
                 let trial = Trial {
                     discovery: Some(discovery),
                     injections: vec![Injection { action: action.clone(), round: 0, place }],
-                    has_quorum_end: false,
-                    events_max: None,
+                    ..Trial::default()
                 };
                 hit.extend(
                     trial.scenario(drawn.clone(), &node).iter().flat_map(hit_roles).map(|(_, role)| role),
@@ -345,7 +364,7 @@ fn the_discovery_run_of_the_operations_deletes_keys() {
     let node = &linux_server(&[ClientOperation::Put, ClientOperation::Get, ClientOperation::Delete]);
     let draw = &|seed| draw_for(Strategy::Portfolio, seed, node);
     let scope = &Scope::default();
-    let known = &InjectionPoints { tours: (0..602).collect(), ..InjectionPoints::default() };
+    let known = &InjectionPoints { tours: (0..702).collect(), ..InjectionPoints::default() };
     let whole = Share { index: 0, count: 1 };
     for seed in 0..6 {
         let context = TrialContext { node, draw, scope, seed, chunk: 0, known, lane: whole, shard: whole };

@@ -1,5 +1,9 @@
 //! The known injection points of a server, and the faults that were tried at each.
 
+mod pieces;
+
+pub(super) use pieces::Pieces;
+
 use super::{Place, Trial, templates};
 use seaworthy_runner::add_counts;
 use seaworthy_scenario::Seed;
@@ -32,6 +36,11 @@ pub struct InjectionPoints {
     pub(super) tour_cost: u64,
     /// The cost of the trials that inject a fault.
     pub(super) aimed_cost: u64,
+    /// The pieces of work, for overlaps.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) pieces: Pieces,
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) overlap_cost: u64,
     pub(super) random_cost: u64,
     /// The most events in a random run that has a verdict.
     #[serde(skip_serializing_if = "is_default")]
@@ -124,6 +133,8 @@ impl InjectionPoints {
         self.tours.extend(&later.tours);
         add(&mut self.tour_cost, later.tour_cost);
         add(&mut self.aimed_cost, later.aimed_cost);
+        self.pieces.merge(&later.pieces);
+        add(&mut self.overlap_cost, later.overlap_cost);
         add(&mut self.random_cost, later.random_cost);
         self.longest_run = self.longest_run.max(later.longest_run);
     }
@@ -174,7 +185,7 @@ impl InjectionPoints {
     }
 
     pub(super) const fn trial_cost(&self) -> u64 {
-        self.tour_cost.saturating_add(self.aimed_cost)
+        self.tour_cost.saturating_add(self.aimed_cost).saturating_add(self.overlap_cost)
     }
 
     /// Removes what adds little to the `known` injection points, so that results stay small. Only a discovery
