@@ -17,7 +17,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 /// A wave is one chunk wider for each of this many chunks before it. Faster growth would need fewer
 /// forecasts, but more chunks would choose their trials without each other's results.
-const CHUNKS_PER_LANE: u64 = 4;
+const CHUNKS_PER_LANE: u64 = 2;
 
 /// The widest wave. The limit keeps a long campaign learning, but also caps the trials that can run at once.
 const LANES_MAX: u64 = 64;
@@ -111,7 +111,7 @@ mod tests {
             widths.push(wave.end - first);
             first = wave.end;
         }
-        assert_eq!(widths[..8], [1, 1, 1, 1, 2, 2, 3, 3]);
+        assert_eq!(widths[..8], [1, 1, 2, 3, 4, 6, 9, 14]);
         assert!(widths.is_sorted() && widths.last() == Some(&LANES_MAX));
     }
 }

@@ -198,16 +198,16 @@ fn simulate(search: &Search, name: &str, has_forecasts: bool) -> Spent {
 
 #[test]
 #[ignore = "slow"]
-fn forecasts_give_trials_a_third_of_eight_threads_and_waste_little() {
+fn forecasts_give_trials_two_fifths_of_eight_threads_and_waste_little() {
     let (_, search) = with_trials("simulated", 4_000);
     let with = simulate(&search, "simulated", true);
     let without = simulate(&search, "simulated", false);
 
-    // Random runs pay for the trials, so these cannot get much more than half of the time.
+    // Random runs pay for the trials, so these cannot get much more than two thirds of the time.
     let all = u64::from(THREADS) * CAMPAIGN;
     assert!(with.trials + with.runs >= all * 7 / 8, "{with:?}");
     assert!(
-        with.trials >= all / 3 && without.trials < all / 4,
+        with.trials >= all * 2 / 5 && without.trials < all / 4,
         "{with:?}, and without forecasts {without:?}"
     );
 }
