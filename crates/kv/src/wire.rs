@@ -179,6 +179,8 @@ pub enum Input {
     /// The cluster was recovered from an earlier state, and may give the id of the session to another client.
     /// Treat the session as expired.
     SessionLost,
+    /// Drop the waiting scripts, except this many at the front of the queue.
+    ShortenQueue(usize),
 }
 
 /// The result of an operation.

@@ -52,6 +52,11 @@ pub struct Live {
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub brief: bool,
+    /// How many of its queued calls each client of `call` steps still makes after the healing. It drops the
+    /// later ones, unless one of its calls has `expect`. Default: all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [2]))]
+    pub queued_calls_max: Option<u32>,
     /// The drills that check service after the liveness check, at most 100. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub drills: Vec<Drill>,

@@ -225,6 +225,11 @@ impl Client {
             Input::Reply { id, answer } => self.reply(id, answer, draws, out),
             Input::Stop => self.stop(draws, out),
             Input::SessionLost => self.lose_session(draws, out),
+            Input::ShortenQueue(length) => {
+                if let Source::Scripted { queue, .. } = &mut self.source {
+                    queue.truncate(length);
+                }
+            }
         }
     }
 

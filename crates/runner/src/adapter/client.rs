@@ -205,6 +205,7 @@ impl ClientProcess {
         match request {
             Request::Start => self.step(Input::Start, fx),
             Request::Stop => self.step(Input::Stop, fx),
+            Request::ShortenQueue(length) => self.step(Input::ShortenQueue(*length), fx),
             Request::ForgetSession => self.step(Input::SessionLost, fx),
             Request::Call(script) => {
                 let Call { key, key_name, .. } = scripted_call(script);

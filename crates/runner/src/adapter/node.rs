@@ -351,6 +351,7 @@ impl<N: Node<Message: Into<Message>>> NodeProcess<N> {
             }
             Request::ApplyOne => self.catch_up(1, fx),
             Request::Call(_)
+            | Request::ShortenQueue(_)
             | Request::Start
             | Request::Stop
             | Request::ForgetSession

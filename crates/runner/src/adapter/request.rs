@@ -58,6 +58,8 @@ pub enum Request {
     ApplyOne,
     /// Make a call, once earlier calls are done. For clients without a workload.
     Call(Box<kv::Script>),
+    /// Drop the calls that a client has not begun, except this many at the front of its queue.
+    ShortenQueue(usize),
     /// Start the workload of a client.
     Start,
     /// Let a client finish its current operation and begin no other.

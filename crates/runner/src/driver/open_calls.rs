@@ -40,8 +40,17 @@ impl OpenCalls {
 
     /// Returns how long the open calls of a client can take.
     pub fn longest(&self, client: ProcessId) -> Span {
+        self.of(client).fold(Span::ZERO, |sum, open| sum.plus(open.within))
+    }
+
+    /// Returns whether an open call of a client has an expected result.
+    pub(crate) fn expects_result(&self, client: ProcessId) -> bool {
+        self.of(client).any(|open| open.expect.is_some())
+    }
+
+    fn of(&self, client: ProcessId) -> impl Iterator<Item = &OpenCall> {
         let keys = self.keys.range((client, 0)..=(client, u64::MAX));
-        keys.filter_map(|(_, key)| self.calls.get(key)).fold(Span::ZERO, |sum, open| sum.plus(open.within))
+        keys.filter_map(|(_, key)| self.calls.get(key))
     }
 }
 

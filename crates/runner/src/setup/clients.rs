@@ -40,6 +40,11 @@ impl Clients {
         (self.first..self.first + self.workers).map(ProcessId)
     }
 
+    /// Returns the processes of the clients of `call` steps.
+    pub(crate) fn callers(&self) -> impl Iterator<Item = ProcessId> + use<> {
+        self.all().skip(self.workers.into())
+    }
+
     /// Returns the processes of all clients.
     pub fn all(&self) -> impl Iterator<Item = ProcessId> + use<> {
         (self.first..self.first + self.count()).map(ProcessId)

@@ -229,6 +229,9 @@ impl Caller {
             (Request::Start, Source::AdminClient) => self.invariants.due = Some(now),
             (Request::Stop, Source::Workload(worker)) => worker.is_running = false,
             (Request::Call(script), Source::Scripts(scripts)) => scripts.push_back(*script),
+            (Request::ShortenQueue(length), Source::Scripts(scripts)) => {
+                scripts.truncate(length.saturating_add(self.open.is_some().into()));
+            }
             (Request::Operate(what), _) if what.is::<Reconnect>() => self.forget_tasks(now, fx),
             (Request::Operate(task), Source::AdminClient) => {
                 let task = task.downcast().expect("only this crate gives the operator tasks");

@@ -32,7 +32,7 @@ const COARSE: [Simplify; 9] = [
     },
 ];
 
-const FINE: [Simplify; 18] = [
+const FINE: [Simplify; 19] = [
     |file| file.down.clear(),
     |file| file.pins.clear(),
     |file| file.network.links.clear(),
@@ -55,6 +55,11 @@ const FINE: [Simplify; 18] = [
     |file| {
         if let End::Live(live) = &mut file.end {
             live.core = Core::All;
+        }
+    },
+    |file| {
+        if let End::Live(live) = &mut file.end {
+            live.queued_calls_max = None;
         }
     },
 ];

@@ -37,11 +37,22 @@ impl Liveness<'_, '_> {
             }
         }
 
-        // Clients of `call` steps still make the calls that steps requested, and the check waits for them.
         for client in self.driver.memory.clients.workers() {
             self.driver.request(client, Request::Stop);
         }
+        self.shorten_queues();
         Ok(())
+    }
+
+    /// Lets the clients of `call` steps drop the calls beyond the scenario's limit. The check waits for the
+    /// others.
+    fn shorten_queues(&mut self) {
+        let Some(length) = self.live.queued_calls_max else { return };
+        for client in self.driver.memory.clients.callers() {
+            if !self.driver.open_calls.expects_result(client) {
+                self.driver.request(client, Request::ShortenQueue(length as usize));
+            }
+        }
     }
 
     /// Drops all messages in flight, and lets paused nodes process what has arrived. Otherwise such input

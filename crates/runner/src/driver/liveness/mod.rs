@@ -239,8 +239,9 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_after_disk_errors(&self.nodes_with_failed_disks())?;
 
-                // Shrinking can leave the requests out, and keep the core.
-                let mut draws = self.driver.draws_for(&Live { each_request: false, ..self.live.clone() });
+                // Shrinking can reset these two fields, and keep the core.
+                let shrunk = Live { each_request: false, queued_calls_max: None, ..self.live.clone() };
+                let mut draws = self.driver.draws_for(&shrunk);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);
                 self.deviations.healed_instead = healed_instead(&core, quorum.connectivity);
