@@ -1,5 +1,6 @@
 //! The state machine of the manual.
 
+use crate::calls::{Begun, drawn};
 use crate::support::{assert_has, found, runner};
 use seaworthy::prelude::*;
 use serde::{Deserialize, Serialize};
@@ -104,6 +105,15 @@ proptest! {
     fn the_bank_is_linearizable(scenario in bank().search().commands(payments()).queries(0..3_usize)) {
         check(&scenario)?;
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn most_calls_begin_before_the_healing() {
+    let begun = Begun::in_runs_of(&drawn(&bank().search().commands(payments()).queries(0..3_usize), 512));
+    println!("{begun:?}");
+    assert!(begun.before_healing * 100 >= begun.total() * 80);
+    assert!(begun.before_healing >= 42 * 512);
 }
 
 #[test]

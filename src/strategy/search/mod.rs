@@ -127,7 +127,7 @@ impl<M> Search<M> {
 }
 
 impl<M: Machine> Search<M> {
-    /// Draws the commands for your state machine. Up to four clients send them during the faults, and retry.
+    /// Draws the commands for your state machine. Clients send them during the faults, and retry.
     pub fn commands(mut self, commands: impl Strategy<Value = M::Command> + 'static) -> Self {
         self.calls.commands =
             Some(commands.prop_map(|command| Operation::Execute(to_json(&command))).boxed());
@@ -141,16 +141,24 @@ impl<M: Machine> Search<M> {
         self
     }
 
-    /// Sets the number of commands and queries in a run, at most 10,000. The default is `10..=300`.
+    /// Sets the number of commands and queries in a run, at most 10,000. All of them are made, although the
+    /// faults may end first. By default, a run draws 10 to 300, and drops most that would meet no fault.
     pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
         self.calls.count = Some(count);
+        self
+    }
+
+    /// Sets the number of clients that share the calls of a run, at most 200. The default is 1 to 4, and in a
+    /// quarter of the runs 10 to 48. In half of the runs with more than four, they come and go.
+    pub const fn clients(mut self, count: RangeInclusive<u64>) -> Self {
+        self.calls.clients = Some(count);
         self
     }
 }
 
 #[cfg(feature = "servers")]
 impl<S: ServiceModel> Search<Service<S>> {
-    /// Draws the commands for your server. Three clients send them during the faults, in place of the usual
+    /// Draws the commands for your server. Clients send them during the faults, in place of the usual
     /// work on keys, a log or a queue. A command is sent again only if it has certainly had no effect.
     pub fn commands(mut self, commands: impl Strategy<Value = S::Command> + 'static) -> Self {
         self.calls.commands =
@@ -164,9 +172,18 @@ impl<S: ServiceModel> Search<Service<S>> {
         self
     }
 
-    /// Sets the number of commands and queries in a run, at most 10,000. The default is `30..=100`.
+    /// Sets the number of commands and queries in a run, at most 10,000. All of them are made, although the
+    /// faults may end first. By default, a run draws 30 to 100, and drops most that would meet no fault. Some
+    /// runs then begin with about 300 further commands.
     pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
         self.calls.count = Some(count);
+        self
+    }
+
+    /// Sets the number of clients that share the calls of a run, at most 200. The default is three. Each is a
+    /// process, and only runs with the same number can share a bootstrap.
+    pub const fn clients(mut self, count: RangeInclusive<u64>) -> Self {
+        self.calls.clients = Some(count);
         self
     }
 }

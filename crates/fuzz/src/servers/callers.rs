@@ -2,7 +2,10 @@
 
 use crate::spread;
 use crate::walk::retain_steps;
-use seaworthy_scenario::{Client, Scenario, Step, Target};
+use seaworthy_scenario::{Call, Client, ClientsDone, Predicate, Scenario, Step, Target, Until};
+
+/// The most election timeouts that the calls before the first step get.
+const PREPENDED_TIMEOUTS: u64 = 10;
 
 /// Removes the workload of a scenario that was drawn for a server, and [spreads](spread) these `call` steps
 /// over the time after bootstrap. Their clients inherit the faults of the workload's clients.
@@ -33,4 +36,17 @@ pub fn replace_workload(scenario: &mut Scenario, seed: u64, calls: Vec<Step>) {
         }
         true
     });
+}
+
+/// Lets clients make these calls before the first step, so that the faults meet a long log.
+pub fn prepend_calls(scenario: &mut Scenario, calls: Vec<Call>) {
+    if calls.is_empty() {
+        return;
+    }
+
+    // The faults begin at this limit even if a slow cluster has not served all calls.
+    let within = scenario.raft.election_timeout.1.times(PREPENDED_TIMEOUTS);
+    let that = Predicate::ClientsDone(ClientsDone::default());
+    let wait = Step::TryUntil(Until { that, within, bind: None });
+    scenario.steps.splice(..0, calls.into_iter().map(Step::Call).chain([wait]));
 }

@@ -25,7 +25,7 @@ pub(crate) mod tests;
 pub(crate) mod victims;
 mod workload;
 
-pub use callers::replace_workload;
+pub use callers::{prepend_calls, replace_workload};
 pub(crate) use chain::is_chain;
 
 use crate::shares::Percent;
