@@ -4,15 +4,30 @@
 //! such a file must not depend on each other, and each bootstraps its own cluster.
 
 use crate::node::Declaration;
-use proptest::test_runner::{Config, TestRunner};
+use crate::testing::{RunningTest, environment};
+use proptest::test_runner::{Config, RngSeed, TestRunner};
+use sim_core::RandomStream;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// Returns proptest's settings for a search of `count` cases: `#![proptest_config(cases(20))]`.
 ///
 /// They turn off proptest's regression file, because a failure leaves a capsule. The cases of a server can
 /// then share their starts. In `proptest!`, the variable `PROPTEST_CASES` replaces the count.
+///
+/// If nextest retries the test, each attempt gets the same cases. A retry thus cannot hide a failure.
 #[must_use]
 pub fn cases(count: u32) -> Config {
+    let mut config = without_file(count);
+    if let (RngSeed::Random, Some(name)) = (config.rng_seed, environment::name_under_nextest()) {
+        // A test may make several searches.
+        let number = RunningTest::with(|test| test.configurations.replace(test.configurations.get() + 1));
+        config.rng_seed = RngSeed::Fixed(RandomStream::new(number, &name, 0).bits());
+    }
+    config
+}
+
+/// Returns settings without a regression file.
+pub(super) fn without_file(count: u32) -> Config {
     Config { failure_persistence: None, ..Config::with_cases(count) }
 }
 

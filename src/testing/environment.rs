@@ -109,6 +109,11 @@ pub(crate) fn file() -> Option<PathBuf> {
     std::env::var_os(FILE).filter(|path| !path.is_empty()).map(PathBuf::from)
 }
 
+/// Returns whether the test runs for a replay line.
+pub(super) fn is_replay() -> bool {
+    variable(SEED).is_some() || variable(DIGEST).is_some()
+}
+
 /// Returns whether failures are shrunk, if the variable says so.
 ///
 /// # Panics
@@ -164,6 +169,15 @@ pub(super) fn nearby_runs() -> Option<u64> {
 
 pub(super) fn is_under_nextest() -> bool {
     variable("NEXTEST").is_some()
+}
+
+/// Returns a name that all attempts of this test have in one run of nextest, and that nothing else has.
+#[cfg(feature = "strategy")]
+pub(crate) fn name_under_nextest() -> Option<String> {
+    let run = variable("NEXTEST_RUN_ID")?;
+    // A stress test repeats each test within one run.
+    let parts = [variable("NEXTEST_STRESS_CURRENT"), variable("NEXTEST_BINARY_ID"), test_path()];
+    Some(format!("{run} {}", parts.map(Option::unwrap_or_default).join(" ")))
 }
 
 /// Returns whether another process runs this one, and may end it after a time limit: nextest, or proptest

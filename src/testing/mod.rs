@@ -90,6 +90,9 @@ use std::sync::Weak;
 pub(crate) struct RunningTest {
     /// The seed of proptest's current case.
     drawn_seed: Cell<Option<u64>>,
+    /// How often `cases` has chosen the seed of a search.
+    #[cfg(feature = "strategy")]
+    pub(crate) configurations: Cell<u64>,
     /// The calls of the last scenario that a search has drawn.
     #[cfg(feature = "strategy")]
     drawn_calls: Cell<drawn_calls::DrawnCalls>,

@@ -50,6 +50,15 @@ proptest! {
     }
 }
 
+proptest! {
+    #![proptest_config(cases(if with_bugs() { 5_000 } else { 1 }))]
+
+    #[test]
+    fn retried(scenario in bounded_queues()) {
+        check(&scenario)?;
+    }
+}
+
 #[test]
 fn assertion() {
     Cluster::builder().nodes(5).run_seeds(0..20, |cluster| {

@@ -1,6 +1,6 @@
 //! Runs the tests of `failing.rs` in a process of their own, and then their replay lines.
 
-use crate::support::{assert_has, folder, in_posix_form, line};
+use crate::support::{assert_has, capsule, folder, in_posix_form, line};
 use std::path::Path;
 use std::process::Command;
 
@@ -66,7 +66,8 @@ fn assert_replays(test: &str, parts: &[&str]) {
         "one report, and one capsule or scenario"
     );
 
-    let again = run(line(&first, "replay: "), &format!("{test}/elsewhere"));
+    let again =
+        run(&format!("SEAWORTHY_SHRINK=1 {}", line(&first, "replay: ")), &format!("{test}/elsewhere"));
     assert_eq!(ours(&again).replace("elsewhere", "here"), ours(&first));
 }
 
@@ -76,6 +77,33 @@ fn a_broken_invariant_replays() {
         "invariant",
         &["the invariant \"the queue is short\" is false", COMMANDS, "file to commit: "],
     );
+}
+
+#[test]
+fn a_replay_does_not_shrink_again() {
+    let first = run("PROPTEST_RNG_SEED=1 cargo test failing::invariant", "unshrunk/here");
+    assert!(capsule(&first).story.is_some());
+
+    let again = run(line(&first, "replay: "), "unshrunk/elsewhere");
+    assert!(capsule(&again).story.is_none());
+    assert_eq!(line(&again, "replay: "), line(&first, "replay: "));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_under_nextest_repeats_the_cases_of_the_first_attempt() {
+    let failed_seed = |variables: &str| {
+        let command = format!("SEAWORTHY_SHRINK=0 {variables} cargo test failing::retried");
+        line(&run(&command, "retries"), "replay: ").split(' ').next().unwrap().to_string()
+    };
+
+    let first = failed_seed("NEXTEST_RUN_ID=a NEXTEST_ATTEMPT=1");
+    assert_eq!(failed_seed("NEXTEST_RUN_ID=a NEXTEST_ATTEMPT=2"), first);
+    assert_ne!(failed_seed("NEXTEST_RUN_ID=b NEXTEST_ATTEMPT=1"), first);
+    assert_ne!(failed_seed("NEXTEST_RUN_ID=a NEXTEST_STRESS_CURRENT=1"), first);
+
+    let chosen = |run| failed_seed(&format!("NEXTEST_RUN_ID={run} PROPTEST_RNG_SEED=1"));
+    assert_eq!(chosen("a"), chosen("b"));
 }
 
 #[test]

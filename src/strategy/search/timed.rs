@@ -8,7 +8,7 @@ use crate::execute::{Limits, Outcome, Unavailable, Verdict};
 use crate::fuzz::trials::Trial;
 use crate::node::Declaration;
 use crate::scenario::{Expect, Scenario, Seed};
-use crate::strategy::blocks::cases;
+use crate::strategy::blocks::{cases, without_file};
 use crate::strategy::check::{PlannedRun, check, conclude_confirmed, explored, failed};
 use crate::strategy::seeds::rng_of;
 use crate::testing::case::TestCase;
@@ -63,7 +63,7 @@ impl<M> Search<M> {
     /// Checks the one run that a replay line names.
     #[track_caller]
     fn replay(&self, trial: Option<Trial>) -> Result<(), TestCaseError> {
-        let seed = self.next_seed(&mut TestRunner::new(cases(1)));
+        let seed = self.next_seed(&mut TestRunner::new(without_file(1)));
         let mut scenario = self.complete(self.draw_alone(seed));
         let mut case = TestCase { replays_every_run: true, ..TestCase::of(&scenario) };
         if let Some((trial, node)) = trial.zip(self.node()) {
@@ -126,12 +126,12 @@ impl<M> Search<M> {
 
     /// Draws what proptest would draw for a seed.
     fn draw_alone(&self, seed: u64) -> Scenario {
-        let mut runner = TestRunner::new_with_rng(cases(1), rng_of(seed));
+        let mut runner = TestRunner::new_with_rng(without_file(1), rng_of(seed));
         self.draw(seed, &mut runner).unwrap_or_else(|error| panic!("{error}"))
     }
 }
 
-/// Returns the number in `PROPTEST_RNG_SEED`, or else a new seed.
+/// Returns the number in `PROPTEST_RNG_SEED`, or else a new seed that only a retry under nextest repeats.
 fn campaign_seed() -> u64 {
     let config = cases(1);
     match config.rng_seed {

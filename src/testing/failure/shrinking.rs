@@ -33,15 +33,21 @@ pub(super) struct Findings {
 }
 
 impl Failure<'_> {
-    /// Shrinks a capsule unless the user has turned that off, and records its shortest run.
+    /// Shrinks a capsule unless the user has turned that off or replays it, and records its shortest run.
     pub(super) fn investigate(
         &self,
         capsule: &mut Capsule,
         outcome: &Outcome,
     ) -> Result<Findings, Unavailable> {
         let mut is_steady = true;
-        if environment::shrinks().unwrap_or(!self.case.skips_shrinking) && !capsule.lacks_verdict() {
-            is_steady = self.shrink(capsule, outcome)?;
+        let would_shrink = !self.case.skips_shrinking && !capsule.lacks_verdict();
+        match environment::shrinks() {
+            Some(true) if !capsule.lacks_verdict() => is_steady = self.shrink(capsule, outcome)?,
+            None if would_shrink && !environment::is_replay() => is_steady = self.shrink(capsule, outcome)?,
+            None if would_shrink && capsule.story.is_none() => {
+                environment::warn(&format!("a replay is not shrunk; {}=1 shrinks it", environment::SHRINK));
+            }
+            _ => {}
         }
 
         let shown = page::shown_run(capsule);
