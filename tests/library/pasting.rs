@@ -3,6 +3,7 @@
 //! The packages link the library that this program was built with, so they compile in seconds.
 
 use crate::support::{assert_has, folder, line};
+use seaworthy_failure::report::{Shell, Variables};
 use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -29,6 +30,7 @@ bug = []
 const JOBS: &str = r#"
 [package]
 name = "jobs"
+version = "0.2.0"
 edition = "2024"
 
 [dev-dependencies]
@@ -114,9 +116,7 @@ impl Checkout {
             ("jobs/tests/needs-sim.rs", &tests),
         ];
         for (name, text) in files {
-            let path = folder.join("work space").join(name);
-            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-            std::fs::write(path, text).unwrap();
+            write(&folder.join(ROOT).join(name), text);
         }
 
         // Only the tests use the library, but each call of the compiler may see it.
@@ -164,6 +164,11 @@ impl Checkout {
         assert_eq!(line(&printed, "replay: "), replay);
         replay
     }
+}
+
+fn write(path: &Path, text: &str) {
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, text).unwrap();
 }
 
 /// Returns the library that this program uses. Its fingerprint has the stamp of the library.
@@ -237,6 +242,42 @@ fn the_line_works_in_the_folder_of_the_first_command() {
         let printed = format!("{path}-p jobs --test first plain -- --exact");
         checkout.assert_replays(directory, &format!("cargo test {given} --test first plain"), &printed);
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_line_works_for_a_package_that_depends_on_an_earlier_version_of_itself() {
+    let checkout = Checkout::new("versions");
+    let earlier = "[dev-dependencies]\nearlier = { package = 'jobs', path = '../../earlier' }";
+    write(&checkout.folder.join(PACKAGE).join("Cargo.toml"), &JOBS.replace("[dev-dependencies]", earlier));
+    write(
+        &checkout.folder.join("earlier/Cargo.toml"),
+        "[package]\nname = 'jobs'\nversion = '0.1.0'\n[workspace]",
+    );
+    write(&checkout.folder.join("earlier/src/lib.rs"), "");
+
+    let printed = "-p jobs@0.2.0 --test first --features real plain -- --exact";
+    checkout.assert_replays(PACKAGE, "cargo test --test first plain", printed);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_flags_in_a_line_for_windows_work_with_those_of_the_project() {
+    let checkout = Checkout::new("flags");
+    let mut variables = Variables::default();
+    variables.append("RUSTFLAGS", "--cfg simulated");
+    let command = variables.cargo("test", Shell::Windows) + " --test first behind_a_cfg";
+
+    for table in ["build", "target.'cfg(unix)'", &format!("target.{}", host())] {
+        let settings = format!("[{table}]\nrustflags = ['--cfg', 'other']");
+        write(&checkout.folder.join(ROOT).join(".cargo/config.toml"), &settings);
+        assert_has(&checkout.paste(PACKAGE, &command).1, &["running 1 test", "the bug"]);
+    }
+}
+
+fn host() -> String {
+    let output = Command::new("rustc").args(["--print", "host-tuple"]).output().unwrap();
+    String::from_utf8(output.stdout).unwrap().trim().to_string()
 }
 
 #[test]

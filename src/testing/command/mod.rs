@@ -102,8 +102,9 @@ impl TestCommand {
 
         let build = Build::of_this_program();
         let mut words = vec![variables.cargo(subcommand, Shell::LOCAL)];
-        if let Some(path) = manifest::path_to_name(build.lacks_default_features || !build.features.is_empty())
-        {
+        // With Cargo's first resolver, options for features apply to the package of the folder, despite `-p`.
+        let has_feature_options = build.lacks_default_features || !build.features.is_empty();
+        if let Some(path) = manifest::path_to_name(has_feature_options || package_id(build).is_none()) {
             words.push(format!("--manifest-path {}", quoted(&argument(&path))));
         }
         words.extend(arguments.iter().map(|word| quoted(word)));
@@ -166,6 +167,11 @@ fn nextest_arguments(build: &Build, test: &str, selection: &Selection) -> Vec<St
     words
 }
 
+/// Returns the value for `-p`, if there is one that names only the test's package.
+fn package_id(build: &Build) -> Option<String> {
+    manifest::package_id(variable("CARGO_PKG_NAME").or_else(|| build.package.clone())?)
+}
+
 /// Returns the options with which Cargo builds the test program.
 fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
     let mut features = Vec::new();
@@ -177,7 +183,7 @@ fn cargo_options(build: &Build, profile_option: &str) -> Vec<String> {
     }
 
     let mut words = Vec::new();
-    if let Some(package) = variable("CARGO_PKG_NAME").or_else(|| build.package.clone()) {
+    if let Some(package) = package_id(build) {
         words.extend(["-p".to_string(), package]);
     }
     words.extend_from_slice(&build.target);

@@ -40,9 +40,10 @@ impl Variables {
 fn settings(name: &str, value: &str) -> Vec<String> {
     // A literal string of TOML needs no escapes for the backslashes of a path.
     let text = if value.contains('\'') { format!("'''{value}'''") } else { format!("'{value}'") };
-    // Cargo itself reads this variable, and `env` would only pass it on.
+    // Cargo itself reads this variable, and `env` would only pass it on. A project's flags for a target would
+    // replace `build.rustflags`, but Cargo adds those for a condition to them. This one always holds.
     if name == "RUSTFLAGS" {
-        return vec![format!("build.rustflags={text}")];
+        return vec![format!("target.'cfg(not(any()))'.rustflags={text}")];
     }
 
     // Cargo replaces a variable of the shell only if it is forced to.
@@ -70,7 +71,7 @@ mod tests {
         let options = [
             r#"--config "env.A_SEED='0x1'""#,
             r#"--config "env.A_FILE='''Jo's\a.json'''""#,
-            r#"--config "build.rustflags='--cfg sim'""#,
+            r#"--config "target.'cfg(not(any()))'.rustflags='--cfg sim'""#,
         ];
         assert_eq!(variables.cargo("test", Shell::Windows), format!("cargo test {}", options.join(" ")));
     }
