@@ -1,6 +1,6 @@
 //! Checks the settings, operations and drills that a node names, and a scenario's choice among its settings.
 
-use seaworthy_node::{Declaration, Implementation};
+use seaworthy_node::{Declaration, Implementation, Setting};
 use seaworthy_scenario::{Drill, Name, RestartWith, Scenario, Step, Version};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
@@ -38,7 +38,7 @@ pub fn lacking_setting(scenario: &Scenario, node: &Declaration) -> Option<String
 #[must_use]
 pub fn with_known_settings(mut scenario: Scenario, node: &Declaration) -> Scenario {
     scenario.program.settings.retain(|name, value| {
-        node.settings().iter().any(|setting| setting.name == *name && setting.values.contains(value))
+        node.settings().iter().any(|setting| setting.name == *name && accepts(node, setting, value))
     });
     scenario
 }
@@ -79,10 +79,17 @@ fn lacking_among(chosen: &BTreeMap<String, String>, node: &Declaration) -> Optio
             let hint = did_you_mean(name, shown.iter().map(String::as_str));
             return Some(format!("has no setting `{}`{hint}", escaped(name)));
         };
-        if !setting.values.contains(value) {
+        if !accepts(node, setting, value) {
             let values = setting.values.join(", ");
             return Some(escaped(&format!("has no value `{value}` for `{name}`: expected one of {values}")));
         }
     }
     None
+}
+
+/// Returns whether a scenario may choose a value. If a server lists only whole numbers, any other will do.
+fn accepts(node: &Declaration, setting: &Setting, value: &String) -> bool {
+    let is_whole = |text: &String| text.parse::<u32>().is_ok_and(|number| number.to_string() == *text);
+    let takes_numbers = node.server().is_some() && setting.values.iter().all(is_whole);
+    setting.values.contains(value) || takes_numbers && is_whole(value)
 }

@@ -56,6 +56,17 @@ fn a_fraction_is_the_same_value_in_a_configuration_and_in_a_scenario() {
 }
 
 #[test]
+fn only_a_setting_of_whole_numbers_takes_one_that_it_does_not_list() {
+    needs!(native_engine);
+    let project = Project::new("unlisted-number", "");
+    for (values, chosen) in [("['auto', 1]", "2"), ("[1, 2]", "-1"), ("[1, 2]", r#""007""#)] {
+        project.set(&format!("settings.a = {values}\nenvironment.X = '{{{{ settings.a }}}}'"));
+        project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": {chosen} }} }}"#));
+        project.ends("run story.json", 3, &["has no value"]);
+    }
+}
+
+#[test]
 fn a_bug_that_changes_nothing_cannot_be_injected() {
     needs!(native_engine);
     let project = Project::new("idle-bug", "bugs.lazy = ''");
@@ -75,6 +86,8 @@ fn a_template_sees_the_type_of_a_value() {
         ("[false, true]", r#""true""#, "{{ a }},{{ a | int }}", "true,1"),
         ("['x', 'false']", "false", "{{ a }},{{ 1 if a else 0 }},{{ joining }}", "false,1,False"),
         ("[1, 0x1_0]", "16", "{{ a }},{{ a * 2 }}", "16,32"),
+        ("[1, 2]", "1000", "{{ a }},{{ a * 2 }}", "1000,2000"),
+        ("['1', '2']", "1000", "{{ a }},{{ a is number }}", "1000,False"),
         ("['auto', -1]", "-1", "{{ a + 1 if a is number }},", "0,"),
         ("[1.0, +0.2_50]", "0.25", "{{ a }},", "0.25,"),
     ];

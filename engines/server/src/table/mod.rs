@@ -228,7 +228,16 @@ impl ServerTable {
     /// Returns the value of a setting that has this text.
     fn value(&self, name: &str, text: &str) -> SettingValue {
         let typed = self.typed_values.get(&(name.into(), text.into()));
-        typed.cloned().unwrap_or_else(|| SettingValue::Text(text.into()))
+        let other = || self.unlisted_number(name, text).unwrap_or_else(|| SettingValue::Text(text.into()));
+        typed.cloned().unwrap_or_else(other)
+    }
+
+    /// Returns a number that only a scenario has chosen, if the default of its setting is a number too.
+    fn unlisted_number(&self, name: &str, text: &str) -> Option<SettingValue> {
+        let setting = self.settings.iter().find(|setting| setting.name == name)?;
+        let has_type = self.typed_values.get(&(name.into(), setting.values.first()?.clone())).is_some();
+        let is_listed = setting.values.iter().any(|value| value == text);
+        text.parse().ok().filter(|_| has_type && !is_listed).map(SettingValue::Number)
     }
 
     fn before(&self) -> &[Command] {
