@@ -227,6 +227,19 @@ fn a_disk_error_does_not_excuse_a_strict_assertion() {
 }
 
 #[test]
+fn an_assertion_may_ask_for_a_warning_in_place_of_a_failure() {
+    needs!(native_engine);
+    let script = r#"echo '{"antithesis_assert":{"assert_type":"always","message":"sorted","warn":true,' \
+        '"hit":true,"must_hit":true,"condition":false,"details":"2, 1"}}' >/dev/assertions"#;
+    let project = asserting("warns", script, "");
+    let texts = ["the assertion `sorted` warns on node 0", "2, 1"];
+    assert_eq!(project.ends(RUN, 0, &texts), project.ends(RUN, 0, &[]));
+
+    let output = asserting("holds", &script.replace("false", "true"), "").ends(RUN, 0, &[]);
+    assert!(!output.contains(texts[0]), "{output}");
+}
+
+#[test]
 fn the_ledger_keeps_what_a_server_wrote_before_a_power_loss() {
     needs!(native_engine);
     let script = r#"echo "$1," >>/dev/ledger

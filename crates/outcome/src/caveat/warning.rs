@@ -38,6 +38,8 @@ named_enum! {
         LimitedClient "limited_client" "the client offers too little";
         /// A check has left something out, such as a damaged node.
         PartialCheck "partial_check" "a check has left something out";
+        /// An assertion of the server is false, and has asked for a warning in place of a failure.
+        AssertionWarning "assertion_warning" "an assertion of the server warns";
     }
 }
 
@@ -55,7 +57,8 @@ impl WarningKind {
             | Self::SupervisedExit
             | Self::EarlyExit
             | Self::SlowShutdown
-            | Self::UncheckedAssertions => true,
+            | Self::UncheckedAssertions
+            | Self::AssertionWarning => true,
             Self::AfterDiskFault
             | Self::UnfinishedCommand
             | Self::UnservedOperation

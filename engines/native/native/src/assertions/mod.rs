@@ -65,6 +65,7 @@ impl Assertions {
                 Event::Reached(assertion) | Event::ReachedStrict(assertion) => {
                     self.record(ProgramNote::Assertion(assertion), fx);
                 }
+                Event::Warning(assertion) => warn_of(&assertion, fx),
                 Event::Declared { kind, message } => {
                     self.record(ProgramNote::AssertionDeclared { kind, message }, fx);
                 }
@@ -115,4 +116,13 @@ impl Assertions {
 fn warn(warning: &str, fx: Fx<'_, '_>) {
     let caveat = Caveat::of_server(WarningKind::UncheckedAssertions, None, escaped(warning));
     fx.notebook::<Notebook>().warn(caveat);
+}
+
+/// Warns of a false assertion that must not fail the run.
+fn warn_of(Assertion { message, details, .. }: &Assertion, fx: Fx<'_, '_>) {
+    let node = fx.id();
+    let separator = if details.is_empty() { "" } else { ": " };
+    let what = format!("the assertion `{message}` warns on node {node}{separator}{details}");
+    let caveat = Caveat::of_server(WarningKind::AssertionWarning, node, escaped(&what));
+    fx.notebook::<Notebook>().warn(caveat.with_subject(message.to_string()));
 }

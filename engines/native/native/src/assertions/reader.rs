@@ -36,6 +36,8 @@ pub(super) enum Event {
     Reached(Assertion),
     /// An assertion that must also hold after a disk error is reached.
     ReachedStrict(Assertion),
+    /// An assertion that only warns is false.
+    Warning(Assertion),
     Unreadable,
 }
 
@@ -153,6 +155,9 @@ impl Object {
         let is_empty = matches!(self.details.as_slice(), b"null" | b"{}");
         let details = if is_empty { Box::default() } else { one_line(&self.details, DETAILS_MAX) };
         let assertion = Assertion { kind, message, holds, location, details, is_excused: false };
+        if fields.warn && assertion.is_broken() {
+            return Some(Event::Warning(assertion));
+        }
         Some(if fields.strict { Event::ReachedStrict(assertion) } else { Event::Reached(assertion) })
     }
 }
@@ -180,9 +185,11 @@ struct Fields {
     hit: bool,
     must_hit: bool,
     location: Option<Location>,
-    /// Our own field, which no SDK writes.
+    /// This field and the next are our own, which no SDK writes.
     #[serde(default)]
     strict: bool,
+    #[serde(default)]
+    warn: bool,
 }
 
 #[derive(Clone, Copy, Deserialize)]
