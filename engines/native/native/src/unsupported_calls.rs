@@ -16,7 +16,6 @@ const OPEN_MAX: usize = 64;
 const IN_PROGRESS: i64 = -115;
 
 const WRITES: &[&str] = &["write", "writev", "pwrite64", "pwritev", "sendto", "sendmsg", "sendfile"];
-const OPENS: &[&str] = &["open", "openat"];
 const WAITS: &[&str] = &["epoll_wait", "epoll_pwait", "poll", "ppoll"];
 
 /// Returns the calls that programs use instead of an unsupported one.
@@ -24,7 +23,9 @@ fn replacements(unsupported: &str) -> &'static [&'static str] {
     match unsupported {
         "socket(IPPROTO_MPTCP)" => &["socket"],
         "MSG_FASTOPEN" => &["connect"],
-        "open(O_TMPFILE)" | "openat2" => OPENS,
+        // The file then gets a name for a while. Any `open` would not do, because a panic opens files too.
+        "open(O_TMPFILE)" => &["unlink", "unlinkat", "rename", "renameat", "renameat2"],
+        "openat2" => &["open", "openat"],
         "memfd_create(MFD_HUGETLB)" => &["memfd_create"],
         "renameat2(RENAME_EXCHANGE)" => &["rename", "renameat", "renameat2"],
         "fchmodat2" => &["fchmodat", "chmod"],
@@ -142,7 +143,7 @@ mod tests {
         ("socket(IPPROTO_MPTCP)", "socket"),
         ("renameat2(RENAME_EXCHANGE)", "rename renameat renameat2"),
         ("MSG_FASTOPEN", "connect"),
-        ("open(O_TMPFILE)", "open openat"),
+        ("open(O_TMPFILE)", "unlink unlinkat rename renameat renameat2"),
         ("openat2", "open openat"),
         ("memfd_create(MFD_HUGETLB)", "memfd_create"),
         ("fchmodat2", "fchmodat chmod"),
