@@ -53,6 +53,14 @@ fn a_vote_that_is_not_synced_fails_only_with_events_and_replays() {
 
 #[test]
 #[ignore = "slow"]
+fn an_outage_without_a_leader_gives_the_number_of_elections() {
+    needs!(native_engine);
+    let project = Project::with_events("split", "prints_events grants_no_vote", ALL);
+    project.ends("run plain.json", 1, &["no node leads (elections begun in this run: "]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_correct_store_passes_with_all_events_and_with_three() {
     needs!(native_engine);
     let all = Project::with_events("all", "prints_events asks_before_sync", ALL);

@@ -111,8 +111,15 @@ pub(crate) fn obstacles(driver: &mut Driver<'_>) -> Vec<(ProcessId, Obstacle)> {
     nodes.into_iter().filter_map(|node| Some((node, cluster.node(node).obstacle.clone()?))).collect()
 }
 
-/// Adds the first of those obstacles to the error of an outage, and a node that has exited by itself.
+/// Adds the first of those obstacles to the error of an outage, and a node that has exited by itself. If the
+/// nodes' events show no leader, adds the number of elections.
 pub(crate) fn with_obstacle(driver: &mut Driver<'_>, mut error: String) -> String {
+    let observer = driver.sim.observer();
+    let has_leader = observer.judge.cluster().nodes.iter().any(|node| node.up && node.leads());
+    if !has_leader && observer.stats.candidacies > 0 {
+        error += &format!("; no node leads (elections begun in this run: {})", observer.stats.candidacies);
+    }
+
     let mut nodes = state(driver).nodes.iter().enumerate();
     if let Some((node, why)) = nodes.find_map(|(node, it)| Some((node, it.supervised_exit.as_ref()?))) {
         error += &format!("; node {node} has ended: {why}");

@@ -58,6 +58,8 @@ pub struct StatsCollector {
     pub(crate) messages: Option<Box<MessageMeter>>,
     /// The record with the stack of the first process of such a server that has crashed.
     pub first_stack: Option<Stamp>,
+    /// How often a node has become a candidate.
+    pub candidacies: u64,
     /// By node: the paths that its last lossy crash may have brought back, until it changes them again.
     removed: SmallMap<ProcessId, SmallSet<String>>,
     /// The highest index that any node knows to be committed.
@@ -141,6 +143,7 @@ impl StatsCollector {
     fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
+            Note::Role { role: Role::Candidate, .. } => self.candidacies += 1,
             Note::Installed(_) => self.stats.installed += 1,
 
             Note::Members { index: 1, .. } if self.bootstraps && self.applied.is_none() => {}
