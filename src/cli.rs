@@ -21,6 +21,7 @@ const TEMPLATES: Files = templates![
     "first.jsonc",
     "first_test.rs",
     "nextest.toml",
+    "own_profile.toml",
     "python/adapter.py",
     "python/raft.py",
     "python/seaworthy_node.py",

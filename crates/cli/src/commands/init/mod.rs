@@ -133,7 +133,7 @@ edition = "2024"
 /// Returns the names and the texts of the files of a property test. The manifest is the first.
 fn property_test() -> Vec<(&'static str, String)> {
     let package = package("raft-tests", r#"["strategy", "mutations"]"#);
-    let profile = template("test_profile.toml");
+    let profile = template("test_profile.toml") + &template("own_profile.toml");
     vec![("Cargo.toml", format!("{package}\n{profile}")), ("tests/first.rs", template("first_test.rs"))]
 }
 

@@ -39,7 +39,7 @@ pub(super) fn init(folder: &Path, binary: &str, output: &mut Output) -> Result<E
     write_all(&files, output)?;
 
     // Runs of a server take seconds, so optimisation soon pays.
-    let profile = template("test_profile.toml").replace("opt-level = 0", "opt-level = 2")
+    let profile = template("test_profile.toml").replace("opt-level = 1", "opt-level = 2")
         + &template("server/test_profile.toml");
     let profile_path = folder.join(FOLDER).join("profile.toml");
     // The manifest may lack its last line break.
