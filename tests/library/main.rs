@@ -18,6 +18,7 @@ mod mit;
 mod one_report;
 #[cfg(unix)]
 mod pasting;
+mod planted;
 mod queue;
 #[path = "../../examples/small-raft/src/raft.rs"]
 #[expect(dead_code, reason = "these tests choose the name and the bug themselves")]
