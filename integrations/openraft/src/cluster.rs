@@ -15,6 +15,10 @@ use std::marker::PhantomData;
 /// RocksDB reserves more than Seaworthy's default for its first log.
 const DISK_MIB: u64 = 1_024;
 
+/// The values that a search varies, the default first. The targeted search begins with the last ones.
+const SETTINGS: [(&str, &[u32]); 3] =
+    [("snapshot_every", &[8, 400, 12, 25]), ("entries_kept", &[2, 0]), ("threads", &[1, 2])];
+
 /// Returns the server that runs this test on each node. Use it in place of `cluster` to add a model, or to
 /// change the server configuration: `Cluster::builder().server(server(node)).service::<Model>()`.
 ///
@@ -31,7 +35,7 @@ pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
     Server::from_test(node, [launch::TEMPLATE])
         .client(node)
         .role("node", role)
-        .settings([("snapshot_every", [8, 25]), ("entries_kept", [2, 0]), ("threads", [1, 2])])
+        .settings(SETTINGS.map(|(name, values)| (name, values.iter().copied())))
         .heartbeat(millis(HEARTBEAT_MS))
         .election_timeout(min, max)
         .fault_tolerance(FaultTolerance::Minority)

@@ -2,14 +2,11 @@
 //!
 //! Node ids and leader ids are the application's types, so they are read from their JSON.
 
+use crate::sample::Sample;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
-use std::hash::{DefaultHasher, Hash, Hasher};
-
-/// The most characters that a report shows of a value.
-const TEXT_MAX: usize = 200;
 
 /// A term, with its leader if a term can have several.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,54 +32,6 @@ impl Display for LogId {
 /// Returns the index that follows an entry, or the first index.
 pub(crate) fn next_index(id: Option<LogId>) -> u64 {
     id.map_or(0, |id| id.index + 1)
-}
-
-/// A value of any type, for comparisons and reports.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Sample {
-    pub(crate) hash: u64,
-    /// The beginning of its JSON.
-    pub(crate) text: String,
-}
-
-impl Sample {
-    pub(crate) fn of(value: &impl Serialize) -> Self {
-        Self::of_json(&to_json(value))
-    }
-
-    pub(crate) fn of_json(json: &str) -> Self {
-        // JSON that is nested too deeply for a `Value` is compared as a text.
-        let value = serde_json::from_str(json).unwrap_or_else(|_| Value::from(json));
-        let text = match json.char_indices().nth(TEXT_MAX) {
-            Some((end, _)) => format!("{}…", &json[..end]),
-            None => json.to_string(),
-        };
-        Self { hash: hash(&value), text }
-    }
-}
-
-impl PartialEq for Sample {
-    fn eq(&self, other: &Self) -> bool {
-        self.hash == other.hash
-    }
-}
-
-/// Ignores the order of lists and maps, because equal hash sets and hash maps give different orders.
-fn hash(value: &Value) -> u64 {
-    match value {
-        Value::Array(items) => hash_of(("list", items.iter().map(hash).fold(0, u64::wrapping_add))),
-        Value::Object(fields) => {
-            let hashes = fields.iter().map(|(name, value)| hash_of((name, hash(value))));
-            hash_of(("map", hashes.fold(0, u64::wrapping_add)))
-        }
-        other => hash_of(other.to_string()),
-    }
-}
-
-fn hash_of(value: impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
 }
 
 pub(crate) fn to_json<T: Serialize>(value: &T) -> String {
@@ -184,22 +133,6 @@ pub(crate) fn to_value(id: &impl Serialize) -> Value {
 mod tests {
     use super::*;
     use serde_json::json;
-
-    #[test]
-    fn samples_differ_in_their_items_but_not_in_the_order_of_those() {
-        let sample = Sample::of_json;
-        assert_eq!(sample(r#"{"a":[1,2],"b":3}"#), sample(r#"{"b":3,"a":[2,1]}"#));
-        for other in [r#"{"a":[1,2,2],"b":3}"#, r#"{"a":[1,"2"],"b":3}"#, r#"{"b":[1,2],"a":3}"#] {
-            assert_ne!(sample(r#"{"a":[1,2],"b":3}"#), sample(other));
-        }
-    }
-
-    #[test]
-    fn a_long_sample_is_shown_in_part_and_compared_in_full() {
-        let [one, other] = ["a", "b"].map(|end| Sample::of(&("é".repeat(300) + end)));
-        assert_eq!(one.text, other.text);
-        assert_ne!(one, other);
-    }
 
     #[test]
     fn each_kind_of_leader_id_has_its_term() {

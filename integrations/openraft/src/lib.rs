@@ -12,6 +12,7 @@
 //! | `v0_9/`, `v0_10/` | openraft's traits, which pass each call to the monitor and to the application |
 //! | `monitor/` | checks the storage contract, compares the replicas, and prints Raft's events |
 //! | `facts.rs` | openraft's data in a form that is the same for all versions and type configurations |
+//! | `sample/` | compares the application's entries, answers and states |
 //! | `wire.rs`, `snapshots.rs` | the messages between processes; the bytes of a snapshot |
 
 #![cfg_attr(not(any(feature = "v0_9", feature = "v0_10")), allow(dead_code, reason = "no version uses it"))]
@@ -21,6 +22,7 @@ mod cluster;
 mod facts;
 mod monitor;
 mod node;
+mod sample;
 mod snapshots;
 mod stores;
 #[cfg(feature = "v0_10")]

@@ -14,9 +14,9 @@ pub(crate) struct Codec<Data> {
 }
 
 impl<Data: Send + 'static> Codec<Data> {
-    /// Returns the codec for data that are bytes already.
-    pub(crate) fn usual() -> Option<Self> {
-        Self::for_type(Cursor::into_inner, Cursor::new)
+    /// Returns the codec for data that are bytes already. A cursor arrives at its start or at its end.
+    pub(crate) fn usual(is_at_end: bool) -> Option<Self> {
+        Self::for_type(Cursor::into_inner, if is_at_end { cursor_at_end } else { Cursor::new })
             .or_else(|| Self::for_type(|bytes| bytes, |bytes| bytes))
     }
 
@@ -27,6 +27,13 @@ impl<Data: Send + 'static> Codec<Data> {
             from_bytes: Box::new(move |bytes| Box::pin(std::future::ready(Ok(cast(from_bytes(bytes)))))),
         })
     }
+}
+
+fn cursor_at_end(bytes: Vec<u8>) -> Cursor<Vec<u8>> {
+    let length = bytes.len() as u64;
+    let mut cursor = Cursor::new(bytes);
+    cursor.set_position(length);
+    cursor
 }
 
 /// Reads snapshot data. Without a codec, they are a file.
@@ -42,11 +49,13 @@ pub(crate) async fn to_bytes<Data: 'static>(data: Data, codec: Option<&Codec<Dat
     Ok(bytes)
 }
 
-/// Restores snapshot data. Without a codec, it writes them to `new_file`.
+/// Restores snapshot data. Without a codec, it writes them to `new_file`, which stays at its end if
+/// `is_at_end`.
 pub(crate) async fn from_bytes<Data: 'static>(
     bytes: Vec<u8>,
     codec: Option<&Codec<Data>>,
     new_file: impl Future<Output = Result<File>>,
+    is_at_end: bool,
 ) -> Result<Data> {
     if let Some(codec) = codec {
         return (codec.from_bytes)(bytes).await;
@@ -55,7 +64,9 @@ pub(crate) async fn from_bytes<Data: 'static>(
     let mut file = new_file.await?;
     file.write_all(&bytes).await?;
     file.flush().await?;
-    file.rewind().await?;
+    if !is_at_end {
+        file.rewind().await?;
+    }
     Ok(cast(file))
 }
 
@@ -73,14 +84,22 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_file_arrives_at_its_start_and_is_sent_whole_from_any_position() -> Result<()> {
-        let path = std::env::temp_dir().join(format!("seaworthy-snapshot-{}", std::process::id()));
-        let file = File::options().read(true).write(true).create(true).truncate(true).open(&path).await?;
-        std::fs::remove_file(path)?;
+    async fn data_arrive_at_their_start_or_end_and_are_sent_whole_from_any_position() -> Result<()> {
+        for (is_at_end, position) in [(false, 0), (true, 5)] {
+            let path = std::env::temp_dir().join(format!("seaworthy-snapshot-{}", std::process::id()));
+            let file = File::options().read(true).write(true).create(true).truncate(true).open(&path).await?;
+            std::fs::remove_file(path)?;
 
-        let mut file: File = from_bytes(b"state".into(), None, async { Ok(file) }).await?;
-        assert_eq!(file.read_u8().await?, b's');
-        assert_eq!(to_bytes(file, None).await?, b"state");
+            let mut file: File = from_bytes(b"state".into(), None, async { Ok(file) }, is_at_end).await?;
+            assert_eq!(file.stream_position().await?, position);
+            assert_eq!(to_bytes(file, None).await?, b"state");
+
+            let codec = Codec::<Cursor<Vec<u8>>>::usual(is_at_end);
+            let cursor =
+                from_bytes(b"state".into(), codec.as_ref(), std::future::pending(), is_at_end).await?;
+            assert_eq!(cursor.position(), position);
+            assert_eq!(to_bytes(cursor, codec.as_ref()).await?, b"state");
+        }
         Ok(())
     }
 }

@@ -1,10 +1,10 @@
 //! What a test says about the stores of its application.
 
-use crate::facts::to_json;
 use crate::node::machine::{Reader, Readers};
 use crate::node::{self, Application, Setup, Version};
+use crate::sample::Sample;
 use crate::snapshots::{Codec, is};
-use crate::wire::decode;
+use crate::wire::{Json, decode, encode};
 use crate::{LocalFuture, Result, client};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -36,8 +36,9 @@ impl<A: Version> Stores<A> {
         let setup = Setup {
             open: Box::new(|directory| Box::pin(async move { open(&directory).await })),
             member: Box::new(usual_member::<A>),
-            codec: Codec::usual(),
+            codec: Codec::usual(A::leaves_snapshots_at_end()),
             readers: Readers { state: None, query: None },
+            compares_order: false,
         };
         Self { setup }
     }
@@ -50,7 +51,8 @@ impl<A: Version> Stores<A> {
         mut self,
         read: impl AsyncFn(&mut A::Machine) -> Result<State> + 'static,
     ) -> Self {
-        self.setup.readers.state = Some(reader(async move |machine, ()| read(machine).await));
+        self.setup.readers.state =
+            Some(reader(async move |machine, ()| Ok(Sample::of(&read(machine).await?))));
         self
     }
 
@@ -59,7 +61,16 @@ impl<A: Version> Stores<A> {
         mut self,
         read: impl AsyncFn(&mut A::Machine, Query) -> Result<Answer> + 'static,
     ) -> Self {
-        self.setup.readers.query = Some(reader(read));
+        let answer =
+            async move |machine: &mut _, query: Json| Ok(encode(&read(machine, decode(&query)).await?));
+        self.setup.readers.query = Some(reader(answer));
+        self
+    }
+
+    /// Fails the run if states or answers differ only in the order within a list, a tuple or a byte string.
+    /// Without this, they get a warning. The order within a hash set or a map never counts.
+    pub const fn compare_order(mut self) -> Self {
+        self.setup.compares_order = true;
         self
     }
 
@@ -73,8 +84,9 @@ impl<A: Version> Stores<A> {
 
     /// Sets the functions that turn snapshot data into bytes on the sender, and back on the receiver.
     ///
-    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none. With openraft 0.10, the receiver then
-    /// gets a file without a name, so a store that expects a certain path needs these functions.
+    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none. With openraft 0.9, a cursor or a file then
+    /// arrives at its end, as it does from openraft's own transport. With 0.10, it arrives at its start, and a
+    /// file has no name. A store whose transport does something else needs these functions.
     pub fn snapshots<Bytes, Data>(
         mut self,
         to_bytes: impl Fn(A::SnapshotData) -> Bytes + Send + Sync + 'static,
@@ -118,14 +130,14 @@ impl<A: Version> Stores<A> {
     }
 }
 
-/// Erases the types of a function that reads the state machine.
-fn reader<M: 'static, Query: DeserializeOwned + 'static, Answer: Serialize>(
-    read: impl AsyncFn(&mut M, Query) -> Result<Answer> + 'static,
-) -> Reader<M> {
+/// Erases the type of a function that reads the state machine.
+fn reader<M: 'static, Input: 'static, Output>(
+    read: impl AsyncFn(&mut M, Input) -> Result<Output> + 'static,
+) -> Reader<M, Input, Output> {
     let read = Rc::new(read);
-    Box::new(move |machine, query| -> LocalFuture<'_, _> {
+    Box::new(move |machine, input| -> LocalFuture<'_, _> {
         let read = Rc::clone(&read);
-        Box::pin(async move { Ok(to_json(&read(machine, decode(&query)).await?)) })
+        Box::pin(async move { read(machine, input).await })
     })
 }
 

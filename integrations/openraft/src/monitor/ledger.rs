@@ -4,7 +4,8 @@
 //! which all replicas must agree on is `*`.
 
 use super::contract::Step;
-use crate::facts::{Sample, to_json};
+use crate::facts::to_json;
+use crate::sample::Sample;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -7,19 +7,23 @@ mod contract;
 pub(crate) mod events;
 pub(crate) mod files;
 mod ledger;
+mod report;
 
-use crate::facts::{Entry, LogId, Names, Position, Sample, StoredLog, Vote, next_index};
+use crate::facts::{Entry, LogId, Names, Position, StoredLog, Vote, next_index};
+use crate::sample::{Difference, Sample};
 pub(crate) use contract::Removal;
 use contract::{Breach, Contract, Step};
 use events::Events;
 use files::Listing;
 use ledger::{Ledger, Subject};
-use serde_json::json;
+use report::{report, warn};
 use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 const ANSWERS: &str = "RaftStateMachine::apply: all replicas give the same answer for an entry";
 const KEPT: &str = "RaftSnapshotBuilder::build_snapshot: get_current_snapshot then has it, or a later one";
+const ADOPTED: &str = "RaftStateMachine::install_snapshot: get_current_snapshot then has it, or a later one";
+const NOT_OLDER: &str = "RaftStateMachine::get_current_snapshot: it never goes back while the node runs";
 const REPLACED: &str = "RaftStateMachine::install_snapshot: the state machine moves to the snapshot";
 
 /// Why a replica's state is compared.
@@ -55,13 +59,24 @@ impl Occasion {
 /// The checks of one node.
 pub(crate) struct Monitor {
     pub(crate) names: Names,
+    /// Whether every difference in order fails the run.
+    compares_order: bool,
     records: Mutex<Records>,
+}
+
+/// The newest snapshot that the state machine has had since the start of this process.
+#[derive(Clone, Copy)]
+pub(crate) struct NewestSnapshot {
+    last: LogId,
+    /// The rule that an older current snapshot would break.
+    rule: &'static str,
 }
 
 struct Records {
     ledger: Ledger,
     contract: Contract,
     events: Events,
+    newest_snapshot: Option<NewestSnapshot>,
 }
 
 impl Records {
@@ -69,29 +84,25 @@ impl Records {
         self.ledger.add(&step);
         self.contract.take(step);
     }
-}
 
-/// Fails the run for a broken rule. No disk error excuses it, because a store may always return an error.
-fn report(result: Result<(), Breach>) {
-    let Err(Breach { rule, details }) = result else { return };
-    // The report shows the details as JSON, which would escape each double quote.
-    let assertion = json!({ "antithesis_assert": {
-        "assert_type": "always", "hit": true, "must_hit": true, "condition": false, "strict": true,
-        "message": rule, "details": details.replace('"', "'"),
-    } });
-    std::fs::write("/dev/assertions", assertion.to_string()).expect("the simulator takes assertions");
+    fn note_snapshot(&mut self, last: LogId, rule: &'static str) {
+        if self.newest_snapshot.is_none_or(|newest| newest.last.index <= last.index) {
+            self.newest_snapshot = Some(NewestSnapshot { last, rule });
+        }
+    }
 }
 
 impl Monitor {
     /// Recalls what the node's stores had been asked before this start.
-    pub(crate) fn open(node: usize, names: Names, has_new_disk: bool) -> Self {
+    pub(crate) fn open(node: usize, names: Names, has_new_disk: bool, compares_order: bool) -> Self {
         let (ledger, steps) = Ledger::open(node);
-        let mut records = Records { ledger, contract: Contract::default(), events: Events::new(node) };
+        let events = Events::new(node);
+        let mut records = Records { ledger, contract: Contract::default(), events, newest_snapshot: None };
         steps.into_iter().for_each(|step| records.contract.take(step));
         if has_new_disk {
             records.add(Step::Emptied);
         }
-        Self { names, records: Mutex::new(records) }
+        Self { names, compares_order, records: Mutex::new(records) }
     }
 
     fn records(&self) -> MutexGuard<'_, Records> {
@@ -198,6 +209,7 @@ impl Monitor {
         let mut records = self.records();
         let Some(last) = snapshot.last else { return };
         records.add(Step::Installed(last, before.changes()));
+        records.note_snapshot(last, ADOPTED);
 
         if machine.last != Some(last) {
             let details =
@@ -212,24 +224,49 @@ impl Monitor {
         report(records.contract.check_position(snapshot, contract::NEW_SNAPSHOT));
         if let Some(last) = snapshot.last {
             records.add(Step::Built(last, before.changes()));
+            records.note_snapshot(last, KEPT);
         }
     }
 
-    /// Checks the current snapshot after a new one was built. openraft stops if it cannot send that.
-    pub(crate) fn keeps(&self, built: &Position, current: &Position) {
-        if let Some(last) = built.last.filter(|last| next_index(current.last) <= last.index) {
-            let details = format!("the new snapshot ends at {last}, but the current one is older or missing");
-            report(Err(Breach { rule: KEPT, details }));
+    /// Returns what a call of `get_current_snapshot` must reach if it begins now.
+    pub(crate) fn newest_snapshot(&self) -> Option<NewestSnapshot> {
+        self.records().newest_snapshot
+    }
+
+    /// Checks the result of that call. A leader needs the snapshot for the entries that it has purged.
+    pub(crate) fn has_snapshot(&self, current: &Position, due: Option<NewestSnapshot>) {
+        if let Some(NewestSnapshot { last, rule }) = due
+            && next_index(current.last) <= last.index
+        {
+            let found = current.last.map_or_else(|| "is missing".into(), |id| format!("ends at {id}"));
+            let details = format!("a snapshot ends at {last}, but the current one {found}");
+            return report(Err(Breach { rule, details }));
         }
+        if let Some(last) = current.last {
+            self.records().note_snapshot(last, NOT_OLDER);
+        }
+    }
+
+    /// Compares the order within an entry that is read after a restart with the order that was appended.
+    /// `keeps_order` says whether copies of that entry agree in their order.
+    pub(crate) fn reread(&self, entry: &Entry, keeps_order: impl FnOnce() -> bool) {
+        let Some(appended) = self.records().contract.appended(entry.id).cloned() else { return };
+        // The contract checks the contents.
+        let Some(difference) = entry.sample.difference(&appended).filter(|it| *it != Difference::Contents)
+        else {
+            return;
+        };
+        let is_certain = difference == Difference::Order && keeps_order();
+        self.reordered(contract::changed_entry(entry, &appended), is_certain);
     }
 
     /// Compares an answer with the first one for its entry, on any node and before any restart.
     pub(crate) fn answered(&self, index: u64, answer: &Sample) {
         let (node, first) = self.records().ledger.first(Subject::Answer(index), answer);
-        if first != *answer {
+        if let Some(difference) = first.difference(answer) {
             let details =
                 format!("entry {index} gives {} here, and gave {} on node {node}", answer.text, first.text);
-            report(Err(Breach { rule: ANSWERS, details }));
+            self.disagrees(Breach { rule: ANSWERS, details }, difference);
         }
     }
 
@@ -237,13 +274,35 @@ impl Monitor {
     pub(crate) fn has_state(&self, last: Option<LogId>, state: &Sample, occasion: Occasion) {
         let count = next_index(last);
         let (node, first) = self.records().ledger.first(Subject::State(count), state);
-        if first != *state {
+        if let Some(difference) = first.difference(state) {
             let hint = occasion.hint();
             let own = &state.text;
             let expected = &first.text;
             let details =
                 format!("{hint}after {count} entries, the state is {own}, but node {node} had {expected}");
-            report(Err(Breach { rule: occasion.rule(), details }));
+            self.disagrees(Breach { rule: occasion.rule(), details }, difference);
+        }
+    }
+
+    /// Reports replicas that differ. Their order may come from a hash map that the application has listed.
+    fn disagrees(&self, breach: Breach, difference: Difference) {
+        match difference {
+            Difference::Contents => report(Err(breach)),
+            Difference::Order | Difference::DoubtfulOrder => self.reordered(breach, false),
+        }
+    }
+
+    /// Reports values that differ only in their order. Unless that is certainly wrong, the test decides.
+    fn reordered(&self, mut breach: Breach, is_certain: bool) {
+        breach.details += "; they differ only in their order";
+        if is_certain {
+            report(Err(breach));
+        } else if self.compares_order {
+            breach.details += ", so sort the items or remove `.compare_order()` if that has no meaning";
+            report(Err(breach));
+        } else {
+            breach.details += ", so add `.compare_order()` before `.serve()` to make that fail";
+            warn(&breach);
         }
     }
 }

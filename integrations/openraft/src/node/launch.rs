@@ -12,6 +12,10 @@ pub(crate) const ELECTION_TIMEOUT_MS: [u64; 2] = [600, 1_000];
 pub(crate) const SILENCE_MS: [u64; 2] =
     [ELECTION_TIMEOUT_MS[0] + ELECTION_TIMEOUT_MS[1], 2 * ELECTION_TIMEOUT_MS[1] + HEARTBEAT_MS * 3 / 2];
 
+/// How much the heartbeats of consecutive nodes differ, and after how many nodes that repeats.
+const HEARTBEAT_STEP_MS: u64 = 10;
+const HEARTBEAT_STEPS: u64 = 8;
+
 /// openraft's limit for sending and installing a snapshot. The transport has a shorter one.
 pub(crate) const SNAPSHOT_TIMEOUT_MS: u64 = 10_000;
 
@@ -44,6 +48,12 @@ impl Launch {
         let last = std::env::args_os().next_back()?;
         let json = last.to_str()?.strip_prefix(PREFIX)?;
         Some(serde_json::from_str(json).expect("the template gives these fields"))
+    }
+
+    /// Returns the heartbeat interval of this node. The ticks of openraft follow from it, and are coarser
+    /// than the range of election timeouts. With equal ticks, nodes that start together split every vote.
+    pub(crate) fn heartbeat_ms(&self) -> u64 {
+        HEARTBEAT_MS - HEARTBEAT_STEP_MS * (self.number as u64 % HEARTBEAT_STEPS)
     }
 
     /// Returns the numbers of the initial members, unless this node joins a running cluster.

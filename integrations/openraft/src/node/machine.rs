@@ -3,23 +3,44 @@
 //! Their futures need not be `Send`, so they run on the thread that has started the node.
 
 use super::or_stop;
-use crate::facts::{LogId, Sample};
+use crate::facts::LogId;
 use crate::monitor::{Monitor, Occasion};
-use crate::wire::{Json, encode};
+use crate::sample::Sample;
+use crate::wire::Json;
 use crate::{LocalFuture, Result};
 use std::sync::Arc;
 use tokio::sync::{Mutex, MutexGuard, mpsc, oneshot};
 
-/// Takes a query, and returns the JSON of its answer.
-pub(crate) type Reader<M> = Box<dyn for<'a> Fn(&'a mut M, Json) -> LocalFuture<'a, Result<String>>>;
+/// A function of the test that reads the state machine.
+pub(crate) type Reader<M, Input, Output> =
+    Box<dyn for<'a> Fn(&'a mut M, Input) -> LocalFuture<'a, Result<Output>>>;
 
 pub(crate) struct Readers<M> {
-    pub(crate) state: Option<Reader<M>>,
-    pub(crate) query: Option<Reader<M>>,
+    pub(crate) state: Option<Reader<M, (), Sample>>,
+    pub(crate) query: Option<Reader<M, Json, Json>>,
 }
 
-/// A query, or `None` for the whole state, with the sender of its answer.
-type Job = (Option<Json>, oneshot::Sender<String>);
+/// What to read, with the sender of the result.
+enum Job {
+    State(oneshot::Sender<Sample>),
+    Query(Json, oneshot::Sender<Json>),
+}
+
+impl<M> Readers<M> {
+    async fn read(&self, machine: &mut M, job: Job) {
+        const EXISTS: &str = "only a test with this function asks for it";
+        match job {
+            Job::State(sender) => {
+                let state = self.state.as_ref().expect(EXISTS)(machine, ()).await;
+                _ = sender.send(or_stop("the test's function `state`", state));
+            }
+            Job::Query(query, sender) => {
+                let answer = self.query.as_ref().expect(EXISTS)(machine, query).await;
+                _ = sender.send(or_stop("the test's function `query`", answer));
+            }
+        }
+    }
+}
 
 pub(crate) struct SharedMachine<M> {
     machine: Arc<Mutex<M>>,
@@ -36,12 +57,8 @@ impl<M> SharedMachine<M> {
 
         let machine = Arc::clone(&shared.machine);
         let serve = async move {
-            while let Some((query, answer)) = queue.recv().await {
-                let (name, reader) =
-                    if query.is_some() { ("query", &readers.query) } else { ("state", &readers.state) };
-                let read = reader.as_ref().expect("only a test with this function asks for it");
-                let result = read(&mut *machine.lock().await, query.unwrap_or_else(|| encode(&()))).await;
-                _ = answer.send(or_stop(&format!("the test's function `{name}`"), result));
+            while let Some(job) = queue.recv().await {
+                readers.read(&mut *machine.lock().await, job).await;
             }
         };
         (shared, serve)
@@ -51,16 +68,20 @@ impl<M> SharedMachine<M> {
         self.machine.lock().await
     }
 
-    pub(super) async fn read(&self, query: Option<Json>) -> String {
-        let (sender, answer) = oneshot::channel();
-        _ = self.jobs.send((query, sender));
-        answer.await.expect("the readers run until the process ends")
+    pub(super) async fn query(&self, query: Json) -> Json {
+        self.read(|sender| Job::Query(query, sender)).await
     }
 
     /// Compares the state with that of other replicas. The caller must keep it at the entry `last`.
     pub(crate) async fn compare(&self, last: Option<LogId>, occasion: Occasion, monitor: &Monitor) {
         if self.reads_state {
-            monitor.has_state(last, &Sample::of_json(&self.read(None).await), occasion);
+            monitor.has_state(last, &self.read(Job::State).await, occasion);
         }
+    }
+
+    async fn read<T>(&self, job: impl FnOnce(oneshot::Sender<T>) -> Job) -> T {
+        let (sender, result) = oneshot::channel();
+        _ = self.jobs.send(job(sender));
+        result.await.expect("the readers run until the process ends")
     }
 }

@@ -6,7 +6,7 @@
 pub(crate) mod launch;
 pub(crate) mod machine;
 
-use crate::facts::{Names, to_value};
+use crate::facts::{LogId, Names, Position, StoredLog, next_index, to_value};
 use crate::monitor::Monitor;
 use crate::monitor::files::DIRECTORY;
 use crate::snapshots::Codec;
@@ -16,7 +16,6 @@ use launch::Launch;
 use machine::{Readers, SharedMachine};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::fs::{self, File};
@@ -57,6 +56,9 @@ pub(crate) trait Version: Application {
     /// Returns a description that suits any node, if the type has one.
     fn usual_node() -> Option<Self::Node>;
 
+    /// Returns whether openraft's own transport hands over snapshot data that are positioned at their end.
+    fn leaves_snapshots_at_end() -> bool;
+
     /// Checks the stores, and starts Raft on them.
     async fn start(log: Self::Log, context: Arc<Context<Self>>) -> Self::Raft;
 }
@@ -93,6 +95,7 @@ pub(crate) struct Setup<A: Application> {
     pub(crate) member: Box<dyn Fn(u64) -> Member<A>>,
     pub(crate) codec: Option<Codec<A::SnapshotData>>,
     pub(crate) readers: Readers<A::Machine>,
+    pub(crate) compares_order: bool,
 }
 
 /// What the tasks of a node share.
@@ -127,6 +130,18 @@ pub(crate) fn or_stop<T>(call: &str, result: Result<T, impl Display>) -> T {
     result.unwrap_or_else(|error| panic!("{call} failed: {error}"))
 }
 
+/// Names the call `Raft::new`. openraft applies the entries up to the `committed` one in it, and fails if that
+/// lies beyond both the log and the state machine.
+pub(crate) fn name_of_start(committed: Option<LogId>, log: &StoredLog, machine: &Position) -> String {
+    let end = next_index(log.last).max(next_index(machine.last));
+    match committed.filter(|id| id.index >= end) {
+        Some(id) => {
+            format!("RaftLogStorage::read_committed returned {id}, which the log lacks, so Raft::new")
+        }
+        None => "Raft::new".into(),
+    }
+}
+
 /// Runs the node until the process ends.
 pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
     let print_panic = panic::take_hook();
@@ -153,7 +168,7 @@ async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String 
     let nodes = Vec::from_iter((0..launch.ips.len() as u64).map(setup.member));
     let names = Names(nodes.iter().map(|(id, _)| to_value(id)).collect());
     let has_new_disk = !or_stop("looking for the directory", fs::exists(DIRECTORY));
-    let monitor = Monitor::open(launch.number, names, has_new_disk);
+    let monitor = Monitor::open(launch.number, names, has_new_disk, setup.compares_order);
 
     or_stop("creating the directory", create_directory());
     let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);
@@ -212,8 +227,7 @@ async fn answer<A: Version>(request: Request, bytes: Vec<u8>, raft: &A::Raft, co
     match request {
         Query(query) => {
             raft.read_barrier().await?;
-            let answer = context.machine.read(Some(query)).await;
-            Ok(RawValue::from_string(answer).expect("that is JSON"))
+            Ok(context.machine.query(query).await)
         }
         Ping => raft.read_barrier().await.map(done),
         Progress => Ok(encode(&raft.progress())),

@@ -1,7 +1,8 @@
 //! Converts the data of openraft 0.10.
 
 use super::SupportedConfig;
-use crate::facts::{Configuration, Entry, LogId, Names, Position, Sample, Vote};
+use crate::facts::{Configuration, Entry, LogId, Names, Position, Vote};
+use crate::sample::Sample;
 use openraft::entry::RaftEntry;
 use openraft::type_config::alias::{LogIdOf, SnapshotMetaOf, StoredMembershipOf};
 use openraft::vote::{RaftLeaderId, RaftVote};

@@ -2,10 +2,11 @@
 
 use super::responders::Responders;
 use super::{Context, SupportedConfig, facts};
-use crate::facts::{Entry, Position, Sample};
+use crate::facts::{Entry, Position};
 use crate::monitor::Occasion;
 use crate::monitor::files::Listing;
 use crate::node::or_stop;
+use crate::sample::Sample;
 use futures_util::{Stream, TryStreamExt, stream};
 use openraft::RaftSnapshotBuilder;
 use openraft::entry::RaftEntry;
@@ -63,12 +64,12 @@ where
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
         let builder = self.context.machine.lock().await.try_create_snapshot_builder(force).await?;
-        Some(MonitoredBuilder { builder, context: self.context.clone() })
+        Some(MonitoredBuilder { builder: Some(builder), context: self.context.clone() })
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
         let builder = self.context.machine.lock().await.get_snapshot_builder().await;
-        MonitoredBuilder { builder, context: self.context.clone() }
+        MonitoredBuilder { builder: Some(builder), context: self.context.clone() }
     }
 
     async fn apply<Entries>(&mut self, entries: Entries) -> io::Result<()>
@@ -104,16 +105,24 @@ where
 
         let position = self.position().await;
         self.context.monitor.installed(&snapshot, &position, &before);
+        current_snapshot(&self.context).await;
         self.context.machine.compare(snapshot.last, Occasion::Install, &self.context.monitor).await;
         Ok(())
     }
 }
 
+/// Returns the current snapshot, and checks that it is not older than an earlier one.
 async fn current_snapshot<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
     context: &Context<C, L, M>,
 ) -> Option<SnapshotOf<C, M::SnapshotData>> {
-    let snapshot = context.machine.lock().await.get_current_snapshot().await;
-    or_stop("RaftStateMachine::get_current_snapshot", snapshot)
+    let monitor = &context.monitor;
+    let mut machine = context.machine.lock().await;
+    let due = monitor.newest_snapshot();
+    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", machine.get_current_snapshot().await);
+
+    let position = snapshot.as_ref().map(|it| facts::snapshot::<C>(&monitor.names, &it.meta));
+    monitor.has_snapshot(&position.unwrap_or_default(), due);
+    snapshot
 }
 
 /// Returns the position of the current snapshot.
@@ -125,7 +134,8 @@ pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, 
 }
 
 pub(super) struct MonitoredBuilder<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> {
-    builder: M::SnapshotBuilder,
+    /// It is gone after its build.
+    builder: Option<M::SnapshotBuilder>,
     context: Context<C, L, M>,
 }
 
@@ -139,11 +149,15 @@ where
 
     async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<C, M::SnapshotData>> {
         let before = Listing::now();
-        let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", self.builder.build_snapshot().await);
+        let mut builder = self.builder.take().expect("openraft uses a builder once");
+        let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", builder.build_snapshot().await);
+        // It may hold a lock that the state machine waits for.
+        drop(builder);
+
         let monitor = &self.context.monitor;
         let built = facts::snapshot::<C>(&monitor.names, &snapshot.meta);
         monitor.built(&built, &before);
-        monitor.keeps(&built, &snapshot_position(&self.context).await);
+        current_snapshot(&self.context).await;
         Ok(snapshot)
     }
 }

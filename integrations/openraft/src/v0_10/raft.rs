@@ -5,10 +5,11 @@ use super::machine::{MonitoredMachine, snapshot_position};
 use super::network::Network;
 use super::responders::Responders;
 use super::{OnOpenraft, SupportedConfig};
-use crate::facts::{Sample, next_index};
+use crate::facts::next_index;
 use crate::monitor::Occasion;
-use crate::node::launch::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
-use crate::node::{Application, Context, Replica, Version, done, or_stop, reply};
+use crate::node::launch::{ELECTION_TIMEOUT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
+use crate::node::{Application, Context, Replica, Version, done, name_of_start, or_stop, reply};
+use crate::sample::Sample;
 use crate::snapshots::from_bytes;
 use crate::wire::{Failure, Reply, Request, decode, encode};
 use openraft::async_runtime::WatchReceiver;
@@ -24,7 +25,7 @@ use tokio::fs::{self, File};
 
 fn config(launch: &Launch) -> Config {
     Config {
-        heartbeat_interval: HEARTBEAT_MS,
+        heartbeat_interval: launch.heartbeat_ms(),
         election_timeout_min: ELECTION_TIMEOUT_MS[0],
         election_timeout_max: ELECTION_TIMEOUT_MS[1],
         install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
@@ -65,6 +66,10 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
         usual.into_iter().find_map(|node| serde_json::from_value(node).ok())
     }
 
+    fn leaves_snapshots_at_end() -> bool {
+        false
+    }
+
     async fn start(log: L, context: Arc<Context<Self>>) -> Running<C, L, M> {
         let (id, node) = context.own().clone();
         let responders = Responders::start(id.clone(), node).await;
@@ -76,12 +81,13 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
         let snapshot = snapshot_position(&context).await;
         let recovered =
             if next_index(snapshot.last) > next_index(position.last) { &snapshot } else { &position };
-        context.monitor.reopened(&log.read_all().await, &position, &snapshot, recovered);
+        let stored = log.read_all().await;
+        context.monitor.reopened(&stored, &position, &snapshot, recovered);
         context.machine.compare(position.last, Occasion::Restart, &context.monitor).await;
 
+        let call = name_of_start(log.committed().await, &stored, recovered);
         let config = Arc::new(config(&context.launch).validate().expect("these options are valid"));
-        let raft =
-            or_stop("Raft::new", Raft::new(id, config, Network(Arc::clone(&context)), log, machine).await);
+        let raft = or_stop(&call, Raft::new(id, config, Network(Arc::clone(&context)), log, machine).await);
         if let Some(members) = context.initial_members() {
             match raft.initialize(members).await {
                 Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
@@ -126,7 +132,7 @@ where
             Request::Vote(json) => reply(raft.vote(decode(&json)).await),
             Request::InstallSnapshot(json) => {
                 let (vote, meta) = decode(&json);
-                let data = from_bytes(bytes, context.codec.as_ref(), nameless_file()).await;
+                let data = from_bytes(bytes, context.codec.as_ref(), nameless_file(), false).await;
                 let snapshot = or_stop("receiving a snapshot", data);
                 reply(raft.install_full_snapshot(vote, Snapshot { meta, snapshot }).await)
             }

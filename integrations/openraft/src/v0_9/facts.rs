@@ -1,6 +1,7 @@
 //! Converts the data of openraft 0.9.
 
-use crate::facts::{Configuration, Entry, LogId, Names, Position, Sample, Vote};
+use crate::facts::{Configuration, Entry, LogId, Names, Position, Vote};
+use crate::sample::Sample;
 use openraft::entry::RaftPayload;
 use openraft::{Membership, Node, NodeId, RaftLogId, RaftTypeConfig, StoredMembership};
 use openraft_0_9 as openraft;

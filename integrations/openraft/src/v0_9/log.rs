@@ -1,9 +1,10 @@
 //! Passes each call of openraft 0.9 to the monitor and to the application's log store.
 
 use super::{Context, SupportedConfig, facts};
-use crate::facts::{StoredLog, next_index};
+use crate::facts::{self as plain, StoredLog, next_index};
 use crate::monitor::Removal;
 use crate::node::or_stop;
+use crate::sample::keeps_order;
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{LogId, LogState, RaftLogReader, StorageError, Vote};
 use openraft_0_9 as openraft;
@@ -31,8 +32,17 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Monitored
         let range = next_index(purged)..next_index(last);
         let entries =
             if range.is_empty() { Ok(Vec::new()) } else { self.log.try_get_log_entries(range).await };
-        let entries = facts::entries::<C>(names, &or_stop("RaftLogReader::try_get_log_entries", entries));
+        let found = or_stop("RaftLogReader::try_get_log_entries", entries);
+        let entries = facts::entries::<C>(names, &found);
+        for (entry, found) in entries.iter().zip(&found) {
+            self.context.monitor.reread(entry, || keeps_order(found));
+        }
         StoredLog { vote: vote.map(|vote| facts::vote(names, &vote)), purged, last, entries }
+    }
+
+    pub(super) async fn committed(&mut self) -> Option<plain::LogId> {
+        let id = or_stop("RaftLogStorage::read_committed", self.log.read_committed().await)?;
+        Some(facts::log_id(&self.context.monitor.names, &id))
     }
 
     async fn check_removal(&mut self, removal: Removal) {

@@ -1,10 +1,11 @@
 //! Passes each call of openraft 0.9 to the monitor and to the application's state machine.
 
 use super::{Context, SupportedConfig, facts};
-use crate::facts::{LogId, Position, Sample, next_index};
+use crate::facts::{LogId, Position, next_index};
 use crate::monitor::Occasion;
 use crate::monitor::files::Listing;
 use crate::node::or_stop;
+use crate::sample::Sample;
 use openraft::entry::RaftPayload;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{RaftSnapshotBuilder, Snapshot, SnapshotMeta, StorageError, StoredMembership};
@@ -57,7 +58,7 @@ where
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
         let builder = self.context.machine.lock().await.get_snapshot_builder().await;
-        MonitoredBuilder { builder, context: self.context.clone() }
+        MonitoredBuilder { builder: Some(builder), context: self.context.clone() }
     }
 
     async fn apply<I>(&mut self, entries: I) -> Result<Vec<C::R>, StorageError<C::NodeId>>
@@ -97,16 +98,24 @@ where
 
         let position = self.position().await;
         self.context.monitor.installed(&snapshot, &position, &before);
+        current_snapshot(&self.context).await;
         self.has_reached(snapshot.last, Occasion::Install).await;
         Ok(())
     }
 }
 
+/// Returns the current snapshot, and checks that it is not older than an earlier one.
 async fn current_snapshot<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>>(
     context: &Context<C, L, M>,
 ) -> Option<Snapshot<C>> {
-    let snapshot = context.machine.lock().await.get_current_snapshot().await;
-    or_stop("RaftStateMachine::get_current_snapshot", snapshot)
+    let monitor = &context.monitor;
+    let mut machine = context.machine.lock().await;
+    let due = monitor.newest_snapshot();
+    let snapshot = or_stop("RaftStateMachine::get_current_snapshot", machine.get_current_snapshot().await);
+
+    let position = snapshot.as_ref().map(|it| facts::snapshot(&monitor.names, &it.meta));
+    monitor.has_snapshot(&position.unwrap_or_default(), due);
+    snapshot
 }
 
 /// Returns the position of the current snapshot.
@@ -118,7 +127,8 @@ pub(super) async fn snapshot_position<C: SupportedConfig, L: RaftLogStorage<C>, 
 }
 
 pub(super) struct MonitoredBuilder<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> {
-    builder: M::SnapshotBuilder,
+    /// It is gone after its build.
+    builder: Option<M::SnapshotBuilder>,
     context: Context<C, L, M>,
 }
 
@@ -130,11 +140,15 @@ where
 {
     async fn build_snapshot(&mut self) -> Result<Snapshot<C>, StorageError<C::NodeId>> {
         let before = Listing::now();
-        let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", self.builder.build_snapshot().await);
+        let mut builder = self.builder.take().expect("openraft uses a builder once");
+        let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", builder.build_snapshot().await);
+        // It may hold a lock that the state machine waits for.
+        drop(builder);
+
         let monitor = &self.context.monitor;
         let built = facts::snapshot(&monitor.names, &snapshot.meta);
         monitor.built(&built, &before);
-        monitor.keeps(&built, &snapshot_position(&self.context).await);
+        current_snapshot(&self.context).await;
         Ok(snapshot)
     }
 }

@@ -5,20 +5,22 @@ use super::machine::{MonitoredMachine, snapshot_position};
 use super::network::Network;
 use super::{OnOpenraft, SupportedConfig};
 use crate::monitor::Occasion;
-use crate::node::launch::{ELECTION_TIMEOUT_MS, HEARTBEAT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
-use crate::node::{Application, Context, Replica, Version, done, or_stop, reply};
+use crate::node::launch::{ELECTION_TIMEOUT_MS, Launch, SNAPSHOT_TIMEOUT_MS};
+use crate::node::{Application, Context, Replica, Version, done, name_of_start, or_stop, reply};
 use crate::snapshots::{cast, from_bytes};
 use crate::wire::{Failure, Reply, Request, decode};
 use openraft::error::{InitializeError, RaftError};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use openraft::{ChangeMembers, Config, LogIdOptionExt, Raft, Snapshot, SnapshotPolicy};
+use openraft::{ChangeMembers, Config, LogIdOptionExt, Raft, RaftTypeConfig, Snapshot, SnapshotPolicy};
 use openraft_0_9 as openraft;
+use std::marker::PhantomData;
 use std::sync::Arc;
+use tokio::io::AsyncSeek;
 use tokio::sync::watch;
 
 fn config(launch: &Launch) -> Config {
     Config {
-        heartbeat_interval: HEARTBEAT_MS,
+        heartbeat_interval: launch.heartbeat_ms(),
         election_timeout_min: ELECTION_TIMEOUT_MS[0],
         election_timeout_max: ELECTION_TIMEOUT_MS[1],
         install_snapshot_timeout: SNAPSHOT_TIMEOUT_MS,
@@ -27,6 +29,27 @@ fn config(launch: &Launch) -> Config {
         ..Config::default()
     }
 }
+
+/// Shows whether openraft has its feature `generic-snapshot-data`, with which an application brings its own
+/// transport. Without it, `RaftTypeConfig` demands data that can seek, and the compiler prefers the inherent
+/// method.
+struct DataOf<C>(PhantomData<C>);
+
+impl<C: RaftTypeConfig<SnapshotData: AsyncSeek>> DataOf<C> {
+    #[allow(dead_code, reason = "the features of openraft decide which method is used")]
+    const fn has_default_transport(&self) -> bool {
+        true
+    }
+}
+
+#[allow(dead_code, reason = "the features of openraft decide which method is used")]
+trait OwnTransport {
+    fn has_default_transport(&self) -> bool {
+        false
+    }
+}
+
+impl<C> OwnTransport for DataOf<C> {}
 
 impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Application for OnOpenraft<C, L, M> {
     type Config = C;
@@ -44,6 +67,10 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
         Some(C::Node::default())
     }
 
+    fn leaves_snapshots_at_end() -> bool {
+        DataOf::<C>(PhantomData).has_default_transport()
+    }
+
     async fn start(log: L, context: Arc<Context<Self>>) -> Raft<C> {
         let progress = watch::Sender::new(0);
         let mut log = MonitoredLog { log, context: Arc::clone(&context), progress: progress.subscribe() };
@@ -58,9 +85,10 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Version f
             context.monitor.resumes(vote);
         }
 
+        let call = name_of_start(log.committed().await, &stored, &position);
         let config = Arc::new(config(&context.launch).validate().expect("these options are valid"));
         let raft = Raft::new(context.own().0.clone(), config, Network(Arc::clone(&context)), log, machine);
-        let raft = or_stop("Raft::new", raft.await);
+        let raft = or_stop(&call, raft.await);
         if let Some(members) = context.initial_members() {
             match raft.initialize(members).await {
                 Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {}
@@ -101,7 +129,8 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Replica<O
             Request::InstallSnapshot(json) => {
                 let (vote, meta) = decode(&json);
                 let new_file = async { Ok(cast(*self.begin_receiving_snapshot().await?)) };
-                let data = from_bytes(bytes, context.codec.as_ref(), new_file).await;
+                let is_at_end = OnOpenraft::<C, L, M>::leaves_snapshots_at_end();
+                let data = from_bytes(bytes, context.codec.as_ref(), new_file, is_at_end).await;
                 let data = or_stop("receiving a snapshot", data);
                 reply(self.install_full_snapshot(vote, Snapshot { meta, snapshot: Box::new(data) }).await)
             }

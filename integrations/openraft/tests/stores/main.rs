@@ -6,6 +6,8 @@ mod bugs;
 mod guide;
 mod map;
 mod mistakes;
+mod order;
+mod sizes;
 mod v0_10;
 mod v0_9;
 mod wal;
@@ -23,10 +25,11 @@ macro_rules! tests_of {
                 $stores
                     .state(async |machine| Ok(machine.map.clone()))
                     .query(async |machine, key: u8| Ok(machine.map.query(&key)))
+                    .compare_order()
                     .serve()
             }
 
-            fn cluster() -> Builder<Service<Map>> {
+            pub(crate) fn cluster() -> Builder<Service<Map>> {
                 Cluster::builder().server(crate::bugs::with_bugs(server(node))).service()
             }
 
@@ -38,6 +41,19 @@ macro_rules! tests_of {
             #[test]
             fn each_bug_fails_its_scenario_twice_in_the_same_way() {
                 crate::each_bug_fails(&cluster());
+            }
+
+            #[test]
+            fn a_builder_may_hold_a_lock() {
+                cluster().bug("builder_holds_lock").check_folder("tests/scenarios/install_keeps_keys.json");
+            }
+
+            #[test]
+            fn nodes_that_start_together_elect_a_leader() {
+                cluster().run_seeds((0..64).step_by(4), |cluster| {
+                    cluster.crash("all");
+                    cluster.restart("all");
+                });
             }
 
             proptest! {
@@ -73,6 +89,13 @@ tests_of!(
 
 use seaworthy_for_openraft::seaworthy::prelude::{Builder, Service};
 use std::panic::{AssertUnwindSafe, catch_unwind};
+
+#[test]
+fn a_store_on_0_9_must_seek_in_a_snapshot_that_it_receives() {
+    let cluster = on_0_9::cluster().bug("install_does_not_seek").shrink(false);
+    let report = failure_of(|| cluster.check_folder("tests/scenarios/install_keeps_keys.json"));
+    assert!(report.contains("EOF while parsing"), "{report}");
+}
 
 /// Returns the message with which a test panics.
 fn failure_of<T>(test: impl FnOnce() -> T) -> String {

@@ -10,7 +10,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use std::{fmt, mem};
+use tokio::sync::OwnedMutexGuard;
 
 /// Sets or removes a key. The answer is the value that it had.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -33,7 +35,7 @@ pub(crate) fn requests() -> impl Strategy<Value = Request> {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Map(BTreeMap<u8, u8>);
+pub(crate) struct Map(pub(crate) BTreeMap<u8, u8>);
 
 impl ServiceModel for Map {
     type Command = Request;
@@ -60,7 +62,11 @@ pub(crate) struct Machine<Meta> {
     directory: PathBuf,
     /// The saved snapshot, with the number of its entries.
     saved: Arc<Mutex<Option<(u64, Meta, Map)>>>,
-    bug: Option<Bug>,
+    /// `apply` waits for this lock.
+    pub(crate) writes: Arc<tokio::sync::Mutex<()>>,
+    /// A builder may hold it.
+    _guard: Option<Arc<OwnedMutexGuard<()>>>,
+    pub(crate) bug: Option<Bug>,
 }
 
 impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
@@ -76,6 +82,8 @@ impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
             map: Map::default(),
             directory: directory.into(),
             saved,
+            writes: Arc::default(),
+            _guard: None,
             bug: bugs::chosen(),
         })
     }
@@ -103,8 +111,41 @@ impl<Meta: Clone + Default + Serialize + DeserializeOwned> Machine<Meta> {
         }
     }
 
+    /// Returns a copy that builds a snapshot.
+    pub(crate) async fn builder(&self) -> Self {
+        let mut builder = self.clone();
+        if self.bug == Some(Bug::BuilderHoldsLock) {
+            builder._guard = Some(Arc::new(Arc::clone(&self.writes).lock_owned().await));
+        }
+        builder
+    }
+
+    /// Saves the state of a builder, which has `count` entries.
+    pub(crate) async fn build(&self, count: u64) -> io::Result<()> {
+        match self.bug {
+            Some(Bug::SlowBuildOverwrites) if self.map.0.contains_key(&9) && self.map.0.len() == 1 => {
+                tokio::time::sleep(Duration::from_secs(20)).await;
+                *self.saved.lock().unwrap() = None;
+            }
+            Some(Bug::BuilderHoldsLock) => tokio::time::sleep(Duration::from_millis(100)).await,
+            _ => {}
+        }
+        self.save(count)
+    }
+
+    /// Moves to a snapshot with `count` entries, and saves it.
+    pub(crate) fn install(&mut self, meta: Meta, map: Map, count: u64) -> io::Result<()> {
+        self.replace(meta, map);
+        let old = self.saved.lock().unwrap().clone();
+        self.save(count)?;
+        if self.bug == Some(Bug::InstallNotCurrent) {
+            *self.saved.lock().unwrap() = old;
+        }
+        Ok(())
+    }
+
     /// Saves the state after `count` entries as the snapshot, unless there is a later one.
-    pub(crate) fn save(&self, count: u64) -> io::Result<()> {
+    fn save(&self, count: u64) -> io::Result<()> {
         let mut saved = self.saved.lock().unwrap();
         if self.bug == Some(Bug::SnapshotNotKept)
             || saved.as_ref().is_some_and(|(newest, ..)| *newest >= count)

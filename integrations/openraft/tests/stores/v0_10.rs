@@ -54,6 +54,10 @@ impl<C: openraft::RaftTypeConfig> RaftLogStorage<C> for Wal {
         Ok(LogState { last_purged_log_id, last_log_id })
     }
 
+    async fn read_committed(&mut self) -> Result<Option<LogIdOf<C>>> {
+        Ok(self.committed())
+    }
+
     async fn save_vote(&mut self, vote: &C::Vote) -> Result<()> {
         Self::save_vote(self, vote)
     }
@@ -118,7 +122,7 @@ macro_rules! state_machine {
             type SnapshotData = $data;
 
             async fn build_snapshot(&mut self) -> Result<SnapshotOf<$types, $data>> {
-                self.save(self.meta.last_log_id.next_index())?;
+                self.build(self.meta.last_log_id.next_index()).await?;
                 Ok(Snapshot { meta: self.meta.clone(), snapshot: Data::of(self.map.clone())? })
             }
         }
@@ -137,6 +141,7 @@ macro_rules! state_machine {
             where
                 Entries: Stream<Item = Result<EntryResponder<$types>>> + Unpin,
             {
+                drop(self.writes.lock().await);
                 while let Some((Entry { log_id, payload }, responder)) = entries.try_next().await? {
                     self.meta.last_log_id = Some(log_id);
                     let answer =
@@ -152,12 +157,11 @@ macro_rules! state_machine {
             }
 
             async fn get_snapshot_builder(&mut self) -> Self {
-                self.clone()
+                self.builder().await
             }
 
             async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<$types>, data: $data) -> Result<()> {
-                self.replace(meta.clone(), data.into_map().await?);
-                self.save(meta.last_log_id.next_index())
+                self.install(meta.clone(), data.into_map().await?, meta.last_log_id.next_index())
             }
 
             async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<$types, $data>>> {

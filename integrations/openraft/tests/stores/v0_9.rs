@@ -1,5 +1,6 @@
 //! The stores with the traits of openraft 0.9. A snapshot's data are a cursor.
 
+use crate::bugs::Bug;
 use crate::map::{self, Answer, Map, Request};
 use crate::wal::Wal;
 use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
@@ -59,6 +60,10 @@ impl RaftLogStorage<Types> for Wal {
         Ok(self.vote())
     }
 
+    async fn read_committed(&mut self) -> Result<Option<LogId<u64>>> {
+        Ok(self.committed())
+    }
+
     async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<()> {
         stored(Self::save_vote(self, vote))
     }
@@ -84,7 +89,7 @@ impl RaftLogStorage<Types> for Wal {
 
 impl RaftSnapshotBuilder<Types> for Machine {
     async fn build_snapshot(&mut self) -> Result<Snapshot<Types>> {
-        stored(self.save(self.meta.last_log_id.next_index()))?;
+        stored(self.build(self.meta.last_log_id.next_index()).await)?;
         Ok(snapshot(self.meta.clone(), &self.map))
     }
 }
@@ -97,6 +102,7 @@ impl RaftStateMachine<Types> for Machine {
     }
 
     async fn apply<I: IntoIterator<Item = Entry<Types>>>(&mut self, entries: I) -> Result<Vec<Answer>> {
+        drop(self.writes.lock().await);
         let mut answers = Vec::new();
         for Entry { log_id, payload } in entries {
             self.meta.last_log_id = Some(log_id);
@@ -113,16 +119,19 @@ impl RaftStateMachine<Types> for Machine {
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
-        self.clone()
+        self.builder().await
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<Data>> {
         Ok(Box::default())
     }
 
-    async fn install_snapshot(&mut self, meta: &Meta, data: Box<Data>) -> Result<()> {
-        self.replace(meta.clone(), serde_json::from_reader(data).unwrap());
-        stored(self.save(meta.last_log_id.next_index()))
+    async fn install_snapshot(&mut self, meta: &Meta, mut data: Box<Data>) -> Result<()> {
+        if self.bug != Some(Bug::InstallDoesNotSeek) {
+            data.set_position(0);
+        }
+        let map = serde_json::from_reader(data).unwrap();
+        stored(self.install(meta.clone(), map, meta.last_log_id.next_index()))
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>> {

@@ -59,6 +59,17 @@ fn parse(line: &[u8]) -> Option<Change> {
     (sum == checksum(json).as_bytes()).then(|| serde_json::from_slice(json).unwrap())
 }
 
+/// Gives a change from the file the mistake of the chosen bug.
+fn misread(change: &mut Change) {
+    let Change::Entry(index, entry) = change else { return };
+    let request = entry.pointer_mut("/payload/Normal").and_then(Value::as_array_mut);
+    match (bugs::chosen(), request) {
+        (Some(Bug::EntryIsReordered), Some(request)) if !request[1].is_null() => request.reverse(),
+        (Some(Bug::IndexHasOneByte), _) => *index %= 256,
+        _ => {}
+    }
+}
+
 fn json(value: &impl Serialize) -> Value {
     serde_json::to_value(value).unwrap()
 }
@@ -78,7 +89,8 @@ impl Wal {
         let mut contents = Contents::default();
         let mut length = 0;
         for line in fs::read(&path)?.split_inclusive(|byte| *byte == b'\n') {
-            let Some(change) = parse(line) else { break };
+            let Some(mut change) = parse(line) else { break };
+            misread(&mut change);
             contents.apply(change);
             length += line.len() as u64;
         }
@@ -109,6 +121,13 @@ impl Wal {
         let contents = self.contents();
         let last = contents.entries.values().next_back().map_or(&contents.purged, |entry| &entry["log_id"]);
         (typed(&contents.purged), typed(last))
+    }
+
+    /// Returns the committed entry. A correct store of this kind knows none.
+    pub(crate) fn committed<Id: DeserializeOwned>(&self) -> Option<Id> {
+        let mut last: Value = self.ends().1.filter(|_| self.bug == Some(Bug::CommitAheadOfLog))?;
+        last["index"] = json(&(typed::<u64>(&last["index"]) + 1));
+        typed(&last)
     }
 
     pub(crate) fn entries<Entry: DeserializeOwned>(&self, range: impl RangeBounds<u64>) -> Vec<Entry> {

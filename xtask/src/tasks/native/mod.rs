@@ -85,7 +85,13 @@ pub(crate) fn for_openraft(job: &Job) -> Result<()> {
         lints::deny_warnings(job, cargo(&format!("clippy --features {feature}")))?;
     }
     let cases = job.size.pick([1, 20, 500]).to_string();
-    job.run(cargo("test --all-features").env("PROPTEST_CASES", cases).env("PROPTEST_RNG_SEED", "1")).map(drop)
+    let test = |arguments: &str| {
+        let mut command = cargo(&format!("test --all-features {arguments}"));
+        job.run(command.env("PROPTEST_CASES", &cases).env("PROPTEST_RNG_SEED", "1")).map(drop)
+    };
+    test("")?;
+    // On 0.9, a feature of openraft chooses the kind of leader id.
+    test("--features openraft_0_9/single-term-leader --test stores on_0_9::")
 }
 
 /// Returns whether this system runs native servers. If not, notes that the task is skipped.

@@ -7,7 +7,8 @@
 //! One rule goes beyond the documentation: openraft cannot recover if removed entries come back behind a
 //! state machine that has applied their successors.
 
-use crate::facts::{Configuration, Entry, LogId, Position, Sample, StoredLog, next_index};
+use crate::facts::{Configuration, Entry, LogId, Position, StoredLog, next_index};
+use crate::sample::Sample;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -105,6 +106,12 @@ fn named(id: Option<LogId>) -> String {
     id.map_or_else(|| "the position before the first entry".into(), |id| id.to_string())
 }
 
+/// Describes an entry that is not read as it was `appended`.
+pub(super) fn changed_entry(Entry { id, sample, .. }: &Entry, appended: &Sample) -> Breach {
+    let details = format!("{id} was appended as {}, but is read as {}", appended.text, sample.text);
+    Breach { rule: UNCHANGED, details }
+}
+
 impl Contract {
     pub(super) fn take(&mut self, step: Step) {
         match step {
@@ -153,6 +160,11 @@ impl Contract {
     fn keep_entries(&mut self, keeps: impl Fn(u64) -> bool) {
         self.log.retain(|index, _| keeps(*index));
         self.flushed.retain(|index, _| keeps(*index));
+    }
+
+    /// Returns an entry as it was last appended.
+    pub(super) fn appended(&self, id: LogId) -> Option<&Sample> {
+        self.appended.get(&id).map(|(sample, _)| sample)
     }
 
     /// Returns the remaining entry next to those that a call has just removed, if there is one.
@@ -215,9 +227,9 @@ impl Contract {
         let Some((appended, followed)) = self.appended.get(id) else {
             return Err(Breach { rule: UNCHANGED, details: format!("{id} was never appended") });
         };
-        require(appended == sample, UNCHANGED, || {
-            format!("{id} was appended as {}, but is read as {}", appended.text, sample.text)
-        })?;
+        if appended != sample {
+            return Err(changed_entry(entry, appended));
+        }
         require(*followed == previous, TRUNCATED, || {
             format!("{id} was appended after {}, but follows {}", named(*followed), named(previous))
         })
