@@ -18,7 +18,6 @@ const OF_OTHERS: &[&str] = &[
     "Traceback",
     "go get seaworthy",
     "_test.go",
-    "opt-level = 0",
     " at line ",
     "JUnit",
     "antithesis_assert",

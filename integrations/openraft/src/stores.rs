@@ -84,9 +84,10 @@ impl<A: Version> Stores<A> {
 
     /// Sets the functions that turn snapshot data into bytes on the sender, and back on the receiver.
     ///
-    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none. With openraft 0.9, a cursor or a file then
-    /// arrives at its end, as it does from openraft's own transport. With 0.10, it arrives at its start, and a
-    /// file has no name. A store whose transport does something else needs these functions.
+    /// `Cursor<Vec<u8>>`, `Vec<u8>` and `tokio::fs::File` need none. With openraft 0.9, a received cursor or
+    /// file is then positioned at its end, as openraft's own transport leaves it. With 0.10 or the feature
+    /// `generic-snapshot-data`, it is positioned at its start. With 0.10, a file has no name. If your
+    /// transport does something else, use these functions.
     pub fn snapshots<Bytes, Data>(
         mut self,
         to_bytes: impl Fn(A::SnapshotData) -> Bytes + Send + Sync + 'static,

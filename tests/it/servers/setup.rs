@@ -111,7 +111,10 @@ fn the_test_of_init_names_a_binary_of_the_package() {
     let append = output.lines().find(|line| line.starts_with("cat ")).expect("a command adds the profile");
     std::process::Command::new("sh").args(["-c", append]).current_dir(project.path()).status().unwrap();
     let manifest = std::fs::read_to_string(project.path().join("Cargo.toml")).expect("it is still there");
-    assert!(manifest.starts_with("[package]") && !manifest.contains("opt-level = 0"), "{manifest}");
+    assert!(
+        manifest.starts_with("[package]") && manifest.contains("sim-core = { opt-level = 2"),
+        "{manifest}"
+    );
     let (_, profile) = manifest.split_once("[profile.dev.package]\n").expect("it has a profile");
     for line in profile.lines() {
         let is_ours =

@@ -293,16 +293,18 @@ impl Monitor {
     }
 
     /// Reports values that differ only in their order. Unless that is certainly wrong, the test decides.
-    fn reordered(&self, mut breach: Breach, is_certain: bool) {
-        breach.details += "; they differ only in their order";
+    fn reordered(&self, Breach { rule, details }: Breach, is_certain: bool) {
+        // The advice comes first, because a report cuts off a long line.
+        let breach = |advice| Breach {
+            rule,
+            details: format!("values differ only in their order{advice}: {details}"),
+        };
         if is_certain {
-            report(Err(breach));
+            report(Err(breach("")));
         } else if self.compares_order {
-            breach.details += ", so sort the items or remove `.compare_order()` if that has no meaning";
-            report(Err(breach));
+            report(Err(breach(", so sort the items or remove `.compare_order()` if that has no meaning")));
         } else {
-            breach.details += ", so add `.compare_order()` before `.serve()` to make that fail";
-            warn(&breach);
+            warn(&breach(", so add `.compare_order()` before `.serve()` to make that fail"));
         }
     }
 }
