@@ -2,7 +2,7 @@
 //!
 //! Node ids and leader ids are the application's types, so they are read from their JSON.
 
-use crate::sample::Sample;
+use crate::sample::{Sample, to_json};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -32,12 +32,6 @@ impl Display for LogId {
 /// Returns the index that follows an entry, or the first index.
 pub(crate) fn next_index(id: Option<LogId>) -> u64 {
     id.map_or(0, |id| id.index + 1)
-}
-
-pub(crate) fn to_json<T: Serialize>(value: &T) -> String {
-    serde_json::to_string(value).unwrap_or_else(|error| {
-        panic!("the test needs `{}` as JSON, but {error}", std::any::type_name::<T>())
-    })
 }
 
 #[derive(Clone, Debug)]

@@ -21,7 +21,7 @@ const TIMEOUT: Duration = Duration::from_secs(4);
 pub(crate) type Json = Box<RawValue>;
 
 pub(crate) fn encode(value: &impl Serialize) -> Json {
-    RawValue::from_string(crate::facts::to_json(value)).expect("that is JSON")
+    RawValue::from_string(crate::sample::to_json(value)).expect("that is JSON")
 }
 
 /// Panics if the JSON does not fit the type, which is a mistake of the test.

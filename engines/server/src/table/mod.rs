@@ -237,7 +237,10 @@ impl ServerTable {
         let setting = self.settings.iter().find(|setting| setting.name == name)?;
         let has_type = self.typed_values.get(&(name.into(), setting.values.first()?.clone())).is_some();
         let is_listed = setting.values.iter().any(|value| value == text);
-        text.parse().ok().filter(|_| has_type && !is_listed).map(SettingValue::Number)
+        if !has_type || is_listed {
+            return None;
+        }
+        text.parse().ok().map(SettingValue::Number)
     }
 
     fn before(&self) -> &[Command] {

@@ -4,8 +4,7 @@
 //! which all replicas must agree on is `*`.
 
 use super::contract::Step;
-use crate::facts::to_json;
-use crate::sample::Sample;
+use crate::sample::{Sample, to_json};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;

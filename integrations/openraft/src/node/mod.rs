@@ -130,8 +130,8 @@ pub(crate) fn or_stop<T>(call: &str, result: Result<T, impl Display>) -> T {
     result.unwrap_or_else(|error| panic!("{call} failed: {error}"))
 }
 
-/// Names the call `Raft::new`. openraft applies the entries up to the `committed` one in it, and fails if that
-/// lies beyond both the log and the state machine.
+/// Names the call `Raft::new`. openraft applies the entries up to the `committed` one in it, and fails if
+/// that lies beyond both the log and the state machine.
 pub(crate) fn name_of_start(committed: Option<LogId>, log: &StoredLog, machine: &Position) -> String {
     let end = next_index(log.last).max(next_index(machine.last));
     match committed.filter(|id| id.index >= end) {

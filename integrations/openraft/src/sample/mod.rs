@@ -4,7 +4,6 @@ mod order;
 #[cfg(test)]
 mod tests;
 
-use crate::facts::to_json;
 use order::Order;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -74,6 +73,12 @@ pub(crate) fn keeps_order<T: Serialize + DeserializeOwned>(value: &T) -> bool {
     let sample = Sample::of(value);
     let is_same = |copy: T| Sample::of(&copy).difference(&sample) != Some(Difference::Order);
     (0..COPIES).all(|_| serde_json::from_str(&json).is_ok_and(is_same))
+}
+
+pub(crate) fn to_json<T: Serialize>(value: &T) -> String {
+    serde_json::to_string(value).unwrap_or_else(|error| {
+        panic!("the test needs `{}` as JSON, but {error}", std::any::type_name::<T>())
+    })
 }
 
 fn hash(value: &Value) -> u64 {

@@ -1,3 +1,5 @@
+//! Each kind of collection keeps its order, has none, or leaves that in doubt.
+
 use super::Difference::{Contents, DoubtfulOrder, Order};
 use super::*;
 use serde::Serializer;

@@ -125,7 +125,11 @@ impl Wal {
 
     /// Returns the committed entry. A correct store of this kind knows none.
     pub(crate) fn committed<Id: DeserializeOwned>(&self) -> Option<Id> {
-        let mut last: Value = self.ends().1.filter(|_| self.bug == Some(Bug::CommitAheadOfLog))?;
+        if self.bug != Some(Bug::CommitAheadOfLog) {
+            return None;
+        }
+
+        let mut last: Value = self.ends().1?;
         last["index"] = json(&(typed::<u64>(&last["index"]) + 1));
         typed(&last)
     }

@@ -32,7 +32,7 @@ const COARSE: [Simplify; 9] = [
     },
 ];
 
-const FINE: [Simplify; 19] = [
+const FINE: [Simplify; 18] = [
     |file| file.down.clear(),
     |file| file.pins.clear(),
     |file| file.network.links.clear(),
@@ -57,12 +57,13 @@ const FINE: [Simplify; 19] = [
             live.core = Core::All;
         }
     },
-    |file| {
-        if let End::Live(live) = &mut file.end {
-            live.queued_calls_max = None;
-        }
-    },
 ];
+
+fn with_all_calls(file: &mut Scenario) {
+    if let End::Live(live) = &mut file.end {
+        live.queued_calls_max = None;
+    }
+}
 
 fn with_full_check(file: &mut Scenario) {
     if let End::Live(live) = &mut file.end {
@@ -122,6 +123,7 @@ pub(crate) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
         changed |= attempt(reducer, plan, simplify);
     }
     changed |= attempt(reducer, plan, with_full_check);
+    changed |= attempt(reducer, plan, with_all_calls);
     changed |= fewer_drills(reducer, plan);
     changed |= reset_own_settings(reducer, plan);
     changed |= reset_options(reducer, plan, |file| &mut file.raft, &[]);
