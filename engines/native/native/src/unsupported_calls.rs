@@ -23,8 +23,6 @@ fn replacements(unsupported: &str) -> &'static [&'static str] {
     match unsupported {
         "socket(IPPROTO_MPTCP)" => &["socket"],
         "MSG_FASTOPEN" => &["connect"],
-        // The file then gets a name for a while. Any `open` would not do, because a panic opens files too.
-        "open(O_TMPFILE)" => &["unlink", "unlinkat", "rename", "renameat", "renameat2"],
         "openat2" => &["open", "openat"],
         "memfd_create(MFD_HUGETLB)" => &["memfd_create"],
         "renameat2(RENAME_EXCHANGE)" => &["rename", "renameat", "renameat2"],
@@ -126,6 +124,12 @@ impl UnsupportedCalls {
         self.close(is_optional);
     }
 
+    /// Notes that the program creates a file with a name. Other opens prove nothing, because a panic reads
+    /// files for its backtrace.
+    pub(crate) fn on_create(&mut self) {
+        self.close(|unsupported| unsupported == "open(O_TMPFILE)");
+    }
+
     fn close(&mut self, is_worked_around: impl Fn(&str) -> bool) {
         let closed = self
             .open
@@ -143,7 +147,7 @@ mod tests {
         ("socket(IPPROTO_MPTCP)", "socket"),
         ("renameat2(RENAME_EXCHANGE)", "rename renameat renameat2"),
         ("MSG_FASTOPEN", "connect"),
-        ("open(O_TMPFILE)", "unlink unlinkat rename renameat renameat2"),
+        ("open(O_TMPFILE)", ""),
         ("openat2", "open openat"),
         ("memfd_create(MFD_HUGETLB)", "memfd_create"),
         ("fchmodat2", "fchmodat chmod"),
@@ -169,7 +173,7 @@ mod tests {
 
     #[test]
     fn an_unsupported_call_is_closed_only_by_the_success_of_its_own_replacements() {
-        for name in ROWS.iter().flat_map(|(_, names)| names.split(' ')) {
+        for name in ROWS.iter().flat_map(|(_, names)| names.split_whitespace()) {
             let success = call(name, 0);
             let failure = call(name, -1);
             for (unsupported, names) in ROWS {
@@ -181,6 +185,14 @@ mod tests {
                 );
                 assert!(!is_closed_by(unsupported, |it| it.on_call(&failure)), "{unsupported}, {name}");
             }
+        }
+    }
+
+    #[test]
+    fn a_new_file_replaces_only_a_file_without_a_name() {
+        for (unsupported, _) in ROWS {
+            let is_closed = is_closed_by(unsupported, UnsupportedCalls::on_create);
+            assert_eq!(is_closed, unsupported == "open(O_TMPFILE)", "{unsupported}");
         }
     }
 

@@ -8,7 +8,7 @@ use crate::unsupported_calls::{Change, UnsupportedCalls};
 use crate::{printing, udp};
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{BusyWaits, Report, Stream, World};
-use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
+use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall, Update};
 use seaworthy_program::tracing::{self, SharedTracer};
 use seaworthy_program::{Death, Frame, Stalls};
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
@@ -97,6 +97,10 @@ impl World for ProcessWorld<'_, '_> {
         }
         self.machine.show_wake_up(self.fx);
         self.audit.on_file(&call);
+        let creates = matches!(call, FileCall::Update(Update::Open { flags, .. }, _) if flags.creates);
+        if creates && self.command.is_none() {
+            self.unsupported_calls.on_create();
+        }
         self.machine.files.call(waiter, handle, call, EPOCH, self.fx)
     }
 
