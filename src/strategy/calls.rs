@@ -32,7 +32,7 @@ const LONG_LOG_ONE_IN: u64 = 6;
 
 /// The most queued calls that all clients together begin after the healing. They test the replicas that have
 /// only just caught up.
-const LATE_CALLS: u32 = 8;
+const LATE_CALLS: u64 = 8;
 
 /// The events that each call adds to the limit of a run, for each node.
 const EVENTS_PER_CALL: u64 = 500;
@@ -132,7 +132,7 @@ impl Calls {
     /// Drops most calls that are still queued at the healing, unless the test has asked for their number.
     fn limit_late_calls(&self, scenario: &mut Scenario, clients: Clients) {
         if let (None, End::Live(live)) = (&self.count, &mut scenario.end) {
-            live.queued_calls_max = Some(LATE_CALLS / clients.count as u32);
+            live.queued_calls_max = Some(u32::try_from(LATE_CALLS / clients.count).expect("it is small"));
         }
     }
 

@@ -109,6 +109,7 @@ proptest! {
 
 #[test]
 #[ignore = "slow"]
+#[expect(clippy::print_stdout, reason = "`--nocapture` shows the figures of the manual")]
 fn most_calls_begin_before_the_healing() {
     let begun = Begun::in_runs_of(&drawn(&bank().search().commands(payments()).queries(0..3_usize), 512));
     println!("{begun:?}");

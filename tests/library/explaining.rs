@@ -180,8 +180,8 @@ fn a_field_that_equality_ignores_is_named_with_the_restore_that_lost_it() {
         &message,
         &[
             "the field `length` differs: ",
-            "then node 0 restarts from a snapshot",
-            "node 0 before: Queue { jobs: [0], length: 0 }",
+            "then node 1 restarts from a snapshot",
+            "node 1 before: Queue { jobs: [0], length: 0 }",
         ],
     );
     assert!(!message.contains(NOT_DETERMINISTIC), "{message}");

@@ -27,13 +27,14 @@ fn first_failure(search: impl Strategy<Value = Scenario>) -> Option<u32> {
     let failed = Cell::new(None);
     let _ = runner(CASES).run(&search, |scenario| {
         begun.set(begun.get() + 1);
-        check(&scenario).inspect_err(|_| failed.set(failed.get().or(Some(begun.get()))))
+        check(&scenario).inspect_err(|_| failed.set(failed.get().or_else(|| Some(begun.get()))))
     });
     failed.get()
 }
 
 #[test]
 #[ignore = "slow"]
+#[expect(clippy::print_stdout, reason = "`--nocapture` shows the figures of the manual")]
 fn the_default_search_finds_each_bug() {
     let missed = Bug::ALL.into_iter().filter(|bug| {
         bugs::choose(Some(*bug));

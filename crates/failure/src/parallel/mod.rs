@@ -280,9 +280,11 @@ mod tests {
         }
 
         fn make(&self, piece: &u64, (): &mut (), unwanted: &Unwanted) -> u64 {
-            while *piece == WRONG {
-                assert!(!unwanted.is_set(), "an injected panic");
-                std::thread::yield_now();
+            if *piece == WRONG {
+                while !unwanted.is_set() {
+                    std::thread::yield_now();
+                }
+                panic!("an injected panic");
             }
             piece + 1
         }

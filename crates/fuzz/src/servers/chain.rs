@@ -179,7 +179,8 @@ impl Chain<'_, '_> {
         if self.drawing.server.is_queue() || self.drawing.server.is_log() {
             return;
         }
-        for key in self.keys[self.keys.len().saturating_sub(KEYS_READ)..].to_vec() {
+        let last_keys = self.keys[self.keys.len().saturating_sub(KEYS_READ)..].to_vec();
+        for key in last_keys {
             self.call(Operation::Get(Keyed { key }), self.leader(), Percent(100));
         }
     }

@@ -217,7 +217,7 @@ impl TrialPlanner {
     pub fn add_trial(&mut self, run: ObservedRun<'_>, context: &TrialContext<'_>) {
         let Some(Planned { trial, moment, shared_cost, .. }) = self.planned.last().cloned() else { return };
         let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, context.node), true);
-        let cost = cost.map_or(self.budget() / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
+        let cost = cost.map_or_else(|| self.budget() / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
 
         let has_failed = !news.signatures.is_empty();
         let is_known = |it| context.known.signatures.contains(it) || self.learned.signatures.contains(it);

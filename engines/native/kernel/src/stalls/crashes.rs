@@ -23,8 +23,11 @@ impl Current<'_> {
         let stack = self.kernel.stack_of(thread, position(thread), FRAMES_MAX);
         let is_killed = matches!(end, End::Killed(_));
 
-        let has_name =
-            stack.stripped_callee.as_ref().or(stack.frames.first()).is_some_and(|frame| !frame.is_stripped());
+        let has_name = stack
+            .stripped_callee
+            .as_ref()
+            .or_else(|| stack.frames.first())
+            .is_some_and(|frame| !frame.is_stripped());
         if !has_name && let Some(registers) = thread.signals.crash_behind(end) {
             let frames = self.kernel.stack_at(thread, registers, Position::Instruction, FRAMES_MAX);
             let frames = frames.with_stripped_callee();

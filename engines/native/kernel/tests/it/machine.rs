@@ -42,6 +42,7 @@ impl Host for TestHost {
 
 /// What a test can ask of a machine.
 #[derive(Clone, Debug)]
+#[expect(clippy::large_enum_variant, reason = "a test makes few requests")]
 pub(crate) enum Request {
     Terminate,
     Input(Vec<u8>),
