@@ -1,5 +1,5 @@
 //! A store on openraft 0.9 with ten bugs, which a model wrote after public reports and without reading the
-//! search. `docs/performance.md` has the figures that these tests print.
+//! search. With `--nocapture`, the tests print the first case that each bug fails.
 
 mod application;
 mod bugs;
