@@ -154,7 +154,7 @@ pub(crate) fn go(job: &Job) -> Result<&'static Artifacts> {
 
 /// Returns the program `seaworthy-go`.
 pub(crate) fn seaworthy_go(job: &Job) -> Result<PathBuf> {
-    go(job)?.program("seaworthy-go")
+    built_or(job, "seaworthy-go", || go(job)?.program("seaworthy-go"))
 }
 
 /// Returns the program of `--built` with this name.
@@ -172,8 +172,8 @@ pub(crate) fn example(job: &Job, name: &str) -> Result<PathBuf> {
     built(job, name).map_or_else(|| examples(job)?.program(name), Ok)
 }
 
-/// Returns a program that runs in the simulator: that of `--built` if it has one, or else that of `build`.
-fn guest(job: &Job, name: &str, build: impl FnOnce() -> Result<PathBuf>) -> Result<PathBuf> {
+/// Returns the program of `--built` if that directory has it, or else the one that `build` makes.
+fn built_or(job: &Job, name: &str, build: impl FnOnce() -> Result<PathBuf>) -> Result<PathBuf> {
     built(job, name).filter(|path| path.exists()).map_or_else(build, Ok)
 }
 
@@ -191,7 +191,7 @@ pub(crate) fn cargo_for_openraft_crate(job: &Job, arguments: &str) -> Command {
 
 /// Returns the server of the store on openraft, with the profile that its server configuration names.
 pub(crate) fn openraft_store(job: &Job) -> Result<PathBuf> {
-    guest(job, "openraft-store", || {
+    built_or(job, "openraft-store", || {
         job.run(&mut cargo_for_openraft_store(job, "build"))?;
         Ok(side_target("openraft-store").join("debug/openraft-store"))
     })
@@ -200,7 +200,7 @@ pub(crate) fn openraft_store(job: &Job) -> Result<PathBuf> {
 /// Returns a program in Rust of `examples/stores`.
 pub(crate) fn of_stores(job: &Job, name: &str) -> Result<PathBuf> {
     static BUILD: Shared<Artifacts> = Shared::new();
-    guest(job, name, || BUILD.get(|| build(job, "build --release -p seaworthy-stores"))?.program(name))
+    built_or(job, name, || BUILD.get(|| build(job, "build --release -p seaworthy-stores"))?.program(name))
 }
 
 /// Returns the wasm module of the playground. The gate's is not optimised.
