@@ -81,8 +81,15 @@ impl ProcessEnd {
                 Some(format!("it ended after Seaworthy had refused `{}`", unsupported_call(fx)?))
             }
             NoVerdictReason::FalseStart | NoVerdictReason::NoMajority => {
-                let is_success = self.shell_status == Some(0);
-                let hint = if is_success { "as a daemon does" } else { "so check its `arguments` first" };
+                // The call may be one of the harmless probes with which most servers start.
+                let hint = match unsupported_call(fx) {
+                    _ if self.shell_status == Some(0) => "as a daemon does".into(),
+                    Some(call) => format!(
+                        "and after Seaworthy had refused `{call}`; if it can do without that call, check its \
+                         `arguments`"
+                    ),
+                    None => "so check its `arguments` first".into(),
+                };
                 Some(format!("it ended before the cluster had served, {hint}"))
             }
         }
