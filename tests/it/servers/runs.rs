@@ -275,3 +275,23 @@ fn a_previous_version_takes_its_keys_from_the_configuration_that_it_is_like() {
     );
     project.ends("run story.json --seed 1 --previous old", 0, &["PASS"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_healing_shortens_the_queue_of_a_client_program() {
+    needs!(native_engine);
+    let project = Project::new("queued-calls", "");
+    let started = |limit: &str| {
+        project.write_scenario(&format!(
+            r#""steps": [{{ "kill": 0 }}, {{ "repeat": {{ "times": 10,
+                "steps": [{{ "call": {{ "get": "queued", "wait": false, "within": "5s" }} }}] }} }}],
+            "end": {{ "live": {{ {limit} }} }}"#
+        ));
+        let table = project.ends("run story.json --view full", 0, &["PASS"]);
+        table.lines().filter(|line| line.contains("starts call") && line.contains("queued")).count()
+    };
+
+    assert_eq!(started(""), 10);
+    // The first call is open at the healing.
+    assert_eq!(started(r#""queued_calls_max": 2"#), 3);
+}
