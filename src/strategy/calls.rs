@@ -1,6 +1,6 @@
 //! Adds calls of a user's state machine or server to a drawn scenario.
 
-use crate::fuzz::{replace_workload, spread};
+use crate::fuzz::{Scope, replace_workload, spread};
 use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
 use crate::scenario::{Call, End, Name, Operation, ReadKind, Scenario, Step};
 use crate::testing::drawn_calls::DrawnCalls;
@@ -8,7 +8,7 @@ use crate::testing::{RunningTest, environment};
 use core::ops::RangeInclusive;
 use proptest::prelude::*;
 use proptest::test_runner::{Reason, TestRunner};
-use seaworthy_fuzz::prepend_calls;
+use seaworthy_fuzz::{prepend_calls, prepend_stranded_calls};
 use sim_core::RandomStream;
 
 const CALLS_MAX: u64 = 10_000;
@@ -29,6 +29,11 @@ const SERVER_CLIENTS: RangeInclusive<u64> = 3..=3;
 /// The further commands with which some runs of a server begin. Its log then passes index 256.
 const LONG_LOG: RangeInclusive<u64> = 240..=320;
 const LONG_LOG_ONE_IN: u64 = 6;
+
+/// The commands that some runs of a server first leave on a deposed leader. They must outnumber the entries
+/// that the next leader writes by itself.
+const STRANDED: RangeInclusive<u64> = 4..=6;
+const STRANDED_ONE_IN: u64 = 5;
 
 /// The most queued calls that all clients together begin after the healing. They test the replicas that have
 /// only just caught up.
@@ -52,6 +57,7 @@ impl Calls {
         &self,
         scenario: &mut Scenario,
         node: Option<&Declaration>,
+        scope: &Scope,
         runner: &mut TestRunner,
     ) -> Result<(), Reason> {
         let server = node.and_then(Declaration::server);
@@ -84,10 +90,20 @@ impl Calls {
         }
 
         let mut earlier = Vec::new();
-        if server.is_some() {
+        if let Some(server) = server {
             replace_workload(scenario, seed, steps);
             for _ in 0..self.draw_log_length(scenario, &mut draws) {
                 earlier.push(calls.draw(commands, runner)?);
+            }
+
+            let may_strand = self.count.is_none() && scope.allows_stranded_calls(scenario, server);
+            if may_strand && draws.one_in(STRANDED_ONE_IN) {
+                let client = scenario.callers().swap_remove(0);
+                let mut stranded = Vec::new();
+                for _ in 0..draws.between(*STRANDED.start(), *STRANDED.end()) {
+                    stranded.push(call(client.clone(), calls.draw(commands, runner)?));
+                }
+                prepend_stranded_calls(scenario, server, stranded);
             }
         } else {
             calls.remember();

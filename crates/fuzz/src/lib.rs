@@ -82,7 +82,7 @@ pub use portfolio::{draw, draw_by, draw_for};
 pub use scope::{OptionsChange, Scope, ScopeError};
 pub use seaworthy_runner::{Runs, Warnings, some_names};
 #[doc(hidden)]
-pub use servers::{prepend_calls, replace_workload};
+pub use servers::{prepend_calls, prepend_stranded_calls, replace_workload};
 pub use splice::splice;
 pub use spread::spread;
 pub use strategy::Strategy;

@@ -174,7 +174,7 @@ impl<S: ServiceModel> Search<Service<S>> {
 
     /// Sets the number of commands and queries in a run, at most 10,000. All of them are made, although the
     /// faults may end first. By default, a run draws 30 to 100, and drops most that would meet no fault. Some
-    /// runs then begin with about 300 further commands.
+    /// runs then begin with about 300 further commands, or with a few that stay on a deposed leader.
     pub const fn calls(mut self, count: RangeInclusive<u64>) -> Self {
         self.calls.count = Some(count);
         self
@@ -222,7 +222,7 @@ impl<M> Search<M> {
         let mut scenario = self.scope.draw(seed, node).map_err(|error| located(&error))?;
         scenario.events_max = Some(node.map_or(fuzz::LIMITS, fuzz::limits_for).events_max);
         if settings.case.code.machine.is_some() || settings.case.code.service.is_some() {
-            self.calls.add_to(&mut scenario, node, runner).map_err(|error| located(&error))?;
+            self.calls.add_to(&mut scenario, node, &self.scope, runner).map_err(|error| located(&error))?;
         }
         Ok(scenario)
     }

@@ -141,7 +141,7 @@ impl Scope {
         Ok(())
     }
 
-    fn allows(&self, kind: FaultKind) -> bool {
+    pub(crate) fn allows(&self, kind: FaultKind) -> bool {
         self.faults.as_ref().is_none_or(|faults| faults.contains(&kind))
     }
 

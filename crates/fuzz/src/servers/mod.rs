@@ -20,6 +20,7 @@ mod idle;
 mod operations;
 mod size;
 pub(crate) mod steps;
+mod stranded;
 #[cfg(test)]
 pub(crate) mod tests;
 pub(crate) mod victims;
@@ -27,6 +28,7 @@ mod workload;
 
 pub use callers::{prepend_calls, replace_workload};
 pub(crate) use chain::is_chain;
+pub use stranded::prepend_stranded_calls;
 
 use crate::shares::Percent;
 use crate::stream_for;
