@@ -12,6 +12,7 @@ pub(crate) fn serve(has_queries: bool) {
         .ping(async |to| to.call(Request::Ping).await.map(drop))
         .state(async |to| Ok(format!("{} applied entries", to.call(Request::Progress).await?)))
         .administer("snapshot", async |to| to.call(Request::BuildSnapshot).await.map(drop))
+        .administer("reconfigure", async |to| to.call(Request::Reconfigure).await.map(drop))
         .join(async |to, node| to.call(Request::Join(node.index as usize)).await.map(drop))
         .remove(async |to, node| to.call(Request::Remove(node.index as usize)).await.map(drop));
     if has_queries {

@@ -17,7 +17,7 @@ const DISK_MIB: u64 = 1_024;
 
 /// The values that a search varies, the default first. The targeted search begins with the last ones.
 const SETTINGS: [(&str, &[u32]); 3] =
-    [("snapshot_every", &[8, 400, 12, 25]), ("entries_kept", &[2, 0]), ("threads", &[1, 2])];
+    [("snapshot_every", &[8, 400, 12, 25]), ("entries_kept", &[2, 1_000, 0]), ("threads", &[1, 2])];
 
 /// Returns the server that runs this test on each node. Use it in place of `cluster` to add a model, or to
 /// change the server configuration: `Cluster::builder().server(server(node)).service::<Model>()`.

@@ -43,6 +43,8 @@ pub(crate) enum Request {
     /// Asks how many entries the node has applied.
     Progress,
     BuildSnapshot,
+    /// Commits the same members again, in a new entry.
+    Reconfigure,
     /// Each contains the number of a node.
     Join(usize),
     Remove(usize),

@@ -22,6 +22,8 @@ use std::fs::{self, File};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
 use std::{io, panic, process};
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
@@ -32,6 +34,9 @@ const OWN_BUG_OF_OPENRAFT: &str = "replication channel closed";
 
 /// Both versions stop with this error if they must send a snapshot, and the state machine has none.
 const NO_SNAPSHOT: &str = "snapshot not found";
+
+/// Long enough for a few requests under load.
+const BUILD_DELAY: Duration = Duration::from_millis(300);
 
 /// The types of an application. The module of each version of openraft implements this.
 pub trait Application: Sized + 'static {
@@ -108,6 +113,8 @@ pub(crate) struct Context<A: Application> {
     pub(crate) monitor: Monitor,
     /// Lets the node receive one snapshot at a time, because a store may have only one file for that.
     receiving: Mutex<()>,
+    /// Whether the next build of a snapshot waits before it begins.
+    delays_build: AtomicBool,
 }
 
 impl<A: Application> Context<A> {
@@ -118,6 +125,14 @@ impl<A: Application> Context<A> {
     /// Returns the members with which this node initialises Raft. All initial members name the same ones.
     pub(crate) fn initial_members(&self) -> Option<BTreeMap<A::NodeId, A::Node>> {
         Some(self.launch.initial_members()?.into_iter().map(|number| self.nodes[number].clone()).collect())
+    }
+
+    /// Delays every second build of a snapshot, as a busy runtime may. The state machine applies further
+    /// entries meanwhile, which the builder must leave out unless it also names them.
+    pub(crate) async fn before_build(&self) {
+        if self.delays_build.fetch_not(Ordering::Relaxed) {
+            tokio::time::sleep(BUILD_DELAY).await;
+        }
     }
 
     pub(crate) fn ip_of(&self, id: &A::NodeId) -> Ipv4Addr {
@@ -173,8 +188,15 @@ async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String 
     or_stop("creating the directory", create_directory());
     let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);
     let (machine, readers) = SharedMachine::new(machine, setup.readers);
-    let receiving = Mutex::new(());
-    let context = Arc::new(Context::<A> { launch, nodes, codec: setup.codec, machine, monitor, receiving });
+    let context = Arc::new(Context::<A> {
+        launch,
+        nodes,
+        codec: setup.codec,
+        machine,
+        monitor,
+        receiving: Mutex::new(()),
+        delays_build: AtomicBool::new(false),
+    });
 
     let serve = async {
         let raft = Arc::new(A::start(log, Arc::clone(&context)).await);
@@ -215,8 +237,8 @@ async fn answer_all<A: Version>(
 }
 
 async fn answer<A: Version>(request: Request, bytes: Vec<u8>, raft: &A::Raft, context: &Context<A>) -> Reply {
-    use Request::{InstallSnapshot, Join, Ping, Progress, Query, Remove, Write};
-    if let Write(_) | Query(_) | Ping | Join(_) | Remove(_) = request {
+    use Request::{InstallSnapshot, Join, Ping, Progress, Query, Reconfigure, Remove, Write};
+    if let Write(_) | Query(_) | Ping | Reconfigure | Join(_) | Remove(_) = request {
         // Only this refusal is certain. openraft 0.9 gives the same error for an entry that may yet commit.
         let leader = raft.leader();
         if leader.as_ref() != Some(&context.own().0) {

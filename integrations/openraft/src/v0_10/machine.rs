@@ -148,6 +148,7 @@ where
     type SnapshotData = M::SnapshotData;
 
     async fn build_snapshot(&mut self) -> io::Result<SnapshotOf<C, M::SnapshotData>> {
+        self.context.before_build().await;
         let before = Listing::now();
         let mut builder = self.builder.take().expect("openraft uses a builder once");
         let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", builder.build_snapshot().await);

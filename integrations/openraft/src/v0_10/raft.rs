@@ -143,6 +143,9 @@ where
                 Ok(encode(&response.data))
             }
             Request::BuildSnapshot => reply(raft.trigger().snapshot().await),
+            Request::Reconfigure => {
+                reply(raft.change_membership(ChangeMembers::AddVoterIds([].into()), false).await.map(done))
+            }
             Request::Join(number) => {
                 // The node starts after this change, so it cannot catch up as a learner first.
                 let change = ChangeMembers::AddVoters([context.nodes[number].clone()].into());

@@ -139,6 +139,7 @@ where
     M: RaftStateMachine<C>,
 {
     async fn build_snapshot(&mut self) -> Result<Snapshot<C>, StorageError<C::NodeId>> {
+        self.context.before_build().await;
         let before = Listing::now();
         let mut builder = self.builder.take().expect("openraft uses a builder once");
         let snapshot = or_stop("RaftSnapshotBuilder::build_snapshot", builder.build_snapshot().await);

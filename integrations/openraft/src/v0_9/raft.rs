@@ -139,6 +139,9 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> Replica<O
                 reply(self.client_write(decode(&json)).await.map(|response| response.data))
             }
             Request::BuildSnapshot => reply(self.trigger().snapshot().await),
+            Request::Reconfigure => {
+                reply(self.change_membership(ChangeMembers::AddVoterIds([].into()), false).await.map(done))
+            }
             Request::Join(number) => {
                 // The node starts after this change, so it cannot catch up as a learner first.
                 let change = ChangeMembers::AddVoters([context.nodes[number].clone()].into());

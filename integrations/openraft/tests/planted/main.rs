@@ -24,8 +24,10 @@ fn node() -> TestNode<Types> {
 
 /// Returns the number of the first case that fails with a bug, and the first lines of its report.
 fn first_failure(bug: &str) -> Option<(u32, String)> {
-    let server = server(node).environment([("STORE_BUG", bug)]);
-    let search = Cluster::builder().server(server).service::<NoModel<Request>>().shrink(false).search();
+    let chosen = "{% for name in bugs if bugs[name] %}{{ name }}{% endfor %}";
+    let server = server(node).bugs([(bug, "A bug of the store.")]).environment([("STORE_BUG", chosen)]);
+    let cluster = Cluster::builder().server(server).service::<NoModel<Request>>();
+    let search = cluster.bug(bug).shrink(false).search();
     let config = ProptestConfig { cases: CASES, rng_seed: RngSeed::Fixed(1), ..cases(CASES) };
 
     let begun = Cell::new(0);

@@ -28,6 +28,8 @@ pub(crate) enum Bug {
     InstallDoesNotSeek,
     /// This is no bug: openraft lets a builder keep `apply` waiting until it is dropped.
     BuilderHoldsLock,
+    /// This is no bug either, but the simulator does not support `O_TMPFILE`.
+    OpensUnnamedFile,
 }
 
 /// The name of each bug, and texts that its report must have.
@@ -54,8 +56,8 @@ pub(crate) const REPORTS: [(&str, &[&str]); 17] = [
 /// Lets `Builder::bug` choose the bug of this server's nodes.
 pub(crate) fn with_bugs(server: Server) -> Server {
     let chosen = "{% for name in bugs if bugs[name] %}{{ name }}{% endfor %}";
-    let names =
-        REPORTS.map(|(name, _)| name).into_iter().chain(["install_does_not_seek", "builder_holds_lock"]);
+    let others = ["install_does_not_seek", "builder_holds_lock", "opens_unnamed_file"];
+    let names = REPORTS.map(|(name, _)| name).into_iter().chain(others);
     server.bugs(names.map(|name| (name, "A bug of the stores."))).environment([("STORE_BUG", chosen)])
 }
 

@@ -97,6 +97,13 @@ fn a_store_on_0_9_must_seek_in_a_snapshot_that_it_receives() {
     assert!(report.contains("EOF while parsing"), "{report}");
 }
 
+#[test]
+fn a_store_that_needs_an_unsupported_call_is_told_which() {
+    let cluster = on_0_9::cluster().bug("opens_unnamed_file");
+    let report = failure_of(|| cluster.check_folder("tests/scenarios/cannot_reopen.json"));
+    assert!(report.contains("open(O_TMPFILE)"), "{report}");
+}
+
 /// Returns the message with which a test panics.
 fn failure_of<T>(test: impl FnOnce() -> T) -> String {
     let Err(panic) = catch_unwind(AssertUnwindSafe(test)) else { panic!("the test passes") };

@@ -78,11 +78,22 @@ fn typed<T: DeserializeOwned>(value: &Value) -> T {
     T::deserialize(value).unwrap()
 }
 
+/// Opens a file with `O_TMPFILE`. The stores run only on Linux, but compile everywhere.
+fn open_unnamed_file(directory: &Path) -> io::Result<File> {
+    let mut options = File::options();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::custom_flags(&mut options, 0o20_200_000);
+    options.write(true).open(directory)
+}
+
 impl Wal {
     pub(crate) fn open(directory: &Path) -> io::Result<Self> {
         let path = directory.join("log");
         if bugs::chosen() == Some(Bug::CannotReopen) && path.exists() {
             return Err(io::Error::other("the log exists"));
+        }
+        if bugs::chosen() == Some(Bug::OpensUnnamedFile) {
+            open_unnamed_file(directory)?;
         }
         let file = File::options().create(true).append(true).open(&path)?;
 
