@@ -184,18 +184,24 @@ impl PrintedEvents {
 
 #[cfg(test)]
 mod tests {
-    use super::{DeclaredEvents, Members, Obstacle, PrintedEvents, ProcessId, VirtualTime};
+    use super::{DeclaredEvents, EventKind, Members, Obstacle, PrintedEvents, ProcessId, VirtualTime};
     use crate::violation::Property;
 
     /// Plays steps such as `0 append 2 1`, for the index 2 and the term 1. Returns the violated properties.
     fn check(steps: &str) -> Result<Vec<Property>, Obstacle> {
-        let declared = DeclaredEvents { tells: DeclaredEvents::USUAL.into(), differences: Vec::new() };
+        let mut tells = Vec::from(DeclaredEvents::USUAL);
+        tells.extend(steps.contains("install").then_some(EventKind::Install));
+        let declared = DeclaredEvents { tells, differences: Vec::new() };
         let mut events = PrintedEvents::new(&declared, 3, &Members::voters(3));
         for step in steps.split(',') {
             let words = Vec::from_iter(step.split_whitespace());
             let node = ProcessId(words[0].parse().unwrap());
             let fields = match words[1..] {
                 ["append", index, term] => format!(r#""append","index":{index},"term":{term},"command":"a""#),
+                ["append", index, term, command] => {
+                    format!(r#""append","index":{index},"term":{term},"command":"{command}""#)
+                }
+                ["install", index, term] => format!(r#""install","index":{index},"term":{term}"#),
                 ["commit", index] => format!(r#""commit","index":{index}"#),
                 [role, term] => format!(r#""role","role":"{role}","term":{term}"#),
                 _ => {
@@ -218,6 +224,14 @@ mod tests {
     fn a_crash_may_take_the_end_of_a_log_and_a_term() {
         let steps = "0 candidate 5, 0 crash, 0 leader 2, 0 append 2 2, 1 append 2 2, 0 commit 2";
         assert_eq!(after_two_entries(steps), Some(vec![]));
+    }
+
+    #[test]
+    fn a_snapshot_covers_the_committed_entry_and_not_one_that_its_leader_has_lost() {
+        let steps =
+            "0 crash, 0 leader 1, 0 append 2 1 b, 1 append 2 1 b, 0 commit 2, 2 follower 1, 2 install";
+        assert_eq!(after_two_entries(&format!("{steps} 2 1")), Some(vec![]));
+        assert!(after_two_entries(&format!("{steps} 2 2")).unwrap().contains(&Property::SnapshotConsistency));
     }
 
     #[test]

@@ -16,7 +16,7 @@ mod restarts;
 use crate::cluster_state::{Differences, DiskState, LogState, NodeState};
 use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
-use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
+use crate::record::{Hash64, MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
 use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, facts_of, hash};
 use seaworthy_import::events::message_matching::{MessageMatcher, Received};
@@ -355,6 +355,14 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
         }
     }
 
+    /// Returns the hash of the log that ends with an entry. The committed log comes first: a leader that goes
+    /// on in its term after a restart may have lost another entry with that index and term.
+    fn known_prefix(&self, index: u64, term: u64) -> Option<Hash64> {
+        let committed = self.judge.committed_log();
+        let prefix = if committed.term_at(index) == Some(term) { committed.prefix_at(index) } else { None };
+        prefix.or_else(|| self.prefixes.get(&(index, term)).copied())
+    }
+
     fn snapshot(&mut self, at: VirtualTime, node: ProcessId, covered: &Covered, installs: bool) {
         if !installs {
             self.skip_unseen_entries(node, covered.index);
@@ -363,7 +371,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
         let own = &self.node(node).log;
         let committed = self.judge.committed_log();
         let own = if installs { None } else { own.prefix_at(covered.index) };
-        let known = self.prefixes.get(&(covered.index, covered.term)).copied();
+        let known = self.known_prefix(covered.index, covered.term);
         // If the event has no configuration, the current one applies.
         let members = committed.members_at(covered.index).unwrap_or(&self.node(node).members).clone();
         let facts = Box::new(facts_of(covered, own.or(known), &members));

@@ -56,9 +56,7 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
                 |facts: &&Arc<SnapshotFacts>| (facts.index, facts.term) == (covered.index, covered.term);
             match [&durable.snapshot, &held].into_iter().flatten().find(is_it) {
                 Some(facts) => (**facts).clone(),
-                None => {
-                    facts_of(covered, self.prefixes.get(&(covered.index, covered.term)).copied(), &members)
-                }
+                None => facts_of(covered, self.known_prefix(covered.index, covered.term), &members),
             }
         });
         // A state machine on disk counts as a snapshot, although the node does not call it one.
@@ -72,11 +70,9 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
             _ => durable.log.last_index(),
         };
         let last_hash = match found.last_term {
-            Some(term) if life > 1 && durable.log.term_at(last_index) != Some(term) => self
-                .prefixes
-                .get(&(last_index, term))
-                .copied()
-                .unwrap_or_else(|| unknown_log(last_index, term)),
+            Some(term) if life > 1 && durable.log.term_at(last_index) != Some(term) => {
+                self.known_prefix(last_index, term).unwrap_or_else(|| unknown_log(last_index, term))
+            }
             _ => durable.log.prefix_at(last_index).unwrap_or_else(|| unknown_log(last_index, 0)),
         };
 
