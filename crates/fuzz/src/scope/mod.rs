@@ -17,7 +17,7 @@ pub use error::ScopeError;
 use crate::portfolio::{draw_sized, draw_sized_for};
 use crate::{FaultKind, Strategy, crashes, duration, fault_kinds, servers, stream_for};
 use core::fmt;
-use seaworthy_node::Declaration;
+use seaworthy_node::{Declaration, ServerOffer};
 use seaworthy_scenario::{NODES_MAX, RaftOptions, Scenario, Seed, Step};
 use sim_core::Span;
 use std::sync::Arc;
@@ -101,6 +101,15 @@ impl Scope {
         fault_kinds::OF_QUORUM_ENDING.iter().all(|kind| self.allows(*kind))
     }
 
+    /// Returns whether a scenario that this scope has drawn may begin with calls to a deposed leader.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn allows_stranded_calls(&self, scenario: &Scenario, server: &ServerOffer) -> bool {
+        let allows_faults = self.allows(FaultKind::Partitions) && self.allows(FaultKind::Crashes);
+        let can_depose = server.names_leader() && server.roles.len() <= 1 && scenario.nodes >= 3;
+        allows_faults && can_depose && self.duration_max.is_none() && !scenario.program.while_forming
+    }
+
     fn allows_steps(&self, steps: &[Step]) -> bool {
         // Every trial restarts the nodes that are down, which is no fault.
         steps.iter().filter(|step| !matches!(step, Step::Restart(_))).all(|step| {
@@ -141,7 +150,7 @@ impl Scope {
         Ok(())
     }
 
-    pub(crate) fn allows(&self, kind: FaultKind) -> bool {
+    fn allows(&self, kind: FaultKind) -> bool {
         self.faults.as_ref().is_none_or(|faults| faults.contains(&kind))
     }
 

@@ -6,7 +6,6 @@
 use super::faults::end_of_partition;
 use super::steps::{administer, await_leader, election_time, name, partition_into, plain_operations};
 use crate::shares::Percent;
-use crate::{FaultKind, Scope};
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{Call, Nodes, Pick, Scenario, Sleep, Step, Target};
 
@@ -15,17 +14,6 @@ const DEPOSED: &str = "deposed_leader";
 
 /// The time for all commands to that leader. It must still believe that it leads.
 const STRANDING: Percent = Percent(40);
-
-impl Scope {
-    /// Returns whether a scenario that this scope has drawn may begin with [`prepend_stranded_calls`].
-    #[doc(hidden)]
-    #[must_use]
-    pub fn allows_stranded_calls(&self, scenario: &Scenario, server: &ServerOffer) -> bool {
-        let allows_faults = self.allows(FaultKind::Partitions) && self.allows(FaultKind::Crashes);
-        let can_depose = server.names_leader() && server.roles.len() <= 1 && scenario.nodes >= 3;
-        allows_faults && can_depose && self.duration_max.is_none() && !scenario.program.while_forming
-    }
-}
 
 /// Cuts the leader off before the first step, and gives it these calls. It then returns to a new leader,
 /// performs each administrative operation, and restarts.
