@@ -105,7 +105,8 @@ impl Scope {
     #[doc(hidden)]
     #[must_use]
     pub fn allows_stranded_calls(&self, scenario: &Scenario, server: &ServerOffer) -> bool {
-        let allows_faults = self.allows(FaultKind::Partitions) && self.allows(FaultKind::Crashes);
+        let kinds = [FaultKind::Partitions, FaultKind::Crashes, FaultKind::Operations];
+        let allows_faults = kinds.into_iter().all(|kind| self.allows(kind));
         let can_depose = server.names_leader() && server.roles.len() <= 1 && scenario.nodes >= 3;
         allows_faults && can_depose && self.duration_max.is_none() && !scenario.program.while_forming
     }

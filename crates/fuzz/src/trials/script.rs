@@ -28,7 +28,9 @@ pub(super) struct Script<'a> {
 impl<'a> Script<'a> {
     pub(super) fn new(scenario: Scenario, server: &'a ServerOffer) -> Self {
         let with_calls = |name: Name| {
-            let calls = Vec::from_iter(calls_of(&name, &scenario).cloned());
+            // A trial may lack the step that names the node of a call.
+            let to_any_node = |call: &Call| Call { to: None, ..call.clone() };
+            let calls = Vec::from_iter(calls_of(&name, &scenario).map(to_any_node));
             (name, calls)
         };
         // Beside a workload, the calls are those of a chain.

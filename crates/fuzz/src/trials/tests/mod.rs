@@ -8,7 +8,7 @@ use super::overlaps::{Held, Work};
 use super::templates::tests::word;
 use super::*;
 use crate::servers::tests::{hit_roles, linux_server, offering_everything, with_roles};
-use crate::{FaultKind, Scope, Strategy, draw_for, replace_workload};
+use crate::{FaultKind, Scope, Strategy, draw_for, prepend_stranded_calls, replace_workload};
 use seaworthy_checker::record::{Assertion, AssertionKind, ProgramNote, Record};
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_runner::Run;
@@ -130,6 +130,29 @@ fn a_trial_keeps_the_clients_of_a_test_and_repeats_none_of_their_calls() {
         let scenario = word.parse::<Trial>().unwrap().scenario(drawn.clone(), &node).unwrap();
         assert_eq!(scenario.callers(), drawn.callers(), "{word}");
         assert!(calls.iter().all(|call| scenario.steps.iter().filter(|step| *step == call).count() <= 1));
+    }
+}
+
+#[test]
+fn a_run_that_begins_with_stranded_calls_has_trials_and_needs_their_kinds_of_fault() {
+    let node = offering_everything();
+    let server = node.server().unwrap();
+    let call = |number: u8| Call::of(Operation::Execute(format!("{number}")));
+    let mut drawn = Scope { nodes: Some(vec![3]), ..Scope::default() }.draw(1, Some(&node)).unwrap();
+    drawn.test_code.model = true;
+    drawn.program.while_forming = false;
+    replace_workload(&mut drawn, 1, (0..8).map(call).map(Step::Call).collect());
+
+    let needed = [FaultKind::Partitions, FaultKind::Crashes, FaultKind::Operations];
+    for excluded in FaultKind::ALL {
+        let faults = Some(FaultKind::ALL.into_iter().filter(|kind| *kind != excluded).collect());
+        let is_allowed = Scope { faults, ..Scope::default() }.allows_stranded_calls(&drawn, server);
+        assert_eq!(is_allowed, !needed.contains(&excluded), "{excluded:?}");
+    }
+
+    prepend_stranded_calls(&mut drawn, server, (8..12).map(call).collect());
+    for word in ["restart", "random+kill,0,1,0,0", "restart+crash,0,1,0,0"] {
+        word.parse::<Trial>().unwrap().scenario(drawn.clone(), &node).expect(word);
     }
 }
 
