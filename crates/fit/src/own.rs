@@ -80,16 +80,27 @@ fn lacking_among(chosen: &BTreeMap<String, String>, node: &Declaration) -> Optio
             return Some(format!("has no setting `{}`{hint}", escaped(name)));
         };
         if !accepts(node, setting, value) {
-            let values = setting.values.join(", ");
-            return Some(escaped(&format!("has no value `{value}` for `{name}`: expected one of {values}")));
+            let expected = if takes_numbers(node, setting) {
+                format!("a whole number from 0 to {}", u32::MAX)
+            } else {
+                format!("one of {}", setting.values.join(", "))
+            };
+            return Some(escaped(&format!("has no value `{value}` for `{name}`: expected {expected}")));
         }
     }
     None
 }
 
-/// Returns whether a scenario may choose a value. If a server lists only whole numbers, any other will do.
+/// Returns whether a scenario may choose a value.
 fn accepts(node: &Declaration, setting: &Setting, value: &String) -> bool {
-    let is_whole = |text: &String| text.parse::<u32>().is_ok_and(|number| number.to_string() == *text);
-    let takes_numbers = node.server().is_some() && setting.values.iter().all(is_whole);
-    setting.values.contains(value) || takes_numbers && is_whole(value)
+    setting.values.contains(value) || takes_numbers(node, setting) && is_whole(value)
+}
+
+/// Returns whether a server lists only whole numbers for a setting. Any other one will then do.
+fn takes_numbers(node: &Declaration, setting: &Setting) -> bool {
+    node.server().is_some() && setting.values.iter().all(|value| is_whole(value))
+}
+
+fn is_whole(text: &str) -> bool {
+    text.parse::<u32>().is_ok_and(|number| number.to_string() == text)
 }
