@@ -43,7 +43,7 @@ pub(crate) enum Request {
     /// Asks how many entries the node has applied.
     Progress,
     BuildSnapshot,
-    /// Commits the same members again, in a new entry.
+    /// Commits a new membership entry with the same voters.
     Reconfigure,
     /// Each contains the number of a node.
     Join(usize),

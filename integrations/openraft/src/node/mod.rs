@@ -128,7 +128,7 @@ impl<A: Application> Context<A> {
     }
 
     /// Delays every second build of a snapshot, as a busy runtime may. The state machine applies further
-    /// entries meanwhile, which the builder must leave out unless it also names them.
+    /// entries meanwhile, but the snapshot's data must match its last log id.
     pub(crate) async fn before_build(&self) {
         if self.delays_build.fetch_not(Ordering::Relaxed) {
             tokio::time::sleep(BUILD_DELAY).await;
@@ -165,6 +165,7 @@ pub(crate) fn run<A: Version>(setup: Setup<A>, launch: Launch) -> ! {
         process::exit(101);
     }));
 
+    assert!(launch.threads > 0, "the setting `threads` must be at least 1");
     // Stores may call `block_in_place`, which needs this kind of runtime.
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(launch.threads).enable_all().build();
