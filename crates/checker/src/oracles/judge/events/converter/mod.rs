@@ -12,15 +12,16 @@
 mod applying;
 mod batches;
 mod restarts;
+mod snapshots;
 
 use crate::cluster_state::{Differences, DiskState, LogState, NodeState};
 use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
-use crate::record::{Hash64, MessageFacts, Note, Record, SnapshotFacts};
+use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
-use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, facts_of, hash};
+use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, hash};
 use seaworthy_import::events::message_matching::{MessageMatcher, Received};
-use seaworthy_import::events::{Covered, Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };
@@ -355,44 +356,6 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
         }
     }
 
-    /// Returns the hash of the log that ends with an entry. The committed log comes first: a leader that goes
-    /// on in its term after a restart may have lost another entry with that index and term.
-    fn known_prefix(&self, index: u64, term: u64) -> Option<Hash64> {
-        let committed = self.judge.committed_log();
-        let prefix = if committed.term_at(index) == Some(term) { committed.prefix_at(index) } else { None };
-        prefix.or_else(|| self.prefixes.get(&(index, term)).copied())
-    }
-
-    fn snapshot(&mut self, at: VirtualTime, node: ProcessId, covered: &Covered, installs: bool) {
-        if !installs {
-            self.skip_unseen_entries(node, covered.index);
-        }
-
-        let own = &self.node(node).log;
-        let committed = self.judge.committed_log();
-        let own = if installs { None } else { own.prefix_at(covered.index) };
-        let known = self.known_prefix(covered.index, covered.term);
-        // If the event has no configuration, the current one applies.
-        let members = committed.members_at(covered.index).unwrap_or(&self.node(node).members).clone();
-        let facts = Box::new(facts_of(covered, own.or(known), &members));
-        let index = facts.index;
-        let prefix = facts.log;
-        self.prefixes.entry((covered.index, covered.term)).or_insert(prefix);
-        self.keep_end(covered.index, covered.term);
-        self.note(at, node, if installs { Note::Installed(facts) } else { Note::Snapshot(facts) });
-        self.write_with(at, node, None, None, &|write| Note::PersistSnapshot { write, index });
-    }
-
-    fn compact(&mut self, at: VirtualTime, node: ProcessId, base: u64) {
-        self.skip_unseen_entries(node, base);
-        if let Some(term) = self.node(node).log.term_at(base) {
-            self.keep_end(base, term);
-        }
-        self.note(at, node, Note::Compacted { base });
-        self.write_with(at, node, None, None, &|write| Note::PersistCompacted { write, base });
-        self.forget_prefixes();
-    }
-
     /// Removes a range at the beginning or the end of a log.
     fn delete(&mut self, at: VirtualTime, node: ProcessId, from: u64, to: u64) -> Result<(), String> {
         let known = self.node(node);
@@ -403,13 +366,6 @@ impl<O: Observer<MessageFacts, Note>> Converter<O> {
             return Err(format!("`to`: found {to}, expected {expected}"));
         }
         self.infer(at, node, Evidence::Deleted { from, to }, None)
-    }
-
-    fn keep_end(&mut self, index: u64, term: u64) {
-        self.ends.insert((index, term));
-        if self.ends.len() > ENDS_MAX {
-            self.ends.pop_first();
-        }
     }
 
     /// Forgets hashes below every log, once there are many.
