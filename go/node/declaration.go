@@ -86,6 +86,7 @@ const (
 	AlwaysChecksQuorum   Difference = "always_checks_quorum"   // A leader without a quorum steps down, even without CheckQuorum.
 	AlwaysPreVotes       Difference = "always_pre_votes"       // A node asks for pre-votes, even without PreVote.
 	Bootstraps           Difference = "bootstraps"             // A cluster begins in term 1, with its configuration at index 1.
+	OwnTimers            Difference = "own_timers"             // The node keeps its election timer, and may ignore Campaign.
 )
 
 // A Convention says how a node works. Seaworthy adapts to it.

@@ -39,6 +39,8 @@ named_enum! {
         /// The state machine sees no no-ops and no configurations, as in hashicorp/raft. Only event files
         /// need it: a simulated node hands every entry to its host.
         AppliesOnlyCommands "applies_only_commands" "applies no no-ops or configurations";
+        /// The node keeps its election timer to itself, and may ignore a request to campaign.
+        OwnTimers "own_timers" "keeps its own timers";
     }
 }
 
