@@ -6,6 +6,7 @@ use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
 use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Occasion, model};
+use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
@@ -236,6 +237,18 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
     #[inline]
     fn cancel_timer(&mut self, timer: Timer) {
         self.fx.cancel_timer(timer_id(timer));
+    }
+
+    fn set_wake_up(&mut self, delay_ns: u64) {
+        self.fx.set_quiet_timer(WAKE, Span::from_nanos(delay_ns));
+    }
+
+    fn record_wake_up(&mut self) {
+        self.fx.record_timer(WAKE);
+    }
+
+    fn discount_wake_up(&mut self) {
+        self.fx.count_as_poll();
     }
 
     #[inline(always)]
