@@ -12,6 +12,7 @@ mod determinism;
 mod diagnosis;
 mod evidence;
 mod inspections;
+mod on_tokio;
 mod remedy;
 mod server;
 mod steps;
@@ -155,7 +156,10 @@ fn take(
     let remedy = muted(programs, || may_have_remedy.then(|| Remedy::find(step, implementation))).flatten();
     let mistakes = remedy.as_ref().map_or_else(|| vec![mistake], |remedy| remedy.mistakes(mistake));
     let interface = if implementation.is_in_child_process() { Interface::Protocol } else { Interface::Trait };
-    let advice = mistakes.iter().map(|mistake| mistake.advice(interface));
+    let advice = mistakes.iter().map(|mistake| match on_tokio::advice(*mistake) {
+        Some(text) if node.abilities().runs_on_tokio => text.to_string(),
+        _ => mistake.advice(interface),
+    });
     let advice = remedy.map(|remedy| remedy.sentence(interface)).into_iter().chain(advice).collect();
 
     let run = Replay { scenario: Some(format!("example:{GROUP}{}", step.name).into()), ..replay.clone() };
