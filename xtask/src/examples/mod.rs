@@ -10,6 +10,7 @@ pub(crate) mod pysyncobj;
 pub(crate) mod python;
 pub(crate) mod raft_rs;
 pub(crate) mod small_raft;
+pub(crate) mod small_tokio_raft;
 
 use crate::builds;
 use crate::job::Job;
