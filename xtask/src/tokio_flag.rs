@@ -1,8 +1,8 @@
 //! Builds the packages that need `--cfg tokio_unstable`, without compiling our other crates again.
 //!
 //! RUSTFLAGS would reach every crate. So this program wraps the compiler, and adds the flag only for the two
-//! crates that read it. Cargo does not notice a wrapper. An override of tokio's profile therefore gives tokio,
-//! and all that uses it, other file names than in a build without the flag.
+//! crates that read it. Cargo does not notice a wrapper. An override of tokio's profile therefore gives
+//! tokio, and all that uses it, other file names than in a build without the flag.
 
 use crate::builds;
 use crate::job::Job;

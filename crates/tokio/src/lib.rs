@@ -18,10 +18,10 @@
 //!
 //! | path in `src/` | contents |
 //! |---|---|
-//! | `adapter.rs` | the trait |
+//! | `adapter/` | the trait |
+//! | `adapter/server/` | calls, storage, and the reports that follow from them |
 //! | `node.rs`, `clock.rs` | turn the simulator's events into tasks, and its time into tokio's |
 //! | `runtime/` | runs tokio until it is idle; panics, endless loops and blocking tasks |
-//! | `server/` | calls, storage, and the reports that follow from them |
 
 #![allow(unexpected_cfgs, reason = "users set `tokio_unstable`, and no other crate of ours reads it")]
 
@@ -30,14 +30,13 @@ mod clock;
 mod node;
 mod random;
 mod runtime;
-mod server;
 #[cfg(test)]
 mod tests;
 
+pub use adapter::server::{NoReply, Server, Status, Written};
 pub use adapter::{Adapter, reply_facts};
 pub use node::implementation;
 pub use random::random;
-pub use server::{NoReply, Server, Status, Written};
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,9 +1,9 @@
 //! An adapter as a node of the simulator: each event lets time pass, spawns or wakes a task, and runs the
 //! tasks until they are idle.
 
+use crate::adapter::server::Packet;
 use crate::clock::{Clock, Elapsed};
 use crate::runtime::{NO_FLAG, Runtime};
-use crate::server::Packet;
 use crate::{Adapter, Server};
 use seaworthy_node::{
     Convention, Declaration, Difference, Event, Host, Implementation, MessageFacts, Node, NodeId, Start,
@@ -78,7 +78,9 @@ impl<A: Adapter> Node for TokioNode<A> {
         let inbox = Inbox { server, adapter, waiting: VecDeque::new() };
         let mut node = Self { runtime, clock: Clock::new(start, host.now()), inbox };
         node.runtime.run(Elapsed::default(), || {
-            first_task.take().map(tokio::spawn);
+            if let Some(task) = first_task.take() {
+                tokio::spawn(task);
+            }
             node.inbox.dispatch()
         });
         node.inbox.server.end_event(host);
@@ -165,6 +167,7 @@ async fn pass_on<A: Adapter>(
     event: Event<Packet<A>>,
 ) {
     let adapter = adapter.get().expect("events wait for the start");
+
     match event {
         Event::Message { from, message: Packet::Request { call, request } } => {
             let facts = A::describe(&request);
@@ -180,8 +183,16 @@ async fn pass_on<A: Adapter>(
         }
         event => {
             let event = event.map(|_| unreachable!("a reply goes to its call"));
-            if let Err(reason) = adapter.handle(event).await {
-                server.refuse_event(number, reason);
+            let Err(reason) = adapter.handle(event.clone()).await else { return };
+            match event {
+                Event::Read { id, .. } => server.refuse_read(id),
+                Event::Change(_)
+                | Event::Transfer { .. }
+                | Event::HandOver { .. }
+                | Event::SendSnapshot { .. } => {
+                    server.refuse_event(number, reason);
+                }
+                _ => {}
             }
         }
     }

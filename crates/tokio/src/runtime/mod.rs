@@ -23,8 +23,8 @@ const POLLS_MAX: u32 = 200_000;
 /// Why no node can run in a build without tokio's flag.
 pub(crate) const NO_FLAG: &str = "\
 this program was built without `--cfg tokio_unstable`, so tokio takes no seed and no run would repeat
-put `rustflags = [\"--cfg\", \"tokio_unstable\"]` under `[build]` in .cargo/config.toml, and run Cargo in that \
-package's directory
+put `rustflags = [\"--cfg\", \"tokio_unstable\"]` under `[build]` in .cargo/config.toml, and run Cargo in \
+that package's directory
 if RUSTFLAGS, CARGO_ENCODED_RUSTFLAGS or the `rustflags` of a `[target]` table is set, Cargo ignores that \
 line: add the flag there too";
 

@@ -1,8 +1,8 @@
 //! Calls between nodes, and answers to clients.
 
 use super::{MS, Probe, Rig, append, millis, setup, start};
-use crate::server::Packet;
-use seaworthy_node::{Action, Event, MessageFacts, NodeId, Payload, Refusal};
+use crate::adapter::server::Packet;
+use seaworthy_node::{Action, Event, MessageFacts, NodeId, Payload, ReadId, ReadMode, Refusal};
 
 async fn call_twice(probe: Probe) {
     probe.log(format!("{:?}", probe.server.call(NodeId(1), append(1, 0)).await));
@@ -80,4 +80,12 @@ fn a_late_refusal_names_its_proposal_or_is_dropped() {
         panic!("{actions:?}")
     };
     assert_eq!(command.as_slice(), b"slow");
+}
+
+#[test]
+fn an_error_refuses_a_read_and_means_nothing_for_an_event_without_an_answer() {
+    let mut rig = Rig::new(|_| async {});
+    rig.handle(Event::Campaign);
+    rig.handle(Event::Read { id: ReadId(3), mode: ReadMode::Index });
+    assert!(matches!(rig.take_actions()[..], [Action::RefuseRead(ReadId(3))]));
 }

@@ -5,8 +5,8 @@ mod reports;
 mod runtime;
 mod storage;
 
+use crate::adapter::server::Packet;
 use crate::node::{Settings, TokioNode};
-use crate::server::Packet;
 use crate::{Adapter, Server, Status, lock, reply_facts};
 use core::convert::Infallible;
 use seaworthy_node::{
@@ -70,9 +70,9 @@ impl Adapter for Probe {
         Err(Refusal::NotLeader { leader: None })
     }
 
-    /// Refuses a transfer after as many milliseconds as the id of its target says.
+    /// Refuses a transfer after as many milliseconds as the id of its target says, and all else at once.
     async fn handle(&self, event: Event<Infallible>) -> Result<(), Refusal> {
-        let Event::Transfer { to } = event else { return Ok(()) };
+        let Event::Transfer { to } = event else { return Err(Refusal::NoSnapshot) };
         sleep(millis(to.0.into())).await;
         Err(Refusal::NotAMember(to))
     }
@@ -85,8 +85,8 @@ impl Adapter for Probe {
         *request
     }
 
-    fn describe_reply(request: MessageFacts, &(term, is_success): &(u64, bool)) -> MessageFacts {
-        reply_facts(request, term, is_success)
+    fn describe_reply(request: MessageFacts, reply: &(u64, bool)) -> MessageFacts {
+        reply_facts(request, reply.0, reply.1)
     }
 }
 

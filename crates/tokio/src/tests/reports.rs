@@ -47,8 +47,8 @@ fn without_a_status_each_role_precedes_its_first_action() {
     });
     assert_eq!(
         words(&mut rig),
-        "vote, Candidate 1, send, vote, Candidate 2, send, Leader 2, log, Follower 3, vote, vote, Candidate 4, \
-         send, send, Leader 4, send"
+        "vote, Candidate 1, send, vote, Candidate 2, send, Leader 2, log, Follower 3, vote, vote, \
+         Candidate 4, send, send, Leader 4, send"
     );
     assert_eq!(rig.node.leader(), Some(NodeId(0)));
 }

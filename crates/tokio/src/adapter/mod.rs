@@ -1,11 +1,13 @@
 //! The trait that connects a Raft library on tokio.
 
-use crate::{Server, Status};
+pub(crate) mod server;
+
 use core::convert::Infallible;
 use core::fmt::Debug;
 use seaworthy_node::{Event, MessageFacts, NodeId, Payload, Refusal, Term};
 #[cfg(doc)]
 use seaworthy_node::{Feature, Node};
+use server::{Server, Status};
 
 /// A running Raft, from its start to its crash.
 ///
@@ -53,8 +55,9 @@ pub trait Adapter: Send + Sync + Sized + 'static {
     ///
     /// # Errors
     ///
-    /// To refuse a change, a transfer or the sending of a snapshot. A refusal is dropped if the call has
-    /// waited for time, the disk or another node. Scenarios then take the silence for a refusal.
+    /// To refuse a read, a change, a transfer or the sending of a snapshot. Except for a read, the refusal is
+    /// dropped if the call has waited for time, the disk or another node. Scenarios then take the silence
+    /// for a refusal.
     fn handle(&self, event: Event<Infallible>) -> impl Future<Output = Result<(), Refusal>> + Send {
         let _ = event;
         async { Ok(()) }
