@@ -106,8 +106,12 @@ async fn a_run_in_an_async_test_has_the_same_digest() {
 #[test]
 fn a_failure_is_shrunk_and_replays_until_it_is_fixed() {
     let buggy = node("evolving", true);
-    let failing = drawn(&buggy, 200).find(|scenario| run(scenario).violation().is_some());
-    let failing = failing.expect("the search finds the bug");
+    let misses_an_entry = scenario(
+        r#"{ "isolate": "follower 0" }, { "propose": "y" }, { "sleep": "100ms" }, { "crash": "l" }, "heal",
+        { "sleep": "1s" }"#,
+    );
+    let mut runs = (0..20).map(|seed| on(&buggy, misses_an_entry.clone().seeded(Seed(seed))));
+    let failing = runs.find(|scenario| run(scenario).violation().is_some()).expect("the bug shows");
     let outcome = run(&failing);
     let capsule = Capsule::with_reproduction(&failing, &outcome, LIMITS).expect("the node can run");
     let capsule = Capsule::parse(&capsule.expect("the run fails").to_json()).expect("the capsule is valid");

@@ -34,8 +34,10 @@ pub(crate) fn check(job: &Job) -> Result<()> {
 }
 
 fn the_bug_is_found_and_reproduced(program: &Program) -> Result<()> {
-    let found =
-        program.fails("fuzz --node small-tokio-with-bug --seed 1 --runs 1000 --capsules $TMP/capsules")?;
+    // The example's tests shrink a smaller failure.
+    let shrinking = program.job.size.pick(["--no-shrink", "", ""]);
+    let options = format!("--seed 1 --runs 1000 --capsules $TMP/capsules {shrinking}");
+    let found = program.fails(&format!("fuzz --node small-tokio-with-bug {options}"))?;
     program.run(&found.replay_arguments()?)?.after("  reproduced")?;
 
     let capsule = program.capsule_in("capsules")?;
