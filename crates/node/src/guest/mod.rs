@@ -72,6 +72,12 @@ impl Guest {
         self.inference.entry(index)
     }
 
+    /// Returns whether the commit index comes from the applied entries, and not from a report.
+    #[must_use]
+    pub fn is_commit_inferred(&self) -> bool {
+        self.inference.is_commit_inferred()
+    }
+
     /// Returns whether the node waits for a write, so that a request would wait too.
     #[must_use]
     pub fn is_blocked(&self) -> bool {

@@ -29,6 +29,11 @@ pub trait RunningNode {
         false
     }
 
+    /// Returns whether its commit index is inferred from the entries that it applies.
+    fn is_commit_inferred(&self) -> bool {
+        false
+    }
+
     /// Returns whether it runs on after a disk error.
     fn has_disk_error(&self) -> bool {
         false
@@ -99,6 +104,10 @@ trait InspectableNode {
         false
     }
 
+    fn hides_commits(&self) -> bool {
+        false
+    }
+
     /// Returns its size besides its log and its snapshot.
     fn size(&self) -> Option<u64> {
         None
@@ -146,6 +155,10 @@ impl InspectableNode for Guest {
     fn blocks(&self) -> bool {
         self.is_blocked()
     }
+
+    fn hides_commits(&self) -> bool {
+        self.is_commit_inferred()
+    }
 }
 
 impl<N: InspectableNode> RunningNode for NodeProcess<N> {
@@ -168,6 +181,10 @@ impl<N: InspectableNode> RunningNode for NodeProcess<N> {
 
     fn is_blocked(&self) -> bool {
         self.node.blocks()
+    }
+
+    fn is_commit_inferred(&self) -> bool {
+        self.node.hides_commits()
     }
 
     fn waiting_reads(&self) -> usize {

@@ -100,7 +100,8 @@ pub(crate) fn conclude(
         }
     }
 
-    driver.direct(Directive::End { failure: no_verdict.or(failure) });
+    let remarks = driver.evaluator().remarks();
+    driver.direct(Directive::End { failure: no_verdict.or(failure), remarks });
     if driver.sim.observer().judge.has_unchecked_transactions()
         && !driver.is_waived(Property::Linearizability)
     {

@@ -92,7 +92,7 @@ impl<'a> Records<'a> {
         }
 
         let is_failed_end = |end: &Record| match Directive::of(end) {
-            Some(Directive::End { failure: Some(failure) }) => failure.record == record,
+            Some(Directive::End { failure: Some(failure), .. }) => failure.record == record,
             _ => false,
         };
 
