@@ -240,10 +240,21 @@ pub struct Envelope {
     pub bytes: u32,
     /// On an ordered transport, a number that rises with each message on the link; otherwise 0.
     pub position: u64,
-    message: Arc<dyn Any + Send + Sync>,
+    message: Arc<dyn AnyMessage>,
 }
 
+/// A [`Node::Message`] of any type.
+trait AnyMessage: Any + fmt::Debug + Send + Sync {}
+
+impl<M: Any + fmt::Debug + Send + Sync> AnyMessage for M {}
+
 impl Envelope {
+    /// Returns the node's own message, for reports.
+    #[must_use]
+    pub fn message(&self) -> &dyn fmt::Debug {
+        &*self.message
+    }
+
     pub(crate) fn seal<N: Node>(message: N::Message) -> Self {
         let facts = N::describe(&message);
         let bytes = N::size(&message);
@@ -258,9 +269,8 @@ impl Envelope {
     }
 
     fn open<N: Node>(self) -> N::Message {
-        Arc::unwrap_or_clone(
-            self.message.downcast().expect("all nodes of a cluster have one type of message"),
-        )
+        let message: Arc<dyn Any + Send + Sync> = self.message;
+        Arc::unwrap_or_clone(message.downcast().expect("all nodes of a cluster have one type of message"))
     }
 }
 

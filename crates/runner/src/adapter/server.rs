@@ -13,6 +13,7 @@ use seaworthy_node::{
     Action, Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report,
     Role, Snapshot, Term, TimeoutRange, Timer, Write,
 };
+use sim_core::record::Capture;
 use sim_core::{DeathKind, DiskView, Effects, Reply, Span, TimerId};
 use std::sync::Arc;
 
@@ -195,7 +196,11 @@ impl<M: Into<Message>> Host<M> for ServerHost<'_, '_> {
 
     #[inline(always)]
     fn send(&mut self, to: NodeId, message: M) {
-        self.fx.send(process(to), message.into());
+        let message = message.into();
+        if let Message::Guest(envelope) = &message {
+            self.fx.capture(Capture::Message(envelope.message()));
+        }
+        self.fx.send(process(to), message);
     }
 
     fn persist(&mut self, write: &Write) -> PersistId {
