@@ -59,8 +59,9 @@ fn exclusion(scenario: &Scenario, node: &Declaration) -> Option<String> {
     // What was drawn or shrunk for this node has run on its transport.
     let needs_disorder = !is_for(scenario, node) && steps::needs_disorder(scenario);
     let mut excluded = excluded.chain(needs_disorder.then_some(Convention::OrderedTransport));
-    // A thread waits for its write, mostly with a lock.
-    let blocks = |convention| convention == Convention::BlockingStorage && node.abilities().can_stall;
+    // A thread or a task waits for its write, mostly with a lock.
+    let waits = node.abilities().can_stall || node.abilities().runs_on_tokio;
+    let blocks = |convention| convention == Convention::BlockingStorage && waits;
     if let Some(convention) = excluded.find(|convention| node.follows(*convention) || blocks(*convention)) {
         return Some(format!("{name} has {convention}"));
     }

@@ -104,6 +104,7 @@ async fn a_run_in_an_async_test_has_the_same_digest() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failure_is_shrunk_and_replays_until_it_is_fixed() {
     let buggy = node("evolving", true);
     let misses_an_entry = scenario(

@@ -15,7 +15,8 @@ pub(crate) fn check(job: &Job) -> Result<()> {
         one_build::check_shared(builds::slow_tier(job)?, &built, "the packages on tokio")?;
         lints::deny_warnings(job, tokio_flag::cargo(job, "clippy --quiet")?)?;
     }
-    job.run(&mut tokio_flag::cargo(job, "test --quiet")?)?;
+    let tiers: &[&str] = if job.size == Size::Gate { &[] } else { &["--", "--include-ignored"] };
+    job.run(tokio_flag::cargo(job, "test --quiet")?.args(tiers))?;
 
     let program = Program::new(job, &built.program("small-tokio-raft")?);
     if job.size == Size::Gate {
@@ -34,7 +35,7 @@ pub(crate) fn check(job: &Job) -> Result<()> {
 }
 
 fn the_bug_is_found_and_reproduced(program: &Program) -> Result<()> {
-    // The example's tests shrink a smaller failure.
+    // Shrinking takes too long with an unoptimised tokio.
     let shrinking = program.job.size.pick(["--no-shrink", "", ""]);
     let options = format!("--seed 1 --runs 1000 --capsules $TMP/capsules {shrinking}");
     let found = program.fails(&format!("fuzz --node small-tokio-with-bug {options}"))?;
