@@ -7,8 +7,8 @@ use crate::options::Weight;
 use crate::runner::{Runner, changed, on_builtin};
 use crate::steps::{self, Lack};
 use crate::{abilities, is_for, labs, lacking_features, options, roles};
-use seaworthy_node::{BUILTIN, Convention, Declaration, Difference};
-use seaworthy_scenario::Scenario;
+use seaworthy_node::{BUILTIN, Convention, Declaration, Difference, Feature};
+use seaworthy_scenario::{Scenario, Step};
 use seaworthy_text::escaped;
 
 /// Returns the reason to skip a scenario, if there is one.
@@ -53,6 +53,19 @@ fn exclusion(scenario: &Scenario, node: &Declaration) -> Option<String> {
     let mut excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Difference>().ok());
     if let Some(difference) = excluded.find(|difference| node.differs(*difference)) {
         return Some(format!("{name} {difference}"));
+    }
+
+    // To make such a node campaign, the host would put its clock forward, which breaks leases.
+    if node.differs(Difference::OwnTimers)
+        && node.has(Feature::LeaseReads)
+        && !is_for(scenario, node)
+        && (0..scenario.nodes).any(|node| scenario.options_of(node).lease_reads)
+        && scenario.has_step(&|step| matches!(step, Step::Elect(_) | Step::Campaign(_)))
+    {
+        return Some(format!(
+            "{name} {}, which cannot be fired early with lease reads",
+            Difference::OwnTimers
+        ));
     }
 
     let excluded = scenario.not_for.iter().filter_map(|name| name.parse::<Convention>().ok());

@@ -84,6 +84,13 @@ impl Guest {
         matches!(&self.phase, Phase::Running(node) if node.is_blocked())
     }
 
+    /// Returns whether the node has acted, since its start, as one with this difference does. An option may
+    /// be the reason.
+    #[must_use]
+    pub fn shows(&self, difference: Difference) -> bool {
+        matches!(&self.phase, Phase::Running(node) if node.shows(difference))
+    }
+
     fn launch(&mut self, host: &mut impl Host<Envelope>) {
         let Phase::Repairing(start) = &mut self.phase else { return };
         if let Some(tamperer) = &self.tamperer {
@@ -177,7 +184,10 @@ impl Guest {
             }
             Event::SnapshotTaken { .. } | Event::Compact { .. } => self.has(Feature::Snapshots),
             Event::SendSnapshot { .. } => self.has(Feature::SendSnapshot),
-            Event::ForgetLeader => self.has(Feature::ForgetLeader),
+            Event::ForgetLeader => {
+                self.has(Feature::ForgetLeader)
+                    || matches!(&self.phase, Phase::Running(node) if node.keeps_own_timers())
+            }
             Event::Unreachable(_) => self.has(Feature::ReportUnreachable),
         }
     }

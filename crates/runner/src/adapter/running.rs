@@ -4,7 +4,7 @@ use super::{Acknowledgements, Entry, EntryKind, LogIndex, NodeProcess};
 use core::hash::{Hash, Hasher};
 use seaworthy_checker::record::Members;
 use seaworthy_kv::Machine;
-use seaworthy_node::{Builtin, Guest};
+use seaworthy_node::{Builtin, Difference, Guest};
 use sim_core::VirtualTime;
 
 /// What the records of a running node do not show. Each default is the answer of a node that lacks the thing.
@@ -31,6 +31,11 @@ pub trait RunningNode {
 
     /// Returns whether its commit index is inferred from the entries that it applies.
     fn is_commit_inferred(&self) -> bool {
+        false
+    }
+
+    /// Returns whether it has acted, since its start, as a node with this difference does.
+    fn shows(&self, _difference: Difference) -> bool {
         false
     }
 
@@ -112,6 +117,11 @@ trait InspectableNode {
     fn size(&self) -> Option<u64> {
         None
     }
+
+    /// Returns whether it has acted as a node with this difference does.
+    fn has_shown(&self, _difference: Difference) -> bool {
+        false
+    }
 }
 
 /// Returns the number of bytes that a value hashes. A derived hash covers every field, and so every queue.
@@ -159,6 +169,10 @@ impl InspectableNode for Guest {
     fn hides_commits(&self) -> bool {
         self.is_commit_inferred()
     }
+
+    fn has_shown(&self, difference: Difference) -> bool {
+        self.shows(difference)
+    }
 }
 
 impl<N: InspectableNode> RunningNode for NodeProcess<N> {
@@ -185,6 +199,10 @@ impl<N: InspectableNode> RunningNode for NodeProcess<N> {
 
     fn is_commit_inferred(&self) -> bool {
         self.node.hides_commits()
+    }
+
+    fn shows(&self, difference: Difference) -> bool {
+        self.node.has_shown(difference)
     }
 
     fn waiting_reads(&self) -> usize {

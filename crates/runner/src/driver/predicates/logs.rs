@@ -116,7 +116,8 @@ impl Evaluator<'_> {
                     }
                     return Err(PredicateError::ForgottenEntry { node: node.0, index }.into());
                 };
-                if entry == Hash64::NOOP {
+                let committed = self.sim.observer().judge.committed_log();
+                if entry == Hash64::NOOP || committed.repeats_configuration(&state.log, index, entry) {
                     continue;
                 }
 
