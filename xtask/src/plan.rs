@@ -87,6 +87,7 @@ static TASKS: &[Task] = &[
         examples::small_tokio_raft::check,
         "the same on tokio, and its crate",
     ),
+    task("designs", When::Both, examples::designs::check, "no legal design of a Raft is accused"),
     task("example-tests", When::Gate, examples::tests, "the Rust tests of the examples"),
     task("one-build", When::Gate, one_build::run, "the README's three jobs work, and share one build"),
     task("native", When::Night, native::servers, "eleven unchanged servers give equal digests anywhere")

@@ -6,6 +6,7 @@ mod adapter_mistakes;
 mod command_line;
 mod configurations;
 mod conventions;
+mod designs;
 mod elect;
 mod fitting;
 mod invalid_actions;

@@ -1,6 +1,7 @@
 //! Checks the other Rafts in `examples/`. Their project files list the failures that are known.
 
 mod checks;
+pub(crate) mod designs;
 pub(crate) mod etcd;
 pub(crate) mod events;
 pub(crate) mod figures;
