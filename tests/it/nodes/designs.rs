@@ -18,9 +18,10 @@ const EMPTY_ENTRIES: &str = r#""initial": { "0": { "log": [1, 1] }, "1": { "log"
 const LONE_CANDIDATE: &str =
     r#""steps": [{ "isolate": 0 }, { "until": { "term": { "nodes": 0, "at_least": 2 } } }]"#;
 
-/// Node 1 takes over from a running leader in the very next term.
+/// Node 1 succeeds a crashed leader in the very next term.
 const NEXT_TERM: &str = r#""raft": { "election_timeout": ["2s", "4s"] }, "end": { "stop": "elected" },
-    "steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "elect": 1 }, { "assert": { "term": { "of": 1, "equals": 2 } } }]"#;
+    "steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "crash": 0 }, { "elect": 1 },
+        { "assert": { "term": { "of": 1, "equals": 2 } } }]"#;
 
 fn declaration(design: &str) -> Declaration {
     let implementation = raft::implementation(design).expect("the switches exist");
@@ -50,7 +51,7 @@ fn elect_works_with_every_kind_of_timer_and_lease() {
         for loyalty in ["paper", "sticky", "sticky_until_timeout"] {
             for votes in ["paper", "pre_vote"] {
                 let design = format!("{timing}+{loyalty}+{votes}");
-                for seed in 0..30 {
+                for seed in 0..test_host::bulk(5, 30) {
                     assert_eq!(run(&design, SECOND_ELECTION, seed).violations, [], "{design}, seed {seed}");
                 }
             }

@@ -142,11 +142,18 @@ impl AdaptedNode {
 
     /// Fires a timer early. The host sees only the last action on it.
     fn fire(&mut self, timer: Timer, now: LocalTime) {
-        self.outbox.retain(
-            |action| !matches!(action, Action::SetTimer(set, _) | Action::CancelTimer(set) if *set == timer),
-        );
-        self.outbox.push_back(Action::CancelTimer(timer));
+        self.outbox.retain(|action| !is_about(action, timer));
         self.step(Event::Timer(timer), now);
+        if !self.outbox.iter().any(|action| is_about(action, timer)) {
+            self.outbox.push_back(Action::CancelTimer(timer));
+        }
+    }
+}
+
+fn is_about(action: &Action<Envelope>, timer: Timer) -> bool {
+    match action {
+        Action::SetTimer(it, _) | Action::RearmTimer(it) | Action::CancelTimer(it) => *it == timer,
+        _ => false,
     }
 }
 

@@ -70,8 +70,8 @@ impl Executor<'_> {
         )))
     }
 
-    /// Makes one attempt to elect a program that owns its timers. A jump of the clocks would fire the timers of
-    /// all nodes. So if followers stick to their leader, that leader hands over.
+    /// Makes one attempt to elect a program that owns its timers. A jump of the clocks would fire the timers
+    /// of all nodes. So if followers stick to their leader, that leader hands over.
     fn elect_without_clock_jumps(&mut self, node: ProcessId, is_again: bool) -> Result<(), Halt> {
         let longest = self.driver.options_of(node.0).election_timeout.1;
         let leader = |sim: &Cluster<'_>| reached(sim, node).find(|other| is_elected(sim, *other));
