@@ -28,7 +28,7 @@ fn stale_read() -> Scenario {
 }
 
 fn watched(scenario: &Scenario) -> (Outcome, Kept) {
-    record(scenario, 1, Limits::default()).unwrap()
+    record(scenario, 1, Limits::default()).expect("the node is registered")
 }
 
 /// Asserts that a report has the end of a message, and that this is only text.
@@ -43,7 +43,7 @@ fn only_a_watched_run_formats_its_messages_and_it_stays_the_same() {
     let scenario = stale_read();
     let unwatched = play(&scenario);
     let mut records = Vec::new();
-    Run::new(&scenario).seed(1).observer(&mut records).run().unwrap();
+    Run::new(&scenario).seed(1).observer(&mut records).run().expect("the node is registered");
     assert_eq!(FORMATTED.get(), 0);
 
     let (outcome, kept) = watched(&scenario);
@@ -135,7 +135,8 @@ fn what(scenario: &Scenario, rule: RuleId) -> String {
     let outcome = Run::new(scenario).seed(1).observer(&mut records).run().unwrap();
     let mut judge = Judge::new(scenario.nodes);
     for (stamp, record) in &records {
-        judge.observe(*stamp, &serde_json::from_value(serde_json::to_value(record).unwrap()).unwrap());
+        let json = serde_json::to_value(record).expect("a record is JSON");
+        judge.observe(*stamp, &serde_json::from_value(json).expect("a record is read back"));
     }
     assert_eq!(judge.verdict(), outcome.violations);
     assert_eq!(outcome.violation().and_then(|it| it.rule_id()), Some(rule), "{outcome}");
@@ -188,7 +189,10 @@ fn a_failed_step_shows_the_entries_and_an_inferred_commit_index() {
 #[cfg(feature = "mutations")]
 fn example(bug: &str) -> Scenario {
     let path = crate::support::root().join(format!("scenarios/mutations/{bug}.json"));
-    Scenario { expect: seaworthy::scenario::Expect::Pass, ..Scenario::read(path).unwrap() }
+    Scenario {
+        expect: seaworthy::scenario::Expect::Pass,
+        ..Scenario::read(path).expect("the scenario is valid")
+    }
 }
 
 #[cfg(feature = "mutations")]

@@ -194,7 +194,7 @@ impl Node for Wrapped {
                 }
             }
             Event::Message { message: Message::ProbeReply { sequence }, .. } => {
-                let read = self.reads.get_mut(usize::try_from(sequence).unwrap());
+                let read = self.reads.get_mut(usize::try_from(sequence).expect("there are few reads"));
                 if let Some((id, index)) = read.and_then(Option::take) {
                     host.serve_read(id, index);
                 }

@@ -324,7 +324,7 @@ impl Raft {
         commit: u64,
         host: &mut impl Host<Message>,
     ) {
-        let pairs = entries.iter().zip(&self.log[prev as usize..]);
+        let pairs = entries.iter().zip(&self.log[length(prev)..]);
         let known = pairs.take_while(|(new, old)| new.term == old.term).count();
         if known < entries.len() {
             self.replace_after(prev + known as u64, &entries[known..], host);
@@ -375,7 +375,7 @@ impl Raft {
         let last_index = self.last_index();
         let Some(follower) = self.followers.get_mut(&to) else { return };
         let prev_index = std::mem::replace(&mut follower.sent, last_index);
-        let entries = self.log[prev_index as usize..].to_vec();
+        let entries = self.log[length(prev_index)..].to_vec();
         let facts = MessageFacts::AppendEntries {
             term: self.term,
             prev_index,
@@ -404,7 +404,7 @@ impl Raft {
     fn commit_to(&mut self, index: u64, host: &mut impl Host<Message>) {
         while self.commit < index {
             self.commit += 1;
-            host.apply(LogIndex(self.commit), &self.log[self.commit as usize - 1]);
+            host.apply(LogIndex(self.commit), &self.log[length(self.commit) - 1]);
         }
     }
 }
@@ -421,7 +421,7 @@ impl Raft {
     }
 
     fn replace_after(&mut self, index: u64, entries: &[Entry], host: &mut impl Host<Message>) {
-        self.log.truncate(index as usize);
+        self.log.truncate(length(index));
         self.log.extend_from_slice(entries);
         let log = LogWrite { first: LogIndex(index + 1), entries: entries.to_vec().into() };
         self.write(&Write { log: Some(log), ..Write::default() }, host);
@@ -469,6 +469,11 @@ impl Raft {
     }
 
     fn term_at(&self, index: u64) -> u64 {
-        (index as usize).checked_sub(1).map_or(0, |position| self.log[position].term.0)
+        length(index).checked_sub(1).map_or(0, |position| self.log[position].term.0)
     }
+}
+
+/// Returns the length of a log that ends at `index`.
+fn length(index: u64) -> usize {
+    usize::try_from(index).expect("the log is in memory")
 }
