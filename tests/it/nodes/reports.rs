@@ -132,7 +132,7 @@ fn the_html_report_has_each_message_as_text() {
 #[track_caller]
 fn what(scenario: &Scenario, rule: RuleId) -> String {
     let mut records = Vec::new();
-    let outcome = Run::new(scenario).seed(1).observer(&mut records).run().unwrap();
+    let outcome = Run::new(scenario).seed(1).observer(&mut records).run().expect("the node is registered");
     let mut judge = Judge::new(scenario.nodes);
     for (stamp, record) in &records {
         let json = serde_json::to_value(record).expect("a record is JSON");
