@@ -1,6 +1,5 @@
-//! The contents of messages, which no record has, and how views show bytes.
+//! The bytes of messages, which no record has, and how views show bytes.
 
-use crate::message_texts::MessageTexts;
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_text::inert;
 use sim_core::record::{Capture, Packet};
@@ -16,15 +15,13 @@ const BYTES_MAX: usize = 64 << 20;
 /// The bytes in a line of a hexadecimal dump.
 const ROW: usize = 16;
 
-/// An observer that keeps the first bytes of each message between the machines of a run, and the text of each
-/// message between a user's nodes.
+/// An observer that keeps the first bytes of each message between the machines of a run.
 #[derive(Clone, Debug, Default)]
 pub struct Payloads {
     /// Each has the stamp of the record that sends it.
     packets: VecDeque<(Stamp, Packet)>,
     bytes: usize,
     last_dropped: Option<u64>,
-    pub(crate) texts: MessageTexts,
 }
 
 impl Payloads {
@@ -35,25 +32,19 @@ impl Payloads {
         Some(&self.packets[index].1.bytes)
     }
 
-    /// Returns the `Debug` text of the message that a record sends. It is not escaped.
+    /// Returns the record that sends the last message whose bytes are no longer kept.
     #[must_use]
-    pub fn text_sent_by(&self, record: u64) -> Option<&str> {
-        self.texts.sent_by(record)
-    }
-
-    /// Returns the record that sends the last message whose contents are no longer kept.
-    #[must_use]
-    pub fn last_dropped(&self) -> Option<u64> {
-        self.last_dropped.max(self.texts.last_dropped)
+    pub const fn last_dropped(&self) -> Option<u64> {
+        self.last_dropped
     }
 
     /// Returns whether no message is kept.
     #[must_use]
     pub fn is_empty(&self) -> bool {
-        self.packets.is_empty() && self.texts.is_empty()
+        self.packets.is_empty()
     }
 
-    /// Passes the kept bytes to another observer, if that wants captures.
+    /// Passes what is kept to another observer, if that wants captures.
     pub fn show(&self, observer: &mut dyn Observer<MessageFacts, Note>) {
         if observer.interest().has_captures() {
             for (stamp, packet) in &self.packets {
@@ -71,11 +62,7 @@ impl Observer<MessageFacts, Note> for Payloads {
     fn observe(&mut self, _: Stamp, _: &Record) {}
 
     fn capture(&mut self, stamp: Stamp, capture: Capture<'_>) {
-        let packet = match capture {
-            Capture::Packet(packet) => packet,
-            Capture::Message(message) => return self.texts.add(stamp.number, message),
-            _ => return,
-        };
+        let Capture::Packet(packet) = capture else { return };
         if packet.bytes.is_empty() || packet.from == packet.to {
             return;
         }

@@ -25,7 +25,7 @@ pub(crate) fn format(job: &Job) -> Result<()> {
 }
 
 /// Runs a `cargo clippy` command on all targets. A warning fails it.
-pub(crate) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
+pub(super) fn deny_warnings(job: &Job, mut clippy: Command) -> Result<()> {
     tools::component(job, "clippy", "clippy")?;
     job.run(clippy.args(["--all-targets", "--", "-D", "warnings"])).map(drop)
 }
@@ -50,12 +50,8 @@ pub(crate) fn features(job: &Job) -> Result<()> {
 }
 
 pub(crate) fn rustdoc(job: &Job) -> Result<()> {
-    for packages in ["", "-p seaworthy-features -p seaworthy-tokio"] {
-        let mut command =
-            job.command("cargo", &format!("doc --quiet --locked --profile gate --no-deps {packages}"));
-        job.run(command.env("RUSTDOCFLAGS", "-D warnings"))?;
-    }
-    Ok(())
+    let mut command = job.command("cargo", "doc --quiet --locked --profile gate --no-deps");
+    job.run(command.env("RUSTDOCFLAGS", "-D warnings")).map(drop)
 }
 
 pub(crate) fn xtask(job: &Job) -> Result<()> {

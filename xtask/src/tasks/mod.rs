@@ -21,5 +21,4 @@ pub(crate) mod scorecard;
 pub(crate) mod search;
 pub(crate) mod slurm;
 pub(crate) mod systems;
-pub(crate) mod templates;
 pub(crate) mod tests;

@@ -25,7 +25,6 @@ impl Mistake {
 /// A run of a step.
 pub(super) struct Evidence {
     pub(super) implementation: Implementation,
-    pub(super) scenario: Scenario,
     pub(super) nodes: u16,
     pub(super) outcome: Outcome,
     records: Vec<(Stamp, Record)>,
@@ -43,8 +42,7 @@ impl Evidence {
         let outcome = run.run()?;
         let implementation = implementation.clone();
         let nodes = scenario.nodes;
-        let scenario = scenario.clone();
-        Ok(Self { implementation, scenario, nodes, outcome, records, lives: transcript.finish() })
+        Ok(Self { implementation, nodes, outcome, records, lives: transcript.finish() })
     }
 
     pub(super) fn follows(&self, convention: Convention) -> bool {
