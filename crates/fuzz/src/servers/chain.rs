@@ -37,7 +37,7 @@ const BACKLOG: u64 = 16;
 const BACKLOG_BYTES: u32 = 1_000;
 
 /// The time for all writes to a leader that is cut off. It must still believe that it leads.
-const STRANDING: Percent = Percent(40);
+pub(super) const STRANDING: Percent = Percent(40);
 
 /// Bounds for the file operations before a crash. A log needs three for a commit, and a B-tree a dozen. A
 /// start or a catch-up needs more.

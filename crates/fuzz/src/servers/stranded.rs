@@ -3,6 +3,7 @@
 //! Under load, new entries soon take the place of those that a node has removed from its log. A store that
 //! brings removed entries back shows that only if it restarts earlier. So this comes before the other calls.
 
+use super::chain::STRANDING;
 use super::faults::end_of_partition;
 use super::steps::{administer, await_leader, election_time, name, partition_into, plain_operations};
 use crate::shares::Percent;
@@ -11,9 +12,6 @@ use seaworthy_scenario::{Call, Nodes, Pick, Scenario, Sleep, Step, Target};
 
 /// The name of the leader that is cut off.
 const DEPOSED: &str = "deposed_leader";
-
-/// The time for all commands to that leader. It must still believe that it leads.
-const STRANDING: Percent = Percent(40);
 
 /// Cuts the leader off before the first step, and gives it these calls. It then returns to a new leader,
 /// performs each administrative operation, and restarts.
