@@ -59,10 +59,16 @@ fn a_fraction_is_the_same_value_in_a_configuration_and_in_a_scenario() {
 fn only_a_setting_of_whole_numbers_takes_one_that_it_does_not_list() {
     needs!(native_engine);
     let project = Project::new("unlisted-number", "");
-    for (values, chosen) in [("['auto', 1]", "2"), ("[1, 2]", "-1"), ("[1, 2]", r#""007""#)] {
+    let range = "expected a whole number from 0 to 4294967295";
+    for (values, chosen, expected) in [
+        ("['auto', 1]", "2", "expected one of auto, 1"),
+        ("[1, 2]", "-1", range),
+        ("[1, 2]", "4294967296", range),
+        ("[1, 2]", r#""007""#, range),
+    ] {
         project.set(&format!("settings.a = {values}\nenvironment.X = '{{{{ settings.a }}}}'"));
         project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": {chosen} }} }}"#));
-        project.ends("run story.json", 3, &["has no value"]);
+        project.ends("run story.json", 3, &["has no value", expected]);
     }
 }
 
