@@ -41,9 +41,7 @@ impl Occasion {
             Self::Install => {
                 "RaftStateMachine::install_snapshot: a snapshot gives the state at its last entry"
             }
-            Self::Restart => {
-                "RaftStateMachine::applied_state: after a restart, the state is that at this entry"
-            }
+            Self::Restart => "RaftStateMachine::applied_state: the reopened state is the state at this entry",
         }
     }
 
