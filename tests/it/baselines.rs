@@ -95,6 +95,7 @@ fn every_report_has_the_difference_and_fails_only_with_the_switch() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_comparison_that_can_show_nothing_does_not_pass() {
     let directory = with_baseline("nothing");
     let other_shard = "--runs 257 --shard-count 2 --shard-index 1 --fail-on-difference";

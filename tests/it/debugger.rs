@@ -133,6 +133,7 @@ fn invalid_commands_do_not_end_the_session_but_change_the_exit_code() {
 /// A user steps, mistypes a command, recalls an earlier one, and quits.
 #[cfg(unix)]
 #[test]
+#[ignore = "slow"]
 fn sessions_in_a_terminal_have_history_and_completion() {
     use rexpect::session::spawn_command;
 

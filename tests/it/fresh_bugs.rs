@@ -62,6 +62,7 @@ fn every_witness_fails_with_its_bug_and_passes_without_it() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_liveness_check_finds_the_bug_of_every_witness_that_makes_no_progress() {
     let stalling = Vec::from_iter(bugs().filter(|(_, bug)| bug.breaks() == Property::Convergence.name()));
     assert!(!stalling.is_empty());

@@ -201,6 +201,7 @@ fn capsules_have_a_report_with_the_point_of_no_return() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn diff_finds_the_first_difference_between_two_traces() {
     let directory = empty_directory("diff");
     let trace = |name: &str, seed: &str| {

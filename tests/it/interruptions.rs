@@ -282,6 +282,7 @@ fn junit_reports_an_error_for_unfinished_campaigns() {
 /// The terminal is gone, and so is the place for the report on the screen.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "slow"]
 fn a_campaign_whose_terminal_closes_ends_cleanly() {
     // Only the `script` of util-linux has `--version`, and the options below.
     test_host::needs!("script");

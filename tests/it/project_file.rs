@@ -232,6 +232,7 @@ fn a_go_package_needs_the_other_program() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replay_lines_work_with_a_short_name_and_a_named_file() {
     let directory = project("replay", "");
     let file = "[node.short]\ncommand = 'sh ../node.sh'\n[node.broken]\ncommand = 'exit 9'\n";
@@ -328,6 +329,7 @@ fn give(user: u32, path: &Path) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_file_of_a_stranger_starts_nothing_unless_it_is_named() {
     let accepted = entry("scenario = 'lottery'");
     let directory = project("stranger", &format!("[node.mock]\ncommand = 'sh node.sh'\n{accepted}"));

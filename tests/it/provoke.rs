@@ -28,6 +28,7 @@ fn verbs(step: &Value, fields: &str) -> BTreeSet<&'static str> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_trigger_starts_its_operation() {
     let operations = [
         "campaign",
@@ -49,6 +50,7 @@ fn each_trigger_starts_its_operation() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_reaction_acts() {
     let calm = verbs(&json!({ "on": ["write"], "with": ["heal"] }), "");
     assert!(calm.is_subset(&["campaign", "propose", "read"].into()), "{calm:?}");

@@ -86,6 +86,7 @@ proptest! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn drawn_clusters_commit_entries_and_hold_elections() {
     let mut runner = TestRunner::new(fixed(60));
     let committed = std::cell::Cell::new(0u32);

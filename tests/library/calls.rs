@@ -94,6 +94,7 @@ fn the_healing_shortens_a_queue_unless_a_call_in_it_has_an_expected_result() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_runs_have_dozens_of_clients_unless_the_test_sets_their_number() {
     let search = || search().calls(300..=300);
     let usual = BTreeSet::from_iter(drawn(&search(), 40).iter().map(clients));

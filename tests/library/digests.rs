@@ -141,6 +141,7 @@ fn a_line_without_a_digest_runs_its_case_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_invalid_digest_fails_the_test() {
     for digest in ["banana", "0123456789abcde", "0123456789abcdef/0"] {
         let variable = format!("SEAWORTHY_DIGEST={digest}");

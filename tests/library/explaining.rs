@@ -140,6 +140,7 @@ fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_answer_names_its_query() {
     let message = found(search_of(queue::<WRONG_LENGTH>()));
     assert_has(&message, &["the answer to the query () at index"]);

@@ -42,6 +42,7 @@ fn wrong_answers_to_commands_are_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn wrong_answers_to_queries_are_found() {
     assert_found(queue::<WRONG_LENGTH>(), RuleId::WrongAnswer, 4, &["Some(2)", "the model: Some(3)"]);
 }

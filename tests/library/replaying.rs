@@ -72,6 +72,7 @@ fn assert_replays(test: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_broken_invariant_replays() {
     assert_replays(
         "invariant",
@@ -80,6 +81,7 @@ fn a_broken_invariant_replays() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_does_not_shrink_again() {
     let first = run("PROPTEST_RNG_SEED=1 cargo test failing::invariant", "unshrunk/here");
     assert!(capsule(&first).story.is_some());

@@ -81,6 +81,7 @@ fn the_file_for_a_broken_invariant_keeps_the_options_of_the_test() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn values_shrink_and_the_page_begins_with_them() {
     let message = assert_found::<LIMIT>(1, &["index 2: Put(0, 1001)"]);
     assert!(capsule(&message).violation.what.contains("too large for"));

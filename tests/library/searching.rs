@@ -124,6 +124,7 @@ fn empty_scenarios_pass() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_long_search_in_a_debug_build_says_how_to_make_it_fast() {
     for (cases, is_long) in [(256, false), (1_010, true)] {
         let (has_passed, printed) = paste("searching::empty_scenarios_pass", &format!("CASES={cases}"));

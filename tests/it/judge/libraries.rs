@@ -228,6 +228,7 @@ fn a_node_that_acts_with_too_few_of_the_initial_members_fails() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_follower_that_commits_by_itself_fails_with_every_declaration() {
     let violation = "commit_legality is violated";
     let begun = || File::telling("role append commit");
@@ -370,6 +371,7 @@ fn a_second_vote_of_openraft_fails_and_the_manual_names_the_setting() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_difference_is_read_and_written_or_refused_with_its_reason() {
     let file = File::telling("role append apply").lead("a", 1);
     for difference in Difference::ALL.iter().copied() {

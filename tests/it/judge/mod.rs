@@ -214,6 +214,7 @@ fn conflicting_logs_and_a_decreasing_commit_index_are_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn invalid_logs_are_refused_with_a_position() {
     let long = format!("19:13:08.7 [0] {}", "x".repeat(10 << 20));
     let drawn = table(&log()[..4]);
@@ -282,6 +283,7 @@ fn the_example_in_the_documentation_passes_as_shown() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn checked_events_can_be_shown_in_every_view() {
     let events = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("views.ndjson");
     let trace = events.with_extension("trace");

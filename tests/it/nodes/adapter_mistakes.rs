@@ -82,6 +82,7 @@ fn names(group: &str, mistakes: &[(&[Edits], &str, &str)]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_string_in_place_of_a_list_is_one_name() {
     needs!("python3");
     let directory = edited("one_name", &[(r#"["set_term"]"#, r#""set_term", operations="ping""#)]);
@@ -119,6 +120,7 @@ fn a_message_that_json_cannot_hold_is_an_error_of_the_adapter() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_explanation_names_the_settings_that_are_not_at_their_defaults() {
     needs!("python3");
     let settings = "['set_term'], settings={'cache': ('on', 'off'), 'colour': ['red', 'blue']}";

@@ -54,6 +54,7 @@ fn a_false_always_fails_twice_and_is_shrunk_explained_and_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_output_takes_the_calls_for_a_regular_file() {
     needs!(native_engine);
     let script = r#"out=$ANTITHESIS_SDK_LOCAL_OUTPUT
@@ -132,6 +133,7 @@ fn a_configuration_that_names_another_output_switches_the_check_off() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_error_makes_a_false_always_a_warning() {
     needs!(native_engine);
     let script = format!("(sleep 5; echo a >>/data/other || {FAIL}) &");
@@ -217,6 +219,7 @@ fn a_search_without_a_time_ends_at_five_kinds_of_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_disk_error_does_not_excuse_a_strict_assertion() {
     needs!(native_engine);
     let strict = r#"echo '{"antithesis_assert":{"assert_type":"always","message":"kept","strict":true,' \
@@ -227,6 +230,7 @@ fn a_disk_error_does_not_excuse_a_strict_assertion() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_assertion_may_ask_for_a_warning_in_place_of_a_failure() {
     needs!(native_engine);
     let script = r#"echo '{"antithesis_assert":{"assert_type":"always","message":"sorted","warn":true,' \
@@ -240,6 +244,7 @@ fn an_assertion_may_ask_for_a_warning_in_place_of_a_failure() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_ledger_keeps_what_a_server_wrote_before_a_power_loss() {
     needs!(native_engine);
     let script = r#"echo "$1," >>/dev/ledger

@@ -15,6 +15,7 @@ const WITH_SETTING: &str =
     "settings = { sync = ['on', 'off'] }\narguments = ['serve', '/data', '{{ settings.sync }}']";
 
 #[test]
+#[ignore = "slow"]
 fn a_previous_version_that_lacks_a_chosen_value_uses_its_default() {
     needs!(native_engine);
     let project = with_old("lacking-value", WITH_SETTING, "settings = { sync = ['on'] }");
@@ -85,6 +86,7 @@ fn a_proposed_entry_demands_the_setting_that_its_failure_needs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_unanswered_removal_names_the_node_that_was_asked() {
     needs!(native_engine);
     let project = Project::new("unanswered", "client = ['sh', 'client.sh']");

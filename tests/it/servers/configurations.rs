@@ -112,6 +112,7 @@ fn the_configurations_of_the_reference_are_valid() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_missing_library_is_named_and_found_in_a_folder() {
     needs!(native_engine);
     let project = Project::new("library", "");

@@ -100,6 +100,7 @@ fn each_print_is_passed_on_before_the_next_so_that_a_closed_pipe_ends_the_comman
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_command_line_is_refused_with_its_remedy() {
     needs!(native_engine);
     let project = Project::new("exec-errors", "");

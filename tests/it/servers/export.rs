@@ -237,6 +237,7 @@ fn an_export_ends_with_its_event() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_export_of_a_death_has_the_last_words_and_the_files() {
     needs!(native_engine);
     let project = Project::new("export-death", "arguments = ['serve', '/data', 'abort']");

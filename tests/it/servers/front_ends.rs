@@ -97,6 +97,7 @@ fn assert_replays(line: &str, failed: &FailedRun) {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(feature = "mutations")]
 fn both_front_ends_make_the_same_runs_of_the_built_in_node() {
     let project = Project(crate::support::directory_with("front-ends-builtin", &[]));

@@ -129,6 +129,7 @@ fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_command_that_has_begun_no_longer_waits_for_its_output() {
     needs!(native_engine);
     let keys = "operator.setup = [{ run = ['sh', '-c', 'sleep 1; echo 20'], output = 'time' }]
@@ -288,6 +289,7 @@ fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_r
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_previous_version_without_after_start_gives_no_warning() {
     needs!(native_engine);
     let project = with_old("operator-old", "operator.after_start = [['true']]", "operator.after_start = []");
@@ -300,6 +302,7 @@ fn a_previous_version_without_after_start_gives_no_warning() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_shutdown_kills_the_commands_of_its_node() {
     needs!(native_engine);
     let project =

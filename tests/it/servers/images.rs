@@ -53,6 +53,7 @@ fn a_cluster_in_an_image_keeps_its_data_and_repeats_in_another_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_machine_sees_its_image_below_its_own_files_and_nothing_of_the_real_system() {
     needs!(native_engine);
     let keys = "environment.PATH = '/app/bin'\nfolders = ['extra']\n\

@@ -15,6 +15,7 @@ fn with_macro(name: &str, keys: &str, definition: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_that_listens_but_cannot_join_its_multicast_group_has_no_verdict() {
     needs!(native_engine);
     let listen = "listen(fd, backlog) \

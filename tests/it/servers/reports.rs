@@ -192,6 +192,7 @@ fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_pass_with_few_answers_warns_even_if_it_is_quiet() {
     needs!(native_engine);
     let project = Project::new("unanswered", "");

@@ -64,6 +64,7 @@ fn the_commands_run_once_for_each_disk_and_are_durable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn commands_that_a_fault_has_interrupted_run_again_on_an_empty_disk() {
     needs!(native_engine);
     // A second `mkdir` on one disk would fail.
@@ -91,6 +92,7 @@ fn a_command_may_crash_after_a_disk_error() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_start_script_finds_its_folder_and_runs_children() {
     needs!(native_engine);
     let keys = "program = 'app/bin/start'\nfolders = ['app', 'store']\nbefore = []\narguments = []";

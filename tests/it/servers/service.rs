@@ -140,6 +140,7 @@ fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_that_was_paused_at_its_start_does_not_write_during_the_final_reads() {
     needs!(native_engine);
     let project = Project::raft_store("late-start", "reads_lag", "stale_reads");

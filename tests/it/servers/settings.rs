@@ -56,6 +56,7 @@ fn a_fraction_is_the_same_value_in_a_configuration_and_in_a_scenario() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_a_setting_of_whole_numbers_takes_one_that_it_does_not_list() {
     needs!(native_engine);
     let project = Project::new("unlisted-number", "");

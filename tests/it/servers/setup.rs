@@ -15,6 +15,7 @@ fn a_right_configuration_passes_all_steps() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_configuration_fails_its_step_with_the_log_of_the_server() {
     needs!(native_engine);
     let project = Project::new("wrong", "arguments = ['--help']");

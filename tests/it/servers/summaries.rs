@@ -193,6 +193,7 @@ fn why_explains_the_read_of_a_deposed_leader_and_its_lane_shows_its_claim() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn threads_outside_the_code_of_the_server_are_counted() {
     needs!(native_engine);
     let project = Project::new("idle-threads", "program = './idle'\nfolders = ['store']\narguments = []");

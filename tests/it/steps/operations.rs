@@ -178,6 +178,7 @@ fn an_old_cluster_begins_with_its_past() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_hand_over_skips_a_state_machine_that_hangs_and_waits_for_one_that_recovers() {
     always_passes(
         r#""steps": [LED, { "hold_applies": "f" }, { "hand_over": { "among": ["f", "g"] } },

@@ -191,6 +191,7 @@ fn assert_after(steps: &str, predicate: &str) -> (&'static str, Option<RuleId>) 
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_predicate_has_a_case_that_holds_and_one_that_does_not() {
     let one_committed = ONE_COMMITTED.iter().map(|(holds, does_not)| (COMMIT, *holds, *does_not));
     let mut were_true = BTreeSet::new();

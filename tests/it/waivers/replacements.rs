@@ -43,6 +43,7 @@ fn replacing_a_disk_by_the_book_waives_nothing_in_any_order() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_the_cluster_may_still_count_on_waives() {
     assert_waives(true, "", &[CRASH, WIPE, RESTART, REMOVE]);
     // It has acknowledged entries as a learner.

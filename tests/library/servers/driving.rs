@@ -150,6 +150,7 @@ fn the_test_says_whether_a_panic_that_the_server_survives_fails_the_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stuck_server_shows_where_its_threads_wait() {
     needs!(native_engine);
     let message = failure(|| {

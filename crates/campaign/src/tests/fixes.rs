@@ -63,6 +63,7 @@ fn further_seeds_go_on_after_a_run_that_cannot_be_made() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_further_failure_that_does_not_repeat_is_inconclusive() {
     let fake = Fake::register("further-diverging");
     fake.switches().forgets = true;

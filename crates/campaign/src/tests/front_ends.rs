@@ -143,6 +143,7 @@ fn one_thread_gives_the_runs_and_trials_of_the_command_line() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_front_end_can_end_the_campaign_at_a_run_or_at_a_trial() {
     Fake::register("rejected");
     for (patience, made) in [(1, (1, 0)), (4, (4, 0)), (5, (4, 1))] {

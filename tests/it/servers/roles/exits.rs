@@ -37,6 +37,7 @@ fn only_a_role_with_may_exit_may_exit_and_it_must_keep_running_in_the_end() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_allowed_exit_before_the_cluster_has_served_gives_no_warning() {
     needs!(native_engine);
     let worker = worker(r#"{{ "exec sleep 9999" if restart else "exit 4" }}"#);

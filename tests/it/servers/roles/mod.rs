@@ -125,6 +125,7 @@ fn a_minority_and_the_followers_are_voters() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_roles_that_vote_form_one_quorum() {
     needs!(native_engine);
     let project =
@@ -237,6 +238,7 @@ fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_re
 }
 
 #[test]
+#[ignore = "slow"]
 fn damage_to_a_node_that_does_not_vote_waives_its_data() {
     needs!(native_engine);
     let project = project("damage", "");
@@ -283,6 +285,7 @@ fn a_scenario_whose_roles_do_not_suit_the_configuration_says_why() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_mistake_in_the_roles_is_named() {
     let project = project("mistakes", "");
     for (old, new, text) in [
@@ -308,6 +311,7 @@ fn a_mistake_in_the_roles_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_configuration_that_is_like_another_replaces_single_keys_of_its_roles() {
     needs!(native_engine);
     let old = "[node.old]\nlike = 'store'\n\

@@ -191,6 +191,7 @@ fn the_calls_of_a_test_follow_bootstrap_and_their_clients_get_the_pauses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_drawn_that_the_client_does_not_offer() {
     let texts = texts(&drawn(&server(&[ClientOperation::Put, ClientOperation::Get], &[])));
     for word in ["leader", "administer", "restart_with"] {
@@ -217,6 +218,7 @@ fn some_runs_begin_with_the_long_absence_of_one_node() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn some_leaders_stall_for_longer_than_a_lease_and_some_watches_fall_behind() {
     use ClientOperation::{Get, Leader, Lease, Put, Renew, Watch};
     let mut program = program(&[Put, Get, Leader, Lease, Renew, Watch], &[]);

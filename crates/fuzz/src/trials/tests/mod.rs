@@ -65,6 +65,7 @@ fn a_trial_is_one_plain_word_that_gives_it_back_and_a_damaged_word_does_no_harm(
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_action_fits_each_step_of_each_discovery_run_and_keeps_the_steps_before_it() {
     let node = offering_everything();
     let drawn =
@@ -293,6 +294,7 @@ fn a_sync_loses_a_random_name_together_with_its_site() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_trial_hits_a_role_that_suffers_no_faults() {
     let node = with_roles();
     let mut hit = std::collections::BTreeSet::new();

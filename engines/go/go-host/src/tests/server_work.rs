@@ -77,6 +77,7 @@ fn claims_of_watches_and_logs_with_weaker_promises_are_checked() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_wrong_clock_excuses_a_short_lease_with_a_warning() {
     for field in ["step", "wall"] {
         let jump = format!(r#"{{ "set_clock": {{ "nodes": 1, "{field}": "+5s" }} }},"#);

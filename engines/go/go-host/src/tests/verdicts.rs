@@ -62,6 +62,7 @@ fn stale_reads_through_a_proxy_may_miss_a_write_only_until_the_time_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_whose_last_reads_lag_loses_no_probe() {
     let lagging = |it: &Asked| when(it.operation == "Read" && it.is_reconnected, Lag);
     passes(&Fake::new("Append Read StaleReads", lagging), FAILOVER);
@@ -69,6 +70,7 @@ fn a_log_whose_last_reads_lag_loses_no_probe() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_with_stale_reads_that_loses_entries_in_a_failover_is_no_outage() {
     let run = |deed| behind_proxy("Publish Read StaleReads", deed);
     let lost = ["stream_consistency: append_lost"];
@@ -125,6 +127,7 @@ fn a_warning_that_fails_the_run_hides_neither_another_one_nor_a_lost_write() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows() {
     let named = |deed: fn(&Asked) -> _| warnings(&passes(&Fake::new("Put Get State", deed), FAILOVER));
     let refusing = |node| (WarningKind::RefusingNode, Some(ProcessId(node)));

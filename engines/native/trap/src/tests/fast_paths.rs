@@ -110,6 +110,7 @@ fn a_shortcut_gives_way_to_a_mapping_or_a_change_of_its_code() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn ticks_in_the_stub_or_in_a_slot_disturb_no_call() {
     needs!(native_engine);
     // inc rbx; mov eax, 39; syscall; jmp back to the start

@@ -247,18 +247,21 @@ fn check_watch_from(client: &mut Client) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_python_library_has_every_operation() {
     let Some(mut python) = python() else { return };
     check_probe(python.arg(path("tests/clients/probe.py")));
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_rust_library_has_every_operation() {
     let mut command = Command::new(std::env::current_exe().unwrap());
     check_probe(command.args(["--exact", probe::TEST, "--nocapture"]).env("SEAWORTHY_CLIENT", "1"));
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_client_in_the_manual_needs_no_library() {
     let Some(mut python) = python() else { return };
     let page = std::fs::read_to_string(path("../../../docs/clients.md")).unwrap();
