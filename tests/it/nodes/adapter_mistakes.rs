@@ -192,6 +192,10 @@ fn advice_names_the_design_and_leaves_the_exit_code_alone() {
     let text = printed(&directory, "check-node --node my-raft", 0);
     assert!(text.contains("\n  \"differences\": [\"always_noop\"]\n"), "{text}");
     assert_eq!(text, printed(&directory, "check-node --node my-raft", 0));
+
+    let skipping = printed(&directory, "check-node --node my-raft --skip vote,own_vote", 0);
+    let next = skipping.lines().find(|line| line.starts_with("next: ")).unwrap();
+    assert!(next.contains(" check-node ") && next.ends_with(" --skip vote,own_vote"), "{next}");
 }
 
 #[test]

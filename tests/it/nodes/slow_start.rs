@@ -1,11 +1,12 @@
 //! A step retries a proposal only for a node that declares a slow start, and only for one election timeout.
+//! Only a refused proposal is a sign of an undeclared slow start.
 
 use super::on;
 use crate::support::scenario;
 use seaworthy::Run;
 use seaworthy::node::{
-    Builtin, BuiltinSettings, Declaration, Difference, Event, Host, Implementation, MessageFacts, Node,
-    NodeId, Refusal, Start, register,
+    Builtin, BuiltinSettings, Declaration, Difference, Event, Feature, Host, Implementation, MessageFacts,
+    Node, NodeId, Refusal, Start, register,
 };
 
 /// The built-in node, which refuses its first proposals.
@@ -57,4 +58,18 @@ fn a_proposal_that_must_be_accepted_waits_for_a_slow_start() {
         let scenario = on(name, scenario(&fields.replace("ANSWER", answer)));
         assert_eq!(Run::new(&scenario).run().unwrap().verdict.as_expected(), passes, "{name}");
     }
+}
+
+#[test]
+fn a_refused_change_is_no_sign_of_a_slow_start() {
+    let declaration = Declaration::new("refuses-once", "1").with_features([Feature::ConfigurationChanges]);
+    register(Implementation::new::<SlowStartNode>(declaration, 1));
+    let blames_slow_start = |request: &str| {
+        let fields = r#""steps": [{ "until": { "that": "single_leader" } }, { "hold": "all" }, REQUEST]"#;
+        let scenario = on("refuses-once", scenario(&fields.replace("REQUEST", request)));
+        let outcome = Run::new(&scenario).run().unwrap();
+        outcome.violations[0].cause.as_ref().is_some_and(|cause| cause.contains("`slow_start`"))
+    };
+    assert!(blames_slow_start(r#"{ "propose": { "command": "x", "expect": "accepted" } }"#));
+    assert!(!blames_slow_start(r#"{ "change": { "changes": "-2", "expect": "accepted" } }"#));
 }

@@ -147,6 +147,56 @@ fn a_node_with_every_feature_gets_advice_only_on_its_difference() {
     );
 }
 
+/// Something that a node does, and that must not be taken for a difference.
+#[derive(Clone, Copy)]
+enum Quirk {
+    CampaignsAtStart,
+    PanicsAtPreVote,
+}
+
+/// The built-in node with a quirk.
+struct Quirky(Builtin, Quirk);
+
+impl Node for Quirky {
+    type Message = <Builtin as Node>::Message;
+    type Settings = Quirk;
+
+    fn start(quirk: &Quirk, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+        let mut node = Builtin::start(&BuiltinSettings::default(), start, host);
+        if matches!(quirk, Quirk::CampaignsAtStart) && start.id == NodeId(0) {
+            node.handle(Event::Campaign, host);
+        }
+        Self(node, *quirk)
+    }
+
+    fn handle(&mut self, event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
+        if let (Quirk::PanicsAtPreVote, Event::Message { message, .. }) = (self.1, &event) {
+            assert!(!matches!(Self::describe(message), MessageFacts::PreVote { .. }), "a bug");
+        }
+        self.0.handle(event, host);
+    }
+
+    fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    fn describe(message: &Self::Message) -> MessageFacts {
+        Builtin::describe(message)
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn neither_an_election_at_the_start_nor_a_panic_shows_a_design() {
+    for (name, quirk) in [("eager", Quirk::CampaignsAtStart), ("panicking", Quirk::PanicsAtPreVote)] {
+        let declaration = Declaration::new(name, "1").with_features(Feature::ALL.iter().copied());
+        let node = Implementation::new::<Quirky>(declaration, quirk);
+        register(node.clone());
+        let observations = Design::observe(&node).observations;
+        assert_eq!(Vec::from_iter(observations.iter().map(|it| it.what)), [""; 0], "{name}");
+    }
+}
+
 #[test]
 fn a_step_whose_check_gives_up_has_not_passed() {
     use seaworthy_runner::{Caveat, CaveatFacts, Run};
