@@ -85,8 +85,8 @@ impl Executor<'_> {
         }
 
         self.driver.track_step("try_until", None);
-        let start = format_args!("gave up after {} waiting until", until.within);
-        self.annotate_predicate(start, &until.that, None);
+        let within = until.within;
+        self.annotate_predicate(format_args!("gave up after {within} waiting until"), &until.that, None);
         if let Some(name) = until.bind.as_ref().filter(|name| !self.driver.memory.names.contains_key(name)) {
             self.bind(name, Vec::new());
         }
