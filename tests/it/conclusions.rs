@@ -13,6 +13,7 @@ const ENTRY: &str = "[[accept]]\nnode = 'builtin'\nscenario = 'hasty'\nreason = 
 /// The reports of one command.
 pub(crate) struct Reports {
     pub(crate) json: Value,
+    #[cfg_attr(not(all(target_os = "linux", target_arch = "x86_64")), expect(dead_code, reason = "servers"))]
     pub(crate) junit: String,
     /// The name and the text of each report, with those two.
     all: Vec<(&'static str, String)>,
