@@ -3,6 +3,7 @@
 use super::danger::{Danger, Dangers};
 use crate::never;
 use seaworthy_checker::violation::Violation;
+use seaworthy_node::Declaration;
 use seaworthy_runner::internals::{BegunStep, Driver, Executor, Halt, key_numbers};
 use seaworthy_runner::{DynObserver, Limits, Unavailable, build};
 use seaworthy_scenario::{
@@ -36,6 +37,18 @@ pub struct Course<'s> {
     pub violation: Option<Violation>,
 }
 
+/// Returns the error for a node with its own timers or threads.
+fn cannot_explore(node: &Declaration) -> Unavailable {
+    let reason = if node.abilities().can_stall {
+        let kind = if node.server().is_some() { "a server" } else { "a Go program" };
+        format!("is {kind}: `explore` cannot hold its timers, or try each order of its threads")
+    } else {
+        "runs its own timers: `explore` cannot hold them".to_string()
+    };
+    let message = format!("{} {reason}\n`fuzz` varies them at random", node.name());
+    Unavailable { name: node.label(), message }
+}
+
 impl<'s> Course<'s> {
     /// Runs the steps of a scenario.
     ///
@@ -47,13 +60,7 @@ impl<'s> Course<'s> {
         let mut dangers = Dangers::default();
         let kinds = build::kinds(scenario, &BTreeMap::new())?;
         if let Some(node) = kinds.declarations().find(|node| !node.abilities().can_be_explored()) {
-            let kind = if node.server().is_some() { "a server" } else { "a Go program" };
-            let message = format!(
-                "{} is {kind}: `explore` cannot hold its timers, or try each order of its threads\n\
-                 `fuzz` varies them at random",
-                node.name()
-            );
-            return Err(Unavailable { name: node.label(), message });
+            return Err(cannot_explore(node));
         }
 
         let sim =
