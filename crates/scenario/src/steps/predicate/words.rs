@@ -73,7 +73,7 @@ impl PredicateWords<'_> {
         let amount = |Amount { of, at_least, at_most, equals }: &Amount, what: &str| {
             format!("the number of {what} of {} is {}", self.nodes(of), bounds(*at_least, *at_most, *equals))
         };
-        let all = |parts: &[Predicate], word: &str| {
+        let all = |parts: &[&Predicate], word: &str| {
             let part = |part: &Predicate| match part {
                 Predicate::All(_) | Predicate::Any(_) => format!("({})", self.without_leader().clause(part)),
                 part if predicate.subject().is_some_and(|subject| core::ptr::eq(subject, part)) => {
@@ -81,7 +81,7 @@ impl PredicateWords<'_> {
                 }
                 part => self.without_leader().clause(part),
             };
-            parts.iter().map(part).collect::<Vec<_>>().join(word)
+            parts.iter().copied().map(part).collect::<Vec<_>>().join(word)
         };
 
         match predicate {
@@ -225,12 +225,19 @@ impl PredicateWords<'_> {
                 format!("{who} has printed {}{}", literal(&asked.text), since(asked.since.as_ref()))
             }
 
-            Predicate::All(parts) => all(parts, ", and "),
-            Predicate::Any(parts) => all(parts, ", or "),
-            Predicate::Not(inner) => format!("it is false that {}", all(core::slice::from_ref(inner), "")),
+            Predicate::All(parts) => all(&self.asked_of_node(parts), ", and "),
+            Predicate::Any(parts) => all(&Vec::from_iter(parts), ", or "),
+            Predicate::Not(inner) => format!("it is false that {}", all(&[inner], "")),
             Predicate::BuiltinOnly(own) if self.is_builtin => self.without_leader().clause(&own.that),
             Predicate::BuiltinOnly(own) => format!("(left out for this node: {})", own.why),
         }
+    }
+
+    /// Returns the parts of an `all` that this node must meet, or all parts if it must meet none.
+    fn asked_of_node(self, parts: &[Predicate]) -> Vec<&Predicate> {
+        let is_asked = |part: &&Predicate| self.is_builtin || !matches!(part, Predicate::BuiltinOnly(_));
+        let asked = Vec::from_iter(parts.iter().filter(is_asked));
+        if asked.is_empty() { Vec::from_iter(parts) } else { asked }
     }
 
     const fn without_leader(self) -> Self {
