@@ -98,6 +98,13 @@ fn init_hides_failures_from_git_and_keeps_the_settings_of_the_user() {
     assert_eq!(fs::read_to_string(directory.join(".gitignore")).unwrap(), "mine\n");
 }
 
+#[test]
+fn init_suggests_no_path_that_looks_like_an_option() {
+    let wrote = printed(&directory_with("installed/hyphen", &[]), "init --adapter python -- -new", 0);
+    let next = wrote.lines().last().unwrap();
+    assert!(next.contains("./-new") && next.contains(" --project "), "{wrote}");
+}
+
 /// `cargo xtask package` builds the package, and `nodes::adapter_mistakes` runs the adapter in Python.
 #[test]
 fn init_writes_a_rust_package_that_cargo_reads_and_replaces_nothing() {

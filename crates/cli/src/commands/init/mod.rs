@@ -214,17 +214,17 @@ pub(crate) fn init(args: &Init, edition: Edition, output: &mut Output) -> Result
     }
 
     let first = files.swap_remove(0).0;
-    let word = |path: &Path| quoted(&path.to_string_lossy());
     // `cd` would take a leading hyphen for an option.
     let here = if folder.to_string_lossy().starts_with('-') { "./" } else { "" };
-    let enter = format!("cd {here}{}", word(folder));
+    let enter = format!("cd {here}{}", quoted(&folder.to_string_lossy()));
     let seaworthy = quoted_program();
     match kind {
         Some(Adapter::Rust | Adapter::Tokio) => {
             output.next_two(&enter, "cargo run --release -- check-node")?
         }
         Some(Adapter::Python) => {
-            output.next(&format!("{seaworthy} check-node --node {NODE} --project {}", word(&first)))?;
+            let project = quoted(&argument(&first));
+            output.next(&format!("{seaworthy} check-node --node {NODE} --project {project}"))?;
         }
         Some(Adapter::Go) => output.next(&format!("{seaworthy} nodes --go {}", quoted(&argument(folder))))?,
         None if args.proptest => output.next_two(&enter, "cargo test")?,
