@@ -98,7 +98,7 @@ impl Design {
             output.line(&format!("  {}: {}\n    {}", it.id, it.what, it.advice))?;
         }
         let Some((_, line)) = &self.declaration else { return Ok(()) };
-        output.line("declare the node's differences with this line, and check it again:")?;
+        output.line("declare exactly these differences, and check the node again:")?;
         // The line is for copying, so it is never wrapped.
         output.raw(format!("  {line}\n").as_bytes())
     }

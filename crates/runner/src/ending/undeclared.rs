@@ -75,8 +75,7 @@ pub(super) fn cause(driver: &Driver<'_>, failure: Option<&Violation>) -> Option<
     }
 
     let found = found.join(", ");
-    let cause =
-        format!("possibly an undeclared difference: {found}; `seaworthy check-node` prints what to declare");
+    let cause = format!("possibly an undeclared difference: {found}; `check-node` prints what to declare");
     Some((property, cause))
 }
 
