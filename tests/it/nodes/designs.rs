@@ -4,10 +4,13 @@
 #[path = "../../../examples/designs/src/raft/mod.rs"]
 mod raft;
 
-use crate::support::scenario;
+use crate::support::{example_scenarios, scenario};
+use seaworthy::execute::Limits;
 use seaworthy::node::{Declaration, Feature, register};
 use seaworthy::violation::Property;
 use seaworthy::{Outcome, Run, Scenario, report};
+use seaworthy_operate::explore::Course;
+use std::path::Path;
 
 const SECOND_ELECTION: &str = r#""steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "crash": 0 },
         { "elect": 1 }], "end": { "stop": "elected" }"#;
@@ -142,4 +145,30 @@ fn entries_leaves_out_a_first_entry_that_repeats_the_configuration() {
         { "assert": { "all": [{ "entries": { "of": "all", "are": ["x", "y"] } },
         { "last_index": { "of": "all", "equals": 4 } }] } }]"#;
     assert_eq!(run("repeats_configuration+undeclared", fields, 1).violations, []);
+}
+
+#[test]
+fn a_leader_may_send_an_entry_with_its_next_heartbeat() {
+    let node = declaration("waits_for_heartbeat");
+    for name in ["crash_after_submit", "disconnect_after_submit"] {
+        let path = format!("eliben/{name}.json");
+        let (_, example) = example_scenarios().into_iter().find(|(it, _)| it == Path::new(&path)).unwrap();
+        let scenario = seaworthy_runner::fit(&example, &node).unwrap();
+        assert_eq!(Run::new(&scenario).run().unwrap().violations, [], "{name}");
+    }
+}
+
+#[test]
+fn a_failure_leaves_out_what_only_the_built_in_node_must_do() {
+    let fields = r#""steps": [{ "assert": { "all": [{ "term": { "of": 0, "equals": 7 } },
+        { "builtin_only": { "that": "synced", "why": "timing" } }] } }]"#;
+    let text = report::text(&fitted("paper", fields).unwrap(), &run("paper", fields, 1), "");
+    assert!(text.contains("expected that the term of node 0 is 7, but "), "{text}");
+}
+
+#[test]
+fn explore_names_the_timers_that_it_cannot_hold() {
+    let scenario = fitted("own_timers", r#""steps": [{ "sleep": "1ms" }]"#).unwrap();
+    let refusal = Course::of(&scenario, 1, Limits::default()).err().unwrap();
+    assert!(refusal.message.starts_with("own_timers runs its own timers: "), "{refusal}");
 }

@@ -64,6 +64,8 @@ pub(super) struct Design {
     pub(super) without_quorum: WithoutQuorum,
     pub(super) pre_votes: PreVotes,
     pub(super) starts_slowly: bool,
+    /// Whether a leader sends a new entry only with its next heartbeat.
+    pub(super) waits_for_heartbeat: bool,
     pub(super) lacks_empty_entries: bool,
     pub(super) blocks: bool,
     needs_order: bool,
@@ -97,6 +99,7 @@ impl Design {
                 "sticky_pre_vote" => design.pre_votes = PreVotes::Optional(Loyalty::OwnTimeout),
                 "founding_entry" => design.has_founding_entry = true,
                 "slow_start" => design.starts_slowly = true,
+                "waits_for_heartbeat" => design.waits_for_heartbeat = true,
                 "no_empty_entries" => design.lacks_empty_entries = true,
                 "blocking" => design.blocks = true,
                 "ordered" => design.needs_order = true,

@@ -51,12 +51,13 @@ impl Raft {
         let follower = Follower { sent: self.last_index(), matched: 0, answered: None };
         self.followers = self.peers().into_iter().map(|peer| (peer, follower)).collect();
         match self.design.first_entry {
-            FirstEntry::None => self.broadcast(host),
+            FirstEntry::None => {}
             FirstEntry::Empty if !self.design.lacks_empty_entries => self.append(EntryKind::Noop, host),
             FirstEntry::Empty | FirstEntry::Configuration => {
                 self.append(EntryKind::Change(Arc::clone(&self.configuration)), host);
             }
         }
+        self.broadcast(host);
     }
 
     pub(super) fn take_role(&mut self, role: Role, host: &mut impl Host<Message>) {

@@ -235,12 +235,14 @@ impl Raft {
         } else {
             host.accept(LogIndex(self.last_index() + 1), Term(self.term));
             self.append(EntryKind::Command(command), host);
+            if !self.design.waits_for_heartbeat {
+                self.broadcast(host);
+            }
         }
     }
 
     fn append(&mut self, kind: EntryKind, host: &mut impl Host<Message>) {
         self.replace_after(self.last_index(), &[Entry { term: Term(self.term), kind }], host);
-        self.broadcast(host);
     }
 
     fn broadcast(&mut self, host: &mut impl Host<Message>) {
