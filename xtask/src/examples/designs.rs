@@ -19,7 +19,7 @@ const GROUPS: &[&[Design]] = &[
     &[("pre_vote", &["always_pre_votes"]), ("optional_pre_vote", &[])],
     &[("founding_entry", &[])],
     &[("slow_start", &["slow_start"])],
-    &[("waits_for_heartbeat", &[])],
+    &[("waits_for_heartbeat", &[]), ("single_entries", &[])],
     &[("no_empty_entries", &["no_empty_entries"])],
     &[("blocking", &[])],
     &[("ordered", &[])],

@@ -66,6 +66,8 @@ pub(super) struct Design {
     pub(super) starts_slowly: bool,
     /// Whether a leader sends a new entry only with its next heartbeat.
     pub(super) waits_for_heartbeat: bool,
+    /// Whether a request has at most one entry. The next entry follows the answer, or the next heartbeat.
+    pub(super) sends_single_entries: bool,
     pub(super) lacks_empty_entries: bool,
     pub(super) blocks: bool,
     needs_order: bool,
@@ -100,6 +102,7 @@ impl Design {
                 "founding_entry" => design.has_founding_entry = true,
                 "slow_start" => design.starts_slowly = true,
                 "waits_for_heartbeat" => design.waits_for_heartbeat = true,
+                "single_entries" => design.sends_single_entries = true,
                 "no_empty_entries" => design.lacks_empty_entries = true,
                 "blocking" => design.blocks = true,
                 "ordered" => design.needs_order = true,

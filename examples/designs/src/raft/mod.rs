@@ -167,8 +167,12 @@ impl Raft {
                 self.send(from, refusal, host);
             }
             MessageFacts::AppendEntriesAccepted { term, match_index } => {
-                if let Some(follower) = self.answering(from, term, host) {
-                    follower.matched = follower.matched.max(match_index);
+                let last_index = self.last_index();
+                let Some(follower) = self.answering(from, term, host) else { return };
+                follower.matched = follower.matched.max(match_index);
+                let awaits_more = match_index == follower.sent && follower.sent < last_index;
+                if self.design.sends_single_entries && awaits_more {
+                    self.replicate(from, host);
                 }
             }
             MessageFacts::AppendEntriesRefused { term, prev_index, conflict_index, .. } => {
@@ -255,8 +259,10 @@ impl Raft {
     fn replicate(&mut self, to: NodeId, host: &mut impl Host<Message>) {
         let last_index = self.last_index();
         let Some(follower) = self.followers.get_mut(&to) else { return };
-        let prev_index = std::mem::replace(&mut follower.sent, last_index);
-        let entries = self.log[length(prev_index)..].to_vec();
+        let prev_index = follower.sent;
+        follower.sent =
+            if self.design.sends_single_entries { last_index.min(prev_index + 1) } else { last_index };
+        let entries = self.log[length(prev_index)..length(follower.sent)].to_vec();
         let facts = MessageFacts::AppendEntries {
             term: self.term,
             prev_index,
