@@ -77,7 +77,8 @@ fn replay_failed_tests(job: &Job, source: &str) -> Result<()> {
         ensure!(count <= 40, "the message has {count} lines:\n{message}");
 
         let (_, replay) = message.rsplit_once("replay: ").context("the message has no replay line")?;
-        same(&message, &failure_of(job, "second", replay)?)?;
+        // A replay shrinks the failure again only on request, and the message describes the shrunk run.
+        same(&message, &failure_of(job, "second", &format!("SEAWORTHY_SHRINK=1 {replay}"))?)?;
         job.say(format!("{test}: {count} lines, replayed by {replay}"));
     }
     Ok(())
