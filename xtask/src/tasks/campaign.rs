@@ -71,8 +71,14 @@ pub(crate) fn large_results(job: &Job) -> Result<()> {
     // A killed campaign leaves part of a line.
     large.write_all(&chunk.as_bytes()[..chunk.len() / 2])?;
     large.flush()?;
+
     let merged = |file: &str| program.passes(&format!("--quiet merge $TMP/{file} --format json"));
-    same(&merged("small")?.stdout, &merged("large")?.stdout)?;
+    let expected = merged("small")?.json()?;
+    let mut found = merged("large")?.json()?;
+
+    let warnings = std::mem::replace(&mut found["warnings"], expected["warnings"].clone());
+    ensure!(warnings.to_string().contains("is cut off"), "no warning names the cut line: {warnings}");
+    same(&format!("{expected:#}"), &format!("{found:#}"))?;
     job.say(format!("results of {bytes} bytes give the same report"));
     Ok(())
 }
