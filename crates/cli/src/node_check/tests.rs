@@ -105,20 +105,38 @@ fn a_rust_node_gets_advice_in_the_words_of_the_trait() {
     assert!(report.advice[0].starts_with("Start an election when `Timer::Election` fires"));
 }
 
-/// The built-in node, which makes every change through a joint configuration.
-struct Joint(Builtin);
+/// Something that a node does and the built-in node does not.
+#[derive(Clone, Copy)]
+enum Quirk {
+    CampaignsAtStart,
+    PanicsAtPreVote,
+    AlwaysJoint,
+}
 
-impl Node for Joint {
+/// The built-in node with a quirk.
+struct Quirky(Builtin, Quirk);
+
+impl Node for Quirky {
     type Message = <Builtin as Node>::Message;
-    type Settings = ();
+    type Settings = Quirk;
 
-    fn start((): &(), start: &Start, host: &mut impl Host<Self::Message>) -> Self {
-        Self(Builtin::start(&BuiltinSettings::default(), start, host))
+    fn start(quirk: &Quirk, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
+        let mut node = Builtin::start(&BuiltinSettings::default(), start, host);
+        if matches!(quirk, Quirk::CampaignsAtStart) && start.id == NodeId(0) {
+            node.handle(Event::Campaign, host);
+        }
+        Self(node, *quirk)
     }
 
     fn handle(&mut self, mut event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
-        if let Event::Change(request) = &mut event {
-            request.transition = seaworthy_node::Transition::Implicit;
+        match (self.1, &mut event) {
+            (Quirk::PanicsAtPreVote, Event::Message { message, .. }) => {
+                assert!(!matches!(Self::describe(message), MessageFacts::PreVote { .. }), "a bug");
+            }
+            (Quirk::AlwaysJoint, Event::Change(request)) => {
+                request.transition = seaworthy_node::Transition::Implicit;
+            }
+            _ => {}
         }
         self.0.handle(event, host);
     }
@@ -142,47 +160,9 @@ fn a_node_with_every_feature_gets_advice_only_on_its_difference() {
     let declare = |name| Declaration::new(name, "1").with_features(Feature::ALL.iter().copied());
     assert_eq!(line(Implementation::new::<Builtin>(declare("same"), BuiltinSettings::default())), None);
     assert_eq!(
-        line(Implementation::new::<Joint>(declare("joint"), ())).unwrap(),
+        line(Implementation::new::<Quirky>(declare("joint"), Quirk::AlwaysJoint)).unwrap(),
         ".with_differences([Difference::AlwaysJoint])"
     );
-}
-
-/// Something that a node does, and that must not be taken for a difference.
-#[derive(Clone, Copy)]
-enum Quirk {
-    CampaignsAtStart,
-    PanicsAtPreVote,
-}
-
-/// The built-in node with a quirk.
-struct Quirky(Builtin, Quirk);
-
-impl Node for Quirky {
-    type Message = <Builtin as Node>::Message;
-    type Settings = Quirk;
-
-    fn start(quirk: &Quirk, start: &Start, host: &mut impl Host<Self::Message>) -> Self {
-        let mut node = Builtin::start(&BuiltinSettings::default(), start, host);
-        if matches!(quirk, Quirk::CampaignsAtStart) && start.id == NodeId(0) {
-            node.handle(Event::Campaign, host);
-        }
-        Self(node, *quirk)
-    }
-
-    fn handle(&mut self, event: Event<Self::Message>, host: &mut impl Host<Self::Message>) {
-        if let (Quirk::PanicsAtPreVote, Event::Message { message, .. }) = (self.1, &event) {
-            assert!(!matches!(Self::describe(message), MessageFacts::PreVote { .. }), "a bug");
-        }
-        self.0.handle(event, host);
-    }
-
-    fn leader(&self) -> Option<NodeId> {
-        self.0.leader()
-    }
-
-    fn describe(message: &Self::Message) -> MessageFacts {
-        Builtin::describe(message)
-    }
 }
 
 #[test]
