@@ -1,4 +1,5 @@
-//! Gives the cases of a search consecutive seeds, so that they share the starts of their clusters.
+//! Gives the cases of a search consecutive seeds, so that they share the starts of their clusters, and are
+//! dealt each cluster size and setting early.
 //!
 //! A regression file of proptest repeats a case from its random numbers alone. So the cases of a test with
 //! such a file must not depend on each other, and each bootstraps its own cluster.

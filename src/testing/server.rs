@@ -284,11 +284,11 @@ impl Server {
         self.with("start_interval", toml_string(&interval.into().to_string()))
     }
 
-    /// Says how many voters the server can lose and still serve. The default is one.
+    /// Says how many voters the server can lose and still serve. The default is any minority.
     pub fn fault_tolerance(self, tolerance: FaultTolerance) -> Self {
         let value = match tolerance {
-            FaultTolerance::Minority => toml_string("minority"),
-            other => other.of(usize::MAX).to_string(),
+            FaultTolerance::Voters(count) => count.to_string(),
+            _ => toml_string("minority"),
         };
         self.with("fault_tolerance", value)
     }

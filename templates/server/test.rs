@@ -6,7 +6,6 @@
 
 use reqwest::{Method, Response, StatusCode, Url, redirect, retry};
 use seaworthy::client::{Client, NoEffect, Node, Result};
-use seaworthy::node::FaultTolerance;
 use seaworthy::prelude::*;
 
 fn cluster() -> Builder {
@@ -18,7 +17,6 @@ fn cluster() -> Builder {
             "--data=/data",
         ])
         .election_timeout(secs(1), secs(2))
-        .fault_tolerance(FaultTolerance::Minority)
         .client(client);
     Cluster::builder().server(server)
 }

@@ -84,7 +84,8 @@ impl Plan<'_> {
 
     pub(crate) fn seed_of(&self, run: u64) -> u64 {
         match self.seeds {
-            // Consecutive runs get the seeds of one block, so that they share its cluster checkpoints.
+            // Consecutive runs get the seeds of one block, so that they share its cluster checkpoints
+            // and are dealt its choices.
             Seeds::DerivedFrom(seed) => {
                 let abilities = self.abilities();
                 abilities.seed_in_block(run_seed(seed, run / abilities.seeds_per_block()), run)

@@ -4,7 +4,7 @@
 //! of a run. `Scenario::unused` has the keys that have no effect on any node.
 
 use seaworthy_node::{ClientOperation, Declaration, ServerOffer, Storage};
-use seaworthy_scenario::{End, Scenario, Step, UnusedKeys, changed_fields};
+use seaworthy_scenario::{Core, End, Scenario, Step, UnusedKeys, changed_fields};
 
 const CLIENT_READS: &str = "on a server, whose client decides how it reads";
 
@@ -54,6 +54,18 @@ fn of_abilities(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys
     let program = &scenario.program;
     if matches!(&scenario.end, End::Live(live) if live.brief) && node.server().is_none() {
         unused.add("end.live.brief", &on(node, "is not a server"));
+    }
+    if let End::Live(live) = &scenario.end
+        && live.sustained
+    {
+        if node.server().is_none() {
+            unused.add("end.live.sustained", &on(node, "is not a server"));
+        } else if live.core == Core::All {
+            unused.add("end.live.sustained", "without `\"core\": \"quorum\"`");
+        }
+    }
+    if program.fault_tolerance.is_some() && node.server().is_none() {
+        unused.add("program.fault_tolerance", &on(node, "is not a server"));
     }
     if !program.settings.is_empty() && node.settings().is_empty() {
         unused.add("program.settings", &on(node, "has no settings"));

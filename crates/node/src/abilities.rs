@@ -48,10 +48,11 @@ impl Abilities {
         if self.shares_starts { 4 } else { 1 }
     }
 
-    /// Returns the number of seeds in a *block*: consecutive seeds that share no start with any others.
+    /// Returns the number of seeds in a *block*: consecutive seeds that share no start with any others. The
+    /// search deals its choices for a server to the seeds of a block, also if they share no start.
     #[must_use]
     pub const fn seeds_per_block(self) -> u64 {
-        if self.shares_starts { 64 } else { 1 }
+        if self.shares_starts || self.is_opaque { 64 } else { 1 }
     }
 
     /// Returns the seed with which the cluster of a run starts. The run's own seed takes over after that.
@@ -61,6 +62,9 @@ impl Abilities {
     #[must_use]
     pub const fn start_seed(self, seed: u64) -> u64 {
         const STARTS: u64 = 4;
+        if !self.shares_starts {
+            return seed;
+        }
         let in_block = seed % self.seeds_per_block();
         seed - in_block + in_block / self.seeds_per_start() % STARTS * self.seeds_per_start()
     }

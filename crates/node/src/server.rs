@@ -36,8 +36,7 @@ pub struct ServerOffer {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FaultTolerance {
-    /// The configuration does not say. The cluster must then serve without one voter, if it has at least
-    /// three.
+    /// The configuration does not say. The cluster must then survive the loss of any minority.
     #[default]
     Undeclared,
     /// At most this many voters, and never more than a minority.
@@ -52,9 +51,8 @@ impl FaultTolerance {
     pub fn of(self, voters: usize) -> usize {
         let minority = voters.saturating_sub(1) / 2;
         match self {
-            Self::Undeclared => minority.min(1),
             Self::Voters(count) => minority.min(count.into()),
-            Self::Minority => minority,
+            Self::Undeclared | Self::Minority => minority,
         }
     }
 }

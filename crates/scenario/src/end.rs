@@ -52,6 +52,11 @@ pub struct Live {
     #[serde(skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub brief: bool,
+    /// Whether the first bare quorum of a server must serve under load for many election timeouts, and must
+    /// serve each kind of call that has worked before. It needs `"core": "quorum"`. Default: false.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub sustained: bool,
     /// How many of its queued calls each client of `call` steps still makes after the healing. It drops the
     /// later ones, unless one of its calls has `expect`. Default: all.
     #[serde(skip_serializing_if = "Option::is_none")]

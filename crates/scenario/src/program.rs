@@ -38,6 +38,11 @@ pub struct ProgramOptions {
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub one_core: bool,
+    /// How many voters of a server stay down in a bare quorum, unless its configuration has
+    /// `fault_tolerance`. Default: a minority.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("examples" = [1]))]
+    pub fault_tolerance: Option<u16>,
 }
 
 impl ProgramOptions {

@@ -19,8 +19,10 @@ pub(crate) struct ClientState {
     pub(crate) unconnected: SmallSet<(ProcessId, u64)>,
 
     /// What the clients of the workload do. They read it when they begin, so it is not part of a cluster
-    /// checkpoint. There is none once the liveness check has begun.
+    /// checkpoint. In the liveness check, there is one only while a bare quorum is under load.
     pub(crate) workload: Option<Workload>,
+    /// The voters that are down during that load. The clients call only the other nodes.
+    pub(crate) avoided: Vec<ProcessId>,
     /// The values with which the run begins, of the settings that the clients read.
     pub(crate) client_settings: NamedTexts,
     /// The clients whose programs have started, and are not ready for a task yet.

@@ -146,6 +146,8 @@ pub(crate) struct ClusterState {
     pub(crate) has_quorum_check: bool,
     /// The first outage of a bare quorum. It fails the run at the end, unless the healed cluster fails too.
     pub(crate) quorum_outage: Option<Violation>,
+    /// The nodes that have not served in a bare quorum that served. The healed cluster shows which had to.
+    pub(crate) partial_outages: SmallMap<ProcessId, Violation>,
     pub(crate) commands: CommandLog,
     pub(crate) clients: ClientState,
 }
@@ -191,9 +193,10 @@ impl ClusterState {
         self.nodes_where(|node| node.standing.may_be_member())
     }
 
-    /// Returns the member whose turn it is, among those that serve clients.
+    /// Returns the member whose turn it is, among those that serve clients and are not avoided.
     pub(crate) fn endpoint(&self, turn: usize) -> ProcessId {
-        let members = self.layout.endpoints(&self.members());
+        let mut members = self.layout.endpoints(&self.members());
+        members.retain(|node| !self.clients.avoided.contains(node));
         members[turn % members.len()]
     }
 

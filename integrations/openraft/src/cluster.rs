@@ -3,7 +3,7 @@
 use crate::monitor::events;
 use crate::node::launch::{self, HEARTBEAT_MS, SILENCE_MS};
 use crate::stores::TestNode;
-use seaworthy::node::{Difference, FaultTolerance};
+use seaworthy::node::Difference;
 use seaworthy::prelude::{Server, ServerRole, ServiceModel, millis};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,6 @@ pub fn server<C>(node: impl Fn() -> TestNode<C> + Copy) -> Server {
         .settings(SETTINGS.map(|(name, values)| (name, values.iter().copied())))
         .heartbeat(millis(HEARTBEAT_MS))
         .election_timeout(min, max)
-        .fault_tolerance(FaultTolerance::Minority)
         .disk_mib(DISK_MIB)
         .events(events::PREFIX, &events::KINDS, &[Difference::InheritedCommitIndex])
 }

@@ -35,6 +35,8 @@ struct Runs {
     /// The seed and the digest of each run, because a test may check a scenario twice.
     counted: BTreeSet<(u64, u64)>,
     activity: Activity,
+    /// The cluster sizes that the search has chosen in place of those of the server.
+    chosen_sizes: Option<Vec<u16>>,
     /// How many of the counted runs are trials.
     trials: u64,
     /// The injection points that a targeted search reached.
@@ -68,6 +70,7 @@ impl Summary {
         runs.node = report::node(scenario).to_string();
         let about_node = outcome.caveats.iter().filter(|warning| warning.kind().is_about_node());
         runs.unchecked = about_node.map(ToString::to_string).collect();
+        runs.chosen_sizes = case.search_scope.as_ref().and_then(|scope| scope.nodes.clone());
         let is_trial = case.trial.is_some();
         let activity = run.activity.clone();
         runs.activity.merge(&if is_trial { activity.into_calm() } else { activity });
@@ -133,6 +136,7 @@ impl Drop for Summary {
         }
 
         let mut lines = Vec::from_iter(runs.activity.warning());
+        lines.extend(runs.activity.warning_about_sizes(runs.chosen_sizes.as_deref()));
         if let Some(example) = &runs.example {
             lines.push(format!("{} served no call, such as {example}", counted(runs.unserved, "run")));
         }

@@ -29,6 +29,8 @@ program.settings | "program": { "settings": { "sync": false } }
 program.while_forming | "program": { "while_forming": true }
 program.poll_interval | "program": { "poll_interval": "1ms" }
 program.one_core | "program": { "one_core": true }
+program.fault_tolerance | "program": { "fault_tolerance": 1 }
+end.live.sustained | "end": { "live": { "core": "quorum", "sustained": true } }
 program.call_timeout | "program": { "call_timeout": "1s" }
 may_do_nothing[0] | "may_do_nothing": ["restart"] | "steps": [{ "restart": 0 }]
 check_anyway | "check_anyway": ["convergence"], "end": { "stop": "done" }

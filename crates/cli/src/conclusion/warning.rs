@@ -19,6 +19,8 @@ pub(crate) enum Warning {
     NeverChecked(String),
     /// The clients got too few answers for the checks to see much.
     FewAnswers(String),
+    /// A search has not tested some cluster sizes that the server declares.
+    MissedSizes(String),
 
     /// A kind of failure that the project file accepts has occurred.
     Accepted(String),
@@ -67,6 +69,7 @@ impl Warning {
             }
             Self::OfFiles { is_urgent, .. } => *is_urgent,
             Self::FewAnswers(_)
+            | Self::MissedSizes(_)
             | Self::MostlyAccepted
             | Self::WeakEntry(_)
             | Self::Abandoned { .. }
@@ -92,6 +95,7 @@ impl Warning {
             Self::OfFiles { is_serious, .. } => *is_serious,
             Self::NeverChecked(_) | Self::NearestMatch(_) => false,
             Self::FewAnswers(_)
+            | Self::MissedSizes(_)
             | Self::Accepted(_)
             | Self::MostlyAccepted
             | Self::UnusedEntry(_)
@@ -125,6 +129,7 @@ impl fmt::Display for Warning {
             Self::OfResults(flaw) => flaw.fmt(f),
             Self::OfFiles { line, .. }
             | Self::FewAnswers(line)
+            | Self::MissedSizes(line)
             | Self::Accepted(line)
             | Self::UnusedEntry(line)
             | Self::WeakEntry(line)

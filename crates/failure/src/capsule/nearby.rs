@@ -224,6 +224,7 @@ impl Capsule {
         scenario.expect = Expect::Pass;
         scenario.check_steps &= is_fixed;
         scenario.implementation = self.running_label().or(scenario.implementation);
+        self.keep_fault_tolerance(&mut scenario);
         for step in &mut scenario.steps {
             let names: Vec<&mut String> = match step {
                 Step::Stall(stall) if stall.site.is_none() => stall.at.0.iter_mut().collect(),

@@ -21,6 +21,9 @@ use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict}
 use seaworthy_scenario::{Expect, FileSite, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 
+/// Before this [`SIM_VERSION`], a server without `fault_tolerance` lost only one voter.
+const FIRST_WITH_MINORITY_DOWN: u32 = 55;
+
 /// The result of a replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Replayed {
@@ -355,7 +358,16 @@ impl Capsule {
             scenario.events_max = Some(self.limits().within(&scenario).events_max);
             scenario.origin = Origin::Shrunk.into();
         }
+        self.keep_fault_tolerance(&mut scenario);
         scenario
+    }
+
+    /// Keeps as many voters of a server down as the capsule's version did. A second missing voter would give
+    /// another run, which may not reach the failure.
+    pub(super) fn keep_fault_tolerance(&self, scenario: &mut Scenario) {
+        if self.sim_version < FIRST_WITH_MINORITY_DOWN && abilities(scenario).is_opaque {
+            scenario.program.fault_tolerance = Some(1);
+        }
     }
 
     pub(super) fn breaks(&self, outcome: &Outcome) -> bool {

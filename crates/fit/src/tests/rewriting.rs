@@ -235,6 +235,13 @@ fn a_key_is_reported_only_on_the_nodes_that_ignore_it() {
         (r#""end": { "live": { "stable_for": "1s" } }"#, "end.live.stable_for", &linux, &library),
         (r#""end": { "live": { "each_request": true } }"#, "end.live.each_request", &linux, &library),
         (r#""end": { "live": { "brief": true } }"#, "end.live.brief", &library, &linux),
+        (
+            r#""end": { "live": { "core": "quorum", "sustained": true } }"#,
+            "end.live.sustained",
+            &library,
+            &linux,
+        ),
+        (r#""program": { "fault_tolerance": 1 }"#, "program.fault_tolerance", &library, &linux),
         (r#""workload": { "mix": { "delete": 1 } }"#, "workload.mix.delete", &linux, &deleting),
         (r#""workload": { "mix": { "put_empty": 1 } }"#, "workload.mix.put_empty", &deleting, &library),
         (r#""members": { "voters": [0, 1] }, "down": [2]"#, "down[0]", &linux, &library),

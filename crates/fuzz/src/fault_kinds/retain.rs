@@ -74,6 +74,7 @@ pub(crate) fn retain(scenario: &mut Scenario, allowed: &[FaultKind]) {
     live.each_request &= allows(&[FaultKind::Membership]);
     if !allows(OF_QUORUM_ENDING) {
         live.core = Core::All;
+        live.sustained = false;
     }
 }
 

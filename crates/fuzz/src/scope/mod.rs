@@ -15,6 +15,7 @@ mod tests;
 pub use error::ScopeError;
 
 use crate::portfolio::{draw_sized, draw_sized_for};
+use crate::servers::dealer::Dealer;
 use crate::{FaultKind, Strategy, crashes, duration, fault_kinds, servers, stream_for};
 use core::fmt;
 use seaworthy_node::{Declaration, ServerOffer};
@@ -62,7 +63,7 @@ impl Scope {
     pub fn draw(&self, seed: u64, node: Option<&Declaration>) -> Result<Scenario, ScopeError> {
         self.check()?;
 
-        let nodes = self.draw_size(seed);
+        let nodes = self.draw_size(seed, node);
         let mut conflict = None;
         for candidate in self.candidates(seed, nodes, node) {
             let mut scenario = match node {
@@ -155,9 +156,20 @@ impl Scope {
         self.faults.as_ref().is_none_or(|faults| faults.contains(&kind))
     }
 
-    fn draw_size(&self, seed: u64) -> Option<u16> {
-        let sizes = self.nodes.as_ref()?;
+    /// Returns the cluster size of a seed, unless the strategy draws it. A server keeps the size that is
+    /// dealt to the seed, also if the scenario must be drawn again.
+    fn draw_size(&self, seed: u64, node: Option<&Declaration>) -> Option<u16> {
+        if let Some(node) = node
+            && let Some(server) = node.server()
+        {
+            let dealer = Dealer { seed, abilities: node.abilities() };
+            return match &self.nodes {
+                Some(sizes) => Some(dealer.size_in_turn(sizes)),
+                None => dealer.declared_size(&server.sizes),
+            };
+        }
 
+        let sizes = self.nodes.as_ref()?;
         Some(*stream_for(seed, "scope size").pick(sizes))
     }
 
@@ -179,6 +191,9 @@ impl Scope {
         let preferred = core::iter::once(seed).chain(alike).take(DRAWS_OF_OWN_STRATEGY);
 
         // This ends: `check` has accepted a single strategy, and most of the portfolio suits every scope.
+        // A server has its own strategy, which suits each size.
+        let is_server = node.is_some_and(|node| node.server().is_some());
+        let nodes = if is_server { None } else { nodes };
         let suits = move |other: &u64| self.check_strategy(strategy_of(*other), nodes).is_ok();
         preferred.chain(seeds("scope any")).filter(suits).take(DRAWS_MAX)
     }

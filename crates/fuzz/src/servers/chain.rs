@@ -7,9 +7,9 @@
 //! and one client makes single calls. A run keeps its habits, such as "never write" or "always leave a write
 //! on the old leader", because independent draws would seldom repeat a choice often enough.
 
-use super::Drawing;
 use super::faults::{Fault, end_of_partition};
 use super::steps::{await_leader, name, partition_into};
+use super::{Drawing, EXCLUSIVE};
 use crate::shares::{Percent, weighted};
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::{
@@ -133,6 +133,10 @@ impl Drawing<'_> {
         // A chain calls no operation, and the first runs of a campaign must call each.
         let owes_operations = has_checkpoints && self.dealer.is_early() && self.has_operations();
         let is_possible = self.victims.has_minority() && !self.has_damage() && !owes_operations;
+        if self.dealer.is_early() {
+            // A bare quorum must serve only the kinds of call that have worked before, and a chain makes few.
+            return is_possible && self.dealer.deal_to_run(EXCLUSIVE, [false, false, true, has_checkpoints]);
+        }
         is_possible && self.dealer.deal_to_run("chain", [true, has_checkpoints, false, false])
     }
 

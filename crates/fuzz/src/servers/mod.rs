@@ -46,6 +46,12 @@ use victims::{Victims, one_of};
 /// under most faults.
 const FINAL_KILL_ONE_IN: u64 = 5;
 
+/// The shuffle that gives a replacement, bare quorums and the early chains to different runs of a group.
+const EXCLUSIVE: &str = "replacement";
+
+/// The cluster size of a server that declares none.
+const USUAL_SIZE: u16 = 3;
+
 struct Drawing<'a> {
     server: &'a ServerOffer,
     victims: Victims,
@@ -71,21 +77,19 @@ struct Drawing<'a> {
 
 /// Draws the scenario of a seed. `nodes` counts only the voters.
 pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &ServerOffer) -> Scenario {
-    let mut stream = stream_for(seed, "server");
+    let stream = stream_for(seed, "server");
     let start_seed = node.abilities().start_seed(seed);
-    let mut of_start = node.abilities().shares_starts.then(|| stream_for(start_seed, "start"));
+    let of_start = node.abilities().shares_starts.then(|| stream_for(start_seed, "start"));
 
-    let nodes = nodes.unwrap_or_else(|| size::nodes(of_start.as_mut().unwrap_or(&mut stream), &server.sizes));
+    let dealer = Dealer { seed, abilities: node.abilities() };
+    let nodes = nodes.or_else(|| dealer.declared_size(&server.sizes)).unwrap_or(USUAL_SIZE);
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     scenario.origin = crate::Strategy::Portfolio.origin().into();
-    seaworthy_runner::assign_roles(&mut scenario, node, &|role| {
-        size::nodes(&mut stream_for(start_seed, &format!("role {}", role.name)), &role.counts)
-    });
+    seaworthy_runner::assign_roles(&mut scenario, node, &|role| dealer.count_of(role));
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 
-    let dealer = Dealer { seed, abilities: node.abilities() };
     for setting in node.settings() {
         scenario.program.settings.insert(setting.name.clone(), dealer.value_of(setting).clone());
     }
@@ -114,18 +118,17 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     drawing.workload(work);
 
     let steps = drawing.steps(start_seed);
-    let has_quorum_end =
-        drawing.victims.may_lose_voter && dealer.deal_to_run("bare quorum", [true, false, false, false]);
     let is_brief = dealer.deal_to_run("brief end", [true, true, true, false]);
-    let mut scenario = Scenario { steps, end: ending(has_quorum_end, is_brief), ..drawing.scenario };
+    let live = Live { sustained: drawing.has_sustained_end(), ..ending(drawing.has_quorum_end(), is_brief) };
+    let mut scenario = Scenario { steps, end: End::Live(live), ..drawing.scenario };
     seaworthy_runner::adapt(&mut scenario, node);
     scenario
 }
 
 /// Returns the full or the brief liveness check. Either may begin with bare quorums.
-pub(crate) fn ending(has_quorum_end: bool, is_brief: bool) -> End {
+pub(crate) fn ending(has_quorum_end: bool, is_brief: bool) -> Live {
     let core = if has_quorum_end { Core::Quorum(Quorum::default()) } else { Core::All };
-    End::Live(Live { core, brief: is_brief, ..Live::default() })
+    Live { core, brief: is_brief, ..Live::default() }
 }
 
 impl<'a> Drawing<'a> {
@@ -148,6 +151,18 @@ impl<'a> Drawing<'a> {
         };
         drawing.faults = drawing.draw_kinds();
         drawing
+    }
+
+    /// Returns whether the run ends with bare quorums. One run of each group does. It is not the run that
+    /// replaces a voter, because that one would leave the check out.
+    fn has_quorum_end(&self) -> bool {
+        self.victims.may_lose_voter && self.dealer.deal_to_run(EXCLUSIVE, [false, true, false, false])
+    }
+
+    /// Returns whether the first bare quorum must serve under load. That costs as much as a usual run, so
+    /// only half of the later runs with bare quorums ask for it.
+    fn has_sustained_end(&self) -> bool {
+        self.has_quorum_end() && (self.dealer.is_early() || stream_for(self.dealer.seed, "late load").coin())
     }
 
     /// Draws the remaining steps of the run, and returns all steps.

@@ -1,8 +1,8 @@
 //! What an operator does to a server during the faults.
 
-use super::Drawing;
 use super::steps::{administer, plain_operations};
 use super::victims::one_of;
+use super::{Drawing, EXCLUSIVE};
 use crate::shares::Percent;
 use crate::stream_for;
 use seaworthy_node::{Declaration, ServerOffer};
@@ -104,7 +104,7 @@ impl Drawing<'_> {
     pub(super) fn has_replacement(&self) -> bool {
         let can_remove = self.victims.has_minority() && self.server.administers(ServerOffer::REMOVE);
         can_remove
-            && self.dealer.deal_to_run("replacement", [true, false, false, false])
+            && self.dealer.deal_to_run(EXCLUSIVE, [true, false, false, false])
             && (self.dealer.is_early() || stream_for(self.dealer.seed, "late replacement").coin())
     }
 

@@ -1,17 +1,11 @@
-//! The size of a run: its nodes, its length and its number of calls.
+//! The size of a run: its length and its number of calls.
 //!
-//! The cost of a run grows with each of them. A busy or a long run costs as much as four or five usual ones,
+//! The cost of a run grows with both. A busy or a long run costs as much as four or five usual ones,
 //! so few are drawn, and short runs pay for a part of them.
 
 use super::Drawing;
 use crate::shares::{Percent, weighted};
-use sim_core::{RandomStream, Span};
-
-/// The weights of the first cluster size that a server lists, of each smaller one and of each larger one. The
-/// first size is the server's usual one, and larger clusters cost the most.
-const FIRST_WEIGHT: u32 = 6;
-const SMALLER_WEIGHT: u32 = 3;
-const LARGER_WEIGHT: u32 = 2;
+use sim_core::Span;
 
 /// The mean length of a usual run, in election timeouts.
 const USUAL_TIMEOUTS: u64 = 9;
@@ -50,14 +44,6 @@ impl Length {
     /// offset.
     const WEIGHTS: [(Self, u32); 4] =
         [(Self::Short, 26), (Self::Usual, 66), (Self::Busy, 4), (Self::Long, 4)];
-}
-
-/// Draws one of these numbers of nodes.
-pub(super) fn nodes(stream: &mut RandomStream, sizes: &[u16]) -> u16 {
-    let Some((first, others)) = sizes.split_first() else { return 3 };
-    let mut weights = vec![FIRST_WEIGHT];
-    weights.extend(others.iter().map(|size| if size < first { SMALLER_WEIGHT } else { LARGER_WEIGHT }));
-    sizes[stream.weighted(&weights)]
 }
 
 impl Drawing<'_> {

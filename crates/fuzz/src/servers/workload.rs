@@ -35,8 +35,10 @@ impl Drawing<'_> {
     pub(super) fn workload(&mut self, server: ServerWork) {
         // A stale read shows on few keys. A lost write shows on many, where no later write hides it.
         let (keys, get) = *self.stream.pick(&[(3, 8), (20, 4), (200, 1)]);
-        let cas = self.dealer.deal_to_run("cas", [0, 0, 2, 2]);
-        let delete = self.dealer.deal_to_run("delete", [0, 0, 0, 2]);
+        // A bare quorum under load must serve the kinds of call that have worked before, so its run has all.
+        let least = if self.has_sustained_end() { 2 } else { 0 };
+        let cas = self.dealer.deal_to_run("cas", [0, 0, 2, 2]).max(least);
+        let delete = self.dealer.deal_to_run("delete", [0, 0, 0, 2]).max(least);
         let give_up = self.one_share_of_timeout(&[50, 100, 100, 300].map(Percent));
 
         self.scenario.workload = Some(Workload {

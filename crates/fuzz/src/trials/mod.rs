@@ -51,7 +51,7 @@ use core::fmt;
 use discovery::{Discovery, Phase};
 use script::Script;
 use seaworthy_node::Declaration;
-use seaworthy_scenario::{FileSite, Origin, Scenario};
+use seaworthy_scenario::{End, FileSite, Origin, Scenario};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;
 
@@ -155,7 +155,7 @@ impl Trial {
             return Err(TrialError::DoesNotFit);
         }
 
-        script.scenario.end = ending(self.has_quorum_end, self.has_brief_end);
+        script.scenario.end = End::Live(ending(self.has_quorum_end, self.has_brief_end));
         script.scenario.events_max = script.scenario.events_max.into_iter().chain(self.events_max).min();
         script.scenario.origin = Origin::Trial(self.to_string()).into();
         script.scenario.check().map_err(|_| TrialError::DoesNotFit)?;

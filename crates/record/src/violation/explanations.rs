@@ -28,8 +28,13 @@ impl Facts {
             }
             Self::NoService { operation, .. }
             | Self::NotRestarted { operation, .. }
-            | Self::NoQuorumService { operation, .. }
+            | Self::PartialQuorumService { operation, .. }
             | Self::Stuck { operation, .. } => *operation = None,
+            Self::NoQuorumService { operation, has_served, survives_one, .. } => {
+                *operation = None;
+                *has_served = None;
+                *survives_one = None;
+            }
             Self::RestoredOtherState { before, .. } => *before = None,
             Self::Undecided { applied, .. } => *applied = None,
             Self::InvalidHistory { error: text } | Self::NoProgress { obstacle: text, .. } => text.clear(),

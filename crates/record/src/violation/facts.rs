@@ -302,13 +302,17 @@ rules! {
         NoService "no_service" Liveness { within: Span, error: String, operation: Option<String> }
         /// The restarted node did not serve `within` this time. `operation` last got `error`.
         NotRestarted "not_restarted" Liveness { within: Span, error: String, operation: Option<String> }
-        /// The other nodes did not serve `within` this time while the voters in `down` were away.
-        /// `operation` last got `error`.
+        /// The cluster did not serve `within` this time without the voters in `down`. `operation` last got
+        /// `error`. The flags say whether it had served without them, and serves without any single one.
         NoQuorumService "no_quorum_service" Liveness {
+            down: Vec<ProcessId>, within: Span, error: String, operation: Option<String>,
+            has_served: Option<bool>, survives_one: Option<bool>
+        }
+        /// The same for only the node, while the rest of its quorum served.
+        PartialQuorumService "partial_quorum_service" Liveness {
             down: Vec<ProcessId>, within: Span, error: String, operation: Option<String>
         }
-        /// The node, or the cluster, did not serve `within` this time, although no fault was active.
-        /// `operation` last got `error`.
+        /// Without any fault, the node or the cluster did not serve `operation` `within` this time.
         Stuck "stuck" Liveness { within: Span, error: String, operation: Option<String> }
         /// No node served an `operation` again `within` this time. It last got `error`, for this `key`.
         OperationFails "operation_fails" Liveness {

@@ -252,6 +252,8 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NotRestarted => ("does not start again", "A node starts from its own files, and serves again."),
         NoQuorumService => ("The cluster does not serve with a minority of its voters down",
             "A cluster serves while as many voters are down as `fault_tolerance` allows."),
+        PartialQuorumService => ("does not serve with a minority of the voters down",
+            "A voter that serves as a follower also does so in a bare quorum."),
         Stuck => ("A node is stuck although no fault is active", "Each node of a healthy cluster serves."),
         OperationFails => ("An operation never succeeds again after healing",
             "A healed cluster serves each kind of read and write that it has served before."),

@@ -138,6 +138,7 @@ fn quoted(facts: &Facts) -> (String, Option<&str>) {
         | Facts::NoService { error: text, .. }
         | Facts::NotRestarted { error: text, .. }
         | Facts::NoQuorumService { error: text, .. }
+        | Facts::PartialQuorumService { error: text, .. }
         | Facts::Stuck { error: text, .. }
         | Facts::OperationFails { error: text, .. }
         | Facts::WatchSilent { error: text, .. }

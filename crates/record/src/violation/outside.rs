@@ -5,6 +5,10 @@ use crate::raft::Stream;
 use seaworthy_text::time;
 use sim_core::ProcessId;
 
+/// The advice for a cluster that only a second missing voter stops.
+const THREE_COPIES: &str = "\nthe cluster serves without any one of them: if the server keeps only three \
+    copies of its data, set `fault_tolerance = 1` in its configuration";
+
 impl Sighting {
     /// Returns `position 3 ("a")`, or `a change ("k" = "a")` if no client knows its revision.
     fn entry(&self, stream: Stream) -> String {
@@ -179,11 +183,15 @@ impl Facts {
             Self::NotRestarted { within, error, operation } => format!(
                 "{node} restarted, but did not serve{} within {}{}",
                 after(" ", operation.as_deref()), duration(*within), last(error)),
-            Self::NoQuorumService { down, within, error, operation } => format!(
-                "without {}, the cluster did not serve{} within {}{}\n\
-                 if the server need not survive that, {} in its configuration",
-                node_list(down), after(" ", operation.as_deref()), duration(*within), last(error),
-                if down.len() > 1 { "lower `fault_tolerance`" } else { "set `fault_tolerance = 0`" }),
+            Self::NoQuorumService { down, within, error, operation, has_served, survives_one } => format!(
+                "without {}, the cluster {} not serve{} within {}{}{}",
+                node_list(down),
+                if *has_served == Some(true) { "served at first, but then did" } else { "did" },
+                after(" ", operation.as_deref()), duration(*within), last(error),
+                if *survives_one == Some(true) { THREE_COPIES } else { "" }),
+            Self::PartialQuorumService { down, within, error, operation } => format!(
+                "without {}, {node} did not serve{} within {}, although another node did{}",
+                node_list(down), after(" ", operation.as_deref()), duration(*within), last(error)),
             Self::Stuck { within, error, operation } => format!(
                 "{node} did not serve{} within {}, although no fault was active{}",
                 after(" ", operation.as_deref()), duration(*within), last(error)),

@@ -59,6 +59,7 @@ const fn quotes_program(rule: RuleId) -> bool {
             | NoService
             | NotRestarted
             | NoQuorumService
+            | PartialQuorumService
             | Stuck
             | OperationFails
             | WatchSilent

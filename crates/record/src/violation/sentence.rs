@@ -467,7 +467,7 @@ impl Facts {
             | LogOutOfOrder { .. } | WatchWentBack { .. } | WatchGap { .. } | QuietReplicasDiffer { .. }
             | EntryRepeated { .. } | WriteRepeated { .. } | ValueInvented { .. }
             | NoFirstWrite { .. } | NoService { .. } | NotRestarted { .. } | WatchSilent { .. }
-            | NoQuorumService { .. } | Stuck { .. }
+            | NoQuorumService { .. } | PartialQuorumService { .. } | Stuck { .. }
             | OperationFails { .. } | OperationHangs { .. } | SigtermIgnored { .. }
             | RevisionDiffers { .. } | AppendLost { .. } | AppendsReordered { .. } | NeverDelivered { .. }
             | LeaseEndedEarly { .. } | LeaseCameBack { .. } | LeaseNeverEnds { .. } | KeyOutsideRange { .. }

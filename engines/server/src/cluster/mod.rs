@@ -28,11 +28,12 @@ use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
 use seaworthy_runner::adapter::program::KeptStarts;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
-use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness};
+use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness, all_nodes};
 use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The kind of a cluster of servers.
@@ -230,6 +231,7 @@ impl ClusterKind for ThroughClients {
 
     fn check_liveness(&self, liveness: &mut Liveness<'_, '_>) -> Result<Option<Core>, Halt> {
         liveness::check(liveness, &self.server)?;
+        quorum::diagnose(liveness, &self.server)?;
         Ok(None)
     }
 
@@ -267,6 +269,10 @@ impl ClusterKind for ThroughClients {
     fn calls(&self, sim: &Cluster<'_>) -> Activity {
         let Some(cluster) = state_in(sim) else { return Activity::default() };
         let calls = cluster.clients.tallies.activity(&self.server.offer);
-        Activity { quorum_checks: cluster.has_quorum_check.into(), ..calls }
+
+        let voters = cluster.layout.voters(&Vec::from_iter(all_nodes(sim))).len();
+        let mut voter_counts = BTreeMap::from_iter(self.server.offer.sizes.iter().map(|size| (*size, 0)));
+        voter_counts.insert(u16::try_from(voters).expect("a cluster has fewer nodes"), 1);
+        Activity { quorum_checks: cluster.has_quorum_check.into(), voter_counts, ..calls }
     }
 }

@@ -124,6 +124,11 @@ impl CallKind {
         matches!(self, Self::Write | Self::Lease | Self::Execute)
     }
 
+    /// Returns whether it is neither the plain write or read of a store, nor a call of a test's own model.
+    pub(crate) const fn is_further(self) -> bool {
+        !matches!(self, Self::Write | Self::Read | Self::Execute | Self::Query)
+    }
+
     /// Returns whether a cluster that has served it must serve it again. A command such as `create` need not
     /// succeed twice.
     pub(crate) fn must_succeed_again(self) -> bool {

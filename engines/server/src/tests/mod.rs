@@ -8,6 +8,7 @@ mod declarations;
 mod ends;
 mod engine;
 mod hooks;
+mod quorums;
 mod script;
 mod service;
 mod store;

@@ -166,8 +166,9 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         Outage if has(InterruptedSetup) => Unchecked(InterruptedSetup),
         Outage | BrokenPromise => inconclusive_or(&[FailedCommand, UnsupportedCall, FalseStart], Fail),
 
-        // Its clients can use the other nodes, and no server promises that each node serves then.
-        PartialOutage => Warn(WarningKind::PartialService),
+        // A node that does not vote, or that leaves calls to others, may depend on a missing voter.
+        PartialOutage if has(Follower) => Warn(WarningKind::PartialService),
+        PartialOutage => Fail,
         Refusal if has(Follower) => Expected,
         Refusal => Warn(WarningKind::RefusingNode),
     }

@@ -125,8 +125,10 @@ const ROWS: &[Row] = &[
     ("The cluster or a node is unavailable, an operation fails, a watch stays silent or a lease never ends.",
         OUTAGES, ALWAYS, Nothing, Fail),
 
-    ("A [bare quorum](#a-bare-quorum) serves, but one of its nodes does not.",
-        &[PartialOutage], ALWAYS, Nothing, Warn(PartialService)),
+    ("A [bare quorum](#a-bare-quorum) serves, but one of its nodes does not, and may depend on another node.",
+        &[PartialOutage], ALWAYS, AnyOf(&[Follower]), Warn(PartialService)),
+    ("A bare quorum serves, but one of its voters does not, although it otherwise serves as a follower.",
+        &[PartialOutage], ALWAYS, Nothing, Fail),
     ("A healed node refuses an operation, and there is no evidence that followers serve that operation.",
         &[Refusal], ALWAYS, AnyOf(&[Follower]), Expected),
     ("A healed node refuses an operation, although the node served calls earlier.",

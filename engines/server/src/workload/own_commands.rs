@@ -70,7 +70,7 @@ pub(crate) fn await_any_node(admin: &mut AdminClient<'_, '_>) -> Result<(), Outa
 }
 
 /// Repeats the last command until one node serves it, or all answer with an error. Returns the last of those.
-fn await_command(admin: &mut AdminClient<'_, '_>) -> Result<Option<String>, Outage> {
+pub(super) fn await_command(admin: &mut AdminClient<'_, '_>) -> Result<Option<String>, Outage> {
     let mut demand = Demand::new(CallKind::Execute, Key::probe());
     admin.repeat(None, &mut |admin| {
         let mut last = String::new();

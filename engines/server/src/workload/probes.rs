@@ -50,6 +50,21 @@ impl AdminClient<'_, '_> {
         Ok(Probe { value, read })
     }
 
+    /// Makes the cluster commit a further entry. With a test's own model, that is the last command, which the
+    /// server may reject.
+    pub(crate) fn add_entry(&mut self) -> Result<(), Outage> {
+        if own_commands::served_kinds(self).contains(&CallKind::Execute) {
+            return own_commands::await_command(self).map(drop);
+        }
+
+        let probe = self.write()?;
+        // A queue may refuse messages when it is full.
+        if self.server.offer.is_queue() {
+            self.retry_on_any(|admin, node| admin.read_probe(&probe, node))?;
+        }
+        Ok(())
+    }
+
     /// Returns the value that the cluster has acknowledged, and its position if the client reports one.
     pub(super) fn write_new_value(&mut self) -> Result<(Bytes, Option<u64>), Outage> {
         self.retry_on_any(|admin, node| {

@@ -159,6 +159,9 @@ impl<'a> CampaignConclusion<'a> {
         if kinds.is_empty() && results.runs() > 0 && !unchecked.is_empty() {
             warnings.push(Warning::NeverChecked(unchecked));
         }
+        if kinds.is_empty() && results.campaign().scenario.is_none() {
+            warnings.extend(tally.activity.warning_about_sizes(None).map(Warning::MissedSizes));
+        }
 
         for found in kinds.iter().filter(|kind| kind.needs_no_bug).map(|kind| kind.group.shortest) {
             warnings

@@ -55,6 +55,7 @@ const FINE: [Simplify; 18] = [
     |file| {
         if let End::Live(live) = &mut file.end {
             live.core = Core::All;
+            live.sustained = false;
         }
     },
 ];
@@ -68,6 +69,12 @@ fn with_all_calls(file: &mut Scenario) {
 fn with_full_check(file: &mut Scenario) {
     if let End::Live(live) = &mut file.end {
         live.brief = false;
+    }
+}
+
+const fn without_sustained_load(file: &mut Scenario) {
+    if let End::Live(live) = &mut file.end {
+        live.sustained = false;
     }
 }
 
@@ -140,7 +147,8 @@ pub(crate) fn fine(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 
 /// Resets single settings, and lowers none.
 pub(crate) fn reset(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    reset_own_settings(reducer, plan)
+    attempt(reducer, plan, without_sustained_load)
+        | reset_own_settings(reducer, plan)
         | reset_options(reducer, plan, |file| &mut file.raft, &[])
         | reset_storage(reducer, plan)
         | attempt(reducer, plan, |file| never_slow(&mut file.storage.write))

@@ -2,6 +2,7 @@
 
 mod chains;
 mod endings;
+mod sizes;
 mod victims;
 
 use super::{is_chain, replace_workload};
@@ -152,7 +153,7 @@ fn runs_have_several_sizes() {
     assert!((100..300).contains(&count(&|it| timeouts(it) < 6)));
     assert!((25..75).contains(&count(&|it| duration::of_steps(it) >= Span::from_secs(60))));
     assert!((20..60).contains(&count(&is_busy)));
-    assert!((120..240).contains(&count(&|it| it.nodes == 5)));
+    assert!((248..=252).contains(&count(&|it| it.nodes == 5)));
 }
 
 #[test]

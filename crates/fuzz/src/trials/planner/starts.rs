@@ -56,8 +56,10 @@ pub(super) fn seed_of_round(round: u64, context: &TrialContext<'_>) -> Seed {
 pub(super) fn with_deletions(seed: Seed, context: &TrialContext<'_>) -> Seed {
     let abilities = context.node.abilities();
     let block = (0..abilities.seeds_per_block()).map(|run| abilities.seed_in_block(seed.0, run));
+    // With many cluster sizes, the runs of one start seed have several checkpoints.
+    let nodes = (context.draw)(seed.0).nodes;
     let with_flaws = |other| {
-        let scenario = (context.draw)(other);
+        let scenario = Some((context.draw)(other)).filter(|scenario| scenario.nodes == nodes)?;
         let workload = scenario.workload.as_ref().filter(|workload| workload.mix.delete > 0)?;
         Some((u64::from(workload.keys) != KEYS, costly_parts(&scenario), other))
     };

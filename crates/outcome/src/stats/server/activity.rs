@@ -37,6 +37,9 @@ pub struct Activity {
     pub not_offered: Vec<String>,
     /// The number of runs with each number of nodes.
     pub sizes: BTreeMap<u16, u64>,
+    /// The number of runs with each number of voters. It is 0 for a declared size that no run has had.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub voter_counts: BTreeMap<u16, u64>,
     /// The number of runs that have set each setting, such as `sync=off`.
     pub settings: BTreeMap<String, u64>,
     /// The server's own assertions.
@@ -122,6 +125,7 @@ impl Activity {
             administration,
             not_offered,
             sizes,
+            voter_counts,
             settings,
             assertions,
             quorum_checks,
@@ -131,6 +135,7 @@ impl Activity {
         self.quorum_checks = self.quorum_checks.saturating_add(*quorum_checks);
         add_counts(&mut self.faults, faults);
         add_counts(&mut self.sizes, sizes);
+        add_counts(&mut self.voter_counts, voter_counts);
         add_counts(&mut self.settings, settings);
         for (role, faults) in faults_by_role {
             add_counts(self.faults_by_role.entry(role.clone()).or_default(), faults);
@@ -153,6 +158,7 @@ impl Activity {
         let mut counts = self.faults.values().chain(self.sizes.values()).chain(self.settings.values());
         self.runs <= runs
             && self.quorum_checks <= self.runs
+            && self.voter_counts.values().all(|count| *count <= self.runs)
             && self.assertions.is_plausible(self.runs)
             && self.faults_by_role.values().flat_map(BTreeMap::values).all(|count| *count <= self.runs)
             && counts.all(|count| *count <= self.runs)
@@ -206,6 +212,22 @@ impl Activity {
     #[must_use]
     pub fn warning(&self) -> Option<String> {
         self.warning_about_all().or_else(|| self.warning_about_operations())
+    }
+
+    /// Returns a warning that names the cluster sizes which a search has not tested. They are those that the
+    /// server declares, unless the search has `chosen` its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warning_about_sizes(&self, chosen: Option<&[u16]>) -> Option<String> {
+        let mut missed = match chosen {
+            Some(sizes) => set_of(sizes.iter()),
+            None => set_of(self.voter_counts.keys()),
+        };
+        missed.retain(|size| self.voter_counts.get(size).is_none_or(|runs| *runs == 0));
+
+        let sizes = Vec::from_iter(missed.into_iter().map(u16::to_string)).join(", ");
+        (!sizes.is_empty())
+            .then(|| format!("warning: these cluster sizes never ran to the end: {sizes}; make more runs"))
     }
 
     fn warning_about_operations(&self) -> Option<String> {

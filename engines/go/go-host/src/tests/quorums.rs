@@ -37,7 +37,7 @@ fn a_bare_quorum_must_serve_both_a_write_and_a_read() {
             panic!("{found:?}")
         };
         assert_eq!((&down[..], operation.as_deref()), (&[ProcessId(0)][..], Some(expected)));
-        assert!(found.what.contains("`fault_tolerance = 0`"));
+        assert!(matches!(found.facts.as_deref(), Some(Facts::NoQuorumService { survives_one: None, .. })));
     }
 }
 
@@ -73,9 +73,10 @@ fn a_cluster_that_does_not_serve_with_all_its_nodes_either_fails_for_that() {
 }
 
 #[test]
-fn one_silent_node_of_a_bare_quorum_gets_only_a_warning() {
+fn a_silent_follower_of_a_bare_quorum_fails_the_run() {
     let fake = Fake::new(KEYS, |it| when(is_in_first_round(it) && it.node == 2, NotConnect));
-    assert_eq!(warnings(&passes(&fake, ONE_DOWN)), [(WarningKind::PartialService, Some(ProcessId(2)))]);
+    let found = failure(&fake, ONE_DOWN);
+    assert_eq!((found.rule_id(), found.node), (Some(RuleId::PartialQuorumService), Some(ProcessId(2))));
 }
 
 #[test]

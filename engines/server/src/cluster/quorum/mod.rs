@@ -2,28 +2,35 @@
 //!
 //! The liveness check can begin with two rounds. Each keeps as many voters down as the server tolerates,
 //! heals everything else, and asks for a write and a read. The second round takes other voters than the
-//! first. `choice/` says which voters, and when the check is left out.
+//! first. `choice/` says which voters, and when the check is left out. In some runs, the first round goes on
+//! under load (`round.rs`).
 //!
 //! An outage of a bare quorum fails the run only at its end. A cluster that does not serve with all its nodes
-//! either is thus reported as that, and not as one without fault tolerance.
+//! either is thus reported as that, and not as one without fault tolerance. `diagnosis.rs` then asks the
+//! healed cluster what the outage shows.
 
 mod choice;
+mod diagnosis;
+mod round;
 mod stuck;
 
+pub(super) use diagnosis::diagnose;
 pub(super) use stuck::ask_if_healthy;
 
 use super::leaders;
 use super::outage::rule_on;
 use super::service::NodeService;
-use crate::admin_client::tasks::{await_clients, clients, layout, state, with_obstacle};
-use crate::admin_client::{AdminClient, Outage, wait_limit_without};
+use crate::admin_client::tasks::{clients, layout, obstacles, state, with_obstacle};
+use crate::admin_client::{AdminClient, Outage};
 use crate::commands::Occasion;
 use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::tallies::last_error;
-use crate::verdict::{Incident, Ruling, Status, rule};
+use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use choice::{LeftOut, NodeFacts, Survey};
+use round::{Round, Service};
 use seaworthy_checker::violation::{Facts, Property, Violation, node_list};
+use seaworthy_node::FaultTolerance;
 use seaworthy_runner::Caveat;
 use seaworthy_runner::internals::{Driver, Halt, Liveness, all_nodes};
 use sim_core::record::MarkKind;
@@ -98,13 +105,14 @@ impl Rounds<'_, '_, '_> {
         }
 
         state(self.liveness.driver).has_quorum_check = true;
-        let Some(mut spared) = self.round(&first)? else { return Ok(None) };
+        let service = if self.liveness.live.sustained { Service::UnderWorkload } else { Service::Plain };
+        let Some(mut spared) = self.round(&first, service)? else { return Ok(None) };
 
         // A restart would hide that a node is stuck, so those that have not served stay up.
         spared.extend(first);
         let takes_leader = !self.stream.one_in(LEADER_ODDS);
         if let Ok(second) = self.draw(takes_leader, &spared)? {
-            self.round(&second)?;
+            self.round(&second, Service::Plain)?;
         }
         Ok(None)
     }
@@ -125,41 +133,26 @@ impl Rounds<'_, '_, '_> {
 
     /// Keeps some voters down, and asks the other nodes. Returns those of them that have not served, or
     /// `None` if none has.
-    fn round(&mut self, down: &[ProcessId]) -> Result<Option<Vec<ProcessId>>, Halt> {
-        let (killed, quorum): (Vec<_>, Vec<_>) = self.healed.iter().partition(|node| down.contains(node));
-        let driver = &mut *self.liveness.driver;
+    fn round(&mut self, down: &[ProcessId], service: Service) -> Result<Option<Vec<ProcessId>>, Halt> {
         let caption = format!("end: the cluster must serve without {}", node_list(down));
-        driver.annotate(MarkKind::Liveness, caption);
-        state(driver).past = Past::Faulty;
-        for node in killed.iter().copied() {
-            state(driver).node(node).supervised_exit = None;
-        }
+        self.liveness.driver.annotate(MarkKind::Liveness, caption);
+        self.checked.killed.extend(self.healed.iter().filter(|node| down.contains(node)));
+        let round =
+            Round::begin(self.liveness, self.server, self.healed, down, &mut self.checked.stragglers)?;
 
-        self.checked.killed.extend(&killed);
-        let stragglers = self.liveness.heal_quorum(quorum.clone(), killed)?;
-        self.checked.stragglers = self.checked.stragglers.max(stragglers);
-
-        let driver = &mut *self.liveness.driver;
-        await_clients(driver)?;
-        let usual = wait_limit_without(driver, self.server, down).plus(self.checked.stragglers);
-        let within = self.liveness.live.within.unwrap_or(usual);
-
-        let mut admin = AdminClient::new(driver, self.server, quorum.clone(), within);
-        let written = admin.hurry(AdminClient::await_write);
-        let probe = match written.and_then(|probe| admin.await_read(&probe).map(|()| probe)) {
+        let mut admin = round.admin_client(self.liveness.driver);
+        let probe = match round.ask(&mut admin, service)? {
             Ok(probe) => probe,
-            Err(outage) => {
-                let unserved = Unserved::of(&admin, outage)?;
-                note_outage(driver, unserved, down)?;
+            Err(unserved) => {
+                note_outage(admin.driver, unserved, down)?;
                 return Ok(None);
             }
         };
-        admin.driver.note_recovery();
 
         let mut unserving = Vec::new();
-        for node in quorum {
+        for node in round.quorum.iter().copied() {
             if let NodeService::Refuses(error) | NodeService::Silent(error) = admin.ask_node(node, &probe)? {
-                warn_of_partial_service(admin.driver, node, down, &error);
+                note_partial_outage(&mut admin, node, down, error);
                 unserving.push(node);
             }
         }
@@ -174,6 +167,8 @@ struct Unserved {
     error: String,
     /// The operation of its last task.
     operation: Option<String>,
+    /// Whether the same nodes had served all that was asked of them before.
+    has_served: bool,
 }
 
 impl Unserved {
@@ -181,10 +176,13 @@ impl Unserved {
     fn of(admin: &AdminClient<'_, '_>, outage: Outage) -> Result<Self, Halt> {
         match outage {
             Outage::Halted(halt) => Err(halt),
-            Outage::Unserved { error, .. } => {
-                Ok(Self { within: admin.wait_limit, error, operation: admin.last_operation.clone() })
-            }
+            Outage::Unserved { error, .. } => Ok(Self::last(admin, error)),
         }
+    }
+
+    /// Describes the last wait of the admin client, which has ended with this error.
+    fn last(admin: &AdminClient<'_, '_>, error: String) -> Self {
+        Self { within: admin.wait_limit, error, operation: admin.last_operation.clone(), has_served: false }
     }
 }
 
@@ -219,16 +217,28 @@ fn survey(driver: &mut Driver<'_>, server: &ConnectedServer) -> Survey {
             is_damaged: own.is_damaged || has_new_damage,
         });
     }
-    Survey { nodes, tolerance: server.offer.fault_tolerance }
+
+    let tolerance = match (server.offer.fault_tolerance, driver.scenario.program.fault_tolerance) {
+        (FaultTolerance::Undeclared, Some(count)) => FaultTolerance::Voters(count),
+        (declared, _) => declared,
+    };
+    Survey { nodes, tolerance }
 }
 
 /// Notes that no node has served while the voters in `down` were away. The run goes on, unless the outage
 /// leaves it without a verdict.
 fn note_outage(driver: &mut Driver<'_>, unserved: Unserved, down: &[ProcessId]) -> Result<(), Halt> {
-    let Unserved { within, error, operation } = unserved;
+    let Unserved { within, error, operation, has_served } = unserved;
     let ruling = rule_on(driver, Incident::Outage, Vec::new(), Past::Faulty, &error);
     let error = with_obstacle(driver, error);
-    let facts = Facts::NoQuorumService { down: down.to_vec(), within, error, operation };
+    let facts = Facts::NoQuorumService {
+        down: down.to_vec(),
+        within,
+        error,
+        operation,
+        has_served: has_served.then_some(true),
+        survives_one: None,
+    };
     if ruling != Ruling::Fail {
         return Err(driver.failed(None, facts));
     }
@@ -242,10 +252,24 @@ fn note_outage(driver: &mut Driver<'_>, unserved: Unserved, down: &[ProcessId]) 
     Ok(())
 }
 
-fn warn_of_partial_service(driver: &mut Driver<'_>, node: ProcessId, down: &[ProcessId], error: &str) {
-    let what = format!("node {node} did not serve in a bare quorum, although another node did");
-    let detail = format!(", without {}{}", node_list(down), last_error(error));
-    warn(driver, Incident::PartialOutage, node, what, &detail);
+/// Notes that a node has not served while the voters in `down` were away, although another node has. That is
+/// a warning until the healed cluster shows that the node serves as a follower.
+fn note_partial_outage(admin: &mut AdminClient<'_, '_>, node: ProcessId, down: &[ProcessId], error: String) {
+    let Unserved { within, error, operation, .. } = Unserved::last(admin, error);
+    let driver = &mut *admin.driver;
+    let status = Status { exemptions: vec![Exemption::Follower], ..Status::default() };
+    if let Ruling::Warn(kind) = rule(Incident::PartialOutage, state(driver).phase, &status) {
+        let what = format!("node {node} did not serve in a bare quorum, although another node did");
+        let detail = format!(", without {}{}", node_list(down), last_error(&error));
+        driver.warn(Caveat::of_server(kind, node, what).with_detail(&detail));
+    }
+
+    // A hook may wait for the missing voters, and the node may need a system call that the simulator lacks.
+    if obstacles(driver).is_empty() && state(driver).unsupported_calls.open.is_empty() {
+        let facts = Facts::PartialQuorumService { down: down.to_vec(), within, error, operation };
+        let violation = Violation::of(facts, driver.now(), Some(node)).in_step(&driver.path.text());
+        state(driver).partial_outages.get_or_insert(node, violation);
+    }
 }
 
 /// Gives the warning that an incident on a node calls for, if any.

@@ -4,7 +4,7 @@
 //! The group is the whole cluster, or a bare quorum whose other voters are down, paused or cut off. The rules
 //! of a bare quorum apply to the latter.
 
-use super::{Unserved, forget_outage, note_outage, survey, warn, warn_of_partial_service, why_not_asked};
+use super::{Unserved, forget_outage, note_outage, note_partial_outage, survey, warn, why_not_asked};
 use crate::admin_client::tasks::{state, with_obstacle};
 use crate::admin_client::{AdminClient, wait_limit_without};
 use crate::cluster::health::healthy_group;
@@ -99,16 +99,15 @@ pub(in crate::cluster) fn ask_if_healthy(
             NodeService::Serves => {}
             // A fault may explain that answer, and those of the remaining nodes.
             _ if !beginning.has_lasted(admin.driver, server) => break,
-            // A bare quorum has kept its promise if any node serves.
             NodeService::Refuses(error) | NodeService::Silent(error) if !away.is_empty() => {
-                warn_of_partial_service(admin.driver, node, &away, &error);
+                note_partial_outage(&mut admin, node, &away, error);
             }
             NodeService::Refuses(error) => {
                 let what = format!("node {node} gives only errors, although no fault is active");
                 warn(admin.driver, Incident::Refusal, node, what, &last_error(&error));
             }
             NodeService::Silent(error) => {
-                let unserved = Unserved { within, error, operation: admin.last_operation };
+                let unserved = Unserved::last(&admin, error);
                 return Err(stuck(driver, Some(node), unserved));
             }
         }
@@ -118,7 +117,7 @@ pub(in crate::cluster) fn ask_if_healthy(
 
 /// Returns the end of a run whose node, or whole cluster, is stuck. The run may be left without a verdict.
 fn stuck(driver: &mut Driver<'_>, node: Option<ProcessId>, unserved: Unserved) -> Halt {
-    let Unserved { within, error, operation } = unserved;
+    let Unserved { within, error, operation, .. } = unserved;
     forget_outage(driver);
     let past = state(driver).past;
     rule_on(driver, Incident::Outage, Vec::new(), past, &error);

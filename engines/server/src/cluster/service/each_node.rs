@@ -1,7 +1,7 @@
 //! Asks single nodes of a cluster that serves for one write and one read. Some voters may be down meanwhile,
 //! so nothing here needs all of them, or a cluster that has settled.
 
-use crate::admin_client::tasks::state;
+use crate::admin_client::tasks::{layout, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::state::ClusterState;
 use crate::task::CallKind;
@@ -32,6 +32,31 @@ impl AdminClient<'_, '_> {
             Err(Outage::Unserved { error, .. }) => Ok(NodeService::Silent(error)),
             Err(Outage::Halted(halt)) => Err(halt),
         }
+    }
+
+    /// Returns whether a voter serves calls as a follower, both before the first fault and now.
+    ///
+    /// Earlier calls alone are no proof, because each node may lead a Raft group for other keys. So the voter
+    /// must serve the same call before and after another voter does.
+    pub(in crate::cluster) fn serves_as_follower(&mut self, node: ProcessId) -> Result<bool, Halt> {
+        let voters = layout(self.driver).voters(&self.nodes);
+        let Some(other) = voters.iter().copied().find(|other| *other != node) else { return Ok(false) };
+        let mut kinds = self.kinds_for_each_node();
+        kinds.retain(|kind| must_serve(state(self.driver), node, *kind));
+        if kinds.is_empty() || !voters.contains(&node) {
+            return Ok(false);
+        }
+
+        for kind in kinds {
+            for asked in [node, other, node] {
+                match self.await_answer(&mut Demand::new(kind, Key::probe()), asked, 1) {
+                    Ok(Attempt::Served(())) => {}
+                    Ok(Attempt::Failed(_)) | Err(Outage::Unserved { .. }) => return Ok(false),
+                    Err(Outage::Halted(halt)) => return Err(halt),
+                }
+            }
+        }
+        Ok(true)
     }
 
     fn await_node(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {

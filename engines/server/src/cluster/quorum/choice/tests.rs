@@ -55,7 +55,8 @@ fn drawn(survey: &Survey, leader: Option<u16>, spared: &[u16]) -> Result<String,
 #[test]
 fn the_promise_decides_how_many_voters_are_down() {
     for (tolerance, counts) in [
-        (Undeclared, [0, 0, 1, 1, 1, 1, 1]),
+        (Undeclared, [0, 0, 1, 1, 2, 2, 3]),
+        (Voters(1), [0, 0, 1, 1, 1, 1, 1]),
         (Voters(0), [0, 0, 0, 0, 0, 0, 0]),
         (Voters(2), [0, 0, 1, 1, 2, 2, 2]),
         (Minority, [0, 0, 1, 1, 2, 2, 3]),
@@ -124,7 +125,8 @@ fn a_second_round_takes_none_of_the_spared_nodes() {
 fn a_cluster_tolerates_only_the_loss_that_it_promises() {
     for (nodes, tolerance, away, expected) in [
         ("vvvvv", Minority, &[0, 1][..], true),
-        ("vvvvv", Undeclared, &[0, 1], false),
+        ("vvvvv", Undeclared, &[0, 1], true),
+        ("vvvvv", Voters(1), &[0, 1], false),
         ("vvv", Voters(0), &[0], false),
         ("vvvp", Minority, &[3], false),
         ("vvd", Minority, &[2], true),
