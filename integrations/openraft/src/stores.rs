@@ -1,5 +1,6 @@
 //! What a test says about the stores of its application.
 
+use crate::monitor::ComparedOrder;
 use crate::node::machine::{Reader, Readers};
 use crate::node::{self, Application, Setup, Version};
 use crate::sample::Sample;
@@ -38,7 +39,7 @@ impl<A: Version> Stores<A> {
             member: Box::new(usual_member::<A>),
             codec: Codec::usual(A::leaves_snapshots_at_end()),
             readers: Readers { state: None, query: None },
-            compares_order: false,
+            compared_order: ComparedOrder::Replicas,
         };
         Self { setup }
     }
@@ -67,10 +68,19 @@ impl<A: Version> Stores<A> {
         self
     }
 
-    /// Fails the run if states or answers differ only in the order within a list, a tuple or a byte string.
-    /// Without this, they get a warning. The order within a hash set or a map never counts.
+    /// Lets states and answers differ in the order within a list, a tuple or a byte string.
+    ///
+    /// By default, that fails the run. The order within a hash set or a map never counts, so this is only
+    /// for a list that is filled from one, and that you cannot sort.
+    pub const fn ignore_order(mut self) -> Self {
+        self.setup.compared_order = ComparedOrder::Nothing;
+        self
+    }
+
+    /// Also fails the run if a restart reorders a collection within an entry, although its type does not show
+    /// whether it has an order. By default, that gets a warning.
     pub const fn compare_order(mut self) -> Self {
-        self.setup.compares_order = true;
+        self.setup.compared_order = ComparedOrder::Everything;
         self
     }
 

@@ -26,6 +26,8 @@ const ADOPTED: &str = "RaftStateMachine::install_snapshot: get_current_snapshot 
 const NOT_OLDER: &str = "RaftStateMachine::get_current_snapshot: it never goes back while the node runs";
 const REPLACED: &str = "RaftStateMachine::install_snapshot: the state machine moves to the snapshot";
 
+const SORT_OR_IGNORE: &str = ", so sort the items or use `.ignore_order()` if that has no meaning";
+
 /// Why a replica's state is compared.
 #[derive(Clone, Copy)]
 pub(crate) enum Occasion {
@@ -54,11 +56,19 @@ impl Occasion {
     }
 }
 
+/// Which values must agree in their order. An entry whose type certainly has an order always must.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ComparedOrder {
+    Nothing,
+    /// Answers and states. Any other entry gets a warning, because its type may hide a hash set.
+    Replicas,
+    Everything,
+}
+
 /// The checks of one node.
 pub(crate) struct Monitor {
     pub(crate) names: Names,
-    /// Whether every difference in order fails the run.
-    compares_order: bool,
+    compared_order: ComparedOrder,
     records: Mutex<Records>,
 }
 
@@ -92,7 +102,7 @@ impl Records {
 
 impl Monitor {
     /// Recalls what the node's stores had been asked before this start.
-    pub(crate) fn open(node: usize, names: Names, has_new_disk: bool, compares_order: bool) -> Self {
+    pub(crate) fn open(node: usize, names: Names, has_new_disk: bool, compared_order: ComparedOrder) -> Self {
         let (ledger, steps) = Ledger::open(node);
         let events = Events::new(node);
         let mut records = Records { ledger, contract: Contract::default(), events, newest_snapshot: None };
@@ -100,7 +110,7 @@ impl Monitor {
         if has_new_disk {
             records.add(Step::Emptied);
         }
-        Self { names, compares_order, records: Mutex::new(records) }
+        Self { names, compared_order, records: Mutex::new(records) }
     }
 
     fn records(&self) -> MutexGuard<'_, Records> {
@@ -162,6 +172,11 @@ impl Monitor {
 
     pub(crate) fn flushed(&self, ids: Vec<LogId>) {
         self.records().add(Step::Flushed(ids));
+    }
+
+    #[cfg(feature = "v0_10")]
+    pub(crate) fn flushed_by_vote(&self) {
+        self.records().add(Step::FlushedByVote);
     }
 
     pub(crate) fn truncating(&self, from: u64) {
@@ -255,7 +270,15 @@ impl Monitor {
             return;
         };
         let is_certain = difference == Difference::Order && keeps_order();
-        self.reordered(contract::changed_entry(entry, &appended), is_certain);
+        let breach = contract::changed_entry(entry, &appended);
+        match self.compared_order {
+            _ if is_certain => report(Err(reordered(breach, ""))),
+            ComparedOrder::Everything => report(Err(reordered(breach, SORT_OR_IGNORE))),
+            ComparedOrder::Replicas => {
+                warn(&reordered(breach, ", so add `.compare_order()` before `.serve()` to make that fail"));
+            }
+            ComparedOrder::Nothing => {}
+        }
     }
 
     /// Compares an answer with the first one for its entry, on any node and before any restart.
@@ -286,23 +309,16 @@ impl Monitor {
     fn disagrees(&self, breach: Breach, difference: Difference) {
         match difference {
             Difference::Contents => report(Err(breach)),
-            Difference::Order | Difference::DoubtfulOrder => self.reordered(breach, false),
+            Difference::Order | Difference::DoubtfulOrder => {
+                if self.compared_order != ComparedOrder::Nothing {
+                    report(Err(reordered(breach, SORT_OR_IGNORE)));
+                }
+            }
         }
     }
+}
 
-    /// Reports values that differ only in their order. Unless that is certainly wrong, the test decides.
-    fn reordered(&self, Breach { rule, details }: Breach, is_certain: bool) {
-        // The advice comes first, because a report cuts off a long line.
-        let breach = |advice| Breach {
-            rule,
-            details: format!("values differ only in their order{advice}: {details}"),
-        };
-        if is_certain {
-            report(Err(breach("")));
-        } else if self.compares_order {
-            report(Err(breach(", so sort the items or remove `.compare_order()` if that has no meaning")));
-        } else {
-            warn(&breach(", so add `.compare_order()` before `.serve()` to make that fail"));
-        }
-    }
+/// Says that only the order differs. The advice comes first, because a report cuts off a long line.
+fn reordered(Breach { rule, details }: Breach, advice: &str) -> Breach {
+    Breach { rule, details: format!("values differ only in their order{advice}: {details}") }
 }

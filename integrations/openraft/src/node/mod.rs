@@ -7,8 +7,8 @@ pub(crate) mod launch;
 pub(crate) mod machine;
 
 use crate::facts::{LogId, Names, Position, StoredLog, next_index, to_value};
-use crate::monitor::Monitor;
 use crate::monitor::files::DIRECTORY;
+use crate::monitor::{ComparedOrder, Monitor};
 use crate::snapshots::Codec;
 use crate::wire::{Connection, Failure, Json, PORT, Reply, Request, encode};
 use crate::{LocalFuture, Result};
@@ -100,7 +100,7 @@ pub(crate) struct Setup<A: Application> {
     pub(crate) member: Box<dyn Fn(u64) -> Member<A>>,
     pub(crate) codec: Option<Codec<A::SnapshotData>>,
     pub(crate) readers: Readers<A::Machine>,
-    pub(crate) compares_order: bool,
+    pub(crate) compared_order: ComparedOrder,
 }
 
 /// What the tasks of a node share.
@@ -184,7 +184,7 @@ async fn start_and_serve<A: Version>(setup: Setup<A>, launch: Launch) -> String 
     let nodes = Vec::from_iter((0..launch.ips.len() as u64).map(setup.member));
     let names = Names(nodes.iter().map(|(id, _)| to_value(id)).collect());
     let has_new_disk = !or_stop("looking for the directory", fs::exists(DIRECTORY));
-    let monitor = Monitor::open(launch.number, names, has_new_disk, setup.compares_order);
+    let monitor = Monitor::open(launch.number, names, has_new_disk, setup.compared_order);
 
     or_stop("creating the directory", create_directory());
     let (log, machine) = or_stop("opening the stores", (setup.open)(DIRECTORY.into()).await);

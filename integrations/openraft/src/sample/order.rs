@@ -54,7 +54,9 @@ impl Kind {
         }
 
         let is_hashed = matches!(name, "HashSet" | "HashMap" | "DashSet" | "DashMap" | "BinaryHeap");
-        let iterates_over_hashed = path.contains("::hash::set::") || path.contains("::hash::map::");
+        // An adapter, such as `map` or `copied`, names its source first.
+        let source = type_name.split('<').find(|path| !path.starts_with("core::iter::")).unwrap_or(path);
+        let iterates_over_hashed = source.contains("::hash::set::") || source.contains("::hash::map::");
         if is_hashed || iterates_over_hashed { Self::Unordered } else { Self::Unknown }
     }
 }

@@ -86,6 +86,21 @@ fn order_does_not_count_in_hash_sets_heaps_and_maps() {
 }
 
 #[test]
+fn order_does_not_count_in_an_iterator_over_a_hash_map() {
+    struct Doubled(HashMap<u32, u32>);
+
+    impl Serialize for Doubled {
+        fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_seq(self.0.values().copied().map(|value| value * 2))
+        }
+    }
+
+    let values = || Doubled((0..50).zip(0..).collect());
+    assert_ne!(to_json(&values()), to_json(&values()));
+    assert_eq!(difference(values(), values()), None);
+}
+
+#[test]
 fn order_is_in_doubt_if_the_type_does_not_show_it() {
     assert_eq!(when_swapped(Bag), Some(DoubtfulOrder));
     assert_eq!(difference(vec![&0, &1], vec![&1, &0]), Some(DoubtfulOrder));

@@ -72,6 +72,8 @@ impl<C: SupportedConfig, L: RaftLogStorage<C>, M: RaftStateMachine<C>> RaftLogSt
         monitor.voting(facts::vote::<C>(&monitor.names, vote));
         or_stop("RaftLogStorage::save_vote", self.log.save_vote(vote).await);
         monitor.voted();
+        // openraft now sends the replies that have waited for the flush of earlier entries.
+        monitor.flushed_by_vote();
         Ok(())
     }
 

@@ -18,7 +18,6 @@ const CASES: u32 = 50;
 fn node() -> TestNode<Types> {
     stores(async |directory| Ok(open_stores(directory)?))
         .state(async |machine| Ok(machine.state()))
-        .compare_order()
         .serve()
 }
 

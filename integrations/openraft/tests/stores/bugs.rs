@@ -28,6 +28,10 @@ pub(crate) enum Bug {
     AnswerIsNewValue,
     /// This is wrong only on 0.9, whose transport leaves the data at their end.
     InstallDoesNotSeek,
+    /// The vote has its own file, and does not wait for a slow flush. Only 0.10 saves a vote meanwhile.
+    VoteOvertakesEntries,
+    /// This is no bug: the same store syncs its log before it saves a vote.
+    VoteWaitsForEntries,
     /// This is no bug: openraft lets a builder keep `apply` waiting until it is dropped.
     BuilderHoldsLock,
     /// This is no bug either, but the simulator does not support `O_TMPFILE`.
@@ -59,7 +63,7 @@ pub(crate) const REPORTS: [(&str, &[&str]); 18] = [
 /// Lets `Builder::bug` choose the bug of this server's nodes.
 pub(crate) fn with_bugs(server: Server) -> Server {
     let chosen = "{% for name in bugs if bugs[name] %}{{ name }}{% endfor %}";
-    let others = ["install_does_not_seek", "builder_holds_lock", "opens_unnamed_file"];
+    let others = ["install_does_not_seek", "vote_overtakes_entries", "vote_waits_for_entries", "builder_holds_lock", "opens_unnamed_file"];
     let names = REPORTS.map(|(name, _)| name).into_iter().chain(others);
     server.bugs(names.map(|name| (name, "A bug of the stores."))).environment([("STORE_BUG", chosen)])
 }

@@ -6,7 +6,7 @@ use seaworthy_for_openraft::v0_9::*;
 
 #[test]
 fn node() -> TestNode<Types> {
-    stores(async |directory| Ok(open_stores(directory)?)).compare_order().serve()
+    stores(async |directory| Ok(open_stores(directory)?)).serve()
 }
 
 fn requests() -> impl Strategy<Value = Request> {
@@ -37,7 +37,6 @@ fn readable_node() -> TestNode<Types> {
     stores(async |directory| Ok(open_stores(directory)?))
         .state(async |machine| Ok(machine.map.clone()))
         .query(async |machine, key: u8| Ok(machine.map.query(&key)))
-        .compare_order()
         .serve()
 }
 

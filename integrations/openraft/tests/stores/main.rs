@@ -25,7 +25,6 @@ macro_rules! tests_of {
                 $stores
                     .state(async |machine| Ok(machine.map.clone()))
                     .query(async |machine, key: u8| Ok(machine.map.query(&key)))
-                    .compare_order()
                     .serve()
             }
 
@@ -95,6 +94,18 @@ fn a_store_on_0_9_must_seek_in_a_snapshot_that_it_receives() {
     let cluster = on_0_9::cluster().bug("install_does_not_seek").shrink(false);
     let report = failure_of(|| cluster.check_folder("tests/scenarios/install_keeps_keys.json"));
     assert!(report.contains("EOF while parsing"), "{report}");
+}
+
+#[test]
+fn on_0_10_a_vote_must_wait_for_the_entries_before_it() {
+    let scenario = "tests/scenarios/vote_overtakes_entries.json";
+    for cluster in [on_0_10::cluster(), with_one_leader_in_a_term::cluster()] {
+        let cluster = cluster.shrink(false);
+        let report = failure_of(|| cluster.clone().bug("vote_overtakes_entries").check_folder(scenario));
+        assert!(report.contains("RaftLogStorage::save_vote: an entry from before a saved vote"), "{report}");
+        cluster.bug("vote_waits_for_entries").check_folder(scenario);
+    }
+    on_0_9::cluster().bug("vote_overtakes_entries").check_folder(scenario);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! States that differ only in their order get a warning, and fail with `compare_order`.
+//! States that differ only in their order fail, unless the test says `ignore_order`.
 
 use crate::failure_of;
 use crate::map::Request;
@@ -11,9 +11,17 @@ fn keys(machine: &Machine) -> HashSet<u8> {
 }
 
 #[test]
+fn usual_node() -> TestNode<Types> {
+    stores(async |directory| Ok(open_stores(directory)?))
+        .state(async |machine| Ok(Vec::from_iter(keys(machine))))
+        .serve()
+}
+
+#[test]
 fn lenient_node() -> TestNode<Types> {
     stores(async |directory| Ok(open_stores(directory)?))
         .state(async |machine| Ok(Vec::from_iter(keys(machine))))
+        .ignore_order()
         .serve()
 }
 
@@ -29,7 +37,6 @@ fn strict_node() -> TestNode<Types> {
 fn node_with_hash_set() -> TestNode<Types> {
     stores(async |directory| Ok(open_stores(directory)?))
         .state(async |machine| Ok(keys(machine)))
-        .compare_order()
         .serve()
 }
 
@@ -46,17 +53,16 @@ fn warnings(node: impl Fn() -> TestNode<Types> + Copy) -> Vec<String> {
 }
 
 #[test]
-fn without_the_setting_a_warning_names_it() {
-    let found = warnings(lenient_node);
-    assert!(found[0].contains("only in their order, so add `.compare_order()`"), "{found:?}");
-    assert_eq!(found, warnings(lenient_node));
+fn a_test_can_ignore_the_order() {
+    assert_eq!(warnings(lenient_node), [""; 0]);
 }
 
 #[test]
-fn with_the_setting_the_run_fails() {
-    let report = failure_of(|| warnings(strict_node));
-    assert!(report.contains("the same entries give the same state"), "{report}");
-    assert!(report.contains("only in their order"), "{report}");
+fn another_order_fails_the_run() {
+    for report in [failure_of(|| warnings(usual_node)), failure_of(|| warnings(strict_node))] {
+        assert!(report.contains("the same entries give the same state"), "{report}");
+        assert!(report.contains("only in their order, so sort the items or use `.ignore_order()`"), "{report}");
+    }
 }
 
 #[test]

@@ -69,7 +69,7 @@ impl<C: openraft::RaftTypeConfig> RaftLogStorage<C> for Wal {
     ) -> Result<()> {
         Self::append(self, entries)?;
         let log = self.clone();
-        tokio::spawn(async move { done.io_completed(log.flush()) });
+        tokio::spawn(async move { done.io_completed(log.flush_later().await) });
         Ok(())
     }
 

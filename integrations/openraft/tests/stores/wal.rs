@@ -11,6 +11,8 @@ use std::io::{self, Write};
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard};
+use std::time::Duration;
+use tokio::time::Instant;
 
 #[derive(Serialize, Deserialize)]
 enum Change {
@@ -25,6 +27,8 @@ struct Contents {
     vote: Value,
     purged: Value,
     entries: BTreeMap<u64, Value>,
+    /// The time before which no flush in the background begins.
+    held_until: Option<Instant>,
 }
 
 impl Contents {
@@ -44,6 +48,8 @@ impl Contents {
 #[derive(Clone)]
 pub(crate) struct Wal {
     file: Arc<File>,
+    /// The file for votes. It is the same one, unless the store has a slow flush.
+    votes: Arc<File>,
     contents: Arc<Mutex<Contents>>,
     bug: Option<Bug>,
 }
@@ -78,6 +84,29 @@ fn typed<T: DeserializeOwned>(value: &Value) -> T {
     T::deserialize(value).unwrap()
 }
 
+/// Returns whether the chosen store flushes slowly, and has a separate file for its votes.
+fn has_slow_flush() -> bool {
+    matches!(bugs::chosen(), Some(Bug::VoteOvertakesEntries | Bug::VoteWaitsForEntries))
+}
+
+/// Opens a file of changes, and applies them.
+fn recover(path: &Path, contents: &mut Contents) -> io::Result<Arc<File>> {
+    let file = File::options().create(true).append(true).open(path)?;
+
+    let mut length = 0;
+    for line in fs::read(path)?.split_inclusive(|byte| *byte == b'\n') {
+        let Some(mut change) = parse(line) else { break };
+        misread(&mut change);
+        contents.apply(change);
+        length += line.len() as u64;
+    }
+
+    // After a kill, the file may have changes that are not durable.
+    file.set_len(length)?;
+    file.sync_all()?;
+    Ok(Arc::new(file))
+}
+
 /// Opens a file with `O_TMPFILE`. The stores run only on Linux, but compile everywhere.
 fn open_unnamed_file(directory: &Path) -> io::Result<File> {
     let mut options = File::options();
@@ -95,22 +124,13 @@ impl Wal {
         if bugs::chosen() == Some(Bug::OpensUnnamedFile) {
             open_unnamed_file(directory)?;
         }
-        let file = File::options().create(true).append(true).open(&path)?;
 
         let mut contents = Contents::default();
-        let mut length = 0;
-        for line in fs::read(&path)?.split_inclusive(|byte| *byte == b'\n') {
-            let Some(mut change) = parse(line) else { break };
-            misread(&mut change);
-            contents.apply(change);
-            length += line.len() as u64;
-        }
-
-        // After a kill, the file may have changes that are not durable.
-        file.set_len(length)?;
-        file.sync_all()?;
+        let file = recover(&path, &mut contents)?;
+        let votes =
+            if has_slow_flush() { recover(&directory.join("votes"), &mut contents)? } else { Arc::clone(&file) };
         File::open(directory)?.sync_all()?;
-        Ok(Self { file: Arc::new(file), contents: Arc::new(Mutex::new(contents)), bug: bugs::chosen() })
+        Ok(Self { file, votes, contents: Arc::new(Mutex::new(contents)), bug: bugs::chosen() })
     }
 
     fn contents(&self) -> MutexGuard<'_, Contents> {
@@ -119,8 +139,9 @@ impl Wal {
 
     fn write(&self, change: Change) -> io::Result<()> {
         let json = serde_json::to_string(&change)?;
+        let mut file = if matches!(change, Change::Vote(_)) { &*self.votes } else { &*self.file };
         self.contents().apply(change);
-        (&*self.file).write_all(format!("{}{json}\n", checksum(json.as_bytes())).as_bytes())
+        file.write_all(format!("{}{json}\n", checksum(json.as_bytes())).as_bytes())
     }
 
     pub(crate) fn vote<Vote: DeserializeOwned>(&self) -> Option<Vote> {
@@ -150,16 +171,31 @@ impl Wal {
     }
 
     pub(crate) fn save_vote(&self, vote: &impl Serialize) -> io::Result<()> {
+        if self.bug == Some(Bug::VoteWaitsForEntries) {
+            self.flush()?;
+        }
         self.write(Change::Vote(json(vote)))?;
-        if self.bug == Some(Bug::VoteNotSynced) { Ok(()) } else { self.file.sync_data() }
+        if self.bug == Some(Bug::VoteNotSynced) { Ok(()) } else { self.votes.sync_data() }
     }
 
     pub(crate) fn append(&self, entries: impl IntoIterator<Item = impl Serialize>) -> io::Result<()> {
         for entry in entries {
             let entry = json(&entry);
+            if entry["payload"]["Normal"][0] == 9 && has_slow_flush() {
+                self.contents().held_until = Some(Instant::now() + Duration::from_secs(10));
+            }
             self.write(Change::Entry(typed(&entry["log_id"]["index"]), entry))?;
         }
         Ok(())
+    }
+
+    /// Flushes in the background. With a slow flush, a request for the key 9 holds all flushes for 10 s.
+    pub(crate) async fn flush_later(self) -> io::Result<()> {
+        let held_until = self.contents().held_until;
+        if let Some(end) = held_until {
+            tokio::time::sleep_until(end).await;
+        }
+        self.flush()
     }
 
     pub(crate) fn flush(&self) -> io::Result<()> {

@@ -2,7 +2,7 @@
 //!
 //! A change that has begun may survive a crash. Only these must: a saved vote, flushed entries, and either a
 //! snapshot or the state that it covers. So a crash may undo a truncation or a purge, as long as the log
-//! has no hole and is one that the node once had.
+//! has no hole and is one that the node once had. On 0.10, a saved vote also flushes the entries before it.
 //!
 //! One rule goes beyond the documentation: openraft cannot recover if removed entries come back behind a
 //! state machine that has applied their successors.
@@ -26,6 +26,8 @@ pub(super) enum Step {
     Voted,
     Appending(Vec<(LogId, Sample)>),
     Flushed(Vec<LogId>),
+    /// openraft takes the vote that was just saved as a flush of all entries that it has appended.
+    FlushedByVote,
     /// The entries from this index on are being removed.
     Truncating(u64),
     Purging(LogId),
@@ -52,6 +54,7 @@ pub(super) struct Breach {
 }
 
 const VOTE: &str = "RaftLogStorage::save_vote: the last saved vote survives a restart";
+const BEFORE_VOTE: &str = "RaftLogStorage::save_vote: an entry from before a saved vote survives a restart";
 const FLUSHED: &str = "RaftLogStorage::append: a flushed entry survives a restart";
 const UNCHANGED: &str = "RaftLogStorage::append: an entry is read as it was appended";
 const NO_HOLE: &str = "RaftLogStorage::append: the log has no hole";
@@ -86,8 +89,11 @@ pub(super) struct Contract {
     /// The log as openraft sees it, and its purge point.
     log: BTreeMap<u64, LogId>,
     purged: Option<LogId>,
-    /// The part of that log which is flushed.
+    /// The part of that log which is flushed, and the part that a saved vote has followed.
     flushed: BTreeMap<u64, LogId>,
+    before_vote: BTreeMap<u64, LogId>,
+    /// The part that was appended since the last vote and the last start.
+    since_vote: BTreeMap<u64, LogId>,
     /// Each entry that was ever appended, with the entry before it.
     appended: BTreeMap<LogId, (Sample, Option<LogId>)>,
 
@@ -118,6 +124,7 @@ impl Contract {
             Step::Emptied => *self = Self::default(),
             Step::Reopened { purged, entries } => {
                 self.purged = purged;
+                self.since_vote.clear();
                 self.log = entries.into_iter().map(|id| (id.index, id)).collect();
             }
 
@@ -129,6 +136,7 @@ impl Contract {
                 let kept = ids.into_iter().filter(|id| self.log.get(&id.index) == Some(id));
                 self.flushed.extend(kept.map(|id| (id.index, id)));
             }
+            Step::FlushedByVote => self.before_vote.append(&mut self.since_vote),
             Step::Truncating(from) => self.keep_entries(|index| index < from),
             Step::Purging(last) => {
                 self.purged = Some(last);
@@ -148,6 +156,7 @@ impl Contract {
         let previous = self.log.range(..id.index).next_back().map(|(_, id)| *id).or(self.purged);
         self.appended.insert(id, (sample, previous));
         self.log.insert(id.index, id);
+        self.since_vote.insert(id.index, id);
     }
 
     /// Keeps the first call that has stored the latest snapshot. A later one may find nothing to write.
@@ -158,8 +167,9 @@ impl Contract {
     }
 
     fn keep_entries(&mut self, keeps: impl Fn(u64) -> bool) {
-        self.log.retain(|index, _| keeps(*index));
-        self.flushed.retain(|index, _| keeps(*index));
+        for entries in [&mut self.log, &mut self.flushed, &mut self.before_vote, &mut self.since_vote] {
+            entries.retain(|index, _| keeps(*index));
+        }
     }
 
     /// Returns an entry as it was last appended.
@@ -199,10 +209,15 @@ impl Contract {
         }
 
         let ids = BTreeSet::from_iter(found.entries.iter().map(|entry| entry.id));
-        let mut due = self.flushed.range(next_index(found.purged)..).map(|(_, id)| id);
-        if let Some(lost) = due.find(|id| !ids.contains(id)) {
-            let details = format!("{lost} was flushed, but is missing; the log ends at {}", named(previous));
-            return Err(Breach { rule: FLUSHED, details });
+        for (entries, rule, why) in [
+            (&self.flushed, FLUSHED, "was flushed"),
+            (&self.before_vote, BEFORE_VOTE, "was appended before a vote that was saved"),
+        ] {
+            let mut due = entries.range(next_index(found.purged)..).map(|(_, id)| id);
+            if let Some(lost) = due.find(|id| !ids.contains(id)) {
+                let details = format!("{lost} {why}, but is missing; the log ends at {}", named(previous));
+                return Err(Breach { rule, details });
+            }
         }
         require(found.last == previous, LAST, || {
             format!("the last log id names {}, but the log ends at {}", named(found.last), named(previous))

@@ -77,6 +77,18 @@ fn only_entries_that_were_not_flushed_may_be_lost() {
 }
 
 #[test]
+fn a_vote_flushes_the_entries_that_this_process_has_appended_and_kept() {
+    let lacking_13 = |steps: Vec<Step>| broken(after_three(steps).check_log(&log(None, &[10, 11, 12])));
+    let reopened = Step::Reopened { purged: None, entries: [10, 11, 12].map(id).into() };
+    assert_eq!(lacking_13(vec![appending(&[13]), Step::FlushedByVote]), Some(BEFORE_VOTE));
+    assert_eq!(lacking_13(vec![appending(&[13]), Step::Voted]), None);
+    assert_eq!(lacking_13(vec![Step::FlushedByVote, appending(&[13])]), None);
+    assert_eq!(lacking_13(vec![appending(&[13]), Step::Truncating(3), Step::FlushedByVote]), None);
+    assert_eq!(lacking_13(vec![appending(&[13]), Step::FlushedByVote, Step::Truncating(3)]), None);
+    assert_eq!(lacking_13(vec![appending(&[13]), reopened, Step::FlushedByVote]), None);
+}
+
+#[test]
 fn an_entry_must_keep_its_contents() {
     let mut found = log(None, &[10, 11, 12]);
     found.entries[1].sample = Sample::of(&"other");
