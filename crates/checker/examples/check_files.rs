@@ -18,8 +18,12 @@ fn main() -> Result<(), Box<dyn Error>> {
 
 fn check_history(path: &str) -> Result<(), Box<dyn Error>> {
     let history = History::parse(path, &read(path)?, &Model::kv())?;
-    match check(&history, &Model::kv(), BUDGET_DEFAULT).verdict {
-        Verdict::Linearizable => println!("{path}: linearizable"),
+    let checked = check(&history, &Model::kv(), BUDGET_DEFAULT);
+    match checked.verdict {
+        Verdict::Linearizable => match history.nothing_to_check(&checked.assumed) {
+            Some(why) => println!("{path}: undecided, because {why}"),
+            None => println!("{path}: linearizable"),
+        },
         Verdict::Violation(explanation) => {
             println!("{path}: not linearizable\n{}", explanation.render(&history));
         }

@@ -94,9 +94,13 @@ fn after(state: &Option<Vec<u8>>, operation: &Operation) -> Option<Option<Vec<u8
             Some(Some([state.as_deref().unwrap_or_default(), more.bytes()].concat()))
         }
         (Action::Delete, _) => Some(None),
-        (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) => {
+        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => {
             (same(seen) && !same(expected)).then(|| state.clone())
         }
+        (Action::DeleteIf { expected }, Outcome::Unknown) => {
+            Some(if same(expected) { None } else { state.clone() })
+        }
+        (Action::DeleteIf { expected }, _) => same(expected).then_some(None),
         (Action::Cas { expected, new }, Outcome::Unknown) => {
             Some(if same(expected) { Some(new.bytes().to_vec()) } else { state.clone() })
         }

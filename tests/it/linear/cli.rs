@@ -99,7 +99,8 @@ fn standard_input_can_be_checked() {
 #[test]
 fn the_initial_value_can_be_set() {
     let history = br#"{"process": 1, "type": "invoke", "op": "read"}
-{"process": 1, "type": "ok", "value": 0}"#;
+{"process": 1, "type": "ok", "value": 0}
+{"process": 1, "type": "invoke", "op": "write", "value": 1}"#;
     run(&["-", "--model", "register"], history, 1);
     run(&["-", "--model", "register", "--initial", "0"], history, 0);
 }
@@ -294,15 +295,38 @@ fn times_that_contradict_the_order_of_lines_are_named() {
 }
 
 #[test]
-fn null_in_a_jepsen_register_is_a_violation_only_if_requested() {
-    let columns = b"0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\tnil\n\
-                    0\t:invoke\t:read\tnil\n0\t:ok\t:read\t1\n";
-    for initial in [&[][..], &["--initial", "0"]] {
-        let arguments = [&["-", "--model", "register"], initial].concat();
-        let (out, _) = run(&arguments, columns, 0);
+fn a_history_that_passes_only_without_its_reads_of_null_is_undecided() {
+    let lost = columns(&[("write", "8", "1"), ("read", "8", "1"), ("read", "8", "nil")]);
+    let after_a_guess = columns(&[("read", "7", "0"), ("write", "8", "1"), ("read", "8", "nil")]);
+    for (history, initial) in [(&lost, &[][..]), (&lost, &["--initial", "0"]), (&after_a_guess, &[])] {
+        let (out, document) = reports(initial, history, 6);
+        assert!(out.starts_with("UNDECIDED"), "{out}");
+        assert!(out.contains("--null-is-absent") && out.contains("--null-is-unknown"), "{out}");
+        assert!(document["verdict"] == "undecided" && document["depends_on_null"] == true, "{document}");
+        assert_eq!(document["undecided_keys"], serde_json::json!(["8"]));
+
+        run(&[&["-", "--null-is-absent"], initial].concat(), history, 1);
+        let (out, _) = run(&[&["-", "--null-is-unknown"], initial].concat(), history, 0);
         assert!(out.contains("PASS") && out.contains("not checked: 1 read of null"), "{out}");
-        run(&[&arguments[..], &["--null-is-absent"]].concat(), columns, 1);
     }
+    run(&["-", "--null-is-absent", "--null-is-unknown"], &lost, 2);
+}
+
+#[test]
+fn reads_of_null_that_change_no_verdict_need_no_option() {
+    let calls = [("read", "8", "nil"), ("write", "8", "1"), ("write", "8", "2")];
+    run(&["-"], &columns(&[&calls[..], &[("read", "8", "2")]].concat()), 0);
+    run(&["-"], &columns(&[&calls[..], &[("read", "8", "nil"), ("read", "8", "1")]].concat()), 1);
+    // No other read is left to check.
+    run(&["-", "--null-is-unknown"], &columns(&[("write", "8", "1"), ("read", "8", "nil")]), 6);
+}
+
+#[test]
+fn a_cas_to_nil_empties_the_register() {
+    for (last, code) in [(("read", "8", "nil"), 0), (("cas", "8", "[nil 3]"), 0), (("read", "8", "1"), 1)] {
+        reports(&[], &columns(&[("write", "8", "1"), ("cas", "8", "[1 nil]"), last]), code);
+    }
+    reports(&[], &columns(&[("write", "8", "1"), ("cas", "8", "[2 nil]")]), 1);
 }
 
 #[test]
@@ -316,11 +340,15 @@ fn histories_with_nothing_to_check_do_not_pass() {
         (vec![put, end], "no call read anything"),
         (vec![call, read], "no call wrote anything"),
     ] {
-        let (out, _) = run(&["-", "--quiet"], lines.join("\n").as_bytes(), 0);
-        assert!(out.starts_with(&format!("SKIP standard input  nothing to check: {why}")), "{out}");
-        let (out, _) = run(&["-", "--format", "json"], lines.join("\n").as_bytes(), 0);
+        let (out, _) = run(&["-", "--quiet"], lines.join("\n").as_bytes(), 6);
+        assert!(out.starts_with(&format!("UNDECIDED standard input  nothing to check: {why}")), "{out}");
+        let (out, _) = run(&["-", "--format", "json"], lines.join("\n").as_bytes(), 6);
         let document: Value = serde_json::from_str(&out).expect("one JSON document");
         assert_eq!(document["histories"][0]["nothing_to_check"], why);
+        assert_eq!(document["histories"][0]["verdict"], "undecided");
+
+        run(&["linearizable.ndjson", "-", "late_write.ndjson"], lines.join("\n").as_bytes(), 6);
+        run(&["stale_read.ndjson", "-"], lines.join("\n").as_bytes(), 1);
     }
 }
 

@@ -48,6 +48,7 @@ fn events(history: &History) -> Vec<(&Operation, &'static str, Json, Option<Json
             Action::Get | Action::Delete => Json::Null,
             Action::Put(new) | Action::Append(new) => text(new),
             Action::Cas { expected, new } => json!([maybe(expected), text(new)]),
+            Action::DeleteIf { expected } => json!([maybe(expected), null]),
         };
         events.push((operation.call.number, (operation, "invoke", asked.clone(), None)));
         let Some(end) = operation.end else { continue };

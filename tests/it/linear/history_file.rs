@@ -38,6 +38,7 @@ fn called(operation: &Operation) -> Json {
         Action::Get | Action::Delete => Json::Null,
         Action::Put(value) | Action::Append(value) => text(value),
         Action::Cas { expected, new } => json!([text_or_null(expected.as_ref()), text(new)]),
+        Action::DeleteIf { expected } => json!([text_or_null(expected.as_ref()), null]),
     };
     let mut event = event(operation, "invoke", operation.call.at.nanos());
     event["key"] = text(&operation.key);

@@ -136,7 +136,8 @@ fn action(shape: &Shape, stream: &mut Stream, object: &Object, written: &mut u64
         2 => {
             let old = stream.pick(&object.past).clone();
             let expected = if stream.below(3) > 0 { object.value.clone() } else { old };
-            Action::Cas { expected, new }
+            let deletes = shape.weights[4] > 0 && written.is_multiple_of(4);
+            if deletes { Action::DeleteIf { expected } } else { Action::Cas { expected, new } }
         }
         3 => Action::Append(new),
         _ => Action::Delete,
@@ -149,17 +150,17 @@ fn serve(object: &mut Object, action: &Action, lie: bool, stream: &mut Stream) -
     let old = stream.pick(&object.past).clone();
     let after = match action {
         Action::Get => return Outcome::Read(if lie { old } else { object.value.clone() }),
-        Action::Cas { expected, .. } if *expected != object.value => {
+        Action::Cas { expected, .. } | Action::DeleteIf { expected } if *expected != object.value => {
             return if lie { Outcome::Done } else { Outcome::Mismatch(object.value.clone()) };
         }
-        Action::Cas { .. } if lie => return Outcome::Mismatch(old),
+        Action::Cas { .. } | Action::DeleteIf { .. } if lie => return Outcome::Mismatch(old),
         Action::Put(value) | Action::Cas { new: value, .. } => Some(value.clone()),
         Action::Append(more) => {
             let mut value = object.value.clone().unwrap_or_default();
             value.append(more);
             Some(value)
         }
-        Action::Delete => None,
+        Action::Delete | Action::DeleteIf { .. } => None,
     };
     if lie && stream.coin() {
         return Outcome::Done;

@@ -161,6 +161,7 @@ pub(crate) fn named(item: &Item<'_>) -> String {
     match item.action {
         Action::Put(value) | Action::Append(value) => format!("{name} of {value}"),
         Action::Cas { new, .. } if !item.reads() => format!("{name} to {new}"),
+        Action::DeleteIf { .. } if !item.reads() => format!("{name} to {}", held(None)),
         _ => name,
     }
 }

@@ -27,6 +27,9 @@ fn null_may_mean_that_a_value_is_not_known() {
     let text = "0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 :ok :read nil\n";
     let mut history = read(text);
     let checked = check(&history, &Model::register(), 1_000);
+    assert!(matches!(checked.verdict, Verdict::Undecided { .. }) && checked.depends_on_null);
+    history.take_null_as_unknown();
+    let checked = check(&history, &Model::register(), 1_000);
     assert_eq!(checked.verdict, Verdict::Linearizable);
     assert_eq!(checked.assumed, Assumed { initial: None, nulls: 1 });
     history.take_null_as_absent();

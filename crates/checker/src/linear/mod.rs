@@ -52,7 +52,7 @@ use part::{Null, Part};
 use search::Decision;
 use zones::{Conflict, Zones};
 
-/// The default budget of a search in a short history, in steps: a few seconds and some hundred megabytes.
+/// The default budget of a search in a short history, in steps: a fraction of a second.
 /// [`budget`] is for histories of any length.
 pub const BUDGET_DEFAULT: u64 = 5_000_000;
 
@@ -60,8 +60,9 @@ pub const BUDGET_DEFAULT: u64 = 5_000_000;
 /// With 20 clients of one register, 256 are enough.
 const STEPS_PER_OPERATION: u64 = 500;
 
-/// The largest default budget. A search that needs more may take gigabytes.
-const BUDGET_MAX: u64 = 100_000_000;
+/// The largest default budget: a few seconds and some hundred megabytes. A longer search may take gigabytes.
+#[doc(hidden)]
+pub const BUDGET_MAX: u64 = 100_000_000;
 
 /// Returns the default budget for checking a history, which grows with its length.
 #[must_use]
@@ -77,7 +78,7 @@ pub enum Verdict {
     Linearizable,
     /// The history is not linearizable.
     Violation(Explanation),
-    /// The budget ran out. This does not count as a pass.
+    /// The budget ran out, or [`Checked::depends_on_null`] is set. This does not count as a pass.
     Undecided {
         /// The number of steps that the search took.
         steps: u64,
@@ -102,6 +103,9 @@ pub struct Checked {
     pub refused: Option<Inconsistency>,
     /// What the verdict assumes, if it is a history of Jepsen.
     pub assumed: Assumed,
+    /// Whether the verdict is undecided because the history is linearizable only without its reads of null.
+    /// [`History::take_null_as_absent`] and [`History::take_null_as_unknown`] say what those mean.
+    pub depends_on_null: bool,
 }
 
 /// Checks a history. `budget` limits the steps of the search over all keys, and separately the steps for
@@ -109,7 +113,7 @@ pub struct Checked {
 ///
 /// Jepsen's histories do not say what a key held at first, and a null that was read from a register may mean
 /// that its value is not known. If such a history is not linearizable as it stands, it is checked again with
-/// the assumptions in [`Checked::assumed`].
+/// the assumptions in [`Checked::assumed`]. If it passes only without its reads of null, it is undecided.
 #[must_use]
 pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
     let decided = Decided::of(history, model, Null::Absent, budget);
@@ -121,12 +125,23 @@ pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
         return decided.explained(model, budget);
     }
 
-    let model = match &assumed.initial {
+    let assuming = match &assumed.initial {
         Some(initial) => model.clone().starting_with(initial.clone()),
         None => model.clone(),
     };
-    let decided = Decided::of(history, &model, Null::under(&assumed), budget);
-    Checked { assumed, ..decided.explained(&model, budget) }
+    let lenient = Decided::of(history, &assuming, Null::under(&assumed), budget);
+    let skips_open_reads = assumed.nulls > 0 && history.leaves_null_open();
+    if !skips_open_reads || !matches!(lenient.found, Found::Linearizable) {
+        return Checked { assumed, ..lenient.explained(&assuming, budget) };
+    }
+
+    // With a larger budget, the history may still turn out to be linearizable as it stands.
+    let Found::Violation(failed, _) = decided.found else { return decided.explained(model, budget) };
+    // The key that failed may only lack its initial value. Then every read of null is in doubt.
+    let has_null = |part: &Part<'_>| part.items.iter().any(|item| *item.outcome == Outcome::Read(None));
+    let doubtful = (failed..decided.parts.len()).chain(0..failed).find(|index| has_null(&decided.parts[*index]));
+    let undecided = Decided { found: Found::Undecided(Vec::from_iter(doubtful)), ..decided };
+    Checked { assumed, depends_on_null: true, ..undecided.explained(model, budget) }
 }
 
 /// Checks a history by zones only. Explaining a violation may take a search of [`BUDGET_DEFAULT`] steps.
@@ -148,7 +163,7 @@ pub fn check_by_search(history: &History, model: &Model, budget: u64) -> Checked
 
 const fn nothing_checked(parts: usize) -> Checked {
     let assumed = Assumed { initial: None, nulls: 0 };
-    Checked { verdict: Verdict::Linearizable, parts, searched: 0, steps: 0, refused: None, assumed }
+    Checked { verdict: Verdict::Linearizable, parts, searched: 0, steps: 0, refused: None, assumed, depends_on_null: false }
 }
 
 /// A verdict without an explanation. Parts are named by their index.

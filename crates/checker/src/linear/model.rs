@@ -32,7 +32,14 @@ pub(crate) fn step(cell: &mut Option<Value>, action: &Action, outcome: &Outcome)
             }
             *outcome == Outcome::Unknown
         }
-        (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) => cell == seen && cell != expected,
+        (Action::DeleteIf { expected }, Outcome::Done | Outcome::Unknown) => {
+            if cell == expected {
+                *cell = None;
+                return true;
+            }
+            *outcome == Outcome::Unknown
+        }
+        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => cell == seen && cell != expected,
 
         // Histories contain no such pair.
         (_, Outcome::Read(_) | Outcome::Mismatch(_)) | (Action::Get, Outcome::Done) => false,

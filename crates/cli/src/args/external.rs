@@ -2,6 +2,7 @@
 
 use crate::args::{Format, VIEWS, View};
 use clap::{Args, ValueEnum};
+use seaworthy_checker::linear::BUDGET_MAX;
 use std::path::PathBuf;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -25,13 +26,17 @@ pub(crate) struct CheckHistory {
     /// Assume that the register or the keys start without a value; do not guess one for a Jepsen history
     #[arg(long, conflicts_with = "initial")]
     pub(crate) initially_absent: bool,
-    /// In a Jepsen history of a register, also check reads of null: they mean that it had no value
+    /// In a Jepsen history of a register, a read of null means that it had no value
     #[arg(long)]
     pub(crate) null_is_absent: bool,
+    /// A read of null means that the value is not known, as in Knossos; do not check such reads
+    #[arg(long, conflicts_with = "null_is_absent")]
+    pub(crate) null_is_unknown: bool,
     /// Steps after which a search stops undecided; a step looks at one event, or at 32 bytes of an appended
-    /// value [default: 500 for each operation, at least 5000000 and at most 100000000]
+    /// value. The default takes a few seconds
     #[arg(long, value_name = "STEPS", value_parser = clap::value_parser!(u64).range(1..))]
-    pub(crate) budget: Option<u64>,
+    #[arg(default_value_t = BUDGET_MAX)]
+    pub(crate) budget: u64,
     /// Write an HTML page with the calls, their longest valid order, and the call that breaks linearizability
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,

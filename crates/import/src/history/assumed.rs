@@ -1,6 +1,6 @@
 //! What Jepsen's histories leave open, and what a verdict assumes about it.
 
-use crate::history::{Action, History, Model, Operation, Outcome, Value};
+use crate::history::{Action, History, Model, NullRead, Operation, Outcome, Value};
 
 /// What a verdict assumes about a Jepsen test.
 /// Empty if the history is linearizable without it, or if it is not one of Jepsen.
@@ -19,7 +19,10 @@ impl Assumed {
     pub fn find(history: &History, model: &Model) -> Self {
         let leaves = history.leaves_open();
         let is_null = |operation: &&Operation| operation.outcome == Outcome::Read(None);
-        let nulls = if leaves.null { history.operations().iter().filter(is_null).count() } else { 0 };
+        let nulls = match leaves.null {
+            NullRead::Absent => 0,
+            NullRead::Unknown | NullRead::Either => history.operations().iter().filter(is_null).count(),
+        };
         let initial =
             if leaves.initial && model.initial.is_none() { history.unstated_initial() } else { None };
         Self { initial, nulls }
@@ -41,8 +44,7 @@ impl History {
                 Outcome::Read(Some(_)) | Outcome::Done | Outcome::Mismatch(_) => false,
             };
             known |= !is_unknown;
-            let is_cas = matches!(operation.action, Action::Cas { .. });
-            reads |= !is_unknown && (operation.action == Action::Get || is_cas);
+            reads |= !is_unknown && (operation.action == Action::Get || operation.action.is_cas());
             writes |= operation.action != Action::Get
                 && !matches!(operation.outcome, Outcome::Failed | Outcome::Mismatch(_));
         }

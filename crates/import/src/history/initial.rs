@@ -62,7 +62,7 @@ impl History {
 fn found(operation: &Operation) -> Option<Option<&Value>> {
     match (&operation.action, &operation.outcome) {
         (_, Outcome::Read(value) | Outcome::Mismatch(value)) => Some(value.as_ref()),
-        (Action::Cas { expected, .. }, Outcome::Done | Outcome::Unknown) => Some(expected.as_ref()),
+        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Done | Outcome::Unknown) => Some(expected.as_ref()),
         _ => None,
     }
 }
@@ -81,7 +81,7 @@ fn can_leave(action: &Action, value: Option<&Value>) -> bool {
     match (action, value) {
         (Action::Put(new) | Action::Cas { new, .. }, Some(value)) => new == value,
         (Action::Append(more), Some(value)) => value.bytes().ends_with(more.bytes()),
-        (Action::Delete, None) => true,
+        (Action::Delete | Action::DeleteIf { .. }, None) => true,
         _ => false,
     }
 }

@@ -54,10 +54,21 @@ pub struct History {
 pub(crate) struct LeavesOpen {
     /// The value of the keys at first: the test knows it, the history does not.
     pub(crate) initial: bool,
-    /// Whether a null that was read means "not known".
-    pub(crate) null: bool,
+    pub(crate) null: NullRead,
     /// Whether the file had versions, which are not checked.
     pub(crate) versions: bool,
+}
+
+/// What it means that a read returned null.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum NullRead {
+    /// The key had no value.
+    #[default]
+    Absent,
+    /// The value is not known.
+    Unknown,
+    /// The history does not say which of the two it means.
+    Either,
 }
 
 /// The last call of a process.
@@ -205,7 +216,19 @@ impl History {
     /// Sets that a null that was read means that the key had no value.
     /// This is the default except for Jepsen's registers.
     pub const fn take_null_as_absent(&mut self) {
-        self.leaves_open.null = false;
+        self.leaves_open.null = NullRead::Absent;
+    }
+
+    /// Sets that a null that was read means that the value is not known, so that such a read always fits.
+    pub const fn take_null_as_unknown(&mut self) {
+        self.leaves_open.null = NullRead::Unknown;
+    }
+
+    /// Returns whether neither the history nor its user says what a read of null means.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn leaves_null_open(&self) -> bool {
+        self.leaves_open.null == NullRead::Either
     }
 
     /// Sets that the keys had no value at first, so that no other initial value is assumed or proposed.
@@ -343,7 +366,7 @@ impl History {
         let fits = match (&operation.action, &outcome) {
             (_, Outcome::Unknown | Outcome::Failed)
             | (Action::Get, Outcome::Read(_))
-            | (Action::Cas { .. }, Outcome::Mismatch(_) | Outcome::Done)
+            | (Action::Cas { .. } | Action::DeleteIf { .. }, Outcome::Mismatch(_) | Outcome::Done)
             | (Action::Put(_) | Action::Append(_) | Action::Delete, Outcome::Done) => true,
             (_, Outcome::Read(_) | Outcome::Mismatch(_) | Outcome::Done) => false,
         };

@@ -21,6 +21,11 @@ pub enum Action {
     Append(Value),
     /// Removes the key.
     Delete,
+    /// Removes the key if it holds `expected`. A file writes it as a cas to null.
+    DeleteIf {
+        /// The value that the key must hold; `None` means that the key is absent.
+        expected: Option<Value>,
+    },
 }
 
 impl Action {
@@ -31,10 +36,18 @@ impl Action {
         match self {
             Self::Get => "get",
             Self::Put(_) => "put",
-            Self::Cas { .. } => "cas",
+            Self::Cas { .. } | Self::DeleteIf { .. } => "cas",
             Self::Append(_) => "append",
             Self::Delete => "delete",
         }
+    }
+
+    /// Returns whether the action changes the key only if that holds an expected value.
+    #[doc(hidden)]
+    #[inline]
+    #[must_use]
+    pub const fn is_cas(&self) -> bool {
+        matches!(self, Self::Cas { .. } | Self::DeleteIf { .. })
     }
 }
 
@@ -91,6 +104,7 @@ pub fn asked(action: &Action) -> String {
         Action::Get => "get".to_string(),
         Action::Put(value) => format!("put {value}"),
         Action::Cas { expected, new } => format!("cas {} to {new}", held(expected.as_ref())),
+        Action::DeleteIf { expected } => format!("cas {} to {}", held(expected.as_ref()), held(None)),
         Action::Append(value) => format!("append {value}"),
         Action::Delete => "delete".to_string(),
     }

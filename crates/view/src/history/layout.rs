@@ -107,6 +107,7 @@ pub(super) fn label(call: &Operation) -> String {
         Action::Get | Action::Delete => call.action.name().to_string(),
         Action::Put(new) | Action::Append(new) => format!("{} {}", call.action.name(), value(Some(new))),
         Action::Cas { expected, new } => format!("cas {} to {}", value(expected.as_ref()), value(Some(new))),
+        Action::DeleteIf { expected } => format!("cas {} to {}", value(expected.as_ref()), value(None)),
     };
     match &call.outcome {
         Outcome::Done => format!("{asked} → ok"),

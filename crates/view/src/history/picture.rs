@@ -55,6 +55,7 @@ pub(super) fn figure(drawn: &CheckedHistory<'_>, order: &Order) -> String {
             format!("The {} fits nowhere. {OUT_OF_STEPS}", name(drawn, bar))
         }
         Some(bar) => misfit(drawn, &layout, bar),
+        None if drawn.checked.depends_on_null => "The line leaves out the reads of null.".to_string(),
         None if order.end == OrderEnd::Complete => "The line is a valid order of the calls.".to_string(),
         None if drawn.checked.verdict == Verdict::Linearizable => {
             "The calls have a valid order, but the search for one to draw ran out of steps.".to_string()

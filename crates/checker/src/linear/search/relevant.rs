@@ -40,7 +40,7 @@ fn is_observed(item: &Item<'_>, observed: &[Option<&Value>], appends: bool) -> b
     match item.action {
         Action::Get => false,
         // An append after a delete starts from nothing, and does not show the old value.
-        Action::Delete => appends || observed.binary_search(&None).is_ok(),
+        Action::Delete | Action::DeleteIf { .. } => appends || observed.binary_search(&None).is_ok(),
         Action::Put(value) | Action::Append(value) | Action::Cas { new: value, .. } => {
             if appends {
                 let inside = |whole: &&Value| contains(whole.bytes(), value.bytes());

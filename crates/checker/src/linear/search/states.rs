@@ -65,12 +65,15 @@ impl<'h> States<'h> {
 
     pub(super) fn effect(&mut self, item: &Item<'h>) -> Effect {
         match (item.action, item.outcome) {
-            (Action::Cas { expected, .. }, Outcome::Mismatch(seen)) if expected == seen => Effect::Never,
+            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) if expected == seen => Effect::Never,
             (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => Effect::Sees(self.number(seen.as_ref())),
             (Action::Put(value), _) => Effect::Writes(self.number(Some(value))),
             (Action::Delete, _) => Effect::Writes(self.number(None)),
             (Action::Cas { expected, new }, _) => {
                 Effect::Replaces(self.number(expected.as_ref()), self.number(Some(new)))
+            }
+            (Action::DeleteIf { expected }, _) => {
+                Effect::Replaces(self.number(expected.as_ref()), self.number(None))
             }
             (Action::Append(more), _) => {
                 self.appended.push(more);

@@ -38,7 +38,7 @@ fn written<'h>(item: &Item<'h>) -> Option<Option<&'h Value>> {
     match (item.action, item.outcome) {
         (_, Outcome::Read(_) | Outcome::Mismatch(_) | Outcome::Failed) | (Action::Get, _) => None,
         (Action::Put(value) | Action::Append(value) | Action::Cas { new: value, .. }, _) => Some(Some(value)),
-        (Action::Delete, _) => Some(None),
+        (Action::Delete | Action::DeleteIf { .. }, _) => Some(None),
     }
 }
 

@@ -112,7 +112,7 @@ impl Tracer<'_, '_> {
     fn settle(&mut self, index: usize) -> Result<(), Stop> {
         let Some(id) = self.table.observed[index] else { return Ok(()) };
         let item = &self.items[index];
-        if let Action::Cas { expected, .. } = item.action
+        if let Action::Cas { expected, .. } | Action::DeleteIf { expected } = item.action
             && let Outcome::Mismatch(seen) = item.outcome
             && expected == seen
         {
@@ -212,7 +212,7 @@ impl Tracer<'_, '_> {
         let item = &self.items[witness];
         let value: Option<&Value> = match (item.action, item.outcome) {
             (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => seen.as_ref(),
-            (Action::Cas { expected, .. }, _) => expected.as_ref(),
+            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, _) => expected.as_ref(),
             (Action::Get | Action::Put(_) | Action::Append(_) | Action::Delete, _) => None,
         };
         let what = if id == ABSENT { None } else { value };

@@ -61,11 +61,13 @@ impl<'a> Assumptions<'a> {
             return notes;
         }
 
-        if self.checked.assumed.nulls > 0 {
+        if self.checked.depends_on_null {
+            notes.push("if null means that the register was empty, add --null-is-absent".to_string());
+            notes.push("if null means that the value is not known, add --null-is-unknown".to_string());
+        } else if self.checked.assumed.nulls > 0 {
             let reads = counted(self.checked.assumed.nulls, "read");
             notes.push(format!(
-                "not checked: {reads} of null, which means \"not known\" for Jepsen's registers; \
-                 --null-is-absent checks them"
+                "not checked: {reads} of null, taken as \"not known\"; --null-is-absent checks them"
             ));
         }
         if self.history.had_versions() {
@@ -86,7 +88,7 @@ impl<'a> Assumptions<'a> {
         let call = &self.history.operations()[explanation.fits_nowhere.0];
         let seen = match (&call.action, &call.outcome) {
             (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => seen.as_ref()?,
-            (Action::Cas { expected, .. }, _) => expected.as_ref()?,
+            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, _) => expected.as_ref()?,
             _ => return None,
         };
         let written = self.history.written_with_other_type(seen)?;
@@ -152,6 +154,8 @@ impl<'a> Assumptions<'a> {
                 json!({ "initial": value(initial.as_ref()), "unchecked_null_reads": nulls });
         }
 
+        document["depends_on_null"] = self.checked.depends_on_null.into();
+
         let passes_with = self.other.as_ref().filter(|other| other.passes).map(|other| &other.value);
         document["depends_on_initial"] =
             (passes_with.is_some() || (initial.is_some() && !self.is_violation())).into();
@@ -179,7 +183,7 @@ fn unwritten<'h>(history: &'h History, explanation: &Explanation) -> Option<&'h 
     let writes = |operation: &Operation| match &operation.action {
         Action::Put(new) | Action::Cas { new, .. } => new == value,
         Action::Append(_) => true,
-        Action::Get | Action::Delete => false,
+        Action::Get | Action::Delete | Action::DeleteIf { .. } => false,
     };
     let is_written = history.operations().iter().any(|operation| operation.key == *key && writes(operation));
     (!is_written).then_some(value)

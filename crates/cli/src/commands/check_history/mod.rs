@@ -10,7 +10,7 @@ use crate::{Exit, Failure};
 use assumptions::Assumptions;
 use seaworthy_checker::linear::{
     Action, Checked, Explanation, History, Model, Moment, Operation, OperationId, Outcome, SIZE_MAX, Value,
-    Verdict, budget, check,
+    Verdict, check,
 };
 use seaworthy_failure::words::counted;
 use serde_json::{Value as Json, json};
@@ -34,6 +34,9 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
         if args.null_is_absent {
             history.take_null_as_absent();
         }
+        if args.null_is_unknown {
+            history.take_null_as_unknown();
+        }
         if args.initially_absent {
             history.take_keys_as_absent_at_first();
         }
@@ -42,7 +45,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
 
     for (name, history) in &histories {
         let says_little = |operation: &&Operation| {
-            operation.outcome == Outcome::Failed && matches!(operation.action, Action::Cas { .. })
+            operation.outcome == Outcome::Failed && operation.action.is_cas()
         };
         match history.operations().iter().filter(says_little).count() {
             0 => {}
@@ -60,11 +63,10 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
             Some(initial) => model.clone().starting_with(history.value_named(initial)),
             None => model.clone(),
         };
-        let budget = args.budget.unwrap_or_else(|| budget(history));
-        let checked = check(history, &model, budget);
-        let assumptions = Assumptions::of(history, &model, &checked, budget);
+        let checked = check(history, &model, args.budget);
+        let assumptions = Assumptions::of(history, &model, &checked, args.budget);
         match &checked.verdict {
-            Verdict::Linearizable => {}
+            Verdict::Linearizable => undecided |= idle(history, &checked).is_some(),
             Verdict::Violation(_) => violated = true,
             Verdict::Undecided { .. } => undecided = true,
         }
@@ -98,7 +100,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     })
 }
 
-/// Returns why a linearizable history shows nothing, if that is so.
+/// Returns why a linearizable history shows nothing, if that is so. It is undecided then.
 fn idle(history: &History, checked: &Checked) -> Option<&'static str> {
     if checked.verdict == Verdict::Linearizable { history.nothing_to_check(&checked.assumed) } else { None }
 }
@@ -124,7 +126,7 @@ fn text(name: &str, history: &History, checked: &Checked, assumptions: &Assumpti
     let size = counted(history.operations().len(), "operation");
     let verdict = match &checked.verdict {
         Verdict::Linearizable => match idle(history, checked) {
-            Some(why) => format!("SKIP {name}  nothing to check: {why}  {size}"),
+            Some(why) => format!("UNDECIDED {name}  nothing to check: {why}  {size}"),
             None => format!("PASS {name}  linearizable  {size} on {}", counted(checked.parts, "key")),
         },
         Verdict::Violation(explanation) => {
@@ -142,6 +144,10 @@ fn text(name: &str, history: &History, checked: &Checked, assumptions: &Assumpti
                 text.push_str("\n  fewer operations may be enough; a larger --budget searches longer");
             }
             text
+        }
+        Verdict::Undecided { .. } if checked.depends_on_null => {
+            let reads = counted(checked.assumed.nulls, "read");
+            format!("UNDECIDED {name}  linearizable only without its {reads} of null  {size}")
         }
         Verdict::Undecided { steps, keys } => {
             let keys = match keys.as_slice() {
@@ -180,8 +186,12 @@ fn document(name: &str, history: &History, checked: &Checked, assumptions: &Assu
 
     match &checked.verdict {
         Verdict::Linearizable => {
-            document["verdict"] = "linearizable".into();
-            document["nothing_to_check"] = idle(history, checked).into();
+            let why = idle(history, checked);
+            document["verdict"] = if why.is_some() { "undecided" } else { "linearizable" }.into();
+            document["nothing_to_check"] = why.into();
+            if why.is_some() {
+                document["undecided_keys"] = json!([]);
+            }
         }
         Verdict::Violation(explanation) => {
             document["verdict"] = "violation".into();
@@ -233,6 +243,7 @@ fn values(operation: &Operation, value: fn(Option<&Value>) -> Json) -> Json {
         Action::Get | Action::Delete => Json::Null,
         Action::Put(written) | Action::Append(written) => value(Some(written)),
         Action::Cas { expected, new } => json!([value(expected.as_ref()), value(Some(new))]),
+        Action::DeleteIf { expected } => json!([value(expected.as_ref()), null]),
     };
     let answer = match &operation.outcome {
         Outcome::Read(seen) | Outcome::Mismatch(seen) => value(seen.as_ref()),

@@ -14,8 +14,11 @@ pub(super) fn page(
 ) -> String {
     let (verdict, headline) = match (&checked.verdict, idle(history, checked)) {
         (Verdict::Violation(_), _) => ("FAIL", "The history is not linearizable"),
+        (Verdict::Undecided { .. }, _) if checked.depends_on_null => {
+            ("UNDECIDED", "The verdict depends on the reads of null")
+        }
         (Verdict::Undecided { .. }, _) => ("UNDECIDED", "The search reached no verdict"),
-        (Verdict::Linearizable, Some(_)) => ("SKIP", "The history has nothing to check"),
+        (Verdict::Linearizable, Some(_)) => ("UNDECIDED", "The history has nothing to check"),
         (Verdict::Linearizable, None) => ("PASS", "The history is linearizable"),
     };
 

@@ -70,7 +70,8 @@ fn word(text: &str, rest: &mut Range<usize>) -> Range<usize> {
 pub(super) fn is_event(text: &str, mut rest: Range<usize>) -> bool {
     let process = &text[word(text, &mut rest)];
     let kind = &text[word(text, &mut rest)];
-    let is_process = process.trim_start_matches(':') == "nemesis"
+    let is_process = process == "nemesis"
+        || process.starts_with(':')
         || (!process.is_empty() && process.bytes().all(|byte| byte.is_ascii_digit()));
     is_process && TYPES.contains(&kind.trim_start_matches(':'))
 }
@@ -91,12 +92,13 @@ pub(super) fn event(text: &str, mut rest: Range<usize>) -> Result<Vec<Field<'_>>
         fields.push(Field { name: Cow::Borrowed(name), name_range, value: Spanned { value, range } });
     }
 
-    // Nothing depends on the value of a call that failed, and it may be an error.
+    // Nothing depends on the value of a failed call or of a process that is no client. It may be an error.
     let counts = |field: &Field<'_>| match &field.value.value {
-        Json::Text(word) => !["fail", "info", "nemesis"].contains(&word.trim_start_matches(':')),
+        Json::Text(word) => !["fail", "info"].contains(&word.trim_start_matches(':')),
         _ => true,
     };
-    if fields.iter().all(counts) && !text[rest.clone()].trim().is_empty() {
+    let is_client = matches!(fields[0].value.value, Json::Number(_));
+    if is_client && fields.iter().all(counts) && !text[rest.clone()].trim().is_empty() {
         let value = edn::Scanner::new(text, rest.clone(), Within::Line).value(0)?;
         // Where tabs separate the columns, the value fills its column. Otherwise a part of it would be lost.
         let column = text[value.range.end..rest.end].split('\t').next().unwrap_or_default();

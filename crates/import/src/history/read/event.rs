@@ -78,15 +78,23 @@ const OTHER_NAMES: [(&str, &str); 8] = [
 
 /// Returns the name of the operation, if the event is one of the nemesis.
 pub(super) fn fault(raw: &RawEvent<'_>) -> Option<String> {
-    let text =
-        |names: &[&str]| match &raw.fields.iter().find(|field| names.contains(&&*field.name))?.value.value {
-            Json::Text(text) => Some(plain(text)),
-            _ => None,
-        };
-    (text(&["process"])? == "nemesis").then(|| text(&["f", "op"]).unwrap_or("fault").to_string())
+    let text = |name: &str| match &raw.fields.iter().find(|field| field.name == name)?.value.value {
+        Json::Text(text) => Some(plain(text)),
+        _ => None,
+    };
+    (text("process")? == "nemesis").then(|| text("f").or_else(|| text("op")).unwrap_or("fault").to_string())
 }
 
-/// Understands an event. Returns `None` for an event of the nemesis, which is no client.
+/// Returns whether a Jepsen event belongs to a process that is no client, because its id is no number.
+/// A call that looks like that of a client does not count: without it, the verdict could be wrong.
+fn is_of_other_process(process: &Spanned<'_>, kind: Option<&Spanned<'_>>, op: Option<&Spanned<'_>>) -> bool {
+    let is_number = matches!(process.value, Json::Number(_)) || whole(process, "").is_ok();
+    let is_call = kind.is_some_and(|kind| matches!(word(kind, "", &KINDS), Ok(Kind::Invoke)));
+    let is_operation = op.is_some_and(|op| word(op, "", &OPS).is_ok());
+    !(is_number || (is_call && is_operation))
+}
+
+/// Understands an event. Returns `None` for an event of the nemesis, or of another process that is no client.
 pub(super) fn read<'t>(
     raw: RawEvent<'t>,
     number: u64,
@@ -96,15 +104,14 @@ pub(super) fn read<'t>(
     let RawEvent { fields, range, .. } = raw;
     let mut found: [Option<Spanned<'_>>; 7] = [const { None }; 7];
     let mut unknown = None;
-    let mut is_jepsen = false;
+    let is_jepsen = fields.iter().any(|field| field.name == "f");
     for Field { name, name_range, value } in fields {
-        // Jepsen calls this field `f`.
-        is_jepsen |= name == "f";
+        // Jepsen calls the operation `f`, so its tests may use `op` for something else.
+        if is_jepsen && name == "op" {
+            continue;
+        }
         let name = if name == "f" { "op" } else { &*name };
         if let Some(index) = FIELDS.iter().position(|field| *field == name) {
-            if found[index].is_some() {
-                return Err(Flaw::new(name_range, "found both `f` and `op`: expected one of them"));
-            }
             found[index] = Some(value);
         } else if name.len() > 2 && !IGNORED.contains(&name) && nearest(name, FIELDS).is_some() {
             unknown = unknown.or_else(|| Some((name.to_string(), name_range)));
@@ -126,7 +133,8 @@ pub(super) fn read<'t>(
     };
     let [process, kind, op, key, value, seen, time] = found;
     let process = process.ok_or_else(|| missing("process"))?;
-    if matches!(&process.value, Json::Text(name) if plain(name) == "nemesis") {
+    let is_nemesis = matches!(&process.value, Json::Text(name) if plain(name) == "nemesis");
+    if is_nemesis || (is_jepsen && is_of_other_process(&process, kind.as_ref(), op.as_ref())) {
         return Ok(None);
     }
     let kind = kind.ok_or_else(|| missing("type"))?;
@@ -256,11 +264,12 @@ impl HistoryEvent<'_> {
 
     fn no_seen(&self) -> Result<(), Flaw> {
         match &self.seen {
-            Some(seen) => {
+            // Jepsen's tests add any fields.
+            Some(seen) if !self.is_jepsen => {
                 let message = "found `seen`: expected it only where a cas fails, as what it saw instead";
                 Err(Flaw::new(seen.range.clone(), message))
             }
-            None => Ok(()),
+            Some(_) | None => Ok(()),
         }
     }
 
@@ -355,11 +364,10 @@ impl HistoryEvent<'_> {
             return Err(Flaw::new(self.key_range(), message));
         }
 
-        let is_cas = matches!(call.action, Action::Cas { .. });
         match self.kind {
             Kind::Invoke | Kind::Info => self.no_seen().map(|()| Outcome::Unknown),
             Kind::Fail => match &self.seen {
-                Some(seen) if is_cas => Ok(Outcome::Mismatch(self.values.read(seen)?)),
+                Some(seen) if call.action.is_cas() => Ok(Outcome::Mismatch(self.values.read(seen)?)),
                 Some(_) | None => self.no_seen().map(|()| Outcome::Failed),
             },
             Kind::Ok => {
@@ -386,7 +394,7 @@ impl HistoryEvent<'_> {
             Action::Append(written) => {
                 self.values.appended(again)? == *written || self.element()? == *written
             }
-            Action::Cas { .. } => self.values.cas(again)? == call.action,
+            Action::Cas { .. } | Action::DeleteIf { .. } => self.values.cas(again)? == call.action,
             Action::Get | Action::Delete => false,
         };
         if is_same {

@@ -23,6 +23,7 @@ fn summary(history: &History) -> Vec<String> {
         let what = match &operation.action {
             Action::Put(new) | Action::Append(new) => format!(" {new}"),
             Action::Cas { expected, new } => format!(" {} {new}", value(expected)),
+            Action::DeleteIf { expected } => format!(" {} nil", value(expected)),
             Action::Get | Action::Delete => String::new(),
         };
         format!("{} {}{what}: {result}", operation.key, operation.action.name())
@@ -291,4 +292,33 @@ fn a_log_without_operations_is_named_as_that() {
     assert!(other.starts_with("test:2:21: found a call in a log of an unknown layout"), "{other}");
     let titled = refused("INFO export\n{\"process\": 1, \"type\": \"invoke\", \"op\": \"get\", \"key\": 1}");
     assert!(titled.contains("found `I`: expected an event"), "{titled}");
+}
+
+#[test]
+fn a_cas_may_write_nil() {
+    let single = "0 :invoke :cas [1 nil]\n0 :ok :cas [1 nil]\n0 :invoke :cas [nil nil]\n";
+    assert_eq!(summary(&read(single)), ["\"\" cas 1 nil: Done", "\"\" cas nil nil: Unknown"]);
+    assert_eq!(summary(&read("0 :invoke :cas [7 [1 nil]]\n")), ["7 cas 1 nil: Unknown"]);
+}
+
+#[test]
+fn a_process_whose_id_is_no_number_is_no_client() {
+    let write = "{:process 0 :type :invoke :f :write :value 1}";
+    for process in [":checker", "\"monitor\"", "nil", "[:nemesis 1]", "watcher"] {
+        let event = |rest: &str| format!("{{:process {process} {rest} :value {{:a 1}}}}\n");
+        let text = event(":type :invoke :f :note") + &event(":type :info :f :read") + write;
+        assert_eq!(summary(&read(&text)), ["\"\" put 1: Unknown"], "{process}");
+        // The history would be incomplete without this call.
+        let text = event(":type :invoke :f :write") + write;
+        assert!(refused(&text).contains("expected the id of a process"), "{process}");
+    }
+    let columns = ":checker\t:ok\t:note\tall is well\n0\t:invoke\t:write\t1\n";
+    assert_eq!(summary(&read(columns)), ["\"\" put 1: Unknown"]);
+}
+
+#[test]
+fn a_test_may_add_fields_that_our_own_format_has() {
+    let text = "{:op 17 :process 0 :type :invoke :f :write :value 1 :seen #{2}}\n\
+                {:process 0 :type :ok :f :write :value 1 :op {:id 17} :seen 3}";
+    assert_eq!(summary(&read(text)), ["\"\" put 1: Done"]);
 }

@@ -21,7 +21,7 @@ use crate::history::read::event::{HistoryEvent, Kind as EventKind, Numbering};
 use crate::history::read::layout::Layout;
 use crate::history::read::source::Events;
 use crate::history::read::values::Values;
-use crate::history::{Action, History, LeavesOpen, Misfit, OperationId, Outcome, Value};
+use crate::history::{Action, History, LeavesOpen, Misfit, NullRead, OperationId, Outcome, Value};
 use crate::json::{Flaw, Json};
 use core::fmt;
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
@@ -227,11 +227,11 @@ impl Reader {
         if self.is_jepsen {
             // Only registers hold a value all the time. Where keys can be absent, null says so.
             let are_registers = self.layout.keys || self.has_keys == Some(false);
-            let deletes =
-                self.history.operations().iter().any(|operation| operation.action == Action::Delete);
+            let mut actions = self.history.operations().iter().map(|operation| &operation.action);
+            let deletes = actions.any(|action| matches!(action, Action::Delete | Action::DeleteIf { .. }));
             self.history.set_leaves_open(LeavesOpen {
                 initial: true,
-                null: are_registers && !deletes,
+                null: if are_registers && !deletes { NullRead::Either } else { NullRead::Absent },
                 versions: self.layout.versions,
             });
         }

@@ -177,7 +177,6 @@ fn an_error_names_what_was_found_and_what_was_expected() {
             16,
             "found the unknown field `sen`: expected one of process, type, op, key, value, seen, time",
         ),
-        (r#"{"process": 1, "op": "get", "f": "get"}"#, 29, "found both `f` and `op`: expected one of them"),
     ] {
         wrong(&Model::kv(), &["", line], (2, column), message);
     }

@@ -54,7 +54,11 @@ impl Values<'_> {
             return expected(found, "a list of two, [expected, new]");
         };
         let [old, new] = items.as_slice() else { return expected(found, "a list of two, [expected, new]") };
-        Ok(Action::Cas { expected: self.read(old)?, new: self.present(new)? })
+        let expected = self.read(old)?;
+        Ok(match self.read(new)? {
+            Some(new) => Action::Cas { expected, new },
+            None => Action::DeleteIf { expected },
+        })
     }
 }
 
@@ -129,5 +133,6 @@ fn values_of(operation: &Operation) -> [Option<&Value>; 3] {
         Action::Get | Action::Delete => [None, None, seen],
         Action::Put(new) | Action::Append(new) => [None, Some(new), seen],
         Action::Cas { expected, new } => [expected.as_ref(), Some(new), seen],
+        Action::DeleteIf { expected } => [expected.as_ref(), None, seen],
     }
 }
