@@ -1,8 +1,8 @@
 //! Commands check where they write before they run, and never write over their inputs.
 
-use crate::support::{program, text};
+use crate::support::{program, root, text};
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Output;
 
 /// Creates an empty directory with a scenario, a trace of it, and results.
@@ -182,4 +182,126 @@ fn a_read_only_directory_is_reported_before_the_run() {
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     assert!(text(&output.stderr).contains("no capsules will be written"), "{}", text(&output.stderr));
     protect(0o755);
+}
+
+/// Runs a command in a directory, and returns its exit code and its standard error.
+fn ends(directory: &Path, command: &str) -> (Option<i32>, String) {
+    let output =
+        program().current_dir(directory).args(command.split(' ')).output().expect("the program starts");
+    (output.status.code(), text(&output.stderr))
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_output_replaces_an_input_of_another_command() {
+    let directory = directory("kinds");
+    let scenario = r#"{ "name": "mine", "nodes": 3 }"#;
+    let utf16 = format!("\u{feff}{scenario}").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let inputs: [Vec<u8>; 9] = [
+        format!("\u{feff}{scenario}").into(),
+        utf16,
+        "0\t:invoke\t:read\tnil\n".into(),
+        "{:process 0, :type :invoke, :f :read}\n".into(),
+        r#"{"format": "seaworthy-events", "version": 1, "nodes": 3}"#.into(),
+        r#"{"capsule_version": 1}"#.into(),
+        "[node.mine]\ncommand = './raft'\n".into(),
+        "=== RUN   TestElection\n".into(),
+        "#!/bin/sh\n".into(),
+    ];
+    let commands = OUTPUTS.into_iter().chain(MORE).chain(["explore scenario.json --output", "score --svg"]);
+    let mut commands = Vec::from_iter(commands.map(|command| format!("{command} kept")));
+    commands.push("exec --strace kept true".to_string());
+
+    for bytes in inputs {
+        fs::write(directory.join("kept"), &bytes).expect("it can be written");
+        for command in &commands {
+            let (code, error) = ends(&directory, command);
+            assert!(code == Some(2) && error.contains("would replace"), "{command}: {error}");
+            assert_eq!(fs::read(directory.join("kept")).expect("it is there"), bytes, "{command}");
+        }
+    }
+    for command in ["run scenario.json --html trace.ndjson", "run scenario.json --trace results.ndjson"] {
+        assert_eq!(ends(&directory, command).0, Some(2), "{command}");
+    }
+}
+
+#[test]
+fn no_output_replaces_a_file_that_starts_the_node() {
+    let directory = directory("node");
+    fs::write(directory.join("raft.py"), "pass").expect("it can be written");
+    fs::write(directory.join("mine.toml"), "[node.mine]\ncommand = 'python3 raft.py'").expect("so can this");
+    for node in ["--node-command ./raft.py", "--project mine.toml"] {
+        let (code, error) = ends(&directory, &format!("run scenario.json {node} --html raft.py"));
+        assert!(code == Some(2) && error.contains("must not name an input"), "{node}: {error}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_command_can_be_repeated_and_may_write_to_an_empty_file_or_a_device() {
+    let directory = directory("again");
+    fs::copy(root().join("tests/released/files/go_test.txt"), directory.join("go.txt")).expect("it exists");
+    let failing =
+        r#"{ "name": "fails", "nodes": 1, "steps": [{ "sleep": "1s" }, { "assert": { "down": 0 } }] }"#;
+    fs::write(directory.join("fails.json"), failing).expect("it can be written");
+
+    for command in [
+        "run scenario.json --junit",
+        "run scenario.json --trace",
+        "run scenario.json --html",
+        "merge results.ndjson --output",
+        "replay 1 --output",
+        "shrink fails.json --output",
+        "import go.txt --output",
+    ] {
+        fs::write(directory.join("out"), "").expect("it can be written");
+        for path in ["out", "out", if cfg!(unix) { "/dev/null" } else { "out" }] {
+            let (code, error) = ends(&directory, &format!("{command} {path}"));
+            assert_eq!(code, Some(0), "{command} {path}: {error}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_scenario_that_was_saved_is_not_replaced_by_another_one() {
+    let directory = directory("saved");
+    assert_eq!(ends(&directory, "replay 1 --output saved.json").0, Some(0));
+    let before = fs::read(directory.join("saved.json")).expect("it was written");
+    assert_eq!(ends(&directory, "replay 2 --output saved.json").0, Some(2));
+
+    for (commands, code) in
+        [("save saved.json", 2), ("report saved.json", 2), ("save a\nreport a\nsave a", 0)]
+    {
+        fs::write(directory.join("commands"), commands).expect("it can be written");
+        let input = fs::File::open(directory.join("commands")).expect("it is there");
+        let output = program().current_dir(&directory).args(["debug", "scenario.json"]).stdin(input).output();
+        assert_eq!(output.expect("the program starts").status.code(), Some(code), "{commands}");
+    }
+    assert_eq!(fs::read(directory.join("saved.json")).expect("it is there"), before);
+}
+
+#[test]
+#[ignore = "slow"]
+fn merge_replaces_only_results_that_it_keeps() {
+    let directory = directory("merged");
+    for shard in 0..2 {
+        let search = "fuzz scenario.json --runs 300 --seed 1 --shard-count 2";
+        assert_eq!(
+            ends(&directory, &format!("{search} --shard-index {shard} --results part{shard}")).0,
+            Some(0)
+        );
+    }
+    let before = fs::read(directory.join("part0")).expect("it was written");
+
+    for (command, code) in [
+        ("merge --output part0 part1", 2),
+        ("merge part0 --output all", 6),
+        ("merge part0 part1 --output all", 0),
+        ("merge part1 --output all", 2),
+        ("merge all", 0),
+    ] {
+        assert_eq!(ends(&directory, command).0, Some(code), "{command}");
+    }
+    assert_eq!(fs::read(directory.join("part0")).expect("it is there"), before);
 }

@@ -19,6 +19,7 @@
 // | `harm/` | searches on from a broken rule for a lost write, a wrong answer or two states |
 // | `point_of_no_return/` | finds when a failure became certain |
 // | `report/` | a run as text, JSON and HTML; the conditions of a server's failure |
+// | `file_kind/` | recognizes files by their contents; which of them an output may replace |
 // | `stored/` | finds and loads scenario files and capsules, and chooses their node |
 //
 // To add a way to simplify a failure, write its module in `shrink/simplify/`. List it in `mod.rs` there, and
@@ -31,6 +32,8 @@ mod compat;
 mod cost;
 #[doc(hidden)]
 pub mod determinism;
+#[doc(hidden)]
+pub mod file_kind;
 #[doc(hidden)]
 pub mod fingerprint;
 #[doc(hidden)]

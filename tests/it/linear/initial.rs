@@ -16,8 +16,11 @@ fn every_initial(history: &History) -> BTreeSet<Value> {
     let mut values = BTreeSet::from(["unseen".into()]);
     for operation in history.operations() {
         let (asked, answer) = match (&operation.action, &operation.outcome) {
-            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => (expected, seen),
-            (Action::Cas { expected: value, .. } | Action::DeleteIf { expected: value }, _) | (_, Outcome::Read(value)) => (value, &None),
+            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => {
+                (expected, seen)
+            }
+            (Action::Cas { expected: value, .. } | Action::DeleteIf { expected: value }, _)
+            | (_, Outcome::Read(value)) => (value, &None),
             _ => continue,
         };
         for bytes in asked.iter().chain(answer).map(Value::bytes) {

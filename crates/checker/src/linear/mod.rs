@@ -139,7 +139,8 @@ pub fn check(history: &History, model: &Model, budget: u64) -> Checked {
     let Found::Violation(failed, _) = decided.found else { return decided.explained(model, budget) };
     // The key that failed may only lack its initial value. Then every read of null is in doubt.
     let has_null = |part: &Part<'_>| part.items.iter().any(|item| *item.outcome == Outcome::Read(None));
-    let doubtful = (failed..decided.parts.len()).chain(0..failed).find(|index| has_null(&decided.parts[*index]));
+    let doubtful =
+        (failed..decided.parts.len()).chain(0..failed).find(|index| has_null(&decided.parts[*index]));
     let undecided = Decided { found: Found::Undecided(Vec::from_iter(doubtful)), ..decided };
     Checked { assumed, depends_on_null: true, ..undecided.explained(model, budget) }
 }
@@ -163,7 +164,15 @@ pub fn check_by_search(history: &History, model: &Model, budget: u64) -> Checked
 
 const fn nothing_checked(parts: usize) -> Checked {
     let assumed = Assumed { initial: None, nulls: 0 };
-    Checked { verdict: Verdict::Linearizable, parts, searched: 0, steps: 0, refused: None, assumed, depends_on_null: false }
+    Checked {
+        verdict: Verdict::Linearizable,
+        parts,
+        searched: 0,
+        steps: 0,
+        refused: None,
+        assumed,
+        depends_on_null: false,
+    }
 }
 
 /// A verdict without an explanation. Parts are named by their index.

@@ -39,7 +39,9 @@ pub(crate) fn step(cell: &mut Option<Value>, action: &Action, outcome: &Outcome)
             }
             *outcome == Outcome::Unknown
         }
-        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => cell == seen && cell != expected,
+        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) => {
+            cell == seen && cell != expected
+        }
 
         // Histories contain no such pair.
         (_, Outcome::Read(_) | Outcome::Mismatch(_)) | (Action::Get, Outcome::Done) => false,

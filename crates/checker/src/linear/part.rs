@@ -30,7 +30,10 @@ impl<'h> Item<'h> {
         match (self.action, self.outcome) {
             (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => Some(seen.as_ref()),
             (_, Outcome::Failed) => None,
-            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Done | Outcome::Unknown) => Some(expected.as_ref()),
+            (
+                Action::Cas { expected, .. } | Action::DeleteIf { expected },
+                Outcome::Done | Outcome::Unknown,
+            ) => Some(expected.as_ref()),
             (
                 Action::Get | Action::Put(_) | Action::Append(_) | Action::Delete,
                 Outcome::Done | Outcome::Unknown,

@@ -3,6 +3,7 @@
 use crate::args::{Explore, Format};
 use crate::context::Context;
 use crate::input::subject::say_which_run;
+use crate::reports::output_paths::write_scenario;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use indexmap::IndexMap;
@@ -154,10 +155,10 @@ fn save<'a>(
 
     let Replay { program, node, .. } = subject.replay.clone();
     let replay = Replay { program, node, scenario: Some(path.clone()), ..Replay::default() };
-    let path = match seaworthy_failure::capsule::replace(&path, &text) {
+    let path = match write_scenario(&path, &text) {
         Ok(()) => Some(path),
-        Err(error) => {
-            output.not_written(Failure::file(&path, error));
+        Err(failure) => {
+            output.not_written(failure);
             None
         }
     };

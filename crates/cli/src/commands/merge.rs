@@ -5,16 +5,18 @@ use crate::conclusion::Warning;
 use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Searched, find_canary};
 use crate::context::Context;
 use crate::failures::kind::Examination;
+use crate::input::file_kind::FileKind;
 use crate::input::files;
 use crate::input::results::{self, Baseline, Flaw, FlawKind};
 use crate::nodes::Nodes;
 use crate::reports::campaign::report;
-use crate::reports::junit;
+use crate::reports::{junit, output_paths};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_campaign::{Accepted, Examples, StopFlag};
 use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::capsule;
+use seaworthy_failure::file_kind::guard::Protected;
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{adapt_written, build};
@@ -40,6 +42,9 @@ pub(crate) fn merge(args: &Merge, context: &Context, output: &mut Output) -> Res
 fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let mut flaws = Vec::new();
     let (merged, first_file) = read_all(&args.files, &mut flaws, output)?;
+    if let Some(path) = &args.output {
+        check_nothing_is_lost(path, &merged, output)?;
+    }
     let extent = extent(&merged, &flaws);
 
     let campaign = merged.campaign();
@@ -108,6 +113,22 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     let concluded = CampaignConclusion::of(searched, &examination, output)?;
     report(&concluded, &args.report, context, output)?;
     Ok(concluded.conclusion.exit)
+}
+
+/// Fails if the file of `--output` holds results that the merged ones lack.
+fn check_nothing_is_lost(path: &Path, merged: &CampaignResults, output: &mut Output) -> Result<(), Failure> {
+    if FileKind::of(path) != Some(FileKind::Results) {
+        return Ok(());
+    }
+
+    let mut both = merged.clone();
+    if let Ok(Ok(old)) = results::read(path, &mut Vec::new(), output)
+        && both.merge(old).is_ok()
+        && both.chunks().eq(merged.chunks())
+    {
+        return Ok(());
+    }
+    Err(output_paths::refusal("--output", Protected(FileKind::Results), path))
 }
 
 /// Merges the results of all files, and returns the first file that has any. An empty one is only a flaw,

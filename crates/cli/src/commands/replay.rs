@@ -8,6 +8,7 @@ use crate::failures::seeds::FurtherSeedsResult;
 use crate::input::file_kind::FileKind;
 use crate::input::{files, subject};
 use crate::nodes::{Nodes, stored_files_advice};
+use crate::reports::output_paths::write_scenario;
 use crate::reports::play::{Play, next_command};
 use crate::reports::{capsules, seeds};
 use crate::terminal::output::{Output, print_result};
@@ -101,7 +102,7 @@ fn prepare<'a>(
         };
 
         let saved = Scenario { events_max, ..subject.scenario.clone() };
-        std::fs::write(path, saved.to_json()).map_err(|error| Failure::file(path, error))?;
+        write_scenario(path, &saved.to_json())?;
         output.info(&format!("scenario written to {}", shown(path)));
     }
 

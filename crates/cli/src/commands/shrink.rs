@@ -9,6 +9,7 @@ use crate::input::subject::{no_violation, say_which_run};
 use crate::nodes::stored_files_advice;
 use crate::reports::capsules::length;
 use crate::reports::impact::lines as impact_lines;
+use crate::reports::output_paths::write_scenario;
 use crate::terminal::interrupt;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
@@ -165,7 +166,7 @@ fn print_reproduction(
     let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
         return Ok(output.raw(printable(&text).as_bytes())?);
     };
-    if let Err(failure) = replace(path, &text) {
+    if let Err(failure) = write_scenario(path, &text) {
         output.raw(printable(&text).as_bytes())?;
         return Err(failure);
     }

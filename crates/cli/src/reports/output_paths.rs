@@ -1,9 +1,10 @@
 //! Checks the output files of a command before it runs, so that no hour of work is lost because of a path. An
-//! output never replaces an input.
+//! output never replaces an input of its command, or a file that [`guard`] protects.
 
-use crate::args::{Command, ReportOptions};
+use crate::args::{Command, NodeArgs, ReportOptions};
 use crate::input::file_kind::{FileKind, mismatch};
 use crate::input::files;
+use crate::input::text_file::read_text;
 use crate::nodes::project;
 use crate::reports::junit::{self, Package};
 use crate::terminal::output::Output;
@@ -11,17 +12,27 @@ use crate::{Exit, Failure};
 use core::fmt::Display;
 use same_file::Handle;
 use seaworthy_failure::capsule;
+use seaworthy_failure::file_kind::guard::{self, Contents, Protected};
 use seaworthy_failure::words::shown;
+use seaworthy_table::FILE_SIZE_MAX;
 use std::fs::{File, OpenOptions};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
+
+/// A file that an option names for writing.
+struct OutputFile<'a> {
+    option: &'static str,
+    path: &'a Path,
+    contents: Contents<'static>,
+}
 
 /// The files of a command.
 #[derive(Default)]
 struct Paths<'a> {
     inputs: Vec<PathBuf>,
-    /// The options that name outputs, and their values.
-    outputs: Vec<(&'static str, &'a Path)>,
+    outputs: Vec<OutputFile<'a>>,
+    /// The value of `--project`.
+    project: Option<&'a Path>,
     /// The directory for capsules.
     capsules: Option<&'a Path>,
     /// The JUnit report, which is one of the outputs too.
@@ -34,9 +45,28 @@ impl<'a> Paths<'a> {
         self
     }
 
-    fn output(mut self, option: &'static str, path: Option<&'a PathBuf>) -> Self {
-        self.outputs.extend(path.map(|path| (option, path.as_path())));
+    /// Adds an output that no command reads.
+    fn output(self, option: &'static str, path: Option<&'a PathBuf>) -> Self {
+        self.output_of(Contents::Report, option, path)
+    }
+
+    fn output_of(
+        mut self,
+        contents: Contents<'static>,
+        option: &'static str,
+        path: Option<&'a PathBuf>,
+    ) -> Self {
+        self.outputs.extend(path.map(|path| OutputFile { option, path, contents }));
         self
+    }
+
+    /// Adds the files that choose and start the node.
+    fn node(mut self, node: &'a NodeArgs) -> Self {
+        for command in node.node_command.iter().chain(&node.previous) {
+            self.inputs.extend(files_named_in(command, Path::new("")));
+        }
+        self.project = node.project.as_deref();
+        self.input(node.use_files.as_ref())
     }
 
     fn report(mut self, report: &'a ReportOptions) -> Self {
@@ -60,60 +90,84 @@ impl<'a> Paths<'a> {
                 let writes =
                     [&args.trace, &args.strace, &args.html, &args.junit].iter().any(|path| path.is_some());
                 let inputs = if writes { files::find(&args.files).unwrap_or_default() } else { Vec::new() };
-                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Run);
+                let paths =
+                    Self { inputs, ..paths }.node(&args.node).junit(args.junit.as_ref(), Package::Run);
                 let paths = paths.output("--strace", args.strace.as_ref());
-                paths.output("--trace", args.trace.as_ref()).output("--html", args.html.as_ref())
+                paths
+                    .output_of(Contents::Trace, "--trace", args.trace.as_ref())
+                    .output("--html", args.html.as_ref())
             }
             Command::Exec(args) => {
                 let folders = args.folder.iter().map(|folder| &folder.real.text);
                 let inputs = folders.chain(args.command.first()).map(PathBuf::from).collect();
-                Self { inputs, ..paths }.output("--strace", args.strace.as_ref())
+                Self { inputs, project: args.project.as_deref(), ..paths }
+                    .output("--strace", args.strace.as_ref())
             }
             Command::Fuzz(args) => {
-                let paths = paths.input(args.scenario.as_ref()).report(&args.report);
+                let paths = paths.input(args.scenario.as_ref()).node(&args.node).report(&args.report);
                 paths
-                    .output("--results", args.results.as_ref())
+                    .output_of(Contents::Results, "--results", args.results.as_ref())
                     .output("--cover-profile", args.cover_profile.as_ref())
             }
             Command::Merge(args) => {
                 let paths = Self { inputs: args.files.clone(), ..paths }.input(args.scenario.as_ref());
-                paths.report(&args.report).output("--output", args.output.as_ref())
+                paths.node(&args.node).report(&args.report).output_of(
+                    Contents::Results,
+                    "--output",
+                    args.output.as_ref(),
+                )
             }
             Command::Replay(args) => {
                 let inputs = files::find_capsules(&args.paths()).unwrap_or_default();
-                let paths = Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress);
-                let paths = paths.input(args.scenario.as_ref()).output("--trace", args.trace.as_ref());
+                let paths =
+                    Self { inputs, ..paths }.node(&args.node).junit(args.junit.as_ref(), Package::Regress);
+                let paths = paths.input(args.scenario.as_ref()).output_of(
+                    Contents::Trace,
+                    "--trace",
+                    args.trace.as_ref(),
+                );
                 let paths = paths.output("--strace", args.strace.as_ref());
-                paths.output("--html", args.html.as_ref()).output("--output", args.save.as_ref())
+                paths.output("--html", args.html.as_ref()).output_of(
+                    Contents::SomeScenario,
+                    "--output",
+                    args.save.as_ref(),
+                )
             }
             Command::Score(args) => {
-                let inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
-                Self { inputs, ..paths }.output("--svg", args.svg.as_ref())
+                let mut inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
+                inputs.extend(args.node_command.iter().flat_map(|text| files_named_in(text, Path::new(""))));
+                Self { inputs, project: args.project.as_deref(), ..paths }.output("--svg", args.svg.as_ref())
             }
             Command::Shrink(args) => paths
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
-                .output("--output", args.output.as_ref())
-                .output("--save", args.save.as_ref()),
+                .node(&args.run.node)
+                .output_of(Contents::SomeScenario, "--output", args.output.as_ref())
+                .output_of(Contents::SomeScenario, "--save", args.save.as_ref()),
             Command::Explore(args) => paths
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
-                .output("--output", args.save.as_ref()),
+                .node(&args.run.node)
+                .output_of(Contents::SomeScenario, "--output", args.save.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));
                 paths.output("--html", args.html.as_ref())
             }
             Command::CheckEvents(args) => {
-                paths.input(Some(&args.file)).output("--trace", args.trace.as_ref())
+                paths.input(Some(&args.file)).output_of(Contents::Trace, "--trace", args.trace.as_ref())
             }
-            Command::Import(args) => paths.input(Some(&args.log)).output("--output", args.out.as_ref()),
+            Command::Import(args) => paths.input(Some(&args.log)).output_of(
+                Contents::ImportedEvents,
+                "--output",
+                args.out.as_ref(),
+            ),
             Command::Regress(args) => {
                 let inputs = if args.junit.is_some() {
                     files::find_capsules(&args.files).unwrap_or_default()
                 } else {
                     Vec::new()
                 };
-                Self { inputs, ..paths }.junit(args.junit.as_ref(), Package::Regress)
+                Self { inputs, ..paths }.node(&args.node).junit(args.junit.as_ref(), Package::Regress)
             }
             Command::Explain(args) => paths.input(Some(&args.file)),
             Command::Debug(args) => paths.input(Some(&args.file)),
@@ -137,38 +191,30 @@ impl<'a> Paths<'a> {
 
 /// Checks the output files of a command, and replaces the JUnit report of an earlier one.
 pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failure> {
-    let Paths { mut inputs, outputs, capsules, junit } = Paths::of(command);
-    inputs.extend(project::locate(match command {
-        Command::Exec(args) => args.project.as_deref(),
-        Command::Run(args) => args.node.project.as_deref(),
-        Command::Fuzz(args) => args.node.project.as_deref(),
-        Command::Merge(args) => args.node.project.as_deref(),
-        Command::Replay(args) => args.node.project.as_deref(),
-        _ => None,
-    }));
+    let Paths { mut inputs, outputs, project, capsules, junit } = Paths::of(command);
+    if !outputs.is_empty() {
+        inputs.extend(project_files(project));
+    }
 
     // First, so that a refusal of another path leaves no stale report.
     if let Some((path, package)) = junit {
-        let others = outputs.iter().filter(|(option, _)| *option != "--junit").map(|(_, other)| *other);
+        let others = outputs.iter().filter(|other| other.option != "--junit").map(|other| other.path);
         let is_taken = others.chain(inputs.iter().map(PathBuf::as_path)).any(|other| is_same(other, path));
-        if !is_taken && kept_kind("--junit", path).is_none() && writable(path).is_ok() {
+        if !is_taken && guard::check(path, Contents::Report).is_ok() && writable(path).is_ok() {
             junit::begin(path, package)?;
         }
     }
 
-    for (index, (option, path)) in outputs.iter().enumerate() {
+    for (index, &OutputFile { option, path, contents }) in outputs.iter().enumerate() {
         if let Some(input) = inputs.iter().find(|input| is_same(input, path)) {
             let what = format!("{option} must not name an input of the command: {}", shown(input));
             return Err(Failure::new(Exit::Usage, what));
         }
-        if let Some((other, _)) = outputs[..index].iter().find(|(_, other)| is_same(other, path)) {
-            let what = format!("{other} and {option} must not name the same file: {}", shown(path));
+        if let Some(other) = outputs[..index].iter().find(|other| is_same(other.path, path)) {
+            let what = format!("{} and {option} must not name the same file: {}", other.option, shown(path));
             return Err(Failure::new(Exit::Usage, what));
         }
-        if let Some(kind) = kept_kind(option, path) {
-            let what = format!("{option} would replace {}: {}", kind.name(), shown(path));
-            return Err(Failure::new(Exit::Usage, what));
-        }
+        check_replacement(option, path, contents)?;
         writable(path).map_err(|error| Failure::file(path, error))?;
     }
 
@@ -185,13 +231,39 @@ pub(crate) fn check(command: &Command, output: &mut Output) -> Result<(), Failur
     Ok(())
 }
 
-/// Returns the kind of a file that an option must not replace. In `--junit dir/*.json`, the shell makes an
-/// input its value.
-fn kept_kind(option: &str, path: &Path) -> Option<FileKind> {
-    let is_report = ["--junit", "--trace", "--strace", "--html", "--svg"].contains(&option);
-    let is_input =
-        |kind: &FileKind| matches!(kind, FileKind::Scenario | FileKind::Capsule | FileKind::Results);
-    is_report.then(|| FileKind::of(path)).flatten().filter(is_input)
+fn check_replacement(option: &str, path: &Path, contents: Contents<'_>) -> Result<(), Failure> {
+    guard::check(path, contents).map_err(|protected| refusal(option, protected, path))
+}
+
+/// Returns the error for an option that would replace a file.
+pub(crate) fn refusal(option: &str, protected: Protected, path: &Path) -> Failure {
+    let advice = "choose another name, or delete that file first";
+    Failure::new(Exit::Usage, format!("{option} {protected}: {}\n{advice}", shown(path)))
+}
+
+/// Writes a scenario, unless the file holds a different one.
+pub(crate) fn write_scenario(path: &Path, text: &str) -> Result<(), Failure> {
+    check_replacement("--output", path, Contents::Scenario(text))?;
+    capsule::replace(path, text).map_err(|error| Failure::file(path, error))
+}
+
+/// Returns the project file, and the files that it names.
+fn project_files(named: Option<&Path>) -> Vec<PathBuf> {
+    let Some(path) = project::locate(named) else { return Vec::new() };
+    // A pipe can be read only once.
+    let text =
+        if path.is_file() { read_text(&path, FILE_SIZE_MAX).unwrap_or_default() } else { String::new() };
+    let lines = text.lines().filter_map(|line| line.split('#').next());
+    let mut files = Vec::from_iter(lines.flat_map(|line| files_named_in(line, directory_of(&path))));
+    files.push(path);
+    files
+}
+
+/// Returns the existing files in a command, such as `raft.py` in `python3 raft.py`. A plain word is no path.
+fn files_named_in(command: &str, directory: &Path) -> Vec<PathBuf> {
+    let words = command.split(|c: char| c.is_whitespace() || "\"'=,;|<>[]".contains(c));
+    let paths = words.filter(|word| word.contains(['.', '/'])).map(|word| directory.join(word));
+    paths.filter(|path| path.is_file()).collect()
 }
 
 /// The default of `--capsules`.

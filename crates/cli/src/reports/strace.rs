@@ -2,12 +2,10 @@
 
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::words::shown;
 use seaworthy_runner::build::abilities;
 use seaworthy_scenario::Scenario;
 use seaworthy_server::call_log;
 use std::fs::File;
-use std::io::Read;
 use std::path::Path;
 
 /// Refuses a log of a scenario whose nodes make no system calls.
@@ -26,12 +24,6 @@ pub(crate) fn record<T>(
     run: impl FnOnce(&mut Output) -> T,
 ) -> Result<T, Failure> {
     let Some(path) = path else { return Ok(run(output)) };
-    // The real `strace` takes no file, so `exec --strace ./store test` is a likely mistake.
-    if is_executable(path) {
-        let what =
-            format!("--strace takes the file for the log, and would replace a program: {}", shown(path));
-        return Err(Failure::new(Exit::Usage, what));
-    }
     let file = File::create(path).map_err(|error| Failure::file(path, error))?;
 
     let (result, error) = call_log::record(file, || run(output));
@@ -39,11 +31,4 @@ pub(crate) fn record<T>(
         output.not_written(Failure::file(path, error));
     }
     Ok(result)
-}
-
-/// Returns whether a file is a Linux program or a script. It does not read from a pipe or a terminal.
-fn is_executable(path: &Path) -> bool {
-    let mut head = [0; 4];
-    let is_read = path.is_file() && File::open(path).and_then(|mut file| file.read_exact(&mut head)).is_ok();
-    is_read && (head == *b"\x7fELF" || head.starts_with(b"#!"))
 }

@@ -9,11 +9,12 @@ use crate::{Debugger, Reply};
 use anstyle::{AnsiColor, Style};
 use core::fmt;
 use seaworthy_failure::capsule;
+use seaworthy_failure::file_kind::guard::{self, Contents};
 use seaworthy_failure::words::shown;
 use seaworthy_text::escaped;
 use seaworthy_text::file::Text;
 use std::io::{self, BufRead, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const PROMPT: &str = "(debug) ";
 
@@ -75,7 +76,7 @@ impl core::error::Error for SessionError {}
 /// If the commands cannot be read, or the answers cannot be printed.
 pub fn run(debugger: Debugger, console: &mut dyn Console) -> Result<Ending, SessionError> {
     let greeting = debugger.greeting();
-    let mut session = Session { debugger, console };
+    let mut session = Session { debugger, console, saved: Vec::new() };
     session.print(&greeting)?;
 
     #[cfg(not(target_family = "wasm"))]
@@ -99,6 +100,8 @@ pub fn terminal_width() -> Option<usize> {
 struct Session<'a> {
     debugger: Debugger,
     console: &'a mut dyn Console,
+    /// The files that this session has written, and may write again.
+    saved: Vec<PathBuf>,
 }
 
 /// The result of a line.
@@ -137,11 +140,16 @@ impl Session<'_> {
     }
 
     /// Writes the file that a line has asked for. Returns the answer, or why the file was not written.
-    fn save(&self, line: &str, path: &Path, text: &str) -> Result<String, String> {
+    fn save(&mut self, line: &str, path: &Path, text: &str) -> Result<String, String> {
         if self.console.is_open(path) {
             return Err("this is the file that you are debugging; choose another name".to_string());
         }
+        if !self.saved.iter().any(|saved| saved == path) {
+            guard::check(path, Contents::Scenario(text))
+                .map_err(|protected| format!("this {protected}; choose another name"))?;
+        }
         capsule::replace(path, text).map_err(|error| format!("{}: {error}", shown(path)))?;
+        self.saved.push(path.to_path_buf());
 
         if line.trim_start().starts_with("report") {
             return Ok("saved; open it in a browser\n".to_string());

@@ -62,7 +62,9 @@ impl History {
 fn found(operation: &Operation) -> Option<Option<&Value>> {
     match (&operation.action, &operation.outcome) {
         (_, Outcome::Read(value) | Outcome::Mismatch(value)) => Some(value.as_ref()),
-        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Done | Outcome::Unknown) => Some(expected.as_ref()),
+        (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Done | Outcome::Unknown) => {
+            Some(expected.as_ref())
+        }
         _ => None,
     }
 }

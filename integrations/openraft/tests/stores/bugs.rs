@@ -63,7 +63,13 @@ pub(crate) const REPORTS: [(&str, &[&str]); 18] = [
 /// Lets `Builder::bug` choose the bug of this server's nodes.
 pub(crate) fn with_bugs(server: Server) -> Server {
     let chosen = "{% for name in bugs if bugs[name] %}{{ name }}{% endfor %}";
-    let others = ["install_does_not_seek", "vote_overtakes_entries", "vote_waits_for_entries", "builder_holds_lock", "opens_unnamed_file"];
+    let others = [
+        "install_does_not_seek",
+        "vote_overtakes_entries",
+        "vote_waits_for_entries",
+        "builder_holds_lock",
+        "opens_unnamed_file",
+    ];
     let names = REPORTS.map(|(name, _)| name).into_iter().chain(others);
     server.bugs(names.map(|name| (name, "A bug of the stores."))).environment([("STORE_BUG", chosen)])
 }

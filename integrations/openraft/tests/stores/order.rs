@@ -35,9 +35,7 @@ fn strict_node() -> TestNode<Types> {
 
 #[test]
 fn node_with_hash_set() -> TestNode<Types> {
-    stores(async |directory| Ok(open_stores(directory)?))
-        .state(async |machine| Ok(keys(machine)))
-        .serve()
+    stores(async |directory| Ok(open_stores(directory)?)).state(async |machine| Ok(keys(machine))).serve()
 }
 
 /// Writes eight keys, and returns the warnings about order.
@@ -61,7 +59,10 @@ fn a_test_can_ignore_the_order() {
 fn another_order_fails_the_run() {
     for report in [failure_of(|| warnings(usual_node)), failure_of(|| warnings(strict_node))] {
         assert!(report.contains("the same entries give the same state"), "{report}");
-        assert!(report.contains("only in their order, so sort the items or use `.ignore_order()`"), "{report}");
+        assert!(
+            report.contains("only in their order, so sort the items or use `.ignore_order()`"),
+            "{report}"
+        );
     }
 }
 

@@ -127,8 +127,11 @@ impl Wal {
 
         let mut contents = Contents::default();
         let file = recover(&path, &mut contents)?;
-        let votes =
-            if has_slow_flush() { recover(&directory.join("votes"), &mut contents)? } else { Arc::clone(&file) };
+        let votes = if has_slow_flush() {
+            recover(&directory.join("votes"), &mut contents)?
+        } else {
+            Arc::clone(&file)
+        };
         File::open(directory)?.sync_all()?;
         Ok(Self { file, votes, contents: Arc::new(Mutex::new(contents)), bug: bugs::chosen() })
     }

@@ -65,7 +65,11 @@ impl<'h> States<'h> {
 
     pub(super) fn effect(&mut self, item: &Item<'h>) -> Effect {
         match (item.action, item.outcome) {
-            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen)) if expected == seen => Effect::Never,
+            (Action::Cas { expected, .. } | Action::DeleteIf { expected }, Outcome::Mismatch(seen))
+                if expected == seen =>
+            {
+                Effect::Never
+            }
             (_, Outcome::Read(seen) | Outcome::Mismatch(seen)) => Effect::Sees(self.number(seen.as_ref())),
             (Action::Put(value), _) => Effect::Writes(self.number(Some(value))),
             (Action::Delete, _) => Effect::Writes(self.number(None)),

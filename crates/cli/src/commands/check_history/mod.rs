@@ -44,9 +44,8 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     }
 
     for (name, history) in &histories {
-        let says_little = |operation: &&Operation| {
-            operation.outcome == Outcome::Failed && operation.action.is_cas()
-        };
+        let says_little =
+            |operation: &&Operation| operation.outcome == Outcome::Failed && operation.action.is_cas();
         match history.operations().iter().filter(says_little).count() {
             0 => {}
             count => output.info(&format!(
