@@ -47,7 +47,7 @@ fn no_command_passes_if_the_only_node_of_the_project_cannot_start() {
     let directory = folder("broken", &[("seaworthy.toml", BROKEN)]);
     for command in COMMANDS {
         let output = printed(&directory, command, 3);
-        assert!(output.contains("mine, which is 'exit 9' in seaworthy.toml"), "{command}: {output}");
+        assert!(output.contains("mine, whose command is in seaworthy.toml"), "{command}: {output}");
     }
     let listed = printed(&directory, "nodes", 0);
     assert!(listed.contains("mine  (default, in seaworthy.toml)"), "{listed}");

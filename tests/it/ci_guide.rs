@@ -187,6 +187,14 @@ fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
 }
 
 #[test]
+fn the_workflows_use_no_option_that_copies_secrets_into_their_uploads() {
+    let workflows = block("ci.md", "GitHub Actions", "yaml") + &block("ci.md", "Rust tests", "yaml");
+    for option in ["--store-files", "SEAWORTHY_STORE_FILES", "--node-command", "--export"] {
+        assert!(!workflows.contains(option), "{option}");
+    }
+}
+
+#[test]
 fn the_upload_of_the_failures_of_rust_tests_includes_their_hidden_folder() {
     let step = block("ci.md", "Rust tests", "yaml");
     assert!(step.contains(".seaworthy/") && step.contains("include-hidden-files: true"), "{step}");

@@ -110,10 +110,38 @@ fn a_red_night_has_the_names_of_a_green_one_and_the_violation_in_message_and_bod
         ["\nrule: A ", "\nreplay: ", "\ncapsule: .seaworthy"].iter().all(|line| test.contains(line)),
         "{test}"
     );
-    assert!(
-        report(&directory, "regress .seaworthy", 0)
-            .contains(r#"tests="2" skipped="0" failures="0" errors="0""#)
-    );
+    assert!(report(&directory, "regress .seaworthy", 0).contains(r#"tests="2" failures="0" errors="0""#));
+}
+
+#[test]
+fn a_report_has_only_attributes_that_the_schema_of_jenkins_allows() {
+    let report = report(&directory("schema"), "run calm.json", 0);
+    for (element, allowed) in [
+        ("<testsuites ", "name time tests failures errors"),
+        ("<testsuite ", "name time tests failures errors skipped file"),
+        ("<testcase ", "name time classname"),
+    ] {
+        let (_, rest) = report.split_once(element).expect("the report has this element");
+        let attributes = rest.split('>').next().expect("the tag ends");
+        for (name, _) in attributes.split(' ').filter_map(|attribute| attribute.split_once('=')) {
+            assert!(allowed.split(' ').any(|known| known == name), "{element}{attributes}");
+        }
+    }
+    assert_eq!(attribute(&report, "file"), "calm.json");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_error_of_a_node_that_cannot_start_leaves_out_its_command() {
+    let directory = directory("tokens");
+    fs::write(directory.join("mine.toml"), "[node.mine]\ncommand = 'TOKEN=hush'").expect("it can be written");
+    for command in ["run calm.json", "fuzz"] {
+        for node in ["--node-command TOKEN=hush", "--project mine.toml"] {
+            let report = report(&directory, &format!("{command} {node}"), 3);
+            assert_eq!(status(&report, "command.finished"), "error");
+            assert_eq!(report.matches("hush").count(), 0, "{report}");
+        }
+    }
 }
 
 #[test]

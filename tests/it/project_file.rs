@@ -255,7 +255,7 @@ fn replay_lines_work_with_a_short_name_and_a_named_file() {
     }
     let broken = printed(&directory, &format!("nodes --node broken {options}"), 3);
     assert!(
-        broken.contains("--node broken, which is 'exit 9' in below/other.toml: the program exited"),
+        broken.contains("--node broken, whose command is in below/other.toml: the program exited"),
         "{broken}"
     );
     printed(&directory, "nodes --node builtin --node-timeout 1s", 2);

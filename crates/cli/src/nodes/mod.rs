@@ -35,7 +35,7 @@ use seaworthy_scenario::Scenario;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 use sim_core::Span;
-use starting::{launch, start_entry};
+use starting::{launch, not_started, start_entry};
 use std::cell::OnceCell;
 use std::path::Path;
 
@@ -260,7 +260,7 @@ impl<'a> Nodes<'a> {
         } else if self.project.node(value).is_some_and(|entry| entry.server().is_some()) {
             return Err(refuse(Exit::Usage, "a server can only be the previous version of a server"));
         } else if args.node_command.is_some() {
-            launch(None, value, args.node_timeout).map_err(|why| refuse(Exit::BadInput, &why))?
+            launch(None, value, args.node_timeout).map_err(|why| not_started("--previous", &why))?
         } else if self.go_name.get().is_some() {
             go::load(&what, Path::new(value), args.lab, self.context, output)?
         } else if let Some(started) =

@@ -62,7 +62,9 @@ pub(super) fn start_entry(
     let what = |text: &str| format!("--node {name}, which is {} in {}", quoted(text), project.name());
     match source {
         Source::Command { command, timeout: own } => launch(project.directory(), command, timeout.or(*own))
-            .map_err(|why| Failure::new(Exit::BadInput, format!("{}: {why}", what(command)))),
+            .map_err(|why| {
+                not_started(&format!("--node {name}, whose command is in {}", project.name()), &why)
+            }),
         Source::Go(package) => go::load(&what(package), &project.resolve(package), None, context, output),
         Source::Server { directory, table } => {
             let what = format!("the server {name} in {}", project.name());
@@ -95,6 +97,11 @@ pub(super) fn launch(
 
 /// Starts the program of `--node-command`.
 pub(crate) fn start(command: &str, timeout: Option<Span>) -> Result<Started, Failure> {
-    launch(None, command, timeout)
-        .map_err(|why| Failure::new(Exit::BadInput, format!("--node-command {}: {why}", quoted(command))))
+    launch(None, command, timeout).map_err(|why| not_started("--node-command", &why))
+}
+
+/// Returns the error for a command that does not start. Reports repeat it, so it leaves out the command,
+/// which may hold a secret.
+pub(super) fn not_started(option: &str, why: &str) -> Failure {
+    Failure::new(Exit::BadInput, format!("{option}: {why}"))
 }

@@ -139,6 +139,9 @@ impl Report {
     ) -> &mut TestSuite {
         let class = self.new_class(name);
         let mut suite = TestSuite::new(&class);
+        if let Some(file) = file {
+            suite.extra.insert("file".into(), plain(&file.to_string_lossy()).into());
+        }
 
         // Build servers add up the times of the tests, so the shares are whole milliseconds that add up
         // exactly.
@@ -151,9 +154,6 @@ impl Report {
             millis -= share;
             sharing -= u64::from(has_run(&test));
             test.set_classname(&class).set_time(Duration::from_millis(share));
-            if let Some(file) = file {
-                test.extra.insert("file".into(), plain(&file.to_string_lossy()).into());
-            }
             suite.add_test_case(test);
         }
 
@@ -232,7 +232,9 @@ impl Report {
         let mut report = quick_junit::Report::new("seaworthy");
         report.set_time(self.suites.iter().filter_map(|suite| suite.time).sum());
         report.add_test_suites(self.suites);
-        report.to_string()
+        // The schema of Jenkins's xUnit plugin allows this attribute on a suite, but not on the root.
+        let on_root = format!(" skipped=\"{}\"", report.skipped);
+        Ok(report.to_string()?.replacen(&on_root, "", 1))
     }
 
     fn save(self, path: &Path) -> Result<(), Failure> {
