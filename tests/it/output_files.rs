@@ -242,7 +242,7 @@ fn a_command_can_be_repeated_and_may_write_to_an_empty_file_or_a_device() {
     let directory = directory("again");
     fs::copy(root().join("tests/released/files/go_test.txt"), directory.join("go.txt")).expect("it exists");
     let failing =
-        r#"{ "name": "fails", "nodes": 1, "steps": [{ "sleep": "1s" }, { "assert": { "down": 0 } }] }"#;
+        r#"{ "name": "fails", "nodes": 1, "steps": [{ "sleep": "9s" }, { "assert": { "no_leader": {} } }] }"#;
     fs::write(directory.join("fails.json"), failing).expect("it can be written");
 
     for command in [

@@ -1,7 +1,7 @@
 //! Decides whether an output may replace a file.
 //!
-//! In `--html *.edn`, the shell makes an input the value of the option. So no output replaces a file of a kind
-//! that Seaworthy reads, unless an earlier use of the same option has written it and nothing is lost.
+//! In `--html *.edn`, the shell makes an input the value of the option. So no output replaces a file of a
+//! kind that Seaworthy reads, unless it is an earlier output of the same kind, or nothing is lost.
 
 use super::{FileKind, start_of};
 use crate::stored;
