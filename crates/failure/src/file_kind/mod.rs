@@ -63,7 +63,7 @@ impl FileKind {
         if !path.is_file() || path == Path::new("-") {
             return None;
         }
-        if is_program(path) {
+        if is_executable(path) {
             return Some(Self::Program);
         }
         Self::of_text(&start_of(path)?)
@@ -122,7 +122,7 @@ fn start_of(path: &Path) -> Option<String> {
     Some(String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn is_program(path: &Path) -> bool {
+fn is_executable(path: &Path) -> bool {
     let mut head = [0; 4];
     let is_read = File::open(path).and_then(|mut file| file.read_exact(&mut head)).is_ok();
     is_read && (head == *b"\x7fELF" || head.starts_with(b"#!"))
