@@ -216,7 +216,11 @@ fn no_output_replaces_an_input_of_another_command() {
         fs::write(directory.join("kept"), &bytes).expect("it can be written");
         for command in &commands {
             let (code, error) = ends(&directory, command);
-            assert!(code == Some(2) && error.contains("would replace"), "{command}: {error}");
+            if command.contains("--results") {
+                assert_eq!(code, Some(3), "{command}: {error}");
+            } else {
+                assert!(code == Some(2) && error.contains("would replace"), "{command}: {error}");
+            }
             assert_eq!(fs::read(directory.join("kept")).expect("it is there"), bytes, "{command}");
         }
     }
@@ -269,9 +273,9 @@ fn a_scenario_that_was_saved_is_not_replaced_by_another_one() {
     assert_eq!(ends(&directory, "replay 1 --output saved.json").0, Some(0));
     let before = fs::read(directory.join("saved.json")).expect("it was written");
     assert_eq!(ends(&directory, "replay 2 --output saved.json").0, Some(2));
+    fs::copy(directory.join("scenario.json"), directory.join("mine.json")).expect("it can be copied");
 
-    for (commands, code) in
-        [("save saved.json", 2), ("report saved.json", 2), ("save a\nreport a\nsave a", 0)]
+    for (commands, code) in [("save mine.json", 2), ("report saved.json", 2), ("report a\nsave a\nsave a", 0)]
     {
         fs::write(directory.join("commands"), commands).expect("it can be written");
         let input = fs::File::open(directory.join("commands")).expect("it is there");
@@ -292,6 +296,7 @@ fn merge_replaces_only_results_that_it_keeps() {
             Some(0)
         );
     }
+    assert_eq!(ends(&directory, "fuzz scenario.json --runs 3 --seed 2 --results other").0, Some(0));
     let before = fs::read(directory.join("part0")).expect("it was written");
 
     for (command, code) in [
@@ -300,6 +305,8 @@ fn merge_replaces_only_results_that_it_keeps() {
         ("merge part0 part1 --output all", 0),
         ("merge part1 --output all", 2),
         ("merge all", 0),
+        ("merge --output other part0 part1", 2),
+        ("merge other --output all", 0),
     ] {
         assert_eq!(ends(&directory, command).0, Some(code), "{command}");
     }

@@ -21,6 +21,8 @@ use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{adapt_written, build};
 use seaworthy_scenario::Scenario;
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
 /// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
@@ -86,7 +88,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     }
 
     if let Some(path) = &args.output
-        && let Err(error) = capsule::replace(path, &merged.text())
+        && let Err(error) = capsule::replace(path, &(merged.text() + "\n"))
     {
         output.not_written(Failure::file(path, error));
     }
@@ -115,20 +117,34 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     Ok(concluded.conclusion.exit)
 }
 
-/// Fails if the file of `--output` holds results that the merged ones lack.
+/// Fails if the file of `--output` holds results that the merged ones lack, unless it is the output of an
+/// earlier merge of another campaign or build.
 fn check_nothing_is_lost(path: &Path, merged: &CampaignResults, output: &mut Output) -> Result<(), Failure> {
     if FileKind::of(path) != Some(FileKind::Results) {
         return Ok(());
     }
 
     let mut both = merged.clone();
-    if let Ok(Ok(old)) = results::read(path, &mut Vec::new(), output)
-        && both.merge(old).is_ok()
-        && both.chunks().eq(merged.chunks())
-    {
+    let may_replace = match results::read(path, &mut Vec::new(), output) {
+        Ok(Ok(old)) => match both.merge(old) {
+            Ok(()) => both.chunks().eq(merged.chunks()),
+            Err(_) => is_output_of_merge(path).unwrap_or(false),
+        },
+        Ok(Err(_)) | Err(_) => false,
+    };
+    if may_replace {
         return Ok(());
     }
     Err(output_paths::refusal("--output", Protected(FileKind::Results), path))
+}
+
+/// Returns whether results end with an empty line. `merge` writes one, and `fuzz` never does.
+fn is_output_of_merge(path: &Path) -> io::Result<bool> {
+    let mut file = File::open(path)?;
+    file.seek(SeekFrom::End(-2))?;
+    let mut end = [0; 2];
+    file.read_exact(&mut end)?;
+    Ok(end == *b"\n\n")
 }
 
 /// Merges the results of all files, and returns the first file that has any. An empty one is only a flaw,

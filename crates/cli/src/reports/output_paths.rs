@@ -106,7 +106,7 @@ impl<'a> Paths<'a> {
             Command::Fuzz(args) => {
                 let paths = paths.input(args.scenario.as_ref()).node(&args.node).report(&args.report);
                 paths
-                    .output_of(Contents::Results, "--results", args.results.as_ref())
+                    .output_of(Contents::Appended, "--results", args.results.as_ref())
                     .output("--cover-profile", args.cover_profile.as_ref())
             }
             Command::Merge(args) => {

@@ -14,7 +14,7 @@ use seaworthy_failure::words::shown;
 use seaworthy_text::escaped;
 use seaworthy_text::file::Text;
 use std::io::{self, BufRead, Read};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const PROMPT: &str = "(debug) ";
 
@@ -76,7 +76,7 @@ impl core::error::Error for SessionError {}
 /// If the commands cannot be read, or the answers cannot be printed.
 pub fn run(debugger: Debugger, console: &mut dyn Console) -> Result<Ending, SessionError> {
     let greeting = debugger.greeting();
-    let mut session = Session { debugger, console, saved: Vec::new() };
+    let mut session = Session { debugger, console };
     session.print(&greeting)?;
 
     #[cfg(not(target_family = "wasm"))]
@@ -100,8 +100,6 @@ pub fn terminal_width() -> Option<usize> {
 struct Session<'a> {
     debugger: Debugger,
     console: &'a mut dyn Console,
-    /// The files that this session has written, and may write again.
-    saved: Vec<PathBuf>,
 }
 
 /// The result of a line.
@@ -140,18 +138,16 @@ impl Session<'_> {
     }
 
     /// Writes the file that a line has asked for. Returns the answer, or why the file was not written.
-    fn save(&mut self, line: &str, path: &Path, text: &str) -> Result<String, String> {
+    fn save(&self, line: &str, path: &Path, text: &str) -> Result<String, String> {
         if self.console.is_open(path) {
             return Err("this is the file that you are debugging; choose another name".to_string());
         }
-        if !self.saved.iter().any(|saved| saved == path) {
-            guard::check(path, Contents::Scenario(text))
-                .map_err(|protected| format!("this {protected}; choose another name"))?;
-        }
+        let is_report = line.trim_start().starts_with("report");
+        let contents = if is_report { Contents::Report } else { Contents::SomeScenario };
+        guard::check(path, contents).map_err(|protected| format!("this {protected}; choose another name"))?;
         capsule::replace(path, text).map_err(|error| format!("{}: {error}", shown(path)))?;
-        self.saved.push(path.to_path_buf());
 
-        if line.trim_start().starts_with("report") {
+        if is_report {
             return Ok("saved; open it in a browser\n".to_string());
         }
         Ok(format!("saved; run it with `{}`\n", self.console.command_for(path)))

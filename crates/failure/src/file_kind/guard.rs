@@ -18,12 +18,14 @@ pub enum Contents<'a> {
     Trace,
     /// The events of `import`, which replace those of an earlier import.
     ImportedEvents,
-    /// A scenario that is not known yet. The caller must ask again with its text.
+    /// Any scenario. It replaces a generated one, but none that a person has written or edited.
     SomeScenario,
     /// The text of a scenario, which replaces only the same text.
     Scenario(&'a str),
-    /// The results of a campaign. The caller must read the results in the file, and keep them.
+    /// The results of a campaign. The caller must compare them with the results in the file.
     Results,
+    /// Further results of a campaign. They replace nothing, and their writer refuses any other kind of file.
+    Appended,
 }
 
 /// The kind of a file that must not be replaced.
@@ -50,6 +52,7 @@ pub fn check(path: &Path, contents: Contents<'_>) -> Result<(), Protected> {
 
     let may_replace = match (kind, contents) {
         (FileKind::Report, _)
+        | (_, Contents::Appended)
         | (FileKind::Trace, Contents::Trace)
         | (FileKind::Results, Contents::Results) => true,
         (FileKind::Events, Contents::ImportedEvents) => is_imported(&path),
