@@ -49,6 +49,22 @@ fn a_search_that_passes_prints_one_summary() {
 
 #[test]
 #[ignore = "slow"]
+fn a_search_with_fewer_cases_than_sizes_passes() {
+    needs!(native_engine);
+    let search = Cluster::builder().server(server().sizes([1, 3])).search();
+    runner(1).run(&search, |scenario| check(&scenario)).unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_summary_names_a_size_that_never_ran() {
+    needs!(native_engine);
+    let printed = printed_by("a_search_with_fewer_cases_than_sizes_passes", "");
+    assert_has(&printed, &["these cluster sizes never ran to the end: 3;"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_failure_is_reported_without_shrinking_on_request() {
     needs!(native_engine);
     let steps = r#"[{ "sleep": "300ms" }, { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
