@@ -8,9 +8,10 @@ use super::case::TestCase;
 use crate::execute::{Limits, Outcome, Run, UserCode, build};
 use crate::record::{Note, Record};
 use crate::report::clipped;
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, Seed};
 use crate::text::time;
 use crate::view::diff::{self, Row, Side};
+use seaworthy_failure::determinism::failure_of;
 use sim_core::Stamp;
 
 /// The first cases of a test run twice, and then one in [`PERIOD`].
@@ -50,21 +51,33 @@ pub(super) fn finding(
         return None;
     }
 
-    let repeats = |scenario: &Scenario| {
-        Run::unchecked(scenario).limits(limits).run().is_ok_and(|again| again.digest == outcome.digest)
-    };
-    if !repeats(scenario) {
-        return two_runs(scenario, code, limits);
+    let run = |scenario: &Scenario| Run::unchecked(scenario).limits(limits).run().ok();
+    let repeats = |again: &Option<Outcome>| again.as_ref().is_some_and(|it| it.digest == outcome.digest);
+    let again = run(scenario);
+    if !repeats(&again) {
+        return with_failure(two_runs(scenario, code, limits), again.as_ref());
     }
 
     let mut copying = case.clone();
     copying.code.node = Some(code.node.as_ref()?.with_dropped_copies());
     let mut with_copies = scenario.clone();
     copying.attach_to(&mut with_copies);
-    if repeats(&with_copies) {
+    let again = run(&with_copies);
+    if repeats(&again) {
         return None;
     }
-    two_runs(scenario, code, limits).or_else(|| shared_copies(scenario, &with_copies, limits))
+    let lines = two_runs(scenario, code, limits).or_else(|| shared_copies(scenario, &with_copies, limits));
+    with_failure(lines, again.as_ref())
+}
+
+/// Adds the failure of the second run to the lines of a finding. It counts even if no further run differs.
+fn with_failure(lines: Option<Vec<String>>, again: Option<&Outcome>) -> Option<Vec<String>> {
+    let Some((again, what)) = again.zip(again.and_then(failure_of)) else { return lines };
+    let mut lines = lines.unwrap_or_else(|| {
+        vec!["your code is not deterministic: a run that has passed fails when it is repeated".to_string()]
+    });
+    lines.insert(1, format!("  the second run with the seed {} violates {what}", Seed(again.seed)));
+    Some(lines)
 }
 
 fn is_due() -> bool {

@@ -11,12 +11,12 @@ use super::{determinism, environment, inspection, replay, used_seeds, warnings};
 use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
 use crate::execute::{Limits, Outcome, Run, Unavailable, build};
 use crate::report::{self, Tool, page};
-use crate::scenario::Scenario;
+use crate::scenario::{Scenario, Seed};
 use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
 use core::panic::Location;
-use seaworthy_campaign::{CheckedRegression, NearbyRuns, RegressionCheck};
+use seaworthy_campaign::{Accepted, CheckedRegression, NearbyRuns, RegressionCheck};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::words::counted;
 use std::path::Path;
@@ -174,7 +174,7 @@ fn check_capsule(
         searches_after_impossible_events: true,
     };
     let CheckedRegression { regression, has_impossible_events } =
-        check.check(&capsule, recordings, &mut |runs| search_nearby(&capsule, runs))?;
+        check.check(&capsule, &Accepted::default(), recordings, &mut |runs| search_nearby(&capsule, runs))?;
     let Regression { standing, reason, replayed, search } = regression;
 
     if standing == Standing::AsExpected && has_impossible_events {
@@ -188,9 +188,6 @@ fn check_capsule(
     if standing == Standing::AsExpected {
         if replayed.answer == Answer::Fixed {
             warnings::print(path.display(), &capsule.scenario, &replayed.outcome, |_| false);
-        }
-        if let Some(search) = search.filter(|search| search.found.is_none() && search.other_failures > 0) {
-            environment::warn(&format!("{}: its failure is {search}", path.display()));
         }
         return Ok(FileResult::Passed);
     }
@@ -210,6 +207,15 @@ fn check_capsule(
         failure.add_new_run(&scenario, case, &outcome, capsule.limits())?;
     } else if let Some(violation) = search.as_ref().and_then(|search| search.found.as_ref()?.violation()) {
         failure.lines.extend(report::finding(violation));
+    }
+
+    for other in search.iter().flat_map(|search| &search.others) {
+        let runs = counted(other.runs, "similar run");
+        failure.lines.push(format!("another failure in {runs}, such as seed {}:", Seed(other.outcome.seed)));
+        match &other.scenario {
+            Some(scenario) => failure.add_new_run(scenario, case, &other.outcome, capsule.limits())?,
+            None => failure.lines.extend(report::finding(other.violation())),
+        }
     }
     Ok(FileResult::Failed(failure))
 }

@@ -20,6 +20,8 @@ mod debugger;
 mod documentation;
 mod drill_needs;
 mod drills;
+#[cfg(unix)]
+mod dropped_failures;
 #[cfg(feature = "mutations")]
 mod every_command;
 mod example_scenarios;

@@ -100,6 +100,40 @@ fn results_of_two_builds_are_merged_with_a_warning() {
     assert!(error.contains("1.ndjson: another build of this program wrote these results"), "{error}");
 }
 
+/// Returns finished results of a planner that had half of today's budget.
+fn older_results() -> String {
+    include_str!("older_results.ndjson").to_string()
+}
+
+#[test]
+fn a_campaign_that_an_older_planner_has_finished_stays_complete() {
+    let directory = directory_with("merging-older", &[("results", &older_results())]);
+    for command in ["merge results --output merged", "merge merged"] {
+        let output = printed(&directory, command, 0);
+        assert!(output.contains("PASS 6 runs and 19 trials"), "{output}");
+    }
+}
+
+#[test]
+fn older_results_are_held_to_the_budget_of_their_planner_and_newer_ones_to_what_they_store() {
+    let costs = r#""aimed_cost":95202,"#;
+    for (old, new, code) in [
+        (costs, r#""aimed_cost":90000,"#, 6),
+        (costs, r#""aimed_cost":95202,"pieces":{"writes":{}},"#, 6),
+        (costs, r#""aimed_cost":211000,"pieces":{"writes":{}},"#, 0),
+        (r#""aiming":"#, r#""is_finished":false,"aiming":"#, 6),
+        (r#""random_cost":119314"#, r#""random_cost":999999"#, 6),
+    ] {
+        let results = older_results().replacen(old, new, 1);
+        assert_ne!(results, older_results());
+        printed(&directory_with("merging-budgets", &[("results", &results)]), "merge results", code);
+    }
+
+    let finished = older_results().replacen(r#""aiming":"#, r#""is_finished":true,"aiming":"#, 1);
+    let finished = finished.replacen(costs, r#""aimed_cost":1,"#, 1);
+    printed(&directory_with("merging-budgets", &[("results", &finished)]), "merge results", 0);
+}
+
 #[test]
 fn results_whose_trials_were_cut_short_are_incomplete() {
     let stored = fs::read_to_string(root().join("tests/released/sixth/files/results.ndjson")).unwrap();

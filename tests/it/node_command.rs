@@ -13,16 +13,16 @@ use test_host::assert_omits;
 /// Begins each sentence about what has happened to the node's process.
 const THE_PROGRAM: &str = "the program";
 
-const HELLO: &str = r#"echo '{"protocol":1,"name":"mock","version":"1"}'"#;
+pub(crate) const HELLO: &str = r#"echo '{"protocol":1,"name":"mock","version":"1"}'"#;
 
-const CAMPAIGN: &str = r#"{ "sleep": "1ms" }, { "campaign": 1 }, { "sleep": "1ms" }"#;
+pub(crate) const CAMPAIGN: &str = r#"{ "sleep": "1ms" }, { "campaign": 1 }, { "sleep": "1ms" }"#;
 
 /// A directory with the node `node.sh` and the scenario `scenario.json`.
-struct Mock(PathBuf);
+pub(crate) struct Mock(pub(crate) PathBuf);
 
 impl Mock {
     /// Creates a node that runs `on_campaign` for that event, and answers every event without actions.
-    fn new(name: &str, on_campaign: &str, steps: &str) -> Self {
+    pub(crate) fn new(name: &str, on_campaign: &str, steps: &str) -> Self {
         let mock = Self(PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("node_command").join(name));
         let _ = fs::remove_dir_all(&mock.0);
         fs::create_dir_all(&mock.0).expect("a directory can be made");
@@ -41,18 +41,18 @@ impl Mock {
         mock
     }
 
-    fn command(&self, arguments: &str, node: &str) -> Command {
+    pub(crate) fn command(&self, arguments: &str, node: &str) -> Command {
         let mut command = interruptible_program();
         command.current_dir(&self.0).args(arguments.split(' ')).args(["--node-command", node]);
         command
     }
 
     #[track_caller]
-    fn run(&self, arguments: &str, code: i32) -> (String, String) {
+    pub(crate) fn run(&self, arguments: &str, code: i32) -> (String, String) {
         streams(self.command(arguments, "sh node.sh").output(), code)
     }
 
-    fn read(&self, name: &str) -> String {
+    pub(crate) fn read(&self, name: &str) -> String {
         fs::read_to_string(self.0.join(name)).unwrap_or_default()
     }
 
@@ -71,7 +71,7 @@ impl Mock {
 
 /// Returns standard output and standard error, which must be safe to print.
 #[track_caller]
-fn streams(output: std::io::Result<Output>, code: i32) -> (String, String) {
+pub(crate) fn streams(output: std::io::Result<Output>, code: i32) -> (String, String) {
     let output = output.expect("the program starts");
     let out = text(&output.stdout);
     let errors = text(&output.stderr);
@@ -221,22 +221,23 @@ fn a_program_that_stops_reading_does_not_block_a_long_event() {
 }
 
 #[test]
-fn a_loss_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
+#[ignore = "slow"]
+fn a_hang_that_does_not_repeat_is_a_warning_and_every_node_is_rebuilt() {
     let mock = Mock::new(
         "once",
-        "[ -e died ] || { : >died; : >events; exit 1; }",
+        "[ -e died ] || { : >died; : >events; sleep 600; }",
         r#"{ "campaign": 1 }, { "campaign": 0 }"#,
     );
-    let (disturbed, errors) = mock.run("run scenario.json --node-timeout 60s", 0);
-    assert!(errors.contains("did not recur in a new process: the program exited with code 1"), "{errors}");
+    let (disturbed, errors) = mock.run("run scenario.json --node-timeout 2s", 0);
+    assert!(errors.contains("did not recur in a new process: the program did not answer"), "{errors}");
     let events = mock.read("events");
     let events = events.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
     let events: Vec<_> =
         events.map(|event| format!("{} {}", event["slot"], event["event"].as_str().unwrap())).collect();
     assert_eq!(events[..4], ["1 start", "1 campaign", "0 start", "0 campaign"]);
-    let warning = "  warning: the node's process was lost 1 time: the program exited with code 1\n";
-    assert!(disturbed.contains(warning), "{disturbed}");
-    assert_eq!(disturbed.replace(warning, ""), mock.run("run scenario.json --node-timeout 60s", 0).0);
+    let warning =
+        disturbed.split_inclusive('\n').find(|line| line.contains("process was lost 1 time")).unwrap();
+    assert_eq!(disturbed.replace(warning, ""), mock.run("run scenario.json --node-timeout 2s", 0).0);
 }
 
 #[test]
@@ -246,7 +247,7 @@ fn every_form_of_report_counts_the_lost_processes() {
         let mock = Mock::new("counted", "[ -e died ] || { : >died; exit 1; }", CAMPAIGN);
         let run = |options: &str| {
             let _ = fs::remove_file(mock.0.join("died"));
-            mock.run(&format!("{form} scenario.json --jobs 1 --node-timeout 60s {options}"), 0).0
+            mock.run(&format!("{form} scenario.json --jobs 1 --node-timeout 60s {options}"), 1).0
         };
         let json: Value = serde_json::from_str(&run("--format json --junit report.xml")).unwrap();
         assert_eq!(json["lost_processes"]["the program exited with code 1"], 1, "{form}");

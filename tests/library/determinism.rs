@@ -16,6 +16,7 @@ enum Flaw {
     None,
     HashOrder,
     SharedCopies,
+    LatePanic,
 }
 
 thread_local! {
@@ -36,6 +37,7 @@ impl Node for Greeter {
 
     fn start(flaw: &Flaw, start: &Start, host: &mut impl Host<()>) -> Self {
         STARTS.set(STARTS.get() + 1);
+        assert!(*flaw != Flaw::LatePanic || STARTS.get() != 6, "the sixth start");
         let mut peers = start.configuration.voters().to_vec();
         peers.retain(|peer| *peer != start.id);
         if *flaw == Flaw::HashOrder {
@@ -69,7 +71,9 @@ impl Node for Greeter {
     fn duplicate(&self) -> Option<Self> {
         let rounds = match self.flaw {
             Flaw::SharedCopies => Arc::clone(&self.rounds),
-            Flaw::None | Flaw::HashOrder => Arc::new(Mutex::new(*self.rounds.lock().unwrap())),
+            Flaw::None | Flaw::HashOrder | Flaw::LatePanic => {
+                Arc::new(Mutex::new(*self.rounds.lock().unwrap()))
+            }
         };
         Some(Self { rounds, peers: self.peers.clone(), ..*self })
     }
@@ -105,6 +109,12 @@ fn a_node_that_sends_in_hash_order_fails_a_folder() {
         json!({ "name": "wait", "nodes": 5, "steps": [{ "sleep": "2s" }], "end": { "stop": "no Raft" } });
     std::fs::write(folder.join("wait.json"), file.to_string()).unwrap();
     assert_has(&failure(|| greeters(Flaw::HashOrder).check_folder(&folder)), HASH_ORDER);
+}
+
+#[test]
+fn a_failure_of_only_the_second_run_is_printed_with_its_place() {
+    let message = failure(|| greeters(Flaw::LatePanic).start().advance(secs(2)));
+    assert_has(&message, &["not deterministic", "the sixth start", "determinism.rs:", "seed 0x0"]);
 }
 
 #[test]

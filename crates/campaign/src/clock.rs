@@ -6,7 +6,7 @@ use core::time::Duration;
 use seaworthy_failure::parallel::Unwanted;
 use seaworthy_fuzz::run_seed;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Unavailable, Watcher, Watching};
+use seaworthy_runner::{Outcome, Unavailable, Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};
@@ -76,6 +76,10 @@ const SHRINKING_TIME: Duration = Duration::from_secs(600);
 /// An abandoned run is named if it has taken this long, or half of the time limit.
 const LONG_RUN: Duration = Duration::from_secs(10);
 
+/// An abandoned run may be a livelock if it has taken this many times as long as the longest run that passed.
+/// The runs of a correct server differ less, even with other sizes and faults.
+const OVERLONG_FACTOR: u32 = 5;
+
 /// The wall-clock time of a campaign.
 #[derive(Clone, Copy, Debug)]
 pub struct TimeLimit {
@@ -101,6 +105,8 @@ pub(crate) struct Clock {
     limit: Option<TimeLimit>,
     /// Whether a run has ended.
     has_run: AtomicBool,
+    /// The time of the longest run that has passed.
+    longest_pass: Mutex<Option<Duration>>,
     /// The number of failures that must be shrunk within that limit.
     shrinks: AtomicU32,
     /// When a signal was first noticed.
@@ -118,6 +124,7 @@ impl Clock {
             stop,
             limit,
             has_run: AtomicBool::new(false),
+            longest_pass: Mutex::new(None),
             shrinks: AtomicU32::new(0),
             signal: OnceLock::new(),
             is_done: AtomicBool::new(false),
@@ -133,6 +140,21 @@ impl Clock {
     /// Notes that a run has ended.
     pub(crate) fn note_run(&self) {
         self.has_run.store(true, Ordering::Relaxed);
+    }
+
+    /// Notes the time that a run has taken, if it has passed.
+    pub(crate) fn note_duration(&self, outcome: &Outcome, took: Duration) {
+        if outcome.verdict.as_expected() {
+            let mut longest = self.longest_pass.lock().expect("no thread panics with this lock");
+            *longest = Some(took).max(*longest);
+        }
+    }
+
+    /// Returns whether an abandoned run has taken far longer than all that have passed. A short one proves
+    /// nothing, because a busy machine delays it as much.
+    pub(crate) fn is_overlong(&self, took: Duration) -> bool {
+        let longest = *self.longest_pass.lock().expect("no thread panics with this lock");
+        took >= GRACE && longest.is_some_and(|longest| took > longest * OVERLONG_FACTOR)
     }
 
     /// Returns when the runs in progress must end, if a time limit applies to them.

@@ -9,6 +9,7 @@ use crate::Accepted;
 use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
+use seaworthy_runner::Outcome;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 
@@ -54,34 +55,56 @@ impl ConfirmedKinds {
 
 /// The recordings of the shortest run of each kind that is not accepted.
 #[derive(Default)]
-pub struct Examples(BTreeMap<Kind, (FailedRun, Recordings)>);
+pub struct Examples(BTreeMap<Kind, Example>);
+
+struct Example {
+    run: FailedRun,
+    recordings: Recordings,
+    /// Its result, in case the node does not repeat it.
+    outcome: Option<Outcome>,
+}
 
 impl Examples {
     /// Returns the recordings of a run. They are empty unless this command has made and kept it.
     pub fn recordings_of(&self, run: &FailedRun) -> Recordings {
-        let example = self.0.values().find(|(example, _)| example == run);
-        example.map(|(_, recordings)| recordings.clone()).unwrap_or_default()
+        let example = self.0.values().find(|example| example.run == *run);
+        example.map(|example| example.recordings.clone()).unwrap_or_default()
+    }
+
+    /// Returns the result that a run had, if this command has made and kept it.
+    pub fn outcome_of(&self, run: &FailedRun) -> Option<&Outcome> {
+        self.0.values().find(|example| example.run == *run)?.outcome.as_ref()
+    }
+
+    /// Keeps the result of a run whose recordings are kept.
+    pub(crate) fn add_outcome(&mut self, run: &FailedRun, outcome: Outcome) {
+        if let Some(example) = self.0.values_mut().find(|example| example.run == *run) {
+            example.outcome = Some(outcome);
+        }
     }
 
     /// Keeps the recordings of a run if it is the shortest of its kind.
     pub(crate) fn add(&mut self, run: &FailedRun, recordings: Recordings, accepted: &Accepted) {
         let kind = Kind::of(run, accepted);
-        let is_shorter = |(other, _): &(FailedRun, _)| (run.record, run.run) < (other.record, other.run);
+        let is_shorter = |other: &Example| (run.record, run.run) < (other.run.record, other.run.run);
         if accepted.accepts(run) || !self.0.get(&kind).is_none_or(is_shorter) {
             return;
         }
 
         self.0.remove(&kind);
-        let kept: usize = self.0.values().map(|(_, others)| others.records()).sum();
+        let kept: usize = self.0.values().map(|other| other.recordings.records()).sum();
         if kept + recordings.records() > ALL_RECORDS_MAX {
             recordings.forget_records();
         }
-        self.0.insert(kind, (run.clone(), recordings));
+        self.0.insert(kind, Example { run: run.clone(), recordings, outcome: None });
     }
 
     pub(crate) fn merge(&mut self, other: Self, accepted: &Accepted) {
-        for (run, recordings) in other.0.into_values() {
+        for Example { run, recordings, outcome } in other.0.into_values() {
             self.add(&run, recordings, accepted);
+            if let Some(outcome) = outcome {
+                self.add_outcome(&run, outcome);
+            }
         }
     }
 }

@@ -88,6 +88,7 @@ pub fn failed_run(
         seed: Seed(outcome.seed),
         trial: None,
         injection_point: None,
+        message: None,
         property: violation.map(|violation| violation.property),
         signature: signatures.next(),
         other_signatures: signatures.collect(),

@@ -56,11 +56,12 @@ mod toml;
 mod trial_runner;
 
 pub use accepted::{Accepted, AcceptedRuns, Rate, Review};
-pub use chunks::{AbandonedRun, Count, Summary};
+pub use chunks::{AbandonedRun, Count, StrayFailure, Summary};
 pub use clock::{Overtime, StopFlag, TimeLimit, Watch};
 #[cfg(feature = "cli")]
 pub use command_line::{
-    ReplayedFailure, RunsWithoutVerdict, SHOWN_MAX, SavedSummary, Sweep, Threaded, comparison, scenario_of,
+    FirstRuns, ReplayedFailure, RunsWithoutVerdict, SHOWN_MAX, SavedSummary, Sweep, Threaded, comparison,
+    scenario_of,
 };
 pub use examples::Examples;
 pub use failure::{NewFailure, OnFailure, failed_run};

@@ -1,8 +1,13 @@
 //! Checks a capsule as a regression test, for `seaworthy regress` and for the folders of Rust tests.
 //!
-//! [`Capsule::regress`] has the rules that say what a replay means. This module chooses the nearby runs.
+//! [`Capsule::regress`] has the rules that say what a replay means. This module chooses the nearby runs, and
+//! says which of their other failures are accepted.
 
-use seaworthy_failure::capsule::{Answer, Capsule, NearbySearch, RegressError, Regression, Standing};
+use crate::Accepted;
+use crate::failure::failed_run;
+use seaworthy_failure::capsule::{
+    Answer, Capsule, NearbySearch, OtherFailure, RegressError, Regression, Standing,
+};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_runner::Unavailable;
@@ -47,7 +52,8 @@ pub struct CheckedRegression {
 }
 
 impl RegressionCheck {
-    /// Replays a capsule, and calls `search` if its failure must be looked for in nearby runs.
+    /// Replays a capsule, and calls `search` if its failure must be looked for in nearby runs. Of their other
+    /// failures, the result has one of each kind that is not `accepted`.
     ///
     /// # Errors
     ///
@@ -55,18 +61,26 @@ impl RegressionCheck {
     pub fn check(
         self,
         capsule: &Capsule,
+        accepted: &Accepted,
         recordings: &Recordings,
         search: SearchNearby<'_>,
     ) -> Result<CheckedRegression, RegressError> {
-        let mut regression = capsule.regress_with(recordings, || self.search_nearby(capsule, search))?;
+        let mut search_nearby = || {
+            let mut found = self.search_nearby(capsule, search)?;
+            found.others = new_kinds(core::mem::take(&mut found.others), capsule, accepted)?;
+            Ok(found)
+        };
+        let mut regression = capsule.regress_with(recordings, &mut search_nearby)?;
         let has_impossible_events = self.searches_after_impossible_events
             && regression.standing == Standing::NotReproduced
             && is_impossible(capsule)?;
 
         if has_impossible_events {
-            let search = regression.search.insert(self.search_nearby(capsule, search)?);
+            let search = regression.search.insert(search_nearby()?);
             regression.reason = search.to_string();
-            if search.found.is_none() {
+            if !search.others.is_empty() {
+                regression.standing = Standing::Unexpected;
+            } else if search.found.is_none() {
                 regression.standing = Standing::AsExpected;
             }
         }
@@ -85,6 +99,37 @@ impl RegressionCheck {
             }
         }
     }
+}
+
+/// Returns a failure of each kind that no entry accepts, with the number of its runs.
+fn new_kinds(
+    all: Vec<OtherFailure>,
+    capsule: &Capsule,
+    accepted: &Accepted,
+) -> Result<Vec<OtherFailure>, Unavailable> {
+    let mut kinds: Vec<OtherFailure> = Vec::new();
+    for other in all {
+        if is_accepted(&other, capsule, accepted)? {
+            continue;
+        }
+        match kinds.iter_mut().find(|kind| kind.signatures() == other.signatures()) {
+            // Only a run with a scenario can get a capsule.
+            Some(kind) if kind.scenario.is_none() => *kind = OtherFailure { runs: kind.runs + 1, ..other },
+            Some(kind) => kind.runs += 1,
+            None => kinds.push(other),
+        }
+    }
+    Ok(kinds)
+}
+
+/// Returns whether entries accept a nearby run. Only its signatures count if no scenario gives its evidence.
+fn is_accepted(other: &OtherFailure, capsule: &Capsule, accepted: &Accepted) -> Result<bool, Unavailable> {
+    if !accepted.may_accept(&other.outcome) {
+        return Ok(false);
+    }
+    let Some(scenario) = &other.scenario else { return Ok(true) };
+    let run = failed_run(0, scenario, capsule.limits(), &other.outcome, false, &Recordings::default())?;
+    Ok(accepted.accepts(&run))
 }
 
 /// Returns whether a search has missed an injected bug, or has too many undecided runs to miss anything.

@@ -144,6 +144,14 @@ impl Context {
         self.connections().find_map(|connection| connection.started.package_digest.as_deref())
     }
 
+    /// Returns the hashes of the code of the node and of its previous version, if it is not in this program.
+    pub(crate) fn code_digests(&self) -> Vec<String> {
+        let digest = |Started { program, package_digest, .. }: &Started| {
+            program.as_ref().map(|program| program.code_digest()).or_else(|| package_digest.clone())
+        };
+        self.connections().filter_map(|connection| digest(&connection.started)).collect()
+    }
+
     /// Returns the arguments that start the nodes again, for replay lines.
     pub(crate) fn node_arguments(&self) -> Vec<String> {
         self.connections().flat_map(|connection| connection.arguments.clone()).collect()

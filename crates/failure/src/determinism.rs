@@ -3,13 +3,14 @@
 //! A native program runs on the real processor, which has a few sources of randomness that no simulator can
 //! intercept. So each failure that a report shows is replayed first, and so is a sample of its passes. The
 //! seed chooses that sample, so threads and shards do not change it. If the replay differs, the run has no
-//! verdict. A replay uses a separately bootstrapped cluster.
+//! verdict, but its failure is still quoted. A replay uses a separately bootstrapped cluster.
 //!
 //! `recordings.rs` makes that replay only once. A campaign always replays its first run. Outside the sample,
 //! it replays a failure of a confirmed kind only if that failure is the shortest so far
 //! (`examples.rs` in the crate `campaign`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
+use crate::report::clipped;
 use crate::words::full_seed_of;
 use core::fmt;
 use seaworthy_checker::violation::{Facts, Hindrance, Violation};
@@ -24,8 +25,7 @@ use sim_core::{RandomStream, Stamp};
 const RUNS_PER_REPLAY: u64 = 20;
 
 /// Advice for a node that gives different runs for one seed.
-pub(crate) const ADVICE: &str =
-    "look for a clock, unseeded randomness, the order of a hash map, or global state";
+pub const ADVICE: &str = "look for a clock, unseeded randomness, the order of a hash map, or global state";
 
 /// The same for a native program, whose clocks and random numbers are simulated.
 const NATIVE_ADVICE: &str = "look for `rdrand`, `rdseed` or a real file that changes; \
@@ -39,7 +39,38 @@ pub struct Nondeterminism {
     /// Where their records differ. There is none if only their system calls do.
     divergence: Option<Box<Divergence>>,
     /// For a node that may diverge: what its system calls show.
-    calls: Option<String>,
+    calls: Option<Box<str>>,
+    /// An indented line for each of the runs that has failed.
+    failures: Box<str>,
+}
+
+/// Returns the failure of a run in one line that is safe to print, with its message and its place.
+#[must_use]
+pub fn failure_of(outcome: &Outcome) -> Option<String> {
+    /// The further lines of a violation list calls or entries.
+    const LINES_MAX: usize = 3;
+
+    if !outcome.verdict.is_failure() {
+        return None;
+    }
+    let violation = outcome.violation()?;
+    let details = violation.details();
+    let lines = Vec::from_iter(details.lines().take(LINES_MAX).map(|line| clipped(line.trim())));
+    Some(format!("{}: {}", violation.property, lines.join(" ")))
+}
+
+/// Returns a further line for a message if a run has failed. `which` names the run.
+fn failure_line(which: &str, outcome: &Outcome) -> String {
+    failure_of(outcome).map(|what| format!("\n  the {which} run violates {what}")).unwrap_or_default()
+}
+
+/// Adds the failure of a run to the error of its replay, unless that quotes it already.
+pub(crate) fn with_failure(mut error: Unavailable, outcome: &Outcome) -> Unavailable {
+    let line = failure_line("first", outcome);
+    if !error.is_abandoned() && !error.message.contains(&line) {
+        error.message += &line;
+    }
+    error
 }
 
 impl Nondeterminism {
@@ -62,25 +93,27 @@ impl Nondeterminism {
                 None => "all system calls that have returned are equal".to_string(),
             }
         });
-        Some(Self { node, seed: full_seed_of(scenario, first.seed).into(), divergence, calls })
+        let calls = calls.map(String::into_boxed_str);
+        let failures = (failure_line("first", first) + &failure_line("second", second)).into();
+        Some(Self { node, seed: full_seed_of(scenario, first.seed).into(), divergence, calls, failures })
     }
 }
 
 impl fmt::Display for Nondeterminism {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { seed, divergence, .. } = self;
+        let Self { seed, divergence, failures, .. } = self;
         let node = escaped(&self.node);
         let divergence =
             divergence.as_ref().map_or_else(|| "their system calls differ".into(), |it| it.to_string());
 
         match &self.calls {
             Some(calls) => {
-                write!(f, "seed {seed} gives two different runs of {node}: {divergence}")?;
+                write!(f, "seed {seed} gives two different runs of {node}: {divergence}{failures}")?;
                 write!(f, "\n  {calls}\n  {NATIVE_ADVICE}")
             }
             None => {
                 write!(f, "{node} is not deterministic: ")?;
-                write!(f, "seed {seed} gives two different runs: {divergence}\n  {ADVICE}")
+                write!(f, "seed {seed} gives two different runs: {divergence}{failures}\n  {ADVICE}")
             }
         }
     }
@@ -109,9 +142,10 @@ pub(crate) fn replay<'a>(scenario: &'a Scenario, limits: Limits, outcome: &Outco
     Run::unchecked(scenario).seed(outcome.seed).limits(limits)
 }
 
-/// Leaves a run without a verdict, because its replay differed.
+/// Leaves a run without a verdict, because its replay differed or could not be made.
 pub fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
-    let facts = Facts::NoVerdict { hindrance: Hindrance::Replay, what: difference.message };
+    let hindrance = if difference.blames_host() { Hindrance::Host } else { Hindrance::Replay };
+    let facts = Facts::NoVerdict { hindrance, what: with_failure(difference, outcome).message };
     let end = Stamp { number: outcome.records, at: outcome.at };
     outcome.violations = vec![Violation::of(facts, end, None)];
     outcome.verdict = Verdict::Withheld;
@@ -119,7 +153,11 @@ pub fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
 
 /// Replays a run with other options, which `again` has too, if its verdict [needs that](needs_replay).
 pub(crate) fn confirm_by(again: Run<'_>, scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
-    if needs_replay(scenario, outcome) { compare(scenario, outcome, &again.run()?) } else { Ok(()) }
+    if !needs_replay(scenario, outcome) {
+        return Ok(());
+    }
+    let again = again.run().map_err(|error| with_failure(error, outcome))?;
+    compare(scenario, outcome, &again)
 }
 
 /// Fails if two runs of a node that may diverge differ.

@@ -215,7 +215,8 @@ impl Recordings {
             return known;
         }
 
-        let again = self.replay(scenario, limits, outcome)?;
+        let again = self.replay(scenario, limits, outcome);
+        let again = again.map_err(|error| determinism::with_failure(error, outcome))?;
         let comparison = determinism::compare(scenario, outcome, &again);
         for recording in self.all().iter_mut().filter(|it| is_same(it) || comparison.is_err() && is_it(it)) {
             recording.comparison = Some(comparison.clone());

@@ -32,6 +32,11 @@ pub fn stop_waiting_when(flag: Arc<AtomicBool>) {
     STOP.get_or_init(|| flag);
 }
 
+/// Returns whether the user has asked to stop.
+pub(crate) fn is_stopping() -> bool {
+    STOP.get().is_some_and(|flag| flag.load(Ordering::Relaxed))
+}
+
 /// Why there is no valid answer. The process is of no use afterwards.
 #[derive(Debug)]
 pub(crate) enum Fault {
@@ -109,8 +114,7 @@ impl Child {
             if left.is_zero() {
                 return Err(exit.map_or(Fault::Hang, Fault::Exit));
             }
-            let is_stopping = STOP.get().is_some_and(|flag| flag.load(Ordering::Relaxed));
-            if is_stopping && *left_at_stop.get_or_insert(left) - left >= STOP_TIME_LIMIT {
+            if is_stopping() && *left_at_stop.get_or_insert(left) - left >= STOP_TIME_LIMIT {
                 return Err(Fault::Abandoned);
             }
 
@@ -142,6 +146,11 @@ impl Child {
     /// Returns the core for the threads that talk to the process.
     pub(crate) fn core(&self) -> Option<usize> {
         self.affinity.core()
+    }
+
+    /// Returns the id of the shell that has started the program.
+    pub(crate) fn shell_id(&self) -> u32 {
+        self.group.shell.id()
     }
 
     /// Returns the output after the last line that was read.

@@ -4,10 +4,12 @@
 //! Owns the child processes and their time limits. Must not know scenarios or the command line.
 //!
 //! `wire/` has the protocol, and `child.rs` one process. `program/` runs nodes in such processes. Its
-//! `pipeline.rs`, and `affinity/`, make the switches between processes fewer and cheaper.
+//! `pipeline.rs`, and `affinity/`, make the switches between processes fewer and cheaper. `code/` hashes what
+//! a command runs.
 
 mod affinity;
 mod child;
+mod code;
 mod compat;
 mod console;
 mod group;

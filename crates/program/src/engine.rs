@@ -103,6 +103,9 @@ pub struct Death {
 }
 
 impl Death {
+    /// What ends the message of a death whose cause is a real file that has changed or is gone.
+    pub const HOST_CHANGED: &str = "; the host has changed during this command";
+
     /// The message of a program that is in an endless loop.
     pub const ENDLESS_LOOP: &str = "endless or busy loop: the program keeps running and never waits";
 

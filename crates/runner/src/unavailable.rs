@@ -1,6 +1,7 @@
 //! The error of a scenario that cannot run.
 
 use core::fmt;
+use seaworthy_checker::violation::Hindrance;
 
 /// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this
 /// program does not have.
@@ -24,6 +25,13 @@ impl Unavailable {
     #[must_use]
     pub fn is_abandoned(&self) -> bool {
         self.message == Self::ABANDONED
+    }
+
+    /// Returns whether a change on the host has ended the run. That says nothing about its node either.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn blames_host(&self) -> bool {
+        self.message.contains(Hindrance::Host.excuse())
     }
 }
 

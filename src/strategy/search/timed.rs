@@ -24,7 +24,7 @@ use seaworthy_campaign::{
     Accepted, DrawnRun, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit,
     shape_chunks,
 };
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
+use seaworthy_failure::campaign_results::{Campaign, CampaignResults, OverlongRun};
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
@@ -46,7 +46,8 @@ impl<M> Search<M> {
     ///
     /// # Panics
     ///
-    /// At the first run that [`check`] rejects, with its message. Also if no scenario fits the search.
+    /// At the first run that [`check`] rejects, with its message. Also if no scenario fits the search, or if
+    /// the time limit ends a server's run that has taken far longer than any other.
     #[track_caller]
     pub fn run_for(self, time: impl Into<Duration>) {
         // An invalid trial is reported also without its seed.
@@ -115,6 +116,9 @@ impl<M> Search<M> {
             return Err(error);
         }
         ended.map_err(failed)?;
+        if let Some(run) = results.overlong().next() {
+            return Err(test.of_overlong(run));
+        }
 
         if test.allows_trials()
             && let Some(reach) = results.reach()
@@ -207,6 +211,18 @@ impl<M> FrontEnd for Test<'_, M> {
 }
 
 impl<M> Test<'_, M> {
+    /// Returns the error for a run that the time limit has ended, and that may be a livelock.
+    fn of_overlong(&self, OverlongRun { seed, trial, .. }: &OverlongRun) -> TestCaseError {
+        let (scenario, _) = self.draw(seed.0);
+        let drawn = DrawnRun { seed: seed.0, trial: trial.as_ref(), scenario: &scenario };
+        let case = case_of(drawn);
+        failed(format!(
+            "the time limit has ended a run that took far longer than any other, and may be a livelock\n\
+             replay: {}",
+            self.begin_case(drawn, &case, Recordings::default()).line_without_file()
+        ))
+    }
+
     /// Counts a run as a case, and returns what reports it. A trial is a case of its own, because its replay
     /// makes no other run.
     fn begin_case<'a>(&self, run: DrawnRun<'a>, case: &'a TestCase, recordings: Recordings) -> Failure<'a> {

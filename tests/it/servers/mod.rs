@@ -8,6 +8,7 @@ mod conclusions;
 mod configurations;
 mod coverage;
 mod crashes;
+mod dropped_failures;
 mod events;
 mod exec;
 mod export;

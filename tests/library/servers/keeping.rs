@@ -2,7 +2,7 @@
 
 use super::server;
 use crate::inspecting::Shell;
-use crate::support::{assert_has, capsule, capsule_path};
+use crate::support::{assert_has, capsule, capsule_path, failure};
 use seaworthy::execute::Watcher;
 use seaworthy::prelude::*;
 use seaworthy::scenario::Seed;
@@ -80,6 +80,20 @@ fn a_failure_is_explained_and_debugged_and_after_the_fix_costs_few_runs() {
     assert!((8..=20).contains(&usual), "{usual} runs");
     assert!(runs("20") >= usual + 12);
     assert_has(&shell.run(&command("many"), 101), &["SEAWORTHY_NEARBY=many: expected a number"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn another_failure_in_a_nearby_run_fails_the_folder_with_a_capsule() {
+    needs!(native_engine);
+    let lost = failure(|| store(true).shrink(false).run_seeds(0..50, lose_power));
+    let folder = crate::support::folder("nearby-other");
+    fs::write(folder.join("lost.json"), capsule(&lost).to_json()).unwrap();
+    store(false).check_folder(&folder);
+
+    let broken = Cluster::builder().nodes(2).server(server().arguments(["{{ index }}", "no_recovery"]));
+    let message = failure(|| broken.shrink(false).check_folder(&folder));
+    assert_has(&message, &["another failure in ", "such as seed 0x", "the log is not empty", "capsule: "]);
 }
 
 #[test]

@@ -104,6 +104,8 @@ fn main() -> io::Result<()> {
     let mut bytes = Vec::new();
     File::options().read(true).append(true).create(true).open("/log")?.read_to_end(&mut bytes)?;
 
+    assert!(bug != "no_recovery" || bytes.is_empty(), "the log is not empty");
+
     // A crash may have torn the last line.
     let text = String::from_utf8_lossy(&bytes);
     let whole = text.split_inclusive('\n').take_while(|line| line.ends_with('\n') && !line.contains('\0'));

@@ -184,6 +184,9 @@ impl Accepted {
 
     /// Returns the index of the first finding that a violation of a run is.
     fn finding_of(&self, run: &FailedRun, signature: Option<&Signature>) -> Option<usize> {
+        if blames_host(run) {
+            return None;
+        }
         self.findings.iter().position(|finding| {
             !self.blames_bug(run) && !run.fails_check_steps && finding.matches(run, signature)
         })
@@ -309,7 +312,7 @@ impl Accepted {
         results: Option<&CampaignResults>,
     ) -> Option<String> {
         let blames_table = run.signature.as_ref().is_some_and(Signature::blames_table);
-        if run.fails_check_steps || lacks_evidence(run) || blames_table {
+        if run.fails_check_steps || lacks_evidence(run) || blames_table || blames_host(run) {
             return None;
         }
         let node = self.node.as_ref()?;
@@ -349,6 +352,11 @@ impl Accepted {
     pub fn file(&self) -> &str {
         &self.file
     }
+}
+
+/// Returns whether a change on the host has ended a run. Another try is the remedy for that, not an entry.
+fn blames_host(run: &FailedRun) -> bool {
+    run.signature.as_ref().is_some_and(Signature::blames_host)
 }
 
 /// Returns whether a violation was recorded without its evidence, as in older results.

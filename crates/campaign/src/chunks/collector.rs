@@ -18,6 +18,8 @@ pub(crate) struct Collector<'c, 'a> {
     total: Count,
     /// Whether a chunk of this command lacks runs or trials.
     has_gap: bool,
+    /// The numbers of the chunks that this command has added.
+    own: Vec<u64>,
     summary: Summary,
     error: Option<Unavailable>,
 }
@@ -25,7 +27,8 @@ pub(crate) struct Collector<'c, 'a> {
 impl<'c, 'a> Collector<'c, 'a> {
     pub(crate) fn new(search: &'c Search<'a>, results: &'c mut CampaignResults, save: Save<'c>) -> Self {
         let total = Count::of(results, search.plan);
-        Self { search, results, save, total, has_gap: false, summary: Summary::default(), error: None }
+        let summary = Summary::default();
+        Self { search, results, save, total, has_gap: false, own: Vec::new(), summary, error: None }
     }
 
     /// Takes the next chunk, and returns whether the campaign goes on.
@@ -43,7 +46,8 @@ impl<'c, 'a> Collector<'c, 'a> {
             Fate::Reported => drop(self.keep(work, total)),
             Fate::Saved => {
                 let chunk = self.keep(work, total);
-                is_last |= (self.save)(&chunk, self.results) == Flow::Stop;
+                // The file has the runs that this chunk contradicts.
+                is_last |= self.summary.conflict.is_some() || (self.save)(&chunk, self.results) == Flow::Stop;
                 self.summary.cannot_start = !is_last && self.search.cannot_start(&chunk);
             }
         }
@@ -55,10 +59,18 @@ impl<'c, 'a> Collector<'c, 'a> {
         Flow::Continue
     }
 
-    /// Returns what the campaign has done, or why it could not make a run.
+    /// Adds what the campaign has seen outside its chunks. Returns what it has done, or why it could not make
+    /// a run.
     pub(crate) fn finish(mut self) -> Result<Summary, Unavailable> {
         self.summary.overlong = core::mem::take(&mut self.search.overlong.lock().expect(UNPOISONED));
-        self.error.map_or(Ok(self.summary), Err)
+        for (run, took) in self.search.unfinished.lock().expect(UNPOISONED).drain(..) {
+            if self.search.clock.is_overlong(took) {
+                self.results.add_overlong(run);
+            }
+        }
+
+        let strays = self.search.add_strays(self.results, &mut self.summary.examples);
+        self.error.map_or(strays, Err).map(|()| self.summary)
     }
 
     /// Returns the counts that the results would have with a chunk.
@@ -104,9 +116,22 @@ impl<'c, 'a> Collector<'c, 'a> {
         self.total = total;
         self.search.counter.add_chunk(added, total);
 
-        // Cannot fail: the results do not have this chunk, or another part of it.
-        let _ = self.results.add(chunk.clone());
+        if let Err(conflict) = self.results.add(chunk.clone()) {
+            self.summary.conflict = Some(conflict);
+            self.forget_earlier_commands(&chunk);
+        }
+        self.own.push(chunk.number);
         chunk
+    }
+
+    /// Keeps only the chunks of this command, with a `last` one that contradicts its stored part. The node
+    /// has changed or is not deterministic, so no earlier run counts for it.
+    fn forget_earlier_commands(&mut self, last: &Chunk) {
+        let mut own = CampaignResults::new(self.results.campaign().clone(), self.results.bound());
+        for chunk in self.own.iter().filter_map(|number| self.results.chunk(*number)).chain([last]) {
+            own.add(chunk.clone()).expect("a command makes each chunk once");
+        }
+        *self.results = own;
     }
 
     /// Stores a chunk that has got no run, unless the results have a part of it.

@@ -4,11 +4,13 @@ use super::{Search, UNPOISONED, Worker};
 use crate::clock::Clock;
 use crate::failure::finding_of;
 use crate::{DrawnRun, EndedRun, FrontEnd, NewFailure, Plan};
-use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_checker::violation::{Hindrance, Violation};
+use seaworthy_failure::campaign_results::{FailedRun, Message};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
+use seaworthy_runner::internals::require_verdict;
 use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
 
@@ -19,6 +21,15 @@ pub(super) struct Label<'a> {
     pub(super) trial: Option<&'a Trial>,
     /// Whether it is replayed whatever its verdict.
     pub(super) is_sampled: bool,
+}
+
+/// Fails if a change on the host has ended a run. That ends the campaign, because its further runs would meet
+/// the same change, and stays out of the results, so that the next try makes the run again.
+pub(super) fn require_steady_host(scenario: &Scenario, outcome: &Outcome) -> Result<(), Unavailable> {
+    match outcome.violation().and_then(Violation::hindrance) {
+        Some(Hindrance::Host) => require_verdict(scenario, outcome),
+        _ => Ok(()),
+    }
 }
 
 impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
@@ -69,9 +80,12 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let Search { plan, clock, confirmed, .. } = self.search;
         let Plan { campaign, accepted, .. } = plan;
         let has_bug = campaign.mutation.is_some();
+        let message = scenario.implementation.as_ref().and_then(|_| determinism::failure_of(outcome));
         let describe = |outcome: &mut Outcome| {
             let found = finding_of(run, scenario, limits, outcome, has_bug, recordings)?;
-            Ok(found.map(|found| FailedRun { trial: trial.cloned(), ..found }))
+            require_steady_host(scenario, outcome)?;
+            let message = message.clone().map(Message);
+            Ok(found.map(|found| FailedRun { trial: trial.cloned(), message, ..found }))
         };
 
         if !outcome.verdict.is_failure() || !determinism::needs_replay(scenario, outcome) {

@@ -51,8 +51,8 @@ pub(super) struct Decision {
 pub(super) const fn decide(facts: Facts) -> Decision {
     let Facts { is_slow, is_interrupted, follows_gap, has_error, is_enough, .. } = facts;
 
-    // The failures of a server before an error took too long to be dropped.
-    if has_error && !(is_slow && facts.adds_failure) {
+    // The failures before an error still count.
+    if has_error && !facts.adds_failure {
         return Decision { fate: Fate::Dropped, is_last: true };
     }
 
@@ -120,10 +120,10 @@ mod tests {
     }
 
     #[test]
-    fn an_error_ends_the_campaign_and_keeps_only_new_failures_of_a_server() {
+    fn an_error_ends_the_campaign_and_keeps_only_new_failures() {
         check(&[
             ("error cut", Dropped, LAST),
-            ("error cut finding failure", Dropped, LAST),
+            ("error cut finding failure", Saved, LAST),
             ("server error cut finding", Dropped, LAST),
             ("server error cut unchanged", Dropped, LAST),
             ("server error cut finding failure", Saved, LAST),

@@ -18,6 +18,9 @@
 //! [`Overtime`](crate::Overtime) have passed. With several jobs, the abandoned runs leave gaps, which count
 //! as missing only if the number of runs was planned. If a failure in a gap ends the resumed campaign, the
 //! totals still include the runs after the gap.
+//!
+//! The results also get what no chunk has: an abandoned run that may be a livelock, and the failures of runs
+//! that were left out (`strays.rs`).
 
 mod collector;
 mod confirm;
@@ -25,6 +28,7 @@ mod counter;
 mod decision;
 mod pieces;
 mod runs;
+mod strays;
 mod trials;
 mod waves;
 
@@ -32,6 +36,7 @@ pub(crate) use collector::Collector;
 pub use counter::Count;
 #[cfg(all(test, feature = "cli"))]
 pub(crate) use pieces::{Made, Piece};
+pub use strays::StrayFailure;
 
 use crate::clock::Clock;
 use crate::examples::ConfirmedKinds;
@@ -41,13 +46,13 @@ use crate::{Examples, FrontEnd, Plan, Watch};
 use core::time::Duration;
 use counter::RunCounter;
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun};
+use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
 use seaworthy_failure::parallel::{Flow, complete};
 use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
 use seaworthy_runner::Unavailable;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use waves::Waves;
 
@@ -66,6 +71,8 @@ pub struct Summary {
     pub examples: Examples,
     /// The runs and trials that were abandoned after a long time. They may never end.
     pub overlong: Vec<AbandonedRun>,
+    /// How its runs contradict those of an earlier command. The results then have only its own runs.
+    pub conflict: Option<ResultsError>,
 }
 
 /// A run that a signal or the time limit has ended.
@@ -120,6 +127,10 @@ pub(crate) struct Search<'a> {
     confirmed: ConfirmedKinds,
     /// The runs for [`Summary::overlong`].
     overlong: Mutex<Vec<AbandonedRun>>,
+    /// The runs that the time limit has abandoned, with the time that each has taken.
+    unfinished: Mutex<Vec<(OverlongRun, Duration)>>,
+    /// A failure of each kind that may join no chunk, by its signatures.
+    strays: Mutex<BTreeMap<Vec<Signature>, StrayFailure>>,
     /// The kinds of which the front end has had a confirmed failure.
     announced: Mutex<BTreeSet<Option<Signature>>>,
     /// The kinds for which the clock keeps time.
@@ -172,6 +183,8 @@ impl<'a> Search<'a> {
             start: StartCheck::of_campaign(plan.campaign),
             confirmed: ConfirmedKinds::default(),
             overlong: Mutex::default(),
+            unfinished: Mutex::default(),
+            strays: Mutex::default(),
             announced: Mutex::default(),
             to_shrink: Mutex::default(),
         };
@@ -225,6 +238,13 @@ impl<'a> Search<'a> {
     fn note_abandoned(&self, seed: u64, trial: Option<&Trial>, took: Duration) {
         if self.clock.has_cut_long_run(took) {
             self.overlong.lock().expect(UNPOISONED).push(AbandonedRun { seed, trial: trial.cloned(), took });
+        }
+    }
+
+    /// Notes a run that has not reached its end, if the time limit is the reason.
+    fn note_unfinished(&self, run: OverlongRun, took: Duration) {
+        if !self.clock.is_over() {
+            self.unfinished.lock().expect(UNPOISONED).push((run, took));
         }
     }
 

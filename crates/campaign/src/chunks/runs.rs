@@ -7,14 +7,14 @@ use crate::trial_runner::TrialRunner;
 use crate::{DrawnRun, EndedRun, FrontEnd};
 use core::ops::Range;
 use core::time::Duration;
-use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, RunFigures};
+use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, OverlongRun, RunFigures};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
-use seaworthy_scenario::{End, Scenario};
+use seaworthy_scenario::{End, Scenario, Seed};
 
 /// A run that has ended, and is not confirmed yet.
 pub(crate) struct MadeRun {
@@ -88,6 +88,13 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let Search { plan, .. } = self.search;
         let watch = Watch::start();
         let took = made.as_ref().map_or(Duration::ZERO, |run| run.took);
+        if made.as_ref().is_ok_and(|run| run.outcome.as_ref().is_err_and(Unavailable::is_abandoned)) {
+            let size = plan.campaign.runs_per_chunk();
+            let seed = Seed(plan.seed_of(number));
+            let run = OverlongRun { chunk: number / size, position: number % size, seed, trial: None };
+            self.search.note_unfinished(run, took);
+        }
+
         let finished = made.and_then(|run| self.finish_run(number, run));
         if finished.as_ref().is_err_and(Unavailable::is_abandoned) {
             self.search.note_abandoned(plan.seed_of(number), None, took + watch.elapsed());
@@ -119,13 +126,20 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             work.states.add(reached);
         }
         if let Some(points) = &points {
-            chunk.trials.get_or_insert_default().aiming.add_random_run(points);
+            let trials = chunk.trials.get_or_insert_default();
+            let mut planner = core::mem::take(&mut trials.aiming);
+            planner.add_random_run(points);
+            trials.set_planner(planner);
         }
 
         let is_new = plan.count_new(&failed) > 0;
         if let Some(found) = failed {
-            if abilities.is_opaque {
+            // The built-in node repeats each of its runs for the report.
+            if plan.node.is_some() {
                 work.examples.add(&found, recordings, plan.accepted);
+            }
+            if !abilities.may_diverge {
+                work.examples.add_outcome(&found, outcome);
             }
             chunk.failed.push(found);
         } else {
@@ -177,7 +191,13 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             let result = tape.attach(plain()).run_for_report();
             result.inspect(|outcome| recordings.add(&scenario, limits, outcome, tape))
         };
-        Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took: watch.elapsed() })
+
+        let took = watch.elapsed();
+        if let Ok(outcome) = &outcome {
+            clock.note_duration(outcome, took);
+            self.search.note_made(Some(number), None, &scenario, limits, outcome);
+        }
+        Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took })
     }
 
     fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {

@@ -6,6 +6,7 @@ use crate::clock::{Clock, Watch};
 use crate::trial_runner::{TapedRun, TrialRunner};
 use crate::{DrawnRun, EndedRun, FrontEnd, Shard};
 use core::time::Duration;
+use seaworthy_failure::campaign_results::OverlongRun;
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::Recordings;
@@ -45,7 +46,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         if next.is_some() {
             work.planner = Some(planner);
         } else {
-            trials.aiming = planner;
+            trials.set_planner(planner);
         }
         next
     }
@@ -66,7 +67,14 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let _watching = self.search.clock.abandon_if_unwanted(unwanted);
         let watch = Watch::start();
         let run = runner.run(scenario, self.limits_of(scenario), trial.shared_steps());
-        MadeTrial { run, took: watch.elapsed() }
+
+        let took = watch.elapsed();
+        if let Ok(taped) = &run {
+            let outcome = taped.observed(scenario).outcome;
+            self.search.clock.note_duration(outcome, took);
+            self.search.note_made(None, Some(trial), scenario, self.limits_of(scenario), outcome);
+        }
+        MadeTrial { run, took }
     }
 
     /// Confirms the next trial and adds it. One that is abandoned leaves the chunk as it was.
@@ -81,6 +89,14 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let seed = scenario.seed.0;
         if taped.as_ref().is_err_and(Unavailable::is_abandoned) {
             self.search.note_abandoned(seed, Some(trial), took);
+            let position = chunk.runs + chunk.trial_count();
+            let run = OverlongRun {
+                chunk: chunk.number,
+                position,
+                seed: scenario.seed,
+                trial: Some(trial.clone()),
+            };
+            self.search.note_unfinished(run, took);
         }
 
         let drawn = DrawnRun { seed, trial: Some(trial), scenario };
@@ -106,7 +122,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         }
 
         let trials = chunk.trials.get_or_insert_default();
-        trials.aiming = planner;
+        trials.set_planner(planner);
         let new = plan.count_new(&failed);
         added.trials += 1;
         added.failed += new;

@@ -9,4 +9,4 @@ mod threads;
 pub use draw::scenario_of;
 pub use replayed::ReplayedFailure;
 pub use sweep::{RunsWithoutVerdict, SHOWN_MAX, Sweep};
-pub use threads::{SavedSummary, Threaded};
+pub use threads::{FirstRuns, SavedSummary, Threaded};

@@ -21,18 +21,26 @@ pub struct ReplayedFailure {
     pub outcome: Outcome,
     /// Its runs, for its capsule and its reports.
     pub recordings: Recordings,
+    /// Whether its seed gives this run again. If not, it cannot be shrunk.
+    pub repeats: bool,
 }
 
 impl ReplayedFailure {
-    /// Makes a failed run again, which must be the same as before, unless `recordings` have it.
+    /// Makes a failed run again, unless `recordings` have it. If it differs now, returns the `original`
+    /// result, or else the new one if that has the same failure.
     ///
     /// Returns `None` if the run was abandoned, or if its seed had another meaning in the campaign's version.
-    /// Also returns `None` if the run differs now, and either it or its replay has no verdict.
+    /// Also returns `None` if neither result shows the failure.
+    ///
+    /// # Errors
+    ///
+    /// If the run cannot be made, or if a run of the built-in node differs.
     pub fn of(
         found: &FailedRun,
         campaign: &Campaign,
         strategy: Strategy,
         recordings: Recordings,
+        original: Option<&Outcome>,
         stop: &StopFlag,
     ) -> Result<Option<Self>, ReplayError> {
         if campaign.sim_version != SIM_VERSION {
@@ -55,14 +63,21 @@ impl ReplayedFailure {
                 return Ok(None);
             }
         }
-        if let Err(divergence) = found.digest.check(&outcome) {
-            if found.lacks_verdict() || outcome.lacks_verdict() {
-                return Ok(None);
-            }
-            let node = scenario.implementation;
-            return Err(ReplayError::OtherRun { run: found.run, seed: found.seed, node, divergence });
+        let Err(divergence) = found.digest.check(&outcome) else {
+            let repeats = !outcome.violations.iter().any(Violation::is_unrepeated_death);
+            return Ok(Some(Self { scenario, limits, outcome, recordings, repeats }));
+        };
+        if found.lacks_verdict() {
+            return Ok(None);
         }
-        Ok(Some(Self { scenario, limits, outcome, recordings }))
+        if scenario.implementation.is_none() {
+            return Err(ReplayError::OtherRun { run: found.run, divergence });
+        }
+
+        let has_failure =
+            outcome.verdict.is_failure() && outcome.violation().map(Violation::signature) == found.signature;
+        let outcome = original.cloned().or_else(|| has_failure.then_some(outcome));
+        Ok(outcome.map(|outcome| Self { scenario, limits, outcome, recordings, repeats: false }))
     }
 
     /// Removes the injected bug if another node fails in the same way without it, and returns whether it did.
@@ -73,6 +88,7 @@ impl ReplayedFailure {
         if self.scenario.implementation.is_none()
             || self.scenario.mutation.is_none()
             || self.outcome.violation().is_none()
+            || !self.repeats
         {
             return false;
         }

@@ -4,7 +4,8 @@
 use super::scenario_of;
 use crate::chunks::{ChunkWork, Collector, Search, Worker};
 use crate::failure::finding_of;
-use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, Summary, Watch};
+use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, StrayFailure, Summary, Watch};
+use seaworthy_checker::violation::Violation;
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
@@ -13,8 +14,9 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
 use seaworthy_process::{Pipeline, Program};
-use seaworthy_runner::{Limits, Run, Unavailable};
+use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// The number of runs that are made twice, to see that another node is deterministic. More would catch rarer
@@ -40,6 +42,17 @@ pub struct SavedSummary {
     pub summary: Summary,
     /// Why their results could not be written. That ends a campaign.
     pub write_error: Option<FileError>,
+    /// The new name of the stored results that its runs contradict.
+    pub set_aside: Option<PathBuf>,
+}
+
+/// What the first runs of a campaign show when they are made twice.
+#[derive(Default)]
+pub struct FirstRuns {
+    /// Their digests, if the node is in a child process.
+    pub digests: Vec<String>,
+    /// A new failure that the campaign's own run of its seed may not have.
+    pub failure: Option<StrayFailure>,
 }
 
 /// The front end of a threaded campaign.
@@ -82,7 +95,7 @@ impl Threaded<'_> {
     /// Runs the chunks that `results` lacks, and adds them to it and to the `file`.
     ///
     /// `on_progress` gets the counts so far: after each chunk, and for a server after each run.
-    /// `on_failure` gets what [`FrontEnd::announce`] describes.
+    /// `on_failure` gets what [`FrontEnd::announce`] describes. `stray` is the failure of [`FirstRuns`].
     ///
     /// # Errors
     ///
@@ -91,6 +104,7 @@ impl Threaded<'_> {
         &self,
         results: &mut CampaignResults,
         mut file: Option<ResultsFile>,
+        stray: Option<StrayFailure>,
         watch: Watch,
         on_progress: &mut (dyn FnMut(Count) + Send),
         on_failure: OnFailure<'_>,
@@ -101,6 +115,9 @@ impl Threaded<'_> {
             if write_error.is_some() { Flow::Stop } else { Flow::Continue }
         };
         let search = &Search::new(self.plan, results, watch, on_progress);
+        if let Some(stray) = stray {
+            search.note_stray(stray);
+        }
         let front_end = &CommandLine { threaded: self, on_failure };
         let mut collector = Collector::new(search, results, &mut save);
 
@@ -119,9 +136,17 @@ impl Threaded<'_> {
             in_order(search.chunk_count(), self.threads, fill, collect);
         }
 
-        let summary = collector.finish()?;
-        let write_error = write_error.or_else(|| file?.finish(results).err());
-        Ok(SavedSummary { summary, write_error })
+        let summary = collector.finish();
+        let mut set_aside = None;
+        if let Some(mut file) = file
+            && write_error.is_none()
+        {
+            let has_conflict = summary.as_ref().is_ok_and(|summary| summary.conflict.is_some());
+            let restarted = has_conflict.then(|| file.restart(results)).transpose();
+            set_aside = restarted.as_ref().ok().cloned().flatten();
+            write_error = restarted.and_then(|_| file.finish(results)).err();
+        }
+        Ok(SavedSummary { summary: summary?, write_error, set_aside })
     }
 
     fn draw(&self, seed: u64) -> (Scenario, Limits) {
@@ -142,35 +167,55 @@ impl Threaded<'_> {
         });
     }
 
-    /// Makes the first runs on another node twice. If they differ, no failure could be replayed or shrunk.
-    pub fn check_determinism(&self) -> Result<(), ReplayError> {
+    /// Makes the first runs on another node twice, up to the first new failure.
+    ///
+    /// # Errors
+    ///
+    /// If two runs differ without such a failure. No failure could then be replayed or shrunk.
+    pub fn check_determinism(&self) -> Result<FirstRuns, ReplayError> {
         let plan = self.plan;
+        let mut first_runs = FirstRuns::default();
         // A node that may diverge is checked all through the campaign, from its first run on.
         if plan.campaign.implementation.is_none() || plan.abilities().may_diverge {
-            return Ok(());
+            return Ok(first_runs);
         }
 
         let _watching = plan.stop.watch_all();
         let runs = if plan.abilities().is_opaque { 1 } else { RUNS_TWICE };
-        for seed in (0..plan.bound.unwrap_or(u64::MAX).min(runs)).map(|run| plan.seed_of(run)) {
-            let (scenario, limits) = self.draw(seed);
-            let run =
-                || plan.stop.unless_abandoned(Run::unchecked(&scenario).limits(limits).run_for_report());
+        for number in 0..plan.bound.unwrap_or(u64::MAX).min(runs) {
+            let (scenario, limits) = self.draw(plan.seed_of(number));
+            let Some((first, is_first_new)) = self.first_run(&scenario, limits)? else { break };
+            let Some((second, is_second_new)) = self.first_run(&scenario, limits)? else { break };
 
-            let Some(mut first) = run()? else { break };
-            // A new failure is replayed anyway, before it is reported.
-            let finding = finding_of(0, &scenario, limits, &mut first, false, &Recordings::default());
-            let Some(finding) = plan.stop.unless_abandoned(finding)? else { break };
-            let is_new = finding.is_some_and(|run| !plan.accepted.accepts(&run));
-            if is_new || plan.stop.is_set() {
-                break;
-            }
-
-            let Some(second) = run()? else { break };
-            if let Some(cause) = Nondeterminism::between(&scenario, &first, &second) {
+            let difference = Nondeterminism::between(&scenario, &first, &second);
+            let has_died =
+                [&first, &second].iter().flat_map(|it| &it.violations).any(Violation::is_unrepeated_death);
+            if difference.is_none() && !has_died {
+                first_runs.digests.extend(self.program.map(|_| format!("{:016x}", first.digest)));
+            } else if is_first_new || is_second_new {
+                let outcome = if is_first_new { first } else { second };
+                first_runs.failure =
+                    Some(StrayFailure { run: Some(number), trial: None, scenario, limits, outcome });
+            } else if !has_died && let Some(cause) = difference {
                 return Err(ReplayError::NotDeterministic(cause));
             }
+            if is_first_new || is_second_new || has_died {
+                break;
+            }
         }
-        Ok(())
+        Ok(first_runs)
+    }
+
+    /// Makes one of those runs, unless the user stops it. Also returns whether no entry accepts its result.
+    fn first_run(&self, scenario: &Scenario, limits: Limits) -> Result<Option<(Outcome, bool)>, Unavailable> {
+        let plan = self.plan;
+        if plan.stop.is_set() {
+            return Ok(None);
+        }
+        let made = Run::unchecked(scenario).limits(limits).run_for_report().and_then(|mut outcome| {
+            let finding = finding_of(0, scenario, limits, &mut outcome, false, &Recordings::default())?;
+            Ok((outcome, finding.is_some_and(|run| !plan.accepted.accepts(&run))))
+        });
+        plan.stop.unless_abandoned(made)
     }
 }

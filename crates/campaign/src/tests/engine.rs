@@ -3,8 +3,8 @@
 use seaworthy_checker::record::timers::WAKE;
 use seaworthy_checker::record::{Action, Bytes, FileAction, FileOperation, Hash64, ProgramNote};
 use seaworthy_node::{ClientOperation, Setting, TimeoutRange};
-use seaworthy_program::Thread;
-use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx, Notebook, page};
+use seaworthy_program::{Death, Thread};
+use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx, Notebook, beyond_limit, page};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
 use seaworthy_runner::{LoadedFile, SystemCall};
 use seaworthy_server::{
@@ -30,6 +30,8 @@ pub(super) struct Switches {
     pub(super) refuses_copies: bool,
     /// Whether the engine itself panics at the restart of a node.
     pub(super) panics: bool,
+    /// The number of clusters after which a file of the client has changed on the host.
+    pub(super) host_changes_after: Option<i64>,
     /// The number of clusters that have started.
     pub(super) clusters: i64,
 }
@@ -113,7 +115,11 @@ impl Engine for Fake {
         Box::new(Process { caller: None, can_copy: !switches.refuses_copies })
     }
 
-    fn start_client(&self, caller: Caller, _: u32, _: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+    fn start_client(&self, caller: Caller, _: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
+        let Switches { host_changes_after, clusters, .. } = *self.switches();
+        if host_changes_after.is_some_and(|last| clusters > last) {
+            beyond_limit(&format!("cannot read `/etc/table`{}", Death::HOST_CHANGED), fx);
+        }
         Box::new(Process { caller: Some(caller), can_copy: true })
     }
 

@@ -2,7 +2,7 @@
 
 use super::engine::Fake;
 use super::{IDLE, RESTART, run, scenario};
-use crate::{FurtherSeeds, NearbyRuns, NewFailure, RegressionCheck, TriedSeeds};
+use crate::{Accepted, FurtherSeeds, NearbyRuns, NewFailure, RegressionCheck, TriedSeeds};
 use seaworthy_failure::capsule::{Capsule, NearbySearch, Standing};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_runner::{Limits, Watcher};
@@ -87,7 +87,11 @@ fn a_short_nearby_search_is_repeated_in_full_only_if_it_would_fail_the_check() {
             Ok(NearbySearch { runs, undecided, ..NearbySearch::default() })
         };
         let check = RegressionCheck { nearby_runs, searches_after_impossible_events: false };
-        let standing = check.check(&capsule, &Recordings::default(), search).unwrap().regression.standing;
+        let standing = check
+            .check(&capsule, &Accepted::default(), &Recordings::default(), search)
+            .unwrap()
+            .regression
+            .standing;
         (lengths, standing)
     };
     assert_eq!(check(NearbyRuns::Full, 0), (vec![full], Standing::AsExpected));
@@ -128,7 +132,7 @@ fn impossible_events_count_as_a_fix_only_with_the_option_and_a_search_that_finds
             Ok(NearbySearch { runs, found: finds.then(|| failure.clone()), ..NearbySearch::default() })
         };
         let check = RegressionCheck { nearby_runs: NearbyRuns::ShortFirst, searches_after_impossible_events };
-        let checked = check.check(capsule, &Recordings::default(), search).unwrap();
+        let checked = check.check(capsule, &Accepted::default(), &Recordings::default(), search).unwrap();
         assert_eq!((lengths, checked.has_impossible_events, checked.regression.standing), expected);
     }
 }

@@ -13,7 +13,7 @@ use seaworthy_failure::parallel::Flow;
 use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_node::Abilities;
 use seaworthy_runner::{Limits, Unavailable};
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Scenario, Seed};
 
 /// A list that is not `Sync`, like the state of a Rust test.
 #[derive(Default)]
@@ -36,7 +36,7 @@ impl<T> List<T> {
 
 /// A front end that draws what the command line draws.
 pub(super) struct Listener {
-    campaign: Campaign,
+    pub(super) campaign: Campaign,
     allows_trials: bool,
     failures_max: u64,
     /// The number of runs and trials after which it ends the campaign.
@@ -51,7 +51,8 @@ pub(super) struct Listener {
 
 impl FrontEnd for Listener {
     fn draw(&self, seed: u64) -> (Scenario, Limits) {
-        scenario_of(&self.campaign, Strategy::Portfolio, seed)
+        let (scenario, limits) = scenario_of(&self.campaign, Strategy::Portfolio, seed);
+        (scenario.seeded(Seed(seed)), limits)
     }
 
     fn prepare(&self, _: u64, drawn: Scenario) -> Result<Scenario, Unavailable> {

@@ -10,6 +10,7 @@ mod evidence;
 mod examples;
 mod fixes;
 mod front_ends;
+mod loose_ends;
 mod origins;
 mod repetitions;
 mod replays;
@@ -179,7 +180,7 @@ impl Search {
         let on_progress = &mut |Count { runs, failed, .. }| progress.push((runs, failed));
         let threaded =
             Threaded { plan: &plan, strategy: Strategy::Portfolio, threads: self.threads, program: None };
-        let summary = threaded.run(&mut results, None, Watch::start(), on_progress, &announce)?.summary;
+        let summary = threaded.run(&mut results, None, None, Watch::start(), on_progress, &announce)?.summary;
 
         progress.dedup();
         let ending = plan.ending(&results, summary.chunks);

@@ -52,7 +52,7 @@ fn a_campaign_leaves_all_that_the_report_of_a_failure_needs() {
         let found = ended.results.groups()[0].shortest;
         let recordings = ended.summary.examples.recordings_of(found);
         let stop = StopFlag::default();
-        let run = ReplayedFailure::of(found, &search.campaign, Strategy::Portfolio, recordings, &stop);
+        let run = ReplayedFailure::of(found, &search.campaign, Strategy::Portfolio, recordings, None, &stop);
         let run = run.unwrap().unwrap();
 
         let heading = &|_: &Capsule, _: Option<&_>| Some(Heading { replay: String::new(), warning: None });

@@ -24,6 +24,7 @@ pub(super) fn failed(signatures: &[&str]) -> FailedRun {
         seed: Seed(0),
         trial: None,
         injection_point: None,
+        message: None,
         property: None,
         signature: signatures.next(),
         other_signatures: signatures.collect(),

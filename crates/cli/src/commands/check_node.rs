@@ -135,6 +135,7 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
 
     let steps = check.steps();
     let width = steps.iter().map(|step| step.name.len()).max().unwrap_or(0);
+    let last = steps.last().copied();
     let programs: Vec<_> = context.programs().collect();
     let mut rows = Vec::new();
     let mut passed = 0;
@@ -165,7 +166,17 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
 
     // A probe may end a process, which its advice explains.
     let loss_warning = context.loss_warning();
-    let design = if passed > 0 { check.design(ending.as_ref(), &programs) } else { Design::default() };
+    let mut design = if passed > 0 { check.design(ending.as_ref(), &programs) } else { Design::default() };
+    if ending.is_none()
+        && let Some((verdict, step)) = Check::late_death(&programs).zip(last)
+    {
+        if args.format == Format::Text {
+            verdict.print(step, width, output)?;
+        }
+        rows.push(verdict.json(step));
+        ending = Some(verdict);
+        design = Design::default();
+    }
 
     if args.format == Format::Json {
         let verdict = ending.as_ref().map_or("PASS", Verdict::word);

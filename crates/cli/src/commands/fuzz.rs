@@ -19,13 +19,13 @@ use crate::{Exit, Failure};
 use core::ops::Range;
 use core::time::Duration;
 use seaworthy_campaign::{
-    AbandonedRun, CANNOT_START, Count, Ending, NewFailure, Overtime, Plan, SavedSummary, Seeds, Shard,
-    Threaded, TimeLimit, Watch, scenario_of, shape_chunks,
+    AbandonedRun, CANNOT_START, Count, Ending, FirstRuns, NewFailure, Overtime, Plan, SavedSummary, Seeds,
+    Shard, Threaded, TimeLimit, Watch, scenario_of, shape_chunks,
 };
-use seaworthy_failure::campaign_results::file::{ResultsFile, build_digest};
+use seaworthy_failure::campaign_results::file::build_digest;
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use seaworthy_failure::report::Replay;
-use seaworthy_failure::words::{counted, shown};
+use seaworthy_failure::words::shown;
 use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_node::Implementation;
 use seaworthy_runner::{IS_OPTIMISED, build};
@@ -82,16 +82,10 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     if code_coverage.is_some_and(|coverage| !coverage.is_declared()) {
         return Err(Failure::new(Exit::Usage, "--cover-profile needs a Go package or a server"));
     }
-    let mut results = match &mut file {
-        Some(file) => {
-            campaign.build = build_digest(context.package_digest());
-            begin(file, begun, campaign.clone(), bound, output)?
-        }
-        None => CampaignResults::new(campaign.clone(), bound),
-    };
-    let earlier_runs = results.runs();
-    let earlier_work = results.runs_and_trials();
-    announce(args, &campaign, earlier_runs, output);
+    if file.is_some() {
+        campaign.build = build_digest(&context.code_digests());
+    }
+    announce(args, &campaign, output);
 
     let counts_kinds = goes_on(args, &campaign);
     // Other nodes are shrunk within seconds.
@@ -120,7 +114,19 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         threads: args.jobs.count(),
         program: context.sole_program(),
     };
-    threaded.check_determinism()?;
+    let FirstRuns { digests, failure: stray } = threaded.check_determinism()?;
+    let mut results = match &mut file {
+        Some(file) => results::begin(
+            file,
+            begun,
+            Campaign { first_digests: digests, ..campaign.clone() },
+            bound,
+            output,
+        )?,
+        None => CampaignResults::new(campaign.clone(), bound),
+    };
+    let earlier_runs = results.runs();
+    let earlier_work = results.runs_and_trials();
 
     let watch = Watch::start();
     let progress = Progress::of_search(bound.map(|bound| bound / shard.count), output);
@@ -133,17 +139,16 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let announcer = Announcer::new(progress.line(), Some(saving), output);
     let announce = &|failure: NewFailure<'_>| announcer.announce(failure);
     let ended =
-        sim_core::catch(|| Ok(threaded.run(&mut results, file, watch, &mut on_progress, announce)?));
+        sim_core::catch(|| Ok(threaded.run(&mut results, file, stray, watch, &mut on_progress, announce)?));
     drop(progress);
-    // The failures of a server took too long to be dropped for an error, even for a bug of ours.
+    // No error drops the failures before it, not even a bug of ours.
     let has_failed = || results.failed().any(|run| !plan.accepted.accepts(run));
-    let (SavedSummary { summary, write_error }, error) = match ended
-        .unwrap_or_else(|panic| Err(Failure::from(panic)))
-    {
-        Ok(summary) => (summary, None),
-        Err(error) if campaign.is_of_opaque_node() && has_failed() => (SavedSummary::default(), Some(error)),
-        Err(error) => return Err(error),
-    };
+    let (SavedSummary { summary, write_error, set_aside }, error) =
+        match ended.unwrap_or_else(|panic| Err(Failure::from(panic))) {
+            Ok(summary) => (summary, None),
+            Err(error) if has_failed() => (SavedSummary::default(), Some(error)),
+            Err(error) => return Err(error),
+        };
 
     let extent = match (args.results.as_deref().zip(write_error), &error) {
         (_, Some(error)) => ended_by(error),
@@ -152,11 +157,18 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
             Extent::Incomplete("the results could not be written, so the campaign ended early".to_string())
         }
         (None, None) if summary.cannot_start => Extent::Incomplete(CANNOT_START.to_string()),
-        (None, None) => extent(plan.ending(&results, summary.chunks), &campaign, args),
+        (None, None) => match summary.conflict.as_ref().zip(set_aside) {
+            Some((conflict, kept)) => Extent::Incomplete(format!(
+                "{conflict}. The earlier results do not count, and are kept as {}; run the same command \
+                 again for the missing runs",
+                shown(&kept)
+            )),
+            None => extent(plan.ending(&results, summary.chunks), &campaign, args),
+        },
     };
     // Before the report: a failure is the last thing on the screen.
     if summary.chunks > 0 {
-        output.detail(&rate(results.runs_and_trials() - earlier_work, watch.elapsed()));
+        output.detail(&rate(results.runs_and_trials().saturating_sub(earlier_work), watch.elapsed()));
     }
     // Shrinking makes more runs, which do not count.
     let profile = code_coverage.map(CodeCoverage::profile);
@@ -340,27 +352,7 @@ fn check_first_run(campaign: &Campaign, strategy: Strategy, seed: u64) -> Result
     Ok(())
 }
 
-/// Begins or resumes a campaign in its results file.
-fn begin(
-    file: &mut ResultsFile,
-    begun: Option<CampaignResults>,
-    campaign: Campaign,
-    bound: Option<u64>,
-    output: &mut Output,
-) -> Result<CampaignResults, Failure> {
-    let name = shown(file.path());
-    let warn = |kept: &Path| {
-        output.warn(&format!(
-            "{name} has the results of another build of this program or of the node: they are kept as {}, \
-             and the campaign starts again",
-            shown(kept)
-        ));
-    };
-
-    file.begin(begun, campaign, bound, warn).map_err(|error| Failure::file(file.path(), error))
-}
-
-fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Output) {
+fn announce(args: &Fuzz, campaign: &Campaign, output: &mut Output) {
     let which = if campaign.seeds.parse::<SeedRange>().is_ok() { "seeds" } else { "campaign seed" };
     output.info(&format!("{which} {}", campaign.seeds));
 
@@ -370,9 +362,6 @@ fn announce(args: &Fuzz, campaign: &Campaign, earlier_runs: u64, output: &mut Ou
         output.info(&format!(
             "looking for up to {SERVER_KINDS_DEFAULT} kinds of failure; --max-fail 1 stops at the first"
         ));
-    }
-    if earlier_runs > 0 {
-        output.info(&format!("resuming after {}", counted(earlier_runs, "run")));
     }
     if !IS_OPTIMISED {
         output.info("this is a debug build; `cargo run --release` is many times faster");

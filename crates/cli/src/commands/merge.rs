@@ -160,7 +160,9 @@ fn read_all<'a>(
         match (results::read(path, flaws, output)?, &mut merged) {
             (Ok(results), None) => merged = Some((results, path)),
             (Ok(results), Some((merged, _))) => {
-                if merged.campaign().is_of_another_build(results.campaign()) {
+                // The results of a user's node are refused instead.
+                let is_builtin = results.campaign().implementation.is_none();
+                if is_builtin && merged.campaign().is_of_another_build(results.campaign()) {
                     flaws.push(Flaw::announced(path, FlawKind::OtherBuild, output));
                 }
                 merged.merge(results).map_err(|error| Failure::file(path, error))?;

@@ -239,6 +239,7 @@ fn look_for_failure(
     capsule: &Capsule,
     recordings: &Recordings,
     args: &Args,
+    nodes: &Nodes<'_>,
     output: &mut Output,
 ) -> Result<FailureStatus, RegressError> {
     if capsule.files.is_empty() {
@@ -252,8 +253,10 @@ fn look_for_failure(
 
     let options = &NearbyOptions::default();
     let search = &mut |runs| nearby::search_in_parallel(capsule, runs, options, output);
-    let checked = nearby::regression_check(options).check(capsule, recordings, search)?;
-    let Regression { reason, replayed, search, .. } = checked.regression;
+    let accepted = &nearby::accepted(capsule, nodes);
+    let checked = nearby::regression_check(options).check(capsule, accepted, recordings, search)?;
+    let Regression { reason, replayed, mut search, .. } = checked.regression;
+    nearby::save_others(capsule, search.as_mut(), options, nodes.context, output);
     let what = if replayed.answer == Answer::Reproduced { replayed.answer.describe(capsule) } else { reason };
     Ok(FailureStatus { replayed, what, search })
 }
@@ -263,17 +266,15 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
     let nodes = Nodes::new(&args.node, context, output)?;
     let capsule = files::read_capsule(path, &nodes)?;
     let recordings = &Recordings::default();
-    let status =
-        look_for_failure(&capsule, recordings, args, output).map_err(|error| Failure::file(path, error))?;
+    let status = look_for_failure(&capsule, recordings, args, &nodes, output)
+        .map_err(|error| Failure::file(path, error))?;
     let FailureStatus { replayed, what, search } = status;
     let standing = Standing::of(&replayed, search.as_ref(), false);
     let exit = Exit::of_replay(standing);
 
     // Without the entries that exist, so that the proposal can replace a wide one.
-    let Scenario { implementation, mutation, name, .. } = &capsule.scenario;
-    let written = (!capsule.scenario.origin.is_drawn()).then_some(name.as_str());
-    let has_bug = mutation.is_some() && written.is_none();
-    let accepted = nodes.accepted(implementation.as_deref(), written, false).without_entries();
+    let has_bug = capsule.scenario.mutation.is_some() && capsule.scenario.origin.is_drawn();
+    let accepted = nearby::accepted(&capsule, &nodes).without_entries();
     let entry = if replayed.answer == Answer::Reproduced && !has_bug && accepted.is_in_use() {
         let run = failed_run(0, &capsule.scenario, capsule.limits(), &replayed.outcome, false, recordings)?;
         accepted.entry_for(&run, accepted.minimal_run(&capsule, recordings)?.as_ref(), None)
@@ -310,7 +311,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "entry": entry,
             "violations": replayed.outcome.violations,
         });
-        capsules::add_search(&mut document, &capsule, &replayed.outcome, search.as_ref());
+        capsules::add_search(&mut document, &capsule, &replayed.outcome, search.as_ref(), &subject.replay);
         report::add_caveats(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
     } else if is_drawn && let Some(played) = played {
@@ -342,6 +343,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         let word = standing.verdict().word();
         let text = notes.iter().fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));
         print_result(&text, exit != Exit::Clean, output)?;
+        capsules::print_others(search.as_ref(), &subject.replay, output)?;
 
         let folder = NearbyOptions::default().capsules;
         let offers =

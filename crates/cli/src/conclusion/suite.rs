@@ -93,8 +93,11 @@ impl<'a> SuiteCheck<'a> {
         let capsule = files::read_capsule(path, self.nodes)?;
         let search =
             &mut |runs| nearby::search(&capsule, runs, self.nearby, &mut self.written, context, output);
-        let checked = nearby::regression_check(self.nearby).check(&capsule, &Recordings::default(), search);
-        let regression = checked.map_err(|error| Failure::file(path, error))?.regression;
+        let accepted = &nearby::accepted(&capsule, self.nodes);
+        let checked =
+            nearby::regression_check(self.nearby).check(&capsule, accepted, &Recordings::default(), search);
+        let mut regression = checked.map_err(|error| Failure::file(path, error))?.regression;
+        nearby::save_others(&capsule, regression.search.as_mut(), self.nearby, context, output);
         let Regression { standing, replayed, search, .. } = &regression;
         let has_passed = *standing == Standing::AsExpected;
 

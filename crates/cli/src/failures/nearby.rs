@@ -4,10 +4,11 @@ use crate::args::NearbyOptions;
 use crate::context::Context;
 use crate::failures::saving::{self, SavedCapsule};
 use crate::failures::shrinking::shrink_with_spinner;
+use crate::nodes::Nodes;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
-use seaworthy_campaign::{NearbyRuns, RegressionCheck};
+use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{Replay, Tool, page};
@@ -22,6 +23,33 @@ use std::path::{Path, PathBuf};
 pub(crate) fn regression_check(options: &NearbyOptions) -> RegressionCheck {
     let nearby_runs = options.nearby.map_or(NearbyRuns::Full, NearbyRuns::Fixed);
     RegressionCheck { nearby_runs, searches_after_impossible_events: false }
+}
+
+/// Returns the failures that the project file accepts in the runs near a capsule.
+pub(crate) fn accepted(capsule: &Capsule, nodes: &Nodes<'_>) -> Accepted {
+    let scenario = &capsule.scenario;
+    let written = (!scenario.origin.is_drawn()).then_some(scenario.name.as_str());
+    nodes.accepted(scenario.implementation.as_deref(), written, false)
+}
+
+/// Writes a capsule of each other failure that the search near a capsule has met.
+pub(crate) fn save_others(
+    capsule: &Capsule,
+    search: Option<&mut NearbySearch>,
+    options: &NearbyOptions,
+    context: &Context,
+    output: &mut Output,
+) {
+    let heading = &saving::headings(context);
+    let destination = Destination { folder: &options.capsules, name: None, heading };
+    for other in search.into_iter().flat_map(|search| &mut search.others) {
+        let Some(scenario) = &other.scenario else { continue };
+        let recordings = &Recordings::default();
+        match save(scenario, &other.outcome, capsule.limits(), recordings, destination, |_| Ok(())) {
+            Ok(saved) => other.capsule = saved.and_then(|saved| SavedCapsule::of(saved, output).path),
+            Err(error) => output.warn(&without_lines(error).concat()),
+        }
+    }
 }
 
 /// Makes up to `runs` runs near a capsule until one has its failure, and writes a capsule of that one, unless

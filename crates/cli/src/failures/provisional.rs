@@ -131,31 +131,30 @@ impl<'a> Announcer<'a> {
         });
     }
 
-    /// Returns each announced failure that the report will not show.
+    /// Returns each announced failure that the results lack.
     pub(crate) fn finish(self, results: &CampaignResults) -> Vec<DroppedFailure> {
         let (_, announced) = self.state.into_inner().unwrap_or_else(PoisonError::into_inner);
         let mut dropped = Vec::new();
         for Announced { signature, seed, is_confirmed } in announced {
-            let fate = if results.failed().any(|run| run.lacks_verdict() && run.full_seed() == seed) {
-                "did not repeat in its replay, so its command and its capsule may give another run"
-            } else if results.failed().any(|run| run.signature == signature) {
+            if results.failed().any(|run| run.signature == signature || run.full_seed() == seed) {
                 continue;
-            } else if is_confirmed {
+            }
+            let fate = if is_confirmed {
                 "is not in the report, because the campaign ended at an earlier run"
             } else {
                 "was still provisional when the campaign ended; to confirm it, run the command in its notice"
             };
-            dropped.push(DroppedFailure { seed, fate });
+            dropped.push(DroppedFailure { seed, fate: fate.to_string() });
         }
         dropped
     }
 }
 
-/// A failure that has had a notice, but is not in the report.
+/// A failure that the report does not show, or that its replay line may not show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DroppedFailure {
     /// Its seed with its trial.
     pub(crate) seed: String,
     /// What became of it, as the end of a sentence.
-    pub(crate) fate: &'static str,
+    pub(crate) fate: String,
 }

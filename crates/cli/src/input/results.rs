@@ -7,7 +7,7 @@ use core::fmt;
 use seaworthy_campaign::comparison::Comparison;
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile, read_lines};
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
-use seaworthy_failure::words::shown;
+use seaworthy_failure::words::{counted, shown};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
@@ -64,10 +64,7 @@ impl fmt::Display for Flaw {
                  clean file."
             ),
             FlawKind::OtherBuild => {
-                write!(
-                    f,
-                    "{path}: another build of this program wrote these results, or the node has changed"
-                )
+                write!(f, "{path}: another build of this program wrote these results")
             }
             FlawKind::PartialBaseline { runs, planned } => write!(
                 f,
@@ -113,6 +110,31 @@ pub(crate) fn open(
         }
         Failure::file(path, error)
     })
+}
+
+/// Begins or resumes a campaign in its results file.
+pub(crate) fn begin(
+    file: &mut ResultsFile,
+    begun: Option<CampaignResults>,
+    campaign: Campaign,
+    bound: Option<u64>,
+    output: &mut Output,
+) -> Result<CampaignResults, Failure> {
+    let name = shown(file.path());
+    let warn = |kept: &Path| {
+        output.warn(&format!(
+            "{name} has the results of another build of this program or of the node: they are kept as {}, \
+             and the campaign starts again",
+            shown(kept)
+        ));
+    };
+
+    let results =
+        file.begin(begun, campaign, bound, warn).map_err(|error| Failure::file(file.path(), error))?;
+    if results.runs() > 0 {
+        output.info(&format!("resuming after {}", counted(results.runs(), "run")));
+    }
+    Ok(results)
 }
 
 /// The results of an earlier build, which `--baseline` names.

@@ -81,6 +81,12 @@ impl<'a> Check<'a> {
         }
     }
 
+    /// Returns the failure of a node whose process has died after its last step, in a probe of its design.
+    pub(crate) fn late_death(programs: &[&Program]) -> Option<Verdict> {
+        let ObservedMistake { mistake, what } = unrepeated_death(programs)?;
+        Some(Verdict::Failed(Report { mistake, what, log: Vec::new(), advice: Vec::new(), command: None }))
+    }
+
     /// Returns the advice on the node's design. `ending` is the verdict of the step that has ended the check
     /// early: after most mistakes, no run can be trusted.
     pub(crate) fn design(self, ending: Option<&Verdict>, programs: &[&Program]) -> Design {
@@ -166,6 +172,8 @@ fn take(
     let is_slow = rule == Some(RuleId::EventLimit) || (finding.is_some() && has_lost_process);
     // A node that is not deterministic can fail any step in any way, so that mistake comes first.
     let unsteady = muted(programs, || if is_slow { None } else { determinism::check(&evidence) });
+    // A death that does not recur may have hit any of these runs, and makes the node only seem unsteady.
+    let unsteady = unrepeated_death(programs).or(unsteady);
     let may_have_remedy = unsteady.is_none() && !is_slow;
     let Some(ObservedMistake { mistake, what }) = unsteady.or(finding) else {
         return Ok(Verdict::without_mistake(evidence.outcome));
@@ -195,6 +203,11 @@ fn take(
         advice,
         command: Some(command),
     }))
+}
+
+/// Returns the mistake of a program whose process has died, although a new one survives the same events.
+fn unrepeated_death(programs: &[&Program]) -> Option<ObservedMistake> {
+    programs.iter().find_map(|program| program.unrepeated_death()).map(|what| Mistake::Panic.because(what))
 }
 
 /// Drops the standard error of programs during experiments that the user has not asked for.

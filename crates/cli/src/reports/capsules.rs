@@ -3,11 +3,12 @@
 use crate::terminal::output::Output;
 use seaworthy_campaign::Accepted;
 use seaworthy_failure::capsule::{
-    Answer, Capsule, MinimalReproduction, NearbySearch, Standing, stored_files,
+    Answer, Capsule, MinimalReproduction, NearbySearch, OtherFailure, Standing, stored_files,
 };
-use seaworthy_failure::words::counted;
+use seaworthy_failure::report::{self, Replay};
+use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::Outcome;
-use seaworthy_scenario::Scenario;
+use seaworthy_scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -88,19 +89,64 @@ pub(crate) fn word(answer: &Answer, standing: Standing) -> &'static str {
     }
 }
 
+/// Returns the command that replays another failure of a search, if it has a capsule.
+pub(crate) fn replay_line(other: &OtherFailure, replay: &Replay) -> Option<String> {
+    Some(Replay { capsule: Some(other.capsule.clone()?), ..replay.clone() }.command("replay", None))
+}
+
+/// Prints the other failures of a search. `replay` has the options of the capsule near which they are.
+pub(crate) fn print_others(
+    search: Option<&NearbySearch>,
+    replay: &Replay,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    for other in search.iter().flat_map(|search| &search.others) {
+        let violation = other.violation();
+        let runs = counted(other.runs, "nearby run");
+        output.line(&format!(
+            "  {} in {runs}, such as seed {}",
+            violation.property,
+            Seed(other.outcome.seed)
+        ))?;
+
+        let mut lines = report::finding(violation);
+        lines.extend(other.capsule.iter().map(|path| format!("  capsule: {}", shown(path))));
+        for line in lines {
+            output.line(&format!("  {line}"))?;
+        }
+        if let Some(line) = replay_line(other, replay) {
+            output.line(&format!("replay: {line}"))?;
+        }
+    }
+    Ok(())
+}
+
 /// Adds the result of a search, and the binaries of a run that are not those of its capsule.
 pub(crate) fn add_search(
     document: &mut Value,
     capsule: &Capsule,
     run: &Outcome,
     search: Option<&NearbySearch>,
+    replay: &Replay,
 ) {
+    let describe = |other: &OtherFailure| {
+        json!({
+            "property": other.violation().property,
+            "signatures": other.signatures(),
+            "violations": other.outcome.violations,
+            "count": other.runs,
+            "seed": Seed(other.outcome.seed),
+            "capsule": other.capsule.as_ref().map(|path| path.to_string_lossy()),
+            "replay": replay_line(other, replay),
+        })
+    };
     if let Some(search) = search {
         document["nearby"] = json!({
             "runs": search.runs,
             "is_found": search.found.is_some(),
             "capsule": search.capsule.as_ref().map(|path| path.to_string_lossy()),
             "other_failures": search.other_failures,
+            "failures": Vec::from_iter(search.others.iter().map(describe)),
         });
     }
     if !capsule.files.is_empty() {

@@ -8,10 +8,11 @@ use crate::reports::{capsules, warnings};
 use crate::terminal::output::Output;
 use core::time::Duration;
 use quick_junit::TestCase;
-use seaworthy_failure::capsule::{Answer, Capsule, Regression, Replayed, Standing};
-use seaworthy_failure::report::{self, Sentences};
+use seaworthy_failure::capsule::{Answer, Capsule, OtherFailure, Regression, Replayed, Standing};
+use seaworthy_failure::report::{self, Replay, Sentences};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_runner::Verdict;
+use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 use std::path::Path;
 
@@ -24,7 +25,7 @@ pub(crate) fn print_row(path: &Path, result: &CapsuleResult, output: &mut Output
         Ok(checked) => checked,
         Err(failure) => return output.line(&format!("{} {}", Verdict::Failed.word(), failure.message)),
     };
-    let Regression { standing, reason, .. } = &checked.regression;
+    let Regression { standing, reason, search, .. } = &checked.regression;
     let has_passed = *standing == Standing::AsExpected;
     let caveats = checked.caveats.clone().unwrap_or_default();
     if output.quiet && has_passed && !caveats.is_urgent() {
@@ -33,7 +34,8 @@ pub(crate) fn print_row(path: &Path, result: &CapsuleResult, output: &mut Output
 
     let word = if has_passed { "ok  " } else { standing.verdict().word() };
     output.line(&warnings::row(format!("{word} {}  {reason}", shown(path)), &caveats))?;
-    output.offer(&checked.inspection_lines)
+    output.offer(&checked.inspection_lines)?;
+    capsules::print_others(search.as_ref(), &checked.replay, output)
 }
 
 /// Returns the lines below those of the capsules.
@@ -50,7 +52,7 @@ pub(crate) fn summary(conclusion: &Conclusion, counts: Counts) -> String {
 
 /// Returns the result of a capsule as JSON.
 pub(crate) fn json_row(path: &Path, result: &CapsuleResult) -> Value {
-    let CheckedCapsule { capsule, regression, caveats, .. } = match result {
+    let CheckedCapsule { capsule, regression, caveats, replay, .. } = match result {
         Ok(checked) => checked,
         Err(failure) => {
             return json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
@@ -64,7 +66,7 @@ pub(crate) fn json_row(path: &Path, result: &CapsuleResult) -> Value {
         "verdict": standing.verdict().word(),
         "as_it_should": *standing == Standing::AsExpected,
     });
-    capsules::add_search(&mut row, capsule, &replayed.outcome, search.as_ref());
+    capsules::add_search(&mut row, capsule, &replayed.outcome, search.as_ref(), replay);
     if caveats.is_some() {
         report::add_caveats(&mut row, None, &replayed.outcome);
     }
@@ -98,9 +100,10 @@ pub(crate) fn add_to_junit(report: &mut junit::Report, path: &Path, result: &Cap
 }
 
 fn test(path: &Path, checked: &CheckedCapsule) -> TestCase {
-    let Regression { standing, reason, replayed, .. } = &checked.regression;
+    let Regression { standing, reason, replayed, search } = &checked.regression;
     let name = checked.capsule.violation.label();
     let replay = checked.replay.command("replay", None);
+    let must_fail = checked.capsule.scenario.mutation.is_some();
 
     match standing {
         Standing::AsExpected => junit::passed(name, reason),
@@ -108,9 +111,24 @@ fn test(path: &Path, checked: &CheckedCapsule) -> TestCase {
             junit::error(name, &format!("{reason}\nreplay: {replay}"))
         }
         Standing::Unexpected | Standing::NotReproduced => {
-            let text = failure_text(&checked.capsule, replayed, reason).with("replay", replay);
-            junit::failed(name, &[text.with("capsule", shown(path))])
+            let others = search.iter().flat_map(|search| &search.others);
+            let mut texts = Vec::from_iter(others.map(|other| other_text(other, &checked.replay)));
+            if texts.is_empty() || Standing::of(replayed, None, must_fail) != Standing::AsExpected {
+                let text = failure_text(&checked.capsule, replayed, reason).with("replay", replay);
+                texts.insert(0, text.with("capsule", shown(path)));
+            }
+            junit::failed(name, &texts)
         }
+    }
+}
+
+/// Describes another failure of a nearby run for the JUnit report.
+fn other_text(other: &OtherFailure, replay: &Replay) -> FailureText {
+    let text = FailureText::of(other.violation()).with("nearby runs of this kind", other.runs);
+    let text = text.with("seed", Seed(other.outcome.seed));
+    match other.capsule.as_ref().zip(capsules::replay_line(other, replay)) {
+        Some((path, line)) => text.with("replay", line).with("capsule", shown(path)),
+        None => text,
     }
 }
 

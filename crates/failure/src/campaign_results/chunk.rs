@@ -33,6 +33,10 @@ pub struct FailedRun {
     /// The signatures of its further violations, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_signatures: Vec<Signature>,
+    /// The words of its failure in a user's code, which a replay may not show again. A run without a verdict
+    /// has those of the failure that its replay did not confirm. Older results lack them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub message: Option<Message>,
     /// Whether it fails in the same way without the campaign's injected bug. False if the campaign has none.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub fails_without_bug: bool,
@@ -53,6 +57,17 @@ pub struct FailedRun {
     /// The digest of the run, as `replay` takes it.
     #[serde(with = "crate::fingerprint::as_text")]
     pub digest: Fingerprint,
+}
+
+/// The words of a failure. They may quote addresses, which differ between equal runs, so all are equal.
+#[derive(Clone, Debug, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Message(pub String);
+
+impl PartialEq for Message {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
 }
 
 impl FailedRun {
@@ -107,6 +122,17 @@ pub struct Trials {
     pub failed: Vec<FailedRun>,
     /// What they and the runs have learned.
     pub aiming: TrialPlanner,
+    /// Whether the planner that chose them had no further one. Older results lack it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_finished: Option<bool>,
+}
+
+impl Trials {
+    /// Stores the planner after a run or a trial, and whether it is done.
+    pub fn set_planner(&mut self, planner: TrialPlanner) {
+        self.is_finished = Some(planner.is_done());
+        self.aiming = planner;
+    }
 }
 
 impl Chunk {
@@ -125,10 +151,11 @@ impl Chunk {
         self.trials.as_ref().map_or(0, |trials| trials.tally.runs + trials.failed.len() as u64)
     }
 
-    /// Returns whether no further trial would follow its runs.
+    /// Returns whether no further trial would have followed its runs, in the version that made them.
     #[must_use]
     pub fn has_all_trials(&self) -> bool {
-        self.trials.as_ref().is_none_or(|trials| trials.aiming.is_done())
+        let Some(trials) = &self.trials else { return true };
+        trials.is_finished.unwrap_or_else(|| trials.aiming.was_done_in_older_results())
     }
 
     /// Returns a value that grows with each run and each trial.

@@ -17,13 +17,14 @@ pub const LINE_MAX: u64 = 1 << 30;
 /// The first bytes of every results file.
 const BEGIN: &[u8] = b"{\"campaign\":";
 
-/// Returns a hash of this program and its Go package, which is the same on every machine that runs them.
-pub fn build_digest(package_digest: Option<&str>) -> Option<String> {
+/// Returns a hash of this program and the code of its nodes, which is the same on every machine that runs
+/// them.
+pub fn build_digest(code_digests: &[String]) -> Option<String> {
     let program = std::fs::read(std::env::current_exe().ok()?).ok()?;
     let mut digest = sim_core::Digest::new();
     digest.bytes(&program);
-    if let Some(package) = package_digest {
-        digest.text(package);
+    for code in code_digests {
+        digest.text(code);
     }
     Some(format!("{:016x}", digest.value()))
 }
@@ -121,7 +122,7 @@ impl ResultsFile {
 
         let results = match begun {
             None => CampaignResults::new(campaign, bound),
-            Some(begun) if campaign.is_of_another_build(begun.campaign()) => {
+            Some(begun) if !can_resume(&campaign, begun.campaign()) => {
                 let kept = self.set_aside(begun.campaign())?;
                 on_set_aside(&kept);
                 CampaignResults::new(campaign, bound)
@@ -136,6 +137,13 @@ impl ResultsFile {
         self.cut()?;
         self.write(&first)?;
         Ok(results)
+    }
+
+    /// Keeps the file under another name, which it returns, and writes `results` in its place.
+    pub fn restart(&mut self, results: &CampaignResults) -> Result<PathBuf, FileError> {
+        let kept = self.set_aside(results.campaign())?;
+        self.write(&results.text())?;
+        Ok(kept)
     }
 
     /// Renames the file, and opens a new one in its place.
@@ -199,15 +207,23 @@ impl ResultsFile {
         }
     }
 
-    /// Syncs the file to disk.
+    /// Appends what the campaign has seen outside its chunks, and syncs the file to disk.
     pub fn finish(mut self, results: &CampaignResults) -> Result<(), FileError> {
         self.restore(results)?;
+        self.write(&results.loose_ends_line())?;
         match self.file.as_file().sync_all() {
             // Pipes and devices cannot be synced.
             Err(error) if error.kind() != ErrorKind::InvalidInput => Err(error.into()),
             _ => Ok(()),
         }
     }
+}
+
+/// Returns whether the runs of a `stored` campaign count for this one. Those of a user's node count only if
+/// their build is known.
+fn can_resume(campaign: &Campaign, stored: &Campaign) -> bool {
+    let is_known = stored.implementation.is_none() || stored.build.is_some() || campaign.build.is_none();
+    is_known && !campaign.is_of_another_build(stored)
 }
 
 /// Locks a file that was opened at `path`, until the process ends. File systems without locks are accepted.

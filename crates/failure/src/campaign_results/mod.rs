@@ -10,20 +10,23 @@ mod features;
 mod figures;
 #[cfg(feature = "campaigns")]
 pub mod file;
+mod loose_ends;
 mod read;
 #[cfg(test)]
 mod tests;
 
 #[doc(hidden)]
 pub use crate::compat::in_campaign_results::{Found, Ledger, LedgerError};
-pub use chunk::{Chunk, FailedRun, Trials};
+pub use chunk::{Chunk, FailedRun, Message, Trials};
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;
 pub use figures::{Figure, MEASURED_RUNS_MAX, RunFigures};
+pub use loose_ends::OverlongRun;
 pub use read::{Reader, ResultsError};
 
 use crate::SIM_VERSION;
 use core::num::NonZeroU8;
+use loose_ends::LooseEnds;
 use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
@@ -48,10 +51,13 @@ pub struct Campaign {
     pub sim_version: u32,
     /// The version of the program that began it.
     pub tool_version: String,
-    /// A hash of the program that ran it. `None` for results of the first release, and for merged results of
-    /// several builds.
+    /// A hash of the program that ran it, and of its node's code. `None` for results of the first release,
+    /// and for merged results of several builds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub build: Option<String>,
+    /// For a node in a child process: the digests of the first runs, which may show what `build` misses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub first_digests: Vec<String>,
     /// The campaign's seed, or its range of seeds.
     pub seeds: String,
     /// The name of the strategy that draws scenarios.
@@ -100,6 +106,7 @@ impl Campaign {
             sim_version: SIM_VERSION,
             tool_version,
             build: None,
+            first_digests: Vec::new(),
             seeds,
             strategy,
             scenario,
@@ -152,6 +159,7 @@ impl Campaign {
         self.sim_version != other.sim_version
             || self.tool_version != other.tool_version
             || builds.is_some_and(|(one, other)| one != other)
+            || self.first_digests.iter().zip(&other.first_digests).any(|(one, other)| one != other)
     }
 
     /// Lists the differences from another campaign, such as `seed 0x1 there, 0x2 here`. The build is not one
@@ -214,6 +222,7 @@ pub struct CampaignResults {
     /// The planned number of runs, or `None` if the campaign runs until its time is up.
     bound: Option<u64>,
     chunks: BTreeMap<u64, Chunk>,
+    loose_ends: LooseEnds,
 }
 
 /// Failures that most likely have the same cause.
@@ -229,7 +238,7 @@ impl CampaignResults {
     /// Creates empty results.
     #[must_use]
     pub const fn new(campaign: Campaign, bound: Option<u64>) -> Self {
-        Self { campaign, bound, chunks: BTreeMap::new() }
+        Self { campaign, bound, chunks: BTreeMap::new(), loose_ends: LooseEnds::NONE }
     }
 
     /// Returns the campaign.
@@ -317,16 +326,25 @@ impl CampaignResults {
     ///
     /// # Errors
     ///
-    /// If the results belong to another campaign, or the same runs have different results.
+    /// If the results belong to another campaign or to another build of a user's node, or if the same runs
+    /// have different results.
     pub fn merge(&mut self, other: Self) -> Result<(), ResultsError> {
         let differences = self.campaign.differences(&other.campaign);
         if !differences.is_empty() {
             return Err(ResultsError::of_another(&differences));
         }
+        if self.campaign.implementation.is_some() && self.campaign.is_of_another_build(&other.campaign) {
+            return Err(ResultsError::of_another_build(self.campaign.node()));
+        }
         if self.campaign.build != other.campaign.build {
             self.campaign.build = None;
         }
+        if self.campaign.first_digests.len() < other.campaign.first_digests.len() {
+            self.campaign.first_digests = other.campaign.first_digests;
+        }
+
         self.extend(other.bound);
+        self.add_loose_ends(other.loose_ends);
         for chunk in other.chunks.into_values() {
             self.add(chunk)?;
         }
@@ -372,9 +390,9 @@ impl CampaignResults {
         tally
     }
 
-    /// Returns the failed runs and trials in order.
+    /// Returns the failed runs and trials in order, and then those that have joined no chunk.
     pub fn failed(&self) -> impl Iterator<Item = &FailedRun> {
-        self.chunks().flat_map(Chunk::all_failed)
+        self.chunks().flat_map(Chunk::all_failed).chain(self.strays())
     }
 
     /// Returns the failures that count for rates and comparisons. Trials depend on what came before them.

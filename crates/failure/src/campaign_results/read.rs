@@ -1,5 +1,6 @@
 //! Reads and writes results: a line for the campaign, then a line for each chunk in the order of completion.
 
+use super::loose_ends::LooseEnds;
 use super::{CHUNKS_MAX, Campaign, CampaignResults, Chunk, FailedRun};
 use core::fmt;
 use seaworthy_scenario::{DocumentError, parse_document};
@@ -32,6 +33,13 @@ impl ResultsError {
     pub(super) fn of_another(differences: &[String]) -> Self {
         Self(format!("these results are from another campaign: {}", differences.join("; ")))
     }
+
+    pub(super) fn of_another_build(node: &str) -> Self {
+        Self(format!(
+            "these results are from another build of {node} or of this program, so their runs do not count \
+             for the same code: merge the files of each build apart, or run the shards again with one build"
+        ))
+    }
 }
 
 /// A line of the file.
@@ -41,6 +49,7 @@ enum Line {
     Campaign(Campaign),
     Bound(Option<u64>),
     Chunk(Box<Chunk>),
+    LooseEnds(LooseEnds),
 }
 
 /// The usual line, for `serde_json`. That is much faster than `parse_document`, which finds the position of
@@ -103,10 +112,15 @@ impl CampaignResults {
         Line::Bound(self.bound).text()
     }
 
+    /// Returns the line with what the campaign has seen outside its chunks. It is empty if there is nothing.
+    pub(super) fn loose_ends_line(&self) -> String {
+        self.open_ends().map(|open| Line::LooseEnds(open).text()).unwrap_or_default()
+    }
+
     /// Returns the whole file, with the chunks in order.
     #[must_use]
     pub fn text(&self) -> String {
-        self.chunks().fold(self.head(), |text, chunk| text + &chunk.line())
+        self.chunks().fold(self.head(), |text, chunk| text + &chunk.line()) + &self.loose_ends_line()
     }
 
     /// Reads results. Ignores an incomplete last line, which a killed campaign can leave.
@@ -174,6 +188,12 @@ impl Reader {
             }
             (_, None) => return Err(wrong("expected the campaign".to_string())),
             (Line::Bound(bound), Some(results)) => results.extend(bound),
+            (Line::LooseEnds(ends), Some(results)) => {
+                if !ends.is_plausible(results.campaign.runs_per_chunk()) {
+                    return Err(wrong("the number of a run is too large".to_string()));
+                }
+                results.add_loose_ends(ends);
+            }
             (Line::Chunk(chunk), Some(results)) => {
                 if !chunk.is_plausible(&results.campaign) {
                     let what = format!("the numbers of chunk {} are inconsistent{advice}", chunk.number);

@@ -21,6 +21,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
     let found = FailedRun {
         trial: None,
         injection_point: None,
+        message: None,
         run: begin,
         seed: Seed(number),
         property: Some(Property::LogMatching),

@@ -13,6 +13,7 @@ mod describe;
 mod files;
 mod keep;
 mod nearby;
+mod other_failure;
 mod read;
 mod regress;
 mod replay;
@@ -31,6 +32,8 @@ pub use keep::{KeepError, keep};
 #[doc(hidden)]
 pub use keep::{replace, write};
 pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
+#[doc(hidden)]
+pub use other_failure::OtherFailure;
 pub use read::CapsuleError;
 pub use regress::{RegressError, Regression, Standing};
 pub use replay::{Answer, Replayed};

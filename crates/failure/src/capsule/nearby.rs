@@ -6,13 +6,12 @@
 
 use super::Capsule;
 use super::basis::Basis;
-use crate::determinism;
+use super::other_failure::{OtherFailure, as_near, real_violation};
 use crate::recordings::Recordings;
-use crate::shrink::as_it_ran;
 use core::fmt;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{Outcome, Unavailable, Verdict};
 use seaworthy_scenario::{
     CrashAt, DeliverOne, End, Expect, KillAt, OperationRef, Scenario, Seed, Sleep, Step,
 };
@@ -44,14 +43,12 @@ pub enum Nearby {
 
 impl Nearby {
     /// Returns what a run shows that does not have the failure of the capsule.
-    fn of_other(outcome: &Outcome) -> Self {
+    pub(super) fn of_other(outcome: &Outcome) -> Self {
         if matches!(outcome.verdict, Verdict::Undecided | Verdict::Withheld) {
             return Self::Undecided;
         }
 
-        // The expectations of a file need not hold in a varied run.
-        let other = outcome.violation().filter(|found| !found.is_failed_step());
-        other.map_or(Self::Passes, |found| Self::FailsOtherwise(found.property))
+        real_violation(outcome).map_or(Self::Passes, |found| Self::FailsOtherwise(found.property))
     }
 }
 
@@ -72,13 +69,16 @@ pub struct NearbySearch {
     pub other_properties: BTreeSet<Property>,
     /// The number of runs that are [undecided](Nearby::Undecided).
     pub undecided: u64,
+    /// The other failures that fail the check: all but those that need an injected bug, or are accepted.
+    #[doc(hidden)]
+    pub others: Vec<OtherFailure>,
 }
 
 impl NearbySearch {
-    /// Adds the next run.
-    #[doc(hidden)]
-    pub fn add(&mut self, run: Nearby) {
+    /// Adds the next run, with its other failure.
+    fn add(&mut self, run: Nearby, other: Option<OtherFailure>) {
         self.runs += 1;
+        self.others.extend(other);
 
         match run {
             Nearby::Passes => {}
@@ -115,7 +115,9 @@ impl fmt::Display for NearbySearch {
 
         let names: Vec<&str> = self.other_properties.iter().map(|property| property.name()).collect();
         let names = names.join(", ");
-        write!(f, "; another failure in {} of them ({names}), which `fuzz` can find", self.other_failures)
+        let excuse =
+            if self.others.is_empty() { ", which is accepted or needs the injected bug" } else { "" };
+        write!(f, "; another failure in {} of them ({names}){excuse}", self.other_failures)
     }
 }
 
@@ -145,7 +147,8 @@ impl Capsule {
         let mut search = NearbySearch::default();
         while search.runs < runs && search.found.is_none() {
             on_progress(search.runs);
-            search.add(self.run_nearby(search.runs)?);
+            let (run, other) = self.try_nearby(search.runs)?;
+            search.add(run, other);
         }
 
         Ok(search)
@@ -158,44 +161,30 @@ impl Capsule {
     ///
     /// When the scenario names a node or an injected bug that this build does not have.
     pub fn run_nearby(&self, number: u64) -> Result<Nearby, Unavailable> {
+        self.try_nearby(number).map(|(run, _)| run)
+    }
+
+    /// Does the same, and also returns the run if it has another failure that counts.
+    fn try_nearby(&self, number: u64) -> Result<(Nearby, Option<OtherFailure>), Unavailable> {
         let scenario = self.nearby(number).derived();
-        if self.lacks_verdict() {
+        let outcome = if self.lacks_verdict() {
             let outcome = self.replay_without_verdict(&scenario, &Recordings::default())?.outcome;
-            if !self.breaks(&outcome) {
-                return Ok(Nearby::of_other(&outcome));
+            if self.breaks(&outcome) {
+                return Ok((Nearby::StillFails(Box::new((outcome, Some(scenario)))), None));
             }
-            return Ok(Nearby::StillFails(Box::new((outcome, Some(scenario)))));
-        }
-
-        let limits = self.limits();
-        let run = || Run::unchecked(&scenario).limits(limits).manner(Manner::AsNear(Nearest::Oldest));
-        let outcome = run().run_for_report()?;
-        if !self.breaks_nearby(&outcome) {
-            determinism::confirm_by(run(), &scenario, &outcome)?;
-            return Ok(Nearby::of_other(&outcome));
-        }
-
-        // A capsule needs a scenario that fails when it runs to the letter. Mostly that is the same run, and
-        // so confirms it.
-        let to_the_letter = |scenario: Scenario| -> Result<_, Unavailable> {
-            let strict = determinism::replay(&scenario, limits, &outcome).run()?;
-            if !self.breaks_nearby(&strict) {
-                return Ok(None);
+            if outcome.violation().is_none() {
+                return Ok((Nearby::of_other(&outcome), None));
             }
-            if strict.digest != outcome.digest {
-                determinism::confirm_by(determinism::replay(&scenario, limits, &strict), &scenario, &strict)?;
-            }
-            Ok(Some(Nearby::StillFails(Box::new((strict, Some(scenario))))))
+            outcome
+        } else {
+            as_near(self, &scenario).run_for_report()?
         };
-        if let Some(found) = to_the_letter(scenario.clone())? {
-            return Ok(found);
-        }
-        if let Some(found) = as_it_ran(&scenario, limits)?.map(to_the_letter).transpose()?.flatten() {
-            return Ok(found);
-        }
 
-        determinism::confirm_by(run(), &scenario, &outcome)?;
-        Ok(Nearby::StillFails(Box::new((outcome, None))))
+        if !self.lacks_verdict() && self.breaks_nearby(&outcome) {
+            let found = self.to_the_letter(&scenario, outcome, |strict| self.breaks_nearby(strict))?;
+            return Ok((Nearby::StillFails(Box::new(found)), None));
+        }
+        Ok((Nearby::of_other(&outcome), self.other_failure(&scenario, outcome)?))
     }
 
     /// Returns whether a nearby run has the failure. Its fatal line does not count: that may be only the last
@@ -318,10 +307,10 @@ impl Capsule {
 
         let mut search = NearbySearch::default();
         let mut failure = None;
-        let run = |number| Some(self.run_nearby(number));
+        let run = |number| Some(self.try_nearby(number));
         in_order(runs, threads, run, |_, result| {
             match result {
-                Ok(run) => search.add(run),
+                Ok((run, other)) => search.add(run, other),
                 Err(error) => failure = Some(error),
             }
 

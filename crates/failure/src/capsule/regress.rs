@@ -58,6 +58,7 @@ impl Standing {
             || search.is_some_and(|search| why_undecided(search.undecided, search.runs).is_some());
 
         match replayed.answer {
+            _ if search.is_some_and(|search| !search.others.is_empty()) => Self::Unexpected,
             _ if replayed.outcome.lacks_verdict() => Self::NoVerdict,
             Answer::Fixed if is_undecided => Self::Undecided,
             Answer::Reproduced | Answer::StillFails if must_fail => Self::AsExpected,

@@ -1,10 +1,9 @@
 //! Why a run is not reproduced.
 
-use crate::determinism::{ADVICE, Nondeterminism};
+use crate::determinism::Nondeterminism;
 use crate::fingerprint::Divergence;
 use core::fmt;
 use seaworthy_runner::Unavailable;
-use seaworthy_scenario::Seed;
 
 /// Why a run is not reproduced.
 #[derive(Debug)]
@@ -14,9 +13,9 @@ pub enum ReplayError {
     /// Two runs in this process differ.
     NotDeterministic(Nondeterminism),
     /// The run lacks the digest of its replay line.
-    OtherDigest { found: u64, expected: u64, divergence: Divergence, cause: Option<Nondeterminism> },
-    /// The run differs from the one in the results of a campaign. `run` counts from 0.
-    OtherRun { run: u64, seed: Seed, node: Option<String>, divergence: Divergence },
+    OtherDigest { found: u64, expected: u64, divergence: Divergence, cause: Option<Box<Nondeterminism>> },
+    /// A run of the built-in node differs from the one in the results of a campaign. `run` counts from 0.
+    OtherRun { run: u64, divergence: Divergence },
 }
 
 impl fmt::Display for ReplayError {
@@ -33,12 +32,8 @@ impl fmt::Display for ReplayError {
                 let inputs = "the scenario file, the node, the build, the host's libraries or the options";
                 write!(f, "{divergence}\n  {inputs} differ from those that printed the digest")
             }
-            Self::OtherRun { run, seed, node, divergence } => {
-                write!(f, "run {} is not reproduced: {divergence}", run + 1)?;
-                let Some(node) = node else { return Ok(()) };
-
-                write!(f, "\n  {node} has changed since that run (seed {seed}), or is not deterministic")?;
-                write!(f, "\n  {ADVICE}")
+            Self::OtherRun { run, divergence } => {
+                write!(f, "run {} is not reproduced: {divergence}", run + 1)
             }
         }
     }

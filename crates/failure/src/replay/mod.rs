@@ -105,7 +105,7 @@ impl Subject {
             recordings.confirm_always(&self.scenario, self.limits, outcome)?;
             None
         } else {
-            Nondeterminism::between(&self.scenario, outcome, &self.run()?)
+            Nondeterminism::between(&self.scenario, outcome, &self.run()?).map(Box::new)
         };
         Err(ReplayError::OtherDigest { found: outcome.digest, expected: expected.digest, divergence, cause })
     }

@@ -23,6 +23,7 @@ pub fn log_lines(outcome: &Outcome, nodes: u16) -> Vec<String> {
     let suspect = match finding.hindrance() {
         // The finding quotes the event, which is not part of a log.
         None | Some(Hindrance::Events | Hindrance::EventFlood) => return Vec::new(),
+        Some(Hindrance::Host) => return Vec::new(),
         Some(Hindrance::Client(client)) => Some(client),
         Some(_) => finding.node,
     };

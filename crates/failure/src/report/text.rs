@@ -127,7 +127,9 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
         vec![format!("{verdict}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
     lines.extend(gist(scenario, outcome, violation));
-    lines.extend(violation.hindrance().map(|hindrance| format!("  {}", hindrance.excuse())));
+    // The finding about a replay may quote the excuse already.
+    let excuse = violation.hindrance().map(Hindrance::excuse).filter(|it| !violation.what.contains(it));
+    lines.extend(excuse.map(|excuse| format!("  {excuse}")));
     lines.extend(location(scenario, violation).map(|location| format!("  the step is at {location}")));
     lines.extend(cause.as_ref().map(|cause| format!("  cause: {}", clipped(cause))));
     if property.is_inner() && outcome.recognition.as_ref().is_some_and(|it| it.events.is_some()) {

@@ -6,6 +6,7 @@ mod pipeline;
 pub use pipeline::Pipeline;
 
 use crate::child::{Child, Fault};
+use crate::code;
 use crate::console::{Console, details};
 use crate::loss::Death;
 use crate::wire::{self, Greeting};
@@ -37,6 +38,10 @@ pub struct Program {
     /// The findings that cost a process, by the digest of the node's events. A report repeats a run several
     /// times, and need not wait for the same hang again.
     pub(crate) losses: Mutex<BTreeMap<u64, Death>>,
+    /// The exits of pipelines that no run has reported yet, by the same digest. One at `hello` has none.
+    pub(crate) pipeline_exits: Mutex<BTreeMap<Option<u64>, Problem>>,
+    /// The first death that a new process did not repeat.
+    pub(crate) unrepeated_death: OnceLock<String>,
     /// The number of lost processes, by cause.
     lost: Mutex<BTreeMap<String, u64>>,
     /// Why no further process can be started.
@@ -103,6 +108,8 @@ impl Program {
             workers: Mutex::new(vec![(this_thread(), Arc::new(Mutex::new(worker)))]),
             console: Mutex::new(console),
             losses: Mutex::default(),
+            pipeline_exits: Mutex::default(),
+            unrepeated_death: OnceLock::new(),
             lost: Mutex::default(),
             outage: Arc::default(),
         }))
@@ -135,10 +142,32 @@ impl Program {
     }
 
     /// Returns how many processes were lost so far, by cause, such as "the program exited with code 1". This
-    /// includes the losses that did not recur in a new process, and so are in no violation.
+    /// includes the hangs that did not recur in a new process, and so are in no violation.
     #[must_use]
     pub fn lost_processes(&self) -> BTreeMap<String, u64> {
         lock(&self.lost).clone()
+    }
+
+    /// Describes the first death that a new process did not repeat, if there was one.
+    #[must_use]
+    pub fn unrepeated_death(&self) -> Option<&str> {
+        self.unrepeated_death.get().map(String::as_str)
+    }
+
+    /// Returns the cause of an exit that no run has reported, because its pipeline's runs were not repeated
+    /// or no event was due.
+    #[must_use]
+    pub fn unreported_exit(&self) -> Option<String> {
+        lock(&self.pipeline_exits).values().next().map(|(what, _)| what.clone())
+    }
+
+    /// Returns a hash of the command and of the code that it runs. Call it before the first run: a process
+    /// loads more later.
+    #[must_use]
+    pub fn code_digest(&self) -> String {
+        let shell = lock(&self.worker()).child.as_ref().map(Child::shell_id);
+        let directory = self.directory.as_deref().unwrap_or_else(|| Path::new("."));
+        format!("{:016x}", code::digest(&self.command, directory, shell))
     }
 
     /// Records that a fault cost a process. After one was abandoned, no other is started.
@@ -156,7 +185,8 @@ impl Program {
     }
 
     /// Returns whether all further runs end with an error.
-    pub(crate) fn is_out(&self) -> bool {
+    #[must_use]
+    pub fn is_out(&self) -> bool {
         self.outage.get().is_some()
     }
 

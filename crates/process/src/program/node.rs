@@ -1,17 +1,18 @@
 //! A node in a child process.
 //!
 //! A node keeps its events, so that it can be rebuilt in another process. A lost process then takes only the
-//! guilty node with it. And a hang or an exit becomes a finding only if it happens again there: a busy
-//! machine or a stray signal is no bug.
+//! guilty node with it. A hang becomes a finding only if it happens again there, because a busy machine is no
+//! bug. An exit always does: a leak or corrupted memory ends a process at any event, and never a new one.
 
 use crate::affinity;
-use crate::child::{Child, Fault};
+use crate::child::{Child, Fault, is_stopping};
 use crate::console::details;
 use crate::loss::{Death, LOSSES_MAX};
 use crate::program::pipeline::Pipeline;
 use crate::program::{Problem, Program, Worker, lock};
 use crate::wire::{self, Answer, Message, excerpt};
 use seaworthy_node::{Event, Host, MessageFacts, Node, NodeId, Start, Term};
+use seaworthy_record::violation::NOT_AGAIN;
 use sim_core::{DeathKind, Digest, PanicReport};
 use std::sync::{Arc, Mutex};
 
@@ -43,13 +44,15 @@ struct FailedAttempt {
     kind: DeathKind,
     /// Whether something else than this node may be the cause.
     may_have_other_cause: bool,
+    has_exited: bool,
 }
 
 impl ProcessNode {
     fn step(&mut self, event: &str, host: &mut impl Host<Message>) {
+        self.history.text(event);
         let answer = match &self.pipeline {
             // The caller of the pipeline discards a run with this message.
-            Some(pipeline) => pipeline.ask(&self.line(event)).ok_or_else(|| Death {
+            Some(pipeline) => pipeline.ask(&self.line(event), self.history.value()).ok_or_else(|| Death {
                 kind: DeathKind::Disconnected,
                 message: "the pipeline failed".into(),
             }),
@@ -66,9 +69,10 @@ impl ProcessNode {
 
     /// Asks, unless these events have cost a process before. Keeps the event.
     fn ask_once(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
-        self.history.text(event);
-        let known = lock(&self.program.losses).get(&self.history.value()).cloned();
-        let answer = known.map_or_else(|| self.ask(event), Err)?;
+        let history = self.history.value();
+        let earlier_exit = lock(&self.program.pipeline_exits).remove(&Some(history));
+        let known = lock(&self.program.losses).get(&history).cloned();
+        let answer = known.map_or_else(|| self.ask(event, earlier_exit), Err)?;
         self.journal.take_if(|journal| journal.len() + event.len() > JOURNAL_MAX);
         if let Some(journal) = &mut self.journal {
             journal.extend([event, "\n"]);
@@ -76,36 +80,52 @@ impl ProcessNode {
         Ok(answer)
     }
 
-    /// Returns the answer to an event and the standard error, or how the node died.
-    fn ask(&mut self, event: &str) -> Result<(Answer, Vec<u8>), Death> {
+    /// Returns the answer to an event and the standard error, or how the node died. `exit` is that of a
+    /// pipeline's process at the same event.
+    fn ask(&mut self, event: &str, mut exit: Option<Problem>) -> Result<(Answer, Vec<u8>), Death> {
         let mut result = self.attempt(event);
         if self.journal.is_some()
-            && let Err(FailedAttempt { problem: (what, details), may_have_other_cause: true, .. }) = result
+            && let Err(FailedAttempt { problem, may_have_other_cause: true, has_exited, .. }) = result
         {
             result = self.attempt(event);
-            if result.is_ok() {
-                self.show(
-                    &format!("warning: ignored a failure that did not recur in a new process: {what}"),
-                    event,
-                    &details,
-                );
+            if has_exited {
+                exit = Some(problem);
+            } else if result.is_ok() {
+                let (what, details) = problem;
+                let heading =
+                    format!("warning: ignored a failure that did not recur in a new process: {what}");
+                self.show(&heading, event, &details);
             }
         }
-        result.map_err(|FailedAttempt { problem: (message, details), kind, .. }| {
-            let death = Death { kind, message };
 
-            // The run ends with the error of the program, so this is no finding.
-            if self.program.is_out() {
-                return death;
+        match (result, exit) {
+            (Err(FailedAttempt { problem, kind, .. }), _) => Err(self.die(kind, problem, event)),
+            // A service manager that stops this program sends its signal to the child too.
+            (Ok(_), Some((what, details))) if !is_stopping() => {
+                let death = self.die(DeathKind::Disconnected, (what + NOT_AGAIN, details), event);
+                let description = format!("node {}: {} ({})", self.id, death.message, location(event));
+                self.program.unrepeated_death.get_or_init(|| description);
+                Err(death)
             }
+            (Ok(answer), _) => Ok(answer),
+        }
+    }
 
-            self.show(&death.message, event, &details);
-            let mut losses = lock(&self.program.losses);
-            if losses.len() < LOSSES_MAX {
-                losses.insert(self.history.value(), death.clone());
-            }
-            death
-        })
+    /// Shows and remembers a death at an event.
+    fn die(&self, kind: DeathKind, (message, details): Problem, event: &str) -> Death {
+        let death = Death { kind, message };
+
+        // The run ends with the error of the program, so this is no finding.
+        if self.program.is_out() {
+            return death;
+        }
+
+        self.show(&death.message, event, &details);
+        let mut losses = lock(&self.program.losses);
+        if losses.len() < LOSSES_MAX {
+            losses.insert(self.history.value(), death.clone());
+        }
+        death
     }
 
     /// Shows the standard error of an event. Returns the answer, or its panic.
@@ -131,6 +151,7 @@ impl ProcessNode {
                 problem,
                 kind: DeathKind::Disconnected,
                 may_have_other_cause: false,
+                has_exited: false,
             })?,
         };
 
@@ -162,6 +183,7 @@ impl ProcessNode {
                     problem: (fault.message(), details(output, &errors)),
                     kind,
                     may_have_other_cause,
+                    has_exited: matches!(fault, Fault::Exit(_)),
                 })
             }
         }

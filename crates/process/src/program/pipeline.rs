@@ -4,8 +4,8 @@
 //! to ask sends the events of all, and reads their answers. Each node gets the same events as alone, so the
 //! order within a batch decides nothing.
 //!
-//! A pipeline never finds out which node made the process fail. It ends, and the caller repeats the
-//! unfinished runs one by one.
+//! If the process fails, the pipeline ends, and the caller repeats the unfinished runs one by one. An exit
+//! then counts for the node whose answer was due, also if it does not happen again.
 
 use crate::affinity;
 use crate::child::{Child, Fault};
@@ -35,9 +35,9 @@ struct State {
     child: Option<Child>,
     /// The runs in progress.
     runs: usize,
-    /// The lines of the next batch, and their number.
+    /// The lines of the next batch, and for each the digest of its node's events.
     lines: Vec<u8>,
-    count: usize,
+    histories: Vec<u64>,
     /// The number of answered batches.
     batches: u64,
     /// The answers to the last one, each with its standard error, until its run takes it.
@@ -93,7 +93,7 @@ impl Pipeline {
             ),
             Err(fault) => fault,
         };
-        self.give_up(&mut state, &fault);
+        self.give_up(&mut state, &fault, None);
         false
     }
 
@@ -105,18 +105,18 @@ impl Pipeline {
     }
 
     /// Returns the answer to the parts of a line, and the standard error of a panic. `None` if the process
-    /// has failed.
-    pub(crate) fn ask(&self, line: &[&[u8]]) -> Option<(Answer, Vec<u8>)> {
+    /// has failed. `history` is the digest of the node's events, with this one.
+    pub(crate) fn ask(&self, line: &[&[u8]], history: u64) -> Option<(Answer, Vec<u8>)> {
         let mut state = lock(&self.state);
         affinity::bind_thread(state.child.as_ref()?.core());
         let batch = state.batches;
-        let position = state.count;
+        let position = state.histories.len();
         for part in line {
             state.lines.extend_from_slice(part);
         }
-        state.count += 1;
+        state.histories.push(history);
         while state.batches == batch && state.child.is_some() {
-            if state.count == state.runs {
+            if state.histories.len() == state.runs {
                 self.exchange(&mut state);
                 self.changed.notify_all();
             } else {
@@ -128,11 +128,12 @@ impl Pipeline {
 
     /// Sends the batch and reads its answers, or gives up the process.
     fn exchange(&self, state: &mut State) {
-        let State { child, lines, count, batches, answers, .. } = state;
+        let State { child, lines, histories, batches, answers, .. } = state;
         let child = child.as_mut().expect("no run joins a batch after a failure");
 
         answers.clear();
-        let read = (0..core::mem::take(count)).try_for_each(|position| {
+        let histories = core::mem::take(histories);
+        let read = (0..histories.len()).try_for_each(|position| {
             let unsent = if position == 0 { &lines[..] } else { &[] };
             answers.push(Some((child.ask(&[unsent], self.program.timeout)?, Vec::new())));
             Ok(())
@@ -141,7 +142,8 @@ impl Pipeline {
         *batches += 1;
 
         if let Err(fault) = read {
-            return self.give_up(state, &fault);
+            let due = histories[answers.len()];
+            return self.give_up(state, &fault, Some(due));
         }
 
         let errors = child.take_errors();
@@ -155,10 +157,14 @@ impl Pipeline {
         }
     }
 
-    fn give_up(&self, state: &mut State, fault: &Fault) {
+    /// Ends the pipeline. `history` identifies the event whose answer was due, unless that was `hello`.
+    fn give_up(&self, state: &mut State, fault: &Fault, history: Option<u64>) {
         let errors = state.child.take().map(|mut child| child.take_errors()).unwrap_or_default();
         state.answers.clear();
         self.changed.notify_all();
+        if matches!(fault, Fault::Exit(_)) {
+            lock(&self.program.pipeline_exits).insert(history, (fault.message(), details(&[], &errors)));
+        }
         if matches!(fault, Fault::Abandoned) {
             self.program.count_loss(fault);
         } else if !self.program.cannot_pipeline.swap(true, Ordering::Relaxed) {

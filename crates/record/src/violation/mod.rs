@@ -64,7 +64,7 @@ pub use parts::{
 };
 pub use phrases::{configuration, duration, node_list};
 pub use property::Property;
-pub use quotes::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, FURTHER_LINES, ROOT_CAUSE};
+pub use quotes::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, FURTHER_LINES, NOT_AGAIN, ROOT_CAUSE};
 pub use remarks::Remarks;
 pub use signature::Signature;
 
@@ -158,6 +158,13 @@ impl Violation {
     pub fn death_kind(&self) -> Option<DeathKind> {
         let Facts::Panicked { message, death, .. } = self.facts.as_deref()? else { return None };
         Some(death.unwrap_or_else(|| old_texts::death_kind(message)))
+    }
+
+    /// Returns whether it is the death of a child process that the node's events alone do not cause.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_unrepeated_death(&self) -> bool {
+        matches!(self.facts.as_deref(), Some(Facts::Panicked { message, .. }) if message.ends_with(NOT_AGAIN))
     }
 
     /// Returns whether a step did not get what it expects.

@@ -15,6 +15,9 @@ const LOCATION: &str = " (at ";
 /// The second part of the signature of a mistake in a server configuration.
 const TABLE: &str = "table";
 
+/// The same for a change on the host.
+const HOST: &str = "host";
+
 impl Hindrance {
     /// Says why the run is no failure.
     #[must_use]
@@ -37,6 +40,10 @@ impl Hindrance {
                 "this suggests a loop that prints events, but does not count as a server failure"
             }
             Self::Events => "the checks need every event, so this does not count as a server failure",
+            Self::Host => {
+                "the host is the cause, so this says nothing about the server or its client; try again while \
+                 no program changes the host's files"
+            }
             Self::Table => {
                 "this points to a mistake in the server configuration, so it does not count as a server \
                  failure"
@@ -54,7 +61,7 @@ impl Hindrance {
         match self {
             Self::Node => format!("cannot simulate {node}: {what}"),
             Self::Client(_) => format!("the client ended: {what}"),
-            Self::Replay | Self::TrialLimit => what.to_string(),
+            Self::Replay | Self::TrialLimit | Self::Host => what.to_string(),
             Self::MessageFlood => format!("a flood of messages: {what}"),
             Self::EventFlood => format!("a flood of events: {what}"),
             Self::Table => format!("the server configuration does not work on {node}: {what}"),
@@ -71,6 +78,7 @@ impl Hindrance {
             Self::Node => format!("node: {}", with_names_of_calls(reason)),
             Self::Client(_) => format!("client: {}", without_numbers(reason)),
             Self::Replay => "replay".to_string(),
+            Self::Host => HOST.to_string(),
             Self::TrialLimit => "trial_limit".to_string(),
             Self::MessageFlood => "message_flood".to_string(),
             Self::EventFlood => "event_flood".to_string(),
@@ -79,7 +87,10 @@ impl Hindrance {
         };
 
         // Only a program that exits has had the time to say why.
-        if self != Self::Replay && reason.contains("exit with status") && !last_line.is_empty() {
+        if !matches!(self, Self::Replay | Self::Host)
+            && reason.contains("exit with status")
+            && !last_line.is_empty()
+        {
             text += &format!(": {}", without_numbers(last_line));
         }
         Signature::new(format!("{}: {}", RuleId::NoVerdict, file_names::without_random(&text)))
@@ -123,5 +134,11 @@ impl Signature {
     #[must_use]
     pub fn blames_table(&self) -> bool {
         self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(TABLE)
+    }
+
+    /// Returns whether it identifies a change on the host.
+    #[must_use]
+    pub fn blames_host(&self) -> bool {
+        self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(HOST)
     }
 }

@@ -416,4 +416,6 @@ pub enum Hindrance {
     MessageFlood,
     /// A node has printed far more Raft events than time and calls explain.
     EventFlood,
+    /// A real file that the programs read has changed on the host, or is gone.
+    Host,
 }

@@ -37,6 +37,9 @@ pub const FURTHER_LINES: &str = "; further lines: ";
 /// signature has it last, so all before it is the signature that earlier versions have stored.
 pub const FATAL_LINE: &str = ", with the fatal line: ";
 
+/// What ends the message of a child process's death if a new process has survived the same events.
+pub const NOT_AGAIN: &str = ", but not again in a new process";
+
 /// Returns a message or a signature without [`FATAL_LINE`] and what follows it.
 pub(super) fn without_fatal_line(text: &str) -> &str {
     text.split_once(FATAL_LINE).map_or(text, |(before, _)| before)

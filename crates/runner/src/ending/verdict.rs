@@ -12,6 +12,7 @@ use crate::driver::{Driver, run_state};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
+use seaworthy_program::Death;
 use seaworthy_scenario::{Expect, Origin, Scenario};
 use seaworthy_text::escaped;
 use sim_core::Stamp;
@@ -45,6 +46,7 @@ pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
         driver.sim.notebook::<Notebook>()?.no_verdict.clone()?;
     let is_node = process.0 < driver.scenario.nodes;
     let hindrance = match (is_misconfigured, is_node) {
+        _ if what.contains(Death::HOST_CHANGED) => Hindrance::Host,
         (true, _) => Hindrance::Table,
         (false, true) => Hindrance::Node,
         (false, false) => Hindrance::Client(process),
@@ -115,9 +117,16 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
     let Some(Facts::NoVerdict { hindrance, what }) = finding.facts.as_deref() else { return Ok(()) };
     let name = scenario.implementation.clone().unwrap_or_default();
 
+    // The error of a replay that the host has prevented is a whole message too.
+    let error = Unavailable { name: name.clone(), message: what.clone() };
+    if error.blames_host() {
+        return Err(error);
+    }
+
     let event = match (hindrance, finding.node) {
         // The comparison of the two runs is a whole message, with their seed.
         (Hindrance::Replay, _) => return Err(Unavailable { name, message: what.clone() }),
+        (Hindrance::Host, _) => "a file of the host was not as before".into(),
         (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
         (Hindrance::MessageFlood | Hindrance::EventFlood, _) => "there was a flood".into(),
         (_, None) => "the client ended".into(),

@@ -193,7 +193,7 @@ impl Library {
     ///
     /// # Errors
     ///
-    /// If it cannot be read, or no longer has this status.
+    /// If it cannot be read. A file that no longer has this status is not found.
     pub fn open(&self, path: &Path, status: &RealStatus) -> io::Result<File> {
         let open = |path: &Path| {
             File::options().read(true).custom_flags(libc::O_NOFOLLOW | libc::O_NONBLOCK).open(path)
@@ -208,7 +208,7 @@ impl Library {
         if metadata.is_file() && RealStatus::new(RealKind::Regular, &metadata) == *status {
             Ok(file)
         } else {
-            Err(io::Error::other("it has changed since the first run"))
+            Err(io::Error::new(ErrorKind::NotFound, "it has changed since the first run"))
         }
     }
 

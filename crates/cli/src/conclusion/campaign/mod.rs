@@ -6,6 +6,7 @@
 mod baseline;
 mod canary;
 mod extent;
+mod loose_ends;
 
 pub(crate) use baseline::Compared;
 pub(crate) use canary::find_canary;
@@ -108,6 +109,7 @@ impl<'a> CampaignConclusion<'a> {
         let why_undecided =
             why_undecided(tally.caveats.runs(CaveatKind::Undecided), results.runs_and_trials());
         let vacuous = why_vacuous(results, &known, compared.as_ref());
+        let extent = loose_ends::limit(extent, results, examination.replay, examination.context);
         let extent = extent.unless_inconclusive(why_undecided.as_deref(), vacuous);
         let verdict = extent.verdict(Findings {
             has_failure: first_failure.is_some(),
@@ -167,6 +169,7 @@ impl<'a> CampaignConclusion<'a> {
             warnings
                 .push(Warning::NeedsNoBug { seed: found.full_seed(), lacks_verdict: found.lacks_verdict() });
         }
+        warnings.extend(loose_ends::unrepeated(results, kinds));
         let version = results.campaign().sim_version;
         if version != SIM_VERSION && !kinds.is_empty() {
             warnings.push(Warning::OtherVersion(version));

@@ -20,6 +20,7 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, Tool};
 use seaworthy_failure::save::Saved;
 use seaworthy_failure::words::shown;
+use seaworthy_process::Program;
 use seaworthy_runner::Outcome;
 use seaworthy_scenario::Scenario;
 
@@ -123,7 +124,8 @@ impl<'a> FailureKind<'a> {
         match self.violations().first() {
             Some(violation) => format!("{}: {}", violation.label(), violation.details()),
             None => {
-                self.signature().unwrap_or("the scenario demands a violation, but there was none").to_string()
+                let missing = "the scenario demands a violation, but there was none";
+                self.recorded_failure().unwrap_or(missing).to_string()
             }
         }
     }
@@ -133,8 +135,23 @@ impl<'a> FailureKind<'a> {
         self.accepted.new_signatures(self.group.shortest).first().copied().map(Signature::as_str)
     }
 
+    /// Returns that violation as the results have it: its message, or else its signature.
+    pub(crate) fn recorded_failure(&self) -> Option<&str> {
+        let found = self.group.shortest;
+        let is_first = self.signature() == found.signature.as_ref().map(Signature::as_str);
+        match &found.message {
+            Some(message) if is_first && !found.lacks_verdict() => Some(&message.0),
+            _ => self.signature(),
+        }
+    }
+
+    /// Returns whether its seed has given another run, or only this command can repeat it.
+    pub(crate) fn is_unrepeated(&self) -> bool {
+        self.replayed.as_ref().is_some_and(|run| !run.repeats)
+    }
+
     fn is_worth_shrinking(&self) -> bool {
-        self.accepted.is_worth_shrinking(self.group.shortest)
+        self.accepted.is_worth_shrinking(self.group.shortest) && !self.is_unrepeated()
     }
 }
 
@@ -179,7 +196,13 @@ impl<'a> Examination<'a> {
             let what = if found.lacks_verdict() { "run without a verdict" } else { "failure" };
             output.info(&format!("replaying the {what} with seed {}", found.full_seed()));
         }
-        let replayed = ReplayedFailure::of(found, campaign, self.replay.strategy, recordings, self.stop)?;
+        // The error of a node that can no longer start has ended the campaign already.
+        if self.context.programs().any(Program::is_out) {
+            return Ok(());
+        }
+        let original = self.examples.outcome_of(found);
+        let replayed =
+            ReplayedFailure::of(found, campaign, self.replay.strategy, recordings, original, self.stop)?;
         let Some(mut run) = replayed else { return Ok(()) };
 
         // Results do not hold the positions of the steps.
@@ -213,7 +236,7 @@ impl<'a> Examination<'a> {
     }
 
     fn inspection_lines(&self, kind: &FailureKind<'_>) -> Vec<String> {
-        let Some(run) = &kind.replayed else { return Vec::new() };
+        let Some(run) = kind.replayed.as_ref().filter(|run| run.repeats) else { return Vec::new() };
         let capsule = kind.saved.as_ref().and_then(|saved| saved.path.as_deref());
         let replay = capsule.map_or_else(|| kind.replay.clone(), |path| self.context.replay_of(path));
         replay.inspection_lines(Tool::all_for(&run.outcome), Some(run.outcome.seed))

@@ -65,7 +65,8 @@ impl Examination<'_> {
         let watching = self.stop.is_set().then(|| self.stop.watch(&run.scenario));
         let result =
             if shrinks { self.shrink_capsule(&mut saved.capsule, run, &mut shrunk, output) } else { Ok(()) };
-        if self.stop.unless_abandoned(result)?.is_some() {
+        // An HTML report makes its own run.
+        if self.stop.unless_abandoned(result)?.is_some() && run.repeats {
             let heading = &saving::headings(self.context);
             let destination = Destination { folder: &self.args.capsules, name: None, heading };
             saved = save::write(saved.capsule, &run.recordings, destination);

@@ -34,6 +34,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
     FailedRun {
         trial: None,
         injection_point: None,
+        message: None,
         run: 0,
         seed: Seed(7),
         property: None,

@@ -123,7 +123,7 @@ impl FailureKind<'_> {
                 let found = self.group.shortest;
                 let scenario = campaign.scenario.as_ref();
                 let violation = found.property.map(|property| {
-                    let what = self.signature().and_then(|signature| signature.split_once(": "));
+                    let what = self.recorded_failure().and_then(|failure| failure.split_once(": "));
                     json!({
                         "property": property,
                         "record": found.record,

@@ -54,7 +54,7 @@ fn examples() -> Vec<(Warning, &'static str)> {
         (flaw(FlawKind::Restart(5)), "begins again in line 5"),
         (flaw(FlawKind::OtherBuild), "another build"),
         (flaw(FlawKind::PartialBaseline { runs: 1, planned: 9 }), "only 1 of its 9 planned runs"),
-        (Warning::Dropped(DroppedFailure { seed: "0x7".into(), fate: "is gone" }), "seed 0x7 is gone"),
+        (Warning::Dropped(DroppedFailure { seed: "0x7".into(), fate: "is gone".into() }), "seed 0x7 is gone"),
         (needs_no_bug(false), "0x7 fails in the same way without the injected bug"),
         (needs_no_bug(true), "0x7 has no verdict without the injected bug"),
         (Warning::OtherVersion(7), "these results have sim_version 7"),

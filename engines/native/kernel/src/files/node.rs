@@ -6,6 +6,7 @@ use crate::inventory::{RealKind, RealStatus};
 use crate::memory::SpaceId;
 use crate::{Current, TaskId};
 use seaworthy_linux::{FileKind, Handle, is_in_memory};
+use seaworthy_program::Death;
 use sim_core::Digest;
 use sim_core::disk::tree::Inode;
 use std::io;
@@ -240,5 +241,8 @@ pub(super) fn join(directory: &[u8], name: &[u8]) -> Vec<u8> {
 
 /// Returns the error for a real file that cannot be read. It leaves the run without a verdict.
 pub(super) fn unreadable(path: &Path, error: &io::Error) -> Incomplete {
-    Incomplete::Unsupported(format!("cannot read `{}`: {error}", path.to_string_lossy().escape_debug()))
+    // Only files that were there before are read.
+    let cause = if error.kind() == io::ErrorKind::NotFound { Death::HOST_CHANGED } else { "" };
+    let path = path.to_string_lossy();
+    Incomplete::Unsupported(format!("cannot read `{}`: {error}{cause}", path.escape_debug()))
 }

@@ -1,0 +1,78 @@
+//! Tests of failures that no replay confirms, or that join no chunk.
+
+use super::engine::Fake;
+use super::{IDLE, RESTART, Search, scenario, sweep};
+use crate::chunks::{self, Collector, Piece, Worker};
+use crate::tests::front_ends::Listener;
+use crate::trial_runner::TrialRunner;
+use crate::{Accepted, Watch};
+use seaworthy_checker::violation::Hindrance;
+use seaworthy_failure::campaign_results::{CampaignResults, Chunk, OverlongRun};
+use seaworthy_failure::parallel::{Flow, Series, Unwanted};
+use seaworthy_fuzz::Scope;
+use seaworthy_scenario::Seed;
+
+const LOSS: &str = "the first run violates linearizability: ";
+
+#[test]
+fn a_failure_whose_replay_differs_is_quoted_and_stored() {
+    let fake = Fake::register("quoted");
+    fake.switches().forgets = true;
+    fake.switches().diverges = true;
+    let scenario = scenario("quoted", RESTART);
+
+    let outcome = sweep(&scenario, 1..2, 1).unwrap().remove(0);
+    assert!(outcome.lacks_verdict() && outcome.violations[0].what.contains(LOSS), "{:?}", outcome.violations);
+
+    let text = Search::of_scenario(&scenario, 1).run().unwrap().results.text();
+    let stored = CampaignResults::parse(&text).unwrap();
+    let found = stored.failed().next().unwrap();
+    assert!(found.lacks_verdict() && found.message.as_ref().unwrap().0.starts_with("linearizability: "));
+}
+
+#[test]
+fn a_change_on_the_host_ends_a_campaign_and_its_error_quotes_the_failure() {
+    let fake = Fake::register("host");
+    fake.switches().forgets = true;
+    fake.switches().host_changes_after = Some(1);
+    let error = Search::of_scenario(&scenario("host", RESTART), 8).run().err().unwrap();
+    assert!(error.blames_host() && error.message.contains(LOSS), "{error}");
+
+    let outcome = sweep(&scenario("host", IDLE), 99..100, 1).unwrap().remove(0);
+    assert_eq!(outcome.violations[0].hindrance(), Some(Hindrance::Host));
+}
+
+#[test]
+fn the_failure_of_a_run_that_never_has_its_turn_is_reported_and_stored_once() {
+    Fake::register("stray").switches().forgets = true;
+    let campaign = Search::of_scenario(&scenario("stray", RESTART), 4);
+    let scope = Scope::default();
+    let accepted = Accepted::default();
+    let node = seaworthy_node::find("stray").unwrap();
+    let plan = campaign.plan(node.declaration(), &scope, &accepted);
+    let mut results = CampaignResults::new(campaign.campaign.clone(), campaign.bound());
+
+    let on_progress = &mut |_| {};
+    let search = &chunks::Search::new(&plan, &results, Watch::start(), on_progress);
+    let mut listener = Listener::of("stray");
+    listener.campaign = campaign.campaign.clone();
+    let worker = Worker { search, front_end: &listener };
+    drop(worker.make(&Piece::Run(2), &mut TrialRunner::default(), &Unwanted::default()));
+    Collector::new(search, &mut results, &mut |_, _| Flow::Continue).finish().unwrap();
+
+    let stored = CampaignResults::parse(&results.text()).unwrap();
+    assert_eq!(Vec::from_iter(stored.failed().map(|found| found.seed)), [Seed(3)]);
+    let whole = Search { failures_max: 9, ..campaign };
+    assert_eq!(whole.resume(stored).unwrap().results.text(), whole.run().unwrap().results.text());
+}
+
+#[test]
+fn an_overlong_run_counts_until_a_later_command_has_finished_it() {
+    let mut results = CampaignResults::new(super::stored::campaign(), None);
+    results.add_overlong(OverlongRun { chunk: 1, position: 2, seed: Seed(7), trial: None });
+    let mut results = CampaignResults::parse(&results.text()).unwrap();
+    for (runs, open) in [(2, 1), (3, 0)] {
+        results.add(Chunk { number: 1, runs, ..Chunk::default() }).unwrap();
+        assert_eq!(results.overlong().count(), open);
+    }
+}

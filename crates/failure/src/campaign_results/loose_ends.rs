@@ -1,0 +1,91 @@
+//! What a campaign has seen outside its chunks. It depends on the clock and on the threads, but a campaign
+//! that has seen it must not pass.
+
+use super::{CHUNKS_MAX, CampaignResults, FailedRun};
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_scenario::Seed;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(super) struct LooseEnds {
+    /// The failures of runs that have joined no chunk.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    failed: Vec<FailedRun>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overlong: Vec<OverlongRun>,
+}
+
+/// A run that the time limit has ended after far more time than any other run needed. It may be a livelock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OverlongRun {
+    /// The number of its chunk.
+    pub chunk: u64,
+    /// The number of runs and trials before it in that chunk.
+    pub position: u64,
+    /// Its seed.
+    pub seed: Seed,
+    /// Its trial, if it is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trial: Option<Trial>,
+}
+
+impl LooseEnds {
+    pub(super) const NONE: Self = Self { failed: Vec::new(), overlong: Vec::new() };
+
+    /// Returns whether its numbers can be true in a campaign with chunks of this size.
+    pub(super) fn is_plausible(&self, size: u64) -> bool {
+        self.failed.iter().all(|found| found.run < CHUNKS_MAX * size)
+    }
+}
+
+fn is_same_run(one: &FailedRun, other: &FailedRun) -> bool {
+    one.seed == other.seed && one.trial == other.trial
+}
+
+impl CampaignResults {
+    /// Adds the failure of a run that has joined no chunk.
+    pub fn add_stray(&mut self, found: FailedRun) {
+        if !self.loose_ends.failed.iter().any(|other| is_same_run(other, &found)) {
+            self.loose_ends.failed.push(found);
+        }
+    }
+
+    /// Adds a run that may never end.
+    pub fn add_overlong(&mut self, run: OverlongRun) {
+        if !self.loose_ends.overlong.contains(&run) {
+            self.loose_ends.overlong.push(run);
+        }
+    }
+
+    /// Returns the overlong runs that no later command has finished.
+    pub fn overlong(&self) -> impl Iterator<Item = &OverlongRun> {
+        self.loose_ends.overlong.iter().filter(|run| {
+            self.chunk(run.chunk).is_none_or(|chunk| chunk.runs + chunk.trial_count() <= run.position)
+        })
+    }
+
+    /// Returns the failures outside the chunks, except those that a chunk has by now.
+    pub(super) fn strays(&self) -> impl Iterator<Item = &FailedRun> {
+        self.loose_ends.failed.iter().filter(|stray| {
+            !self.chunks().flat_map(|chunk| chunk.all_failed()).any(|found| is_same_run(found, stray))
+        })
+    }
+
+    /// Returns the loose ends that the chunks have not settled, if there are any.
+    pub(super) fn open_ends(&self) -> Option<LooseEnds> {
+        let failed = self.strays().cloned().collect();
+        let open = LooseEnds { failed, overlong: self.overlong().cloned().collect() };
+        (open != LooseEnds::NONE).then_some(open)
+    }
+
+    pub(super) fn add_loose_ends(&mut self, LooseEnds { failed, overlong }: LooseEnds) {
+        for found in failed {
+            self.add_stray(found);
+        }
+        for run in overlong {
+            self.add_overlong(run);
+        }
+    }
+}
