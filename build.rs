@@ -1,4 +1,5 @@
-//! Lists the example scenarios, the pages of the manual and the files of the Go module for `src/cli.rs`.
+//! Lists the example scenarios, the pages of the manual and the files of the Go module for `src/`. Rust
+//! tests need only the examples.
 //!
 //! The program contains them, with one exception: a build with the dev profile in a checkout reads the manual
 //! when it runs, so that a changed page rebuilds nothing.
@@ -61,12 +62,13 @@ fn main() -> Result<(), Box<dyn Error>> {
     // With the whole path, Cargo runs this script again after the sources have moved.
     let sources = env::var("CARGO_MANIFEST_DIR")?;
     println!("cargo::rerun-if-changed={sources}/build.rs");
+    println!("cargo::rerun-if-changed=scenarios");
+    let directory = PathBuf::from(env::var("OUT_DIR")?);
+    fs::write(directory.join("examples.rs"), embed("scenarios", example_name)?)?;
     if env::var_os("CARGO_FEATURE_CLI").is_none() {
         return Ok(());
     }
 
-    println!("cargo::rerun-if-changed=scenarios");
-    let examples = embed("scenarios", example_name)?;
     let manual = if env::var("PROFILE")? == "debug" && is_checkout() {
         "None".to_string()
     } else {
@@ -75,12 +77,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     };
 
     println!("cargo::rerun-if-changed=go");
-    let directory = PathBuf::from(env::var("OUT_DIR")?);
     fs::write(directory.join("go_module.rs"), embed("go", go_name)?)?;
 
     let bundle = format!(
-        "Bundle {{ sources: {sources:?}, examples: {examples}, templates: TEMPLATES, manual: {manual}, \
-         go_module: GO_MODULE }}"
+        "Bundle {{ sources: {sources:?}, examples: crate::EXAMPLES, templates: TEMPLATES, \
+         manual: {manual}, go_module: GO_MODULE }}"
     );
     Ok(fs::write(directory.join("bundle.rs"), bundle)?)
 }

@@ -75,3 +75,6 @@ pub use seaworthy_runner::adapter;
 pub use compat::campaign;
 #[doc(hidden)]
 pub use compat::{chain, foreign, inevitable, ledger, mirror};
+
+/// The example scenarios, as `build.rs` has listed them.
+static EXAMPLES: stored::Examples<'_> = include!(concat!(env!("OUT_DIR"), "/examples.rs"));

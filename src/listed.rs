@@ -111,16 +111,16 @@ pub mod debug {
 pub mod execute {
     pub use seaworthy_operate::{Ended, Recorder, explore};
     pub use seaworthy_runner::{
-        Activity, Bookmark, CallCounts, CallDifference, CallLog, CallMeter, Caveat, CaveatFacts, CaveatKind,
-        CaveatLine, Caveats, Cluster, DISK_FAULTS, Done, DynObserver, Estimate, Evaluator, ExampleRun,
-        Happened, How, IS_OPTIMISED, IdleReason, IdleStep, IdleSteps, IdleTracker, Inspection, Inspector,
-        Invariant, KeptStart, Latencies, Limits, LoadedFile, LoadedFiles, LogExcerpt, Looking, Manner,
-        Nearest, Observers, Outcome, Position, PowerLosses, RequestTracker, Reseed, Run, RunStats, Runs,
-        ServerRun, ServerWarning, ServiceCheck, ServiceFigures, Sight, Situations, StatsCollector,
-        SystemCall, Turn, Unavailable, UnknownMutation, UserCode, Verdict, WarningKind, Warnings, Watcher,
-        Watching, adapt, adapt_written, adapter, add_counts, assign_roles, build, fit, internals,
-        misdeclared, resolved, run, run_logged, run_looked_at, run_redrawn, skip_reason, some_names,
-        step_skip_reason, unknown_mutation, unknown_name,
+        Activity, AlwaysIdle, Bookmark, CallCounts, CallDifference, CallLog, CallMeter, Caveat, CaveatFacts,
+        CaveatKind, CaveatLine, Caveats, Cluster, DISK_FAULTS, Done, DynObserver, Estimate, Evaluator,
+        ExampleRun, Happened, How, IS_OPTIMISED, IdleReason, IdleStep, IdleSteps, IdleTracker, Inspection,
+        Inspector, Invariant, KeptStart, Latencies, Limits, LoadedFile, LoadedFiles, LogExcerpt, Looking,
+        Manner, Nearest, Observers, Outcome, Position, PowerLosses, RequestTracker, Reseed, Run, RunStats,
+        Runs, ServerRun, ServerWarning, ServiceCheck, ServiceFigures, Sight, Situations, StatsCollector,
+        StepEffects, SystemCall, Turn, Unavailable, UnknownMutation, UserCode, Verdict, WarningKind,
+        Warnings, Watcher, Watching, adapt, adapt_written, adapter, add_counts, assign_roles, build, fit,
+        internals, misdeclared, resolved, run, run_logged, run_looked_at, run_redrawn, skip_reason,
+        some_names, step_skip_reason, unknown_mutation, unknown_name,
     };
 }
 

@@ -4,16 +4,18 @@ use super::speed;
 use crate::capsule::Capsule;
 use crate::execute::{CaveatKind, Limits, Outcome, Run, Unavailable, Verdict};
 use crate::fuzz::{FaultKind, Scope};
+use crate::report;
 use crate::scenario::{Expect, Scenario, Validator};
 use crate::stored::{Fitted, Stored};
 use crate::testing::case::{Summary, TestCase};
 use crate::testing::environment::NamedRun;
 use crate::testing::failure::{Failure, needs_test};
 use crate::testing::replay::Source;
-use crate::testing::{FOLDER, environment, files, inspection, used_seeds, warnings};
+use crate::testing::{FOLDER, environment, files, idle, inspection, used_seeds, warnings};
 use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
+use seaworthy_campaign::IdleFinding;
 use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
 
@@ -25,6 +27,8 @@ use std::path::Path;
 /// If the scenario is invalid, or a check fails. The failure is shrunk, and its capsule and its report are
 /// written to [`FOLDER`]. The last line of the message replays it. The first cases of a test with your Raft
 /// or state machine run twice, and fail if the runs differ.
+///
+/// If the scenario was read from a file, and one of its steps does nothing with any seed.
 ///
 /// If a check gives up on a scenario that no search has drawn. A search counts such cases instead, and panics
 /// when it is dropped if they are more than a tenth.
@@ -114,6 +118,10 @@ pub(super) fn conclude_confirmed(
         failure.check_determinism(outcome).map_err(failed)?;
         let expected = failure.number.expected().or_else(|| recorded_run(replayed?));
         failure.check_nearby(outcome, expected).map_err(failed)?;
+        // A replay line asks only whether its run still fails.
+        if replayed.is_none() && expected.is_none() {
+            check_idle_steps(failure, outcome).map_err(failed)?;
+        }
         print_warnings(failure, outcome);
         return Ok(());
     }
@@ -127,6 +135,29 @@ pub(super) fn conclude_confirmed(
     }
 
     Err(failed(failure.of_outcome(outcome)))
+}
+
+/// Returns the message if a step of a scenario file does nothing in every run, or if a further seed fails.
+fn check_idle_steps(failure: &Failure<'_>, outcome: &Outcome) -> Result<(), String> {
+    let scenario = failure.scenario;
+    // proptest may have drawn any other steps.
+    if scenario.steps_in_file() != Some(&scenario.steps) {
+        return Ok(());
+    }
+
+    let run = match idle::finding(scenario, outcome).map_err(|why| failure.of_no_verdict(&why))? {
+        None => return Ok(()),
+        Some(IdleFinding::Steps(idle)) => return Err(report::always_idle_lines(scenario, &idle).join("\n")),
+        Some(IdleFinding::Run(run)) => run,
+    };
+    let message = if run.outcome.lacks_verdict() {
+        report::verdict_lines(&run.scenario, &run.outcome).join("\n")
+    } else {
+        let recordings = run.recordings.clone();
+        Failure { scenario: &run.scenario, recordings, source: Source::File, ..*failure }
+            .of_outcome(&run.outcome)
+    };
+    Err(format!("{}:\n{message}", IdleFinding::WHY_FURTHER))
 }
 
 /// Returns the run that a capsule has recorded, unless `SEAWORTHY_SEED` asks for another one.

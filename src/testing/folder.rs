@@ -7,7 +7,7 @@ use super::explanation::{ExplainedRun, conditions};
 use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
 use super::files::{attach, load, prepare};
 use super::replay::Source;
-use super::{determinism, environment, inspection, replay, used_seeds, warnings};
+use super::{determinism, environment, idle, inspection, replay, used_seeds, warnings};
 use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
 use crate::execute::{Limits, Outcome, Run, Unavailable, build};
 use crate::report::{self, Tool, page};
@@ -16,7 +16,7 @@ use crate::stored::{self, Fitted, Stored};
 use crate::text::escaped;
 use core::error::Error;
 use core::panic::Location;
-use seaworthy_campaign::{Accepted, CheckedRegression, NearbyRuns, RegressionCheck};
+use seaworthy_campaign::{Accepted, CheckedRegression, IdleFinding, NearbyRuns, RegressionCheck};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::words::counted;
 use std::path::Path;
@@ -155,6 +155,13 @@ fn check_scenario(
         return Ok(FileResult::Failed(FileFailure { lines, offers, digest: expected }));
     }
 
+    // A replay line asks only whether its run still fails.
+    if expected.is_none()
+        && let Some(finding) = idle::finding(&scenario, &outcome)?
+    {
+        return Ok(FileResult::Failed(FileFailure::of_idle(&scenario, case, finding)?));
+    }
+
     warnings::print(path.display(), &scenario, &outcome, |_| false);
     Ok(FileResult::Passed)
 }
@@ -221,6 +228,23 @@ fn check_capsule(
 }
 
 impl FileFailure {
+    /// Describes the steps that do nothing, or the run of a further seed that was tried for them.
+    fn of_idle(scenario: &Scenario, case: &TestCase, finding: IdleFinding) -> Result<Self, Unavailable> {
+        let mut failure = Self::default();
+        match finding {
+            IdleFinding::Steps(idle) => failure.lines = report::always_idle_lines(scenario, &idle),
+            IdleFinding::Run(run) => {
+                if run.outcome.lacks_verdict() {
+                    failure.lines = report::verdict_lines(&run.scenario, &run.outcome);
+                } else {
+                    failure.add_new_run(&run.scenario, case, &run.outcome, Limits::of(scenario))?;
+                }
+                failure.lines.insert(1, format!("  {}", IdleFinding::WHY_FURTHER));
+            }
+        }
+        Ok(failure)
+    }
+
     /// Adds the report of a failed run that no file holds yet, and writes its capsule.
     fn add_new_run(
         &mut self,

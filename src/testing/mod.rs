@@ -41,6 +41,7 @@ pub(crate) mod explanation;
 pub(crate) mod failure;
 pub(crate) mod files;
 mod folder;
+pub(crate) mod idle;
 pub(crate) mod inspection;
 pub(crate) mod machine;
 mod notice;

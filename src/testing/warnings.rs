@@ -37,7 +37,7 @@ impl Subject {
             CaveatFacts::IdleStep { verb, .. } => {
                 let step = caveat.step.as_deref().unwrap_or_default();
                 // A test may draw its steps, so without a file only the verb identifies one.
-                Self::Text(scenario.location_of(step).map_or_else(|| verb.clone(), |line| line + step))
+                Self::Text(scenario.file_path().map_or_else(|| verb.clone(), |path| format!("{path} {step}")))
             }
             CaveatFacts::SkippedDrill { .. }
             | CaveatFacts::UnusedOption { .. }

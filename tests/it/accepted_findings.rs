@@ -242,7 +242,9 @@ fn an_entry_hides_no_idle_step() {
     let directory =
         directory_with("accepted_findings/idle", &[("two.json", &idle), ("seaworthy.toml", entry)]);
     for command in [FUZZ, "run two.json --seeds 0..30"] {
-        assert!(printed(&directory, &format!("{command} --junit r.xml"), 0).contains("(30 of 30 runs"));
+        assert!(
+            printed(&directory, &format!("{command} --junit r.xml"), 1).contains("`restart` had no effect")
+        );
         assert!(fs::read_to_string(directory.join("r.xml")).unwrap().contains("(30 of 30 runs"));
         assert!(printed(&directory, &format!("{command} --check-steps"), 1).contains("30 of 30"));
     }

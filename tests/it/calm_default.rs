@@ -71,10 +71,10 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
     let directory = directory_with("calm_default/idle", &[("idle.json", idle)]);
     let fuzz = "fuzz idle.json --seed 1 --runs 3";
     for command in [&format!("{fuzz} --results r -q"), "merge r --scenario idle.json --format json"] {
-        let output = printed(&directory, &format!("{command} --junit r.xml --html r.html"), 0);
+        let output = printed(&directory, &format!("{command} --junit r.xml --html r.html"), 1);
         let read = |name| std::fs::read_to_string(directory.join(name)).unwrap();
         for report in [output, read("r.xml"), read("r.html")] {
-            assert!(report.contains("idle.json:1") && report.contains("(3 of 3 runs"), "{report}");
+            assert!(report.contains("idle.json:1") && report.contains("`restart` had no effect"), "{report}");
         }
     }
 

@@ -1,4 +1,5 @@
 //! A step that does nothing gets a line in every report, and fails the run with `--check-steps`.
+//! `always_idle.rs` has the steps that do nothing with any seed.
 
 use crate::support::{directory_with, play, printed, scenario};
 use seaworthy::Run;
@@ -23,6 +24,7 @@ fn idle(steps: &str) -> Vec<String> {
 const NONE: [&str; 0] = [];
 const CHANGE_PENDING: &str = "`change` was refused by node 0: another change is in progress; to wait for it, \
                               write { \"sleep\": \"1s\" } before this step";
+const BRIEF_PAUSES: &str = r#""may_do_nothing": ["pause"],"#;
 const WRITE: &str = r#"{ "propose": "x" }, { "sleep": "100ms" }"#;
 
 #[test]
@@ -110,6 +112,65 @@ fn a_request_that_its_node_ignores_has_no_effect() {
     }
 }
 
+/// Lasting faults, each with a step that ends it.
+const LASTING: [(&str, &str); 14] = [
+    (r#"{ "isolate": "leader" }"#, r#""heal""#),
+    (r#"{ "isolate": "follower 0" }"#, r#"{ "reconnect": "all" }"#),
+    (r#"{ "cut": { "from": 0, "to": 1 } }"#, r#"{ "join": { "from": 0, "to": 1 } }"#),
+    (r#"{ "partition": [[0], [1, 2]] }"#, r#"{ "partition": [[0, 1, 2]] }"#),
+    (r#"{ "clog": { "from": 0, "to": 1, "for": "1s" } }"#, r#""heal""#),
+    (r#"{ "pause": 1 }"#, r#"{ "resume": "all" }"#),
+    (r#"{ "pause": 1 }"#, r#"{ "reboot": 1 }"#),
+    (
+        r#"{ "set_link": { "from": 0, "to": 1, "loss": "50%" } }"#,
+        r#"{ "set_link": { "from": 0, "to": 1, "loss": "0%" } }"#,
+    ),
+    (
+        r#"{ "slow_disk": { "nodes": 1, "write": { "constant": "50ms" } } }"#,
+        r#"{ "slow_disk": { "nodes": 1, "write": { "constant": "1ms" } } }"#,
+    ),
+    (
+        r#"{ "set_clock": { "nodes": 1, "drift": "1%" } }"#,
+        r#"{ "set_clock": { "nodes": 1, "drift": "0%" } }"#,
+    ),
+    (r#"{ "hold": { "from": 0, "to": 1 } }"#, r#"{ "release": { "from": 0, "to": 1 } }"#),
+    (r#"{ "hold_writes": 1 }"#, r#"{ "release_writes": 1 }"#),
+    (r#"{ "hold_timers": 1 }"#, r#"{ "release_timers": 1 }"#),
+    (r#"{ "hold_applies": 1 }"#, r#"{ "release_applies": 1 }"#),
+];
+
+#[test]
+fn a_lasting_fault_needs_time() {
+    let at_once = r#"{ "until": "single_leader" }"#;
+    for (fault, end) in LASTING {
+        let verb = fault.split('"').nth(1).unwrap();
+        let expected = [format!("`{verb}` lasted no time: wait after it, for example with `sleep`")];
+        assert_eq!(idle(&format!("{fault}, {end}, {WRITE}")), expected, "{fault}");
+        assert_eq!(idle(fault), expected, "the liveness check heals {fault}");
+        assert_eq!(idle(&format!(r#"{fault}, {{ "sleep": "1ms" }}, {end}"#)), NONE, "{fault}");
+        assert_eq!(idle(&format!(r#"{fault}, {{ "sleep": "1ms" }}"#)), NONE, "{fault}");
+    }
+    assert_eq!(idle(&format!(r#"{{ "isolate": 1 }}, {at_once}, "heal""#)).len(), 1);
+}
+
+#[test]
+fn a_crash_and_a_hold_for_the_next_step_need_no_time() {
+    for steps in [
+        r#"{ "crash": 1 }, { "restart": 1 }"#,
+        r#"{ "crash": 1 }"#,
+        r#"{ "kill": 1 }"#,
+        r#"{ "shutdown": 1 }"#,
+        r#"{ "set_clock": { "nodes": 1, "step": "1ms" } }"#,
+        r#"{ "hold_writes": 0 }, { "propose": "x" }, { "crash": 0 }"#,
+        r#"{ "hold": 0 }, { "propose": "x" }, { "release": 0 }"#,
+        // The second step keeps the loss.
+        r#"{ "set_link": { "from": 0, "to": 1, "loss": "9%" } },
+           { "set_link": { "from": 0, "to": 1, "duplicate": "9%" } }, { "sleep": "1ms" }"#,
+    ] {
+        assert_eq!(idle(steps), NONE, "{steps}");
+    }
+}
+
 #[test]
 fn a_setting_has_an_effect_only_the_first_time() {
     let steps = [
@@ -124,7 +185,8 @@ fn a_setting_has_an_effect_only_the_first_time() {
         "pins": [{ "message": { "from": 1, "to": 2, "kind": "RequestVote", "drop": true } }],"#;
 
     for step in steps {
-        assert_eq!(idle_with(fields, step), NONE, "{step}");
+        let step = format!(r#"{step}, {{ "sleep": "1ms" }}"#);
+        assert_eq!(idle_with(fields, &step), NONE, "{step}");
         assert_eq!(idle_with(fields, &format!("{step}, {step}")).len(), 1, "{step}");
     }
 }
@@ -132,9 +194,12 @@ fn a_setting_has_an_effect_only_the_first_time() {
 #[test]
 fn a_request_to_a_paused_node_counts_by_its_later_answer() {
     let then = |node: u16, verb: &str| {
-        idle(&format!(
-            r#"{{ "pause": {node} }}, {{ "propose": {{ "to": {node}, "command": "x" }} }}, {{ "{verb}": {node} }}"#
-        ))
+        idle_with(
+            BRIEF_PAUSES,
+            &format!(
+                r#"{{ "pause": {node} }}, {{ "propose": {{ "to": {node}, "command": "x" }} }}, {{ "{verb}": {node} }}"#
+            ),
+        )
     };
 
     assert_eq!(then(0, "resume"), NONE);
@@ -145,7 +210,10 @@ fn a_request_to_a_paused_node_counts_by_its_later_answer() {
 #[test]
 fn a_transfer_from_a_paused_node_counts_by_its_later_answer() {
     let from = |node: u16, rest: &str| {
-        idle(&format!(r#"{{ "pause": {node} }}, {{ "transfer": {{ "from": {node}, "to": 2 }} }}, {rest}"#))
+        idle_with(
+            BRIEF_PAUSES,
+            &format!(r#"{{ "pause": {node} }}, {{ "transfer": {{ "from": {node}, "to": 2 }} }}, {rest}"#),
+        )
     };
 
     assert_eq!(from(0, r#"{ "resume": 0 }"#), NONE);
@@ -160,7 +228,7 @@ fn a_transfer_from_a_paused_node_counts_by_its_later_answer() {
 fn a_late_refusal_counts_unless_another_node_takes_that_round() {
     let round = r#"{ "pause": 0 }, { "propose": { "to": 0, "command": "x" } }, { "resume": 0 }, { "sleep": "50ms" },
         { "elect": 1 }, { "sleep": "50ms" }"#;
-    let twice = idle(&format!(r#"{{ "repeat": {{ "times": 2, "steps": [{round}] }} }}"#));
+    let twice = idle_with(BRIEF_PAUSES, &format!(r#"{{ "repeat": {{ "times": 2, "steps": [{round}] }} }}"#));
     assert_eq!(twice, ["`propose` was refused by node 0: it does not lead"]);
 
     let to = |node: u16| format!(r#"{{ "bind": {{ "name": "n", "to": {node} }} }}"#);
@@ -170,12 +238,15 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
         to(1),
         to(0)
     );
-    assert_eq!(idle(&overlapping), ["`propose` was refused by node 1: it does not lead"]);
+    assert_eq!(idle_with(BRIEF_PAUSES, &overlapping), ["`propose` was refused by node 1: it does not lead"]);
 
     let to_all = r#"{ "propose": { "to": "all", "command": "x" } }"#;
-    assert_eq!(idle(&format!(r#"{{ "pause": 1 }}, {to_all}, {{ "resume": 1 }}"#)), NONE);
+    assert_eq!(idle_with(BRIEF_PAUSES, &format!(r#"{{ "pause": 1 }}, {to_all}, {{ "resume": 1 }}"#)), NONE);
     assert_eq!(
-        idle(&format!(r#"{{ "pause": [0, 1] }}, {to_all}, {{ "resume": 1 }}, {{ "resume": 0 }}"#)),
+        idle_with(
+            BRIEF_PAUSES,
+            &format!(r#"{{ "pause": [0, 1] }}, {to_all}, {{ "resume": 1 }}, {{ "resume": 0 }}"#)
+        ),
         NONE
     );
 }
@@ -185,7 +256,7 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
 fn each_request_to_a_paused_node_gets_its_own_answer() {
     let lines = |fields: &str, steps: &str| {
         let steps = format!(r#"[{{ "elect": 0 }}, {WRITE}, {steps}, {{ "sleep": "100ms" }}]"#);
-        let idle = play(&scenario(&format!(r#"{fields} "steps": {steps}"#))).idle_steps;
+        let idle = play(&scenario(&format!(r#"{BRIEF_PAUSES} {fields} "steps": {steps}"#))).idle_steps;
         Vec::from_iter(idle.iter().map(|it| format!("{} {it}", it.step)))
     };
     let requests = [
@@ -337,7 +408,7 @@ const REFUSED: &str = r#"{ "name": "refused", "nodes": 4, "members": { "voters":
 
 #[test]
 #[ignore = "slow"]
-fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
+fn every_report_has_the_line_and_the_switch_fails_each_run() {
     const LINE: &str = "a.json:3: steps[1] `change` was refused by node 0";
     let directory = directory_with("idle_reports", &[("a.json", REFUSED), ("b.json", REFUSED)]);
     let commands = [
@@ -353,7 +424,7 @@ fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
     for command in commands {
         let failure = printed(&directory, &format!("{command} --check-steps"), 1);
         assert!(failure.contains("was refused by node 0") && failure.contains(" --check-steps"), "{failure}");
-        let report = printed(&directory, command, 0);
+        let report = printed(&directory, command, (!command.starts_with("replay")).into());
         assert!(report.contains(LINE), "{command}: {report}");
     }
     for file in ["a.html", "a.xml"] {
@@ -362,5 +433,5 @@ fn every_report_has_the_line_and_only_the_switch_changes_the_exit_code() {
 
     assert!(printed(&directory, "explain a.json", 3).contains(LINE));
     assert!(printed(&directory, "show a.ndjson", 0).contains(LINE));
-    assert!(printed(&directory, "run a.json", 0).contains("steps[1] is refused by node 0"));
+    assert!(printed(&directory, "run a.json", 1).contains("steps[1] is refused by node 0"));
 }

@@ -2,6 +2,7 @@
 
 mod absences;
 mod accepted_findings;
+mod always_idle;
 mod baselines;
 mod bookmarks;
 mod calm_default;

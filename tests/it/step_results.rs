@@ -126,7 +126,7 @@ fn the_full_table_of_a_trace_words_the_results() {
     let steps = r#"{ "propose": { "to": 1, "command": "a" } }, { "resume": 1 }"#;
     let file = scenario(&after_an_election(steps)).to_json();
     let directory = directory_with("step_results", &[("run.json", &file)]);
-    printed(&directory, "run run.json --trace t.ndjson", 0);
+    printed(&directory, "run run.json --trace t.ndjson", 1);
 
     let table = printed(&directory, "show t.ndjson --view full", 0);
     assert!(table.contains("steps[2] is refused by node 1: "), "{table}");

@@ -10,6 +10,7 @@ mod explaining;
 mod failing;
 mod folders;
 #[cfg(unix)]
+mod idle_steps;
 mod inspecting;
 mod machines;
 mod map;

@@ -16,6 +16,7 @@
 // | `accepted/`, `toml.rs` | the `[[accept]]` entries of the project file |
 // | `start.rs` | whether a node can start at all |
 // | `further_seeds.rs`, `regression.rs` | whether the failure of a replay line or a capsule is fixed |
+// | `idle_steps.rs` | whether a step of a written scenario does nothing with every seed |
 // | `command_line/` | threads, results files, ranges of seeds and baselines |
 //
 // The front ends differ only in the options that they set, and in their `FrontEnd`:
@@ -46,6 +47,7 @@ mod examples;
 mod failure;
 mod front_end;
 mod further_seeds;
+mod idle_steps;
 mod plan;
 mod regression;
 mod shard;
@@ -67,6 +69,7 @@ pub use examples::Examples;
 pub use failure::{NewFailure, OnFailure, failed_run};
 pub use front_end::{DrawnRun, EndedRun, FrontEnd};
 pub use further_seeds::{FurtherRun, FurtherSeeds, TriedSeeds};
+pub use idle_steps::{IdleCheck, IdleFinding};
 pub use plan::{Ending, Plan, Seeds, shape_chunks};
 pub use regression::{CheckedRegression, NearbyRuns, RegressionCheck, SearchNearby};
 pub use shard::Shard;

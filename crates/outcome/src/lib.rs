@@ -31,4 +31,4 @@ pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
 pub use stats::{Activity, AssertionCounts, CallCounts, LogExcerpt, PowerLosses, ServerObserver, ServerRun};
 pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations, add_counts};
-pub use sum::{Caveats, ExampleRun, IdleSteps, Runs, Warnings};
+pub use sum::{AlwaysIdle, Caveats, ExampleRun, IdleSteps, Runs, StepEffects, Warnings};

@@ -85,9 +85,10 @@ pub use limits::Limits;
 pub use run::Run;
 #[doc(inline)]
 pub use seaworthy_outcome::{
-    Activity, CallCounts, Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS, Estimate,
-    IdleReason, IdleStep, IdleSteps, Latencies, LogExcerpt, Outcome, PowerLosses, RunStats, Runs, ServerRun,
-    ServerWarning, ServiceFigures, Situations, Verdict, WarningKind, Warnings, some_names,
+    Activity, AlwaysIdle, CallCounts, Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS,
+    Estimate, IdleReason, IdleStep, IdleSteps, Latencies, LogExcerpt, Outcome, PowerLosses, RunStats, Runs,
+    ServerRun, ServerWarning, ServiceFigures, Situations, StepEffects, Verdict, WarningKind, Warnings,
+    some_names,
 };
 #[doc(inline)]
 pub use seaworthy_scenario::resolved;

@@ -14,6 +14,7 @@ use crate::report::page;
 use crate::scenario::{End, Scenario};
 use crate::testing::environment;
 use seaworthy_failure::fingerprint::further_seeds;
+use seaworthy_failure::stored::MINIMAL_DIGITS;
 use std::path::PathBuf;
 
 /// The number of other seeds with which a scenario must fail.
@@ -38,7 +39,7 @@ impl Failure<'_> {
             Capsule { test: capsule.test.clone(), ..small }.to_json()
         };
 
-        let name = format!("{}-{:08x}.json", minimal.name, capsule.digest.digest >> 32);
+        let name = format!("{}-{:0MINIMAL_DIGITS$x}.json", minimal.name, capsule.digest.digest >> 32);
         Some(capsule::write(&self.folder.join("minimal"), &name, &text))
     }
 }

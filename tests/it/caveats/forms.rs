@@ -46,7 +46,14 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
         }
         CaveatKind::NodeStayedDown => (rotten("[1]"), "never started again"),
         CaveatKind::LivenessSkipped => (rotten("[0, 1]"), "liveness was not checked: nodes 0 and 1 cannot"),
-        CaveatKind::IdleStep => (fields(r#""steps": [{ "restart": 0 }]"#), "`restart` had no effect"),
+        CaveatKind::IdleStep => (
+            // A node accepts some of its requests, so the step does not fail the scenario.
+            fields(
+                r#""raft": { "uncommitted_bytes": 100 },
+                "steps": [{ "elect": 0 }, { "propose": { "command": "x", "count": 9, "bytes": 50 } }]"#,
+            ),
+            "`propose` was refused by node 0",
+        ),
         CaveatKind::NoCalls => (fields(r#""steps": []"#), "not checked: no client made a call"),
         CaveatKind::NoCallServed => {
             let steps =

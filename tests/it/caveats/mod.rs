@@ -24,7 +24,8 @@ fn a_step_after_a_stop_gets_one_line() {
         let file = scenario(&format!(r#""steps": [{steps}]"#)).to_text();
         let directory = directory_with("caveats/stop", &[("a.json", &file)]);
         for command in ["run a.json --view none", "run a.json --seeds 0..2", "fuzz a.json --runs 2"] {
-            let output = printed(&directory, command, 0);
+            let output = printed(&directory, command, 1);
+            let line = if command.starts_with("fuzz") { "never runs" } else { line };
             assert!(output.contains(line) && output.matches("`stop`").count() == 1, "{output}");
         }
     }

@@ -24,9 +24,9 @@ fn a_written_scenario_with_the_name_of_a_drawn_or_shrunk_one_is_like_any_other()
         let directory =
             directory_with("caveats/names", &files.each_ref().map(|(name, text)| (*name, &**text)));
 
-        let pass = printed(&directory, "run a.json --view none", 0);
-        assert!(pass.starts_with(&format!("PASS {name}  seed")), "{pass}");
-        assert!(pass.contains(IDLE) && pass.contains("`network.reorder_by` has no effect"), "{pass}");
+        let report = printed(&directory, "run a.json --seeds 0..2", 1);
+        assert!(report.starts_with(&format!("FAIL {name} on builtin")), "{report}");
+        assert!(report.contains(IDLE) && report.contains("`network.reorder_by` has no effect"), "{report}");
 
         printed(&directory, "fuzz b.json --runs 1 --no-shrink --capsules found", 1);
         let capsule =

@@ -23,6 +23,7 @@ mod habits;
 mod holds;
 mod hooks;
 mod hosts;
+mod idle_steps;
 mod images;
 mod libraries;
 mod losses;

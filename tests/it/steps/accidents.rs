@@ -9,7 +9,7 @@ const APART: &str = r#"{ "partition": [[0], [1], [2]] }"#;
 #[track_caller]
 fn lines(steps: &str) -> Vec<String> {
     let fields = format!(
-        r#""may_do_nothing": ["heal"], "end": {{ "stop": "checked" }},
+        r#""may_do_nothing": ["heal", "isolate", "partition", "pause"], "end": {{ "stop": "checked" }},
         "steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {steps}]"#
     );
     let outcome = passes(&fields);

@@ -163,7 +163,8 @@ fn a_change_that_is_already_made_gets_a_line() {
         assert_eq!(lines(&format!(r#"{{ "change": {change} }}"#)), [format!("`change` {line}")]);
     }
 
-    let paused = r#"{ "pause": 0 }, { "change": { "to": 0, "changes": "-4" } }, { "resume": 0 }"#;
+    let paused =
+        r#"{ "pause": 0 }, { "change": { "to": 0, "changes": "-4" } }, { "sleep": "1ms" }, { "resume": 0 }"#;
     assert_eq!(lines(paused), ["`change` did not remove node 4: it is no member"]);
 }
 

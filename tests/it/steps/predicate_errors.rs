@@ -125,19 +125,25 @@ fn validate_prints_each_line_that_the_file_alone_shows() {
         )
     };
     let null = r#"{ "name": "null", "nodes": 3, "steps": [{ "call": { "get": "x", "expect": null } }] }"#;
-    let files =
-        [("a.json", &*file("")), ("strict.json", &file(r#""check_steps": true,"#)), ("null.json", null)];
+    let files = [
+        ("a.json", &*file("")),
+        ("allowed.json", &file(r#""may_do_nothing": ["assert"],"#)),
+        ("strict.json", &file(r#""check_steps": true,"#)),
+        ("null.json", null),
+    ];
     let directory = directory_with("validate_lines", &files);
 
-    for (arguments, code) in [("validate a.json", 0), ("validate -q a.json", 0), ("validate strict.json", 3)]
+    for (arguments, code) in
+        [("validate a.json", 3), ("validate -q allowed.json", 0), ("validate strict.json", 3)]
     {
         let report = printed(&directory, arguments, code);
-        for line in [".json:2: steps[0] `assert` names \"typo\"", "bounds cannot fail", "`raft.priority`"] {
+        for line in [".json:2: steps[0] `assert` names \"typo\"", "`raft.priority`"] {
             assert!(report.contains(line), "{arguments}: {report}");
         }
+        assert_eq!(report.contains("bounds cannot fail"), code == 3, "{arguments}: {report}");
     }
     assert!(printed(&directory, "validate null.json", 3).contains(r#"write "not_found""#));
-    assert!(printed(&directory, "run null.json", 0).contains(r#"write "not_found""#));
+    assert!(printed(&directory, "run null.json", 1).contains(r#"write "not_found""#));
 }
 
 #[test]

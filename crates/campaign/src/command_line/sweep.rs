@@ -2,7 +2,7 @@
 
 use crate::failure::{confirmed_run, finding_of};
 use crate::start::StartCheck;
-use crate::{Accepted, AcceptedRuns, NewFailure, OnFailure};
+use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
@@ -13,7 +13,7 @@ use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CaveatLine, Caveats, Outcome, Unavailable, Verdict};
+use seaworthy_runner::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Unavailable, Verdict};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.
@@ -38,6 +38,12 @@ pub struct Sweep<'a> {
     pub failures: Vec<Outcome>,
     /// The warnings of the runs that passed, and the idle steps of the accepted ones.
     pub caveats: Caveats,
+    /// What the steps have done.
+    pub step_effects: StepEffects,
+    /// The steps that fail the scenario, because they did nothing in any run.
+    pub always_idle: Option<AlwaysIdle>,
+    /// The run of a further seed that was tried for such steps, and has not passed.
+    pub further: Option<Outcome>,
     /// What was recognised in the nodes, if they are programs.
     pub recognition: Option<Recognition>,
     /// The runs that failed in an accepted way.
@@ -67,6 +73,9 @@ impl<'a> Sweep<'a> {
             subject,
             failures: Vec::new(),
             caveats: Caveats::default(),
+            step_effects: StepEffects::default(),
+            always_idle: None,
+            further: None,
             recognition: None,
             known: AcceptedRuns::new(accepted),
             passed: 0,
@@ -96,8 +105,11 @@ impl<'a> Sweep<'a> {
         self.failures.iter().chain(without_verdict).chain(&self.first_undecided)
     }
 
-    /// Returns the verdict of the worst run that is not accepted.
+    /// Returns the verdict of the worst run that is not accepted, unless an idle step fails the scenario.
     pub fn verdict(&self) -> Verdict {
+        if self.always_idle.is_some() {
+            return Verdict::Failed;
+        }
         self.examples().next().map_or(Verdict::Passed, |outcome| outcome.verdict)
     }
 
@@ -135,6 +147,22 @@ impl<'a> Sweep<'a> {
         Ok(())
     }
 
+    /// Adds what the check of idle steps has found. `observe` sees the run of a further seed.
+    pub fn add_idle(
+        &mut self,
+        finding: IdleFinding,
+        observe: impl FnOnce(&Outcome),
+    ) -> Result<(), Unavailable> {
+        match finding {
+            IdleFinding::Steps(idle) => self.always_idle = Some(idle),
+            IdleFinding::Run(run) => {
+                self.further = Some(run.outcome.clone());
+                self.add(run.outcome, &run.recordings, observe)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Adds the next run with its finding, which gets its number here.
     fn count(&mut self, outcome: Outcome, finding: Option<FailedRun>, observe: impl FnOnce(&Outcome)) {
         let finding = finding.map(|finding| FailedRun { run: self.runs(), ..finding });
@@ -143,6 +171,7 @@ impl<'a> Sweep<'a> {
             self.strict_hash ^= outcome.system_calls.strict_hash();
         }
         self.recognition.clone_from(&outcome.recognition);
+        self.step_effects.add(&outcome);
         if let Some(run) = &finding
             && self.known.add(run)
         {

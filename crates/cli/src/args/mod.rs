@@ -164,7 +164,7 @@ pub(crate) struct OverrideArgs {
     /// Keep all checks on after a fault that Raft need not survive, such as a wiped disk
     #[arg(long)]
     pub(crate) check_anyway: bool,
-    /// Fail if a step is refused, has no effect or never fires
+    /// Fail each run in which a step does nothing, even if it works with other seeds
     #[arg(long)]
     pub(crate) check_steps: bool,
     /// Also fail if a Raft breaks a rule harmlessly, which by default gives only a note

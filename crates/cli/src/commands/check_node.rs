@@ -2,6 +2,7 @@
 //! differences that it should declare.
 
 use crate::args::{CheckNode, Format};
+use crate::conclusion;
 use crate::context::Context;
 use crate::edition::program;
 use crate::node_check::{Check, Design, Report, Step, Verdict};
@@ -178,11 +179,19 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         design = Design::default();
     }
 
+    let (verdict, exit) = match (&ending, passed) {
+        (Some(undecided @ Verdict::Undecided(_)), _) => (undecided.word(), Exit::Undecided),
+        (Some(failed), _) => (failed.word(), Exit::Violation),
+        (None, 0) => (conclusion::Verdict::NothingRun.word(), Exit::NothingSelected),
+        (None, _) => (conclusion::Verdict::Pass.word(), Exit::Clean),
+    };
+
     if args.format == Format::Json {
-        let verdict = ending.as_ref().map_or("PASS", Verdict::word);
         let mut fields = json!({ "implementation": node.label(), "verdict": verdict, "steps": rows });
         design.add_json(&mut fields);
         context.print_json(report::document(Vec::new(), fields), output)?;
+    } else if exit == Exit::NothingSelected {
+        output.error("nothing was run: every step was skipped");
     } else if ending.is_none() {
         if let Some(warning) = loss_warning {
             output.warn(&warning);
@@ -201,10 +210,5 @@ pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Outpu
         design.print(output)?;
     }
 
-    Ok(match (ending, passed) {
-        (Some(Verdict::Undecided(_)), _) => Exit::Undecided,
-        (Some(_), _) => Exit::Violation,
-        (None, 0) => Exit::NothingSelected,
-        (None, _) => Exit::Clean,
-    })
+    Ok(exit)
 }

@@ -4,6 +4,7 @@ use crate::args::Merge;
 use crate::conclusion::Warning;
 use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Searched, find_canary};
 use crate::context::Context;
+use crate::failures::idle::IdleFailure;
 use crate::failures::kind::Examination;
 use crate::input::file_kind::FileKind;
 use crate::input::files;
@@ -61,7 +62,8 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     nodes.check_recorded(first_file, campaign.implementation.as_deref())?;
     let accepted = || campaign::accepted(campaign, &nodes, &args.report).within_rates(&merged);
     let has_failed = |accepted: &Accepted| merged.failed().any(|run| !accepted.accepts(run));
-    if has_failed(&accepted()) && campaign.sim_version == seaworthy_failure::SIM_VERSION {
+    let replays_failures = has_failed(&accepted()) && campaign.sim_version == seaworthy_failure::SIM_VERSION;
+    if replays_failures || IdleFailure::needs_runs(&merged) {
         nodes.check_started(first_file, campaign.implementation.as_deref())?;
     }
     // A node that has started also has the entries for its name in the project file.

@@ -2,6 +2,7 @@
 
 use super::suite::Suite;
 use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
+use crate::conclusion;
 use crate::context::Context;
 use crate::failures::nearby;
 use crate::failures::seeds::FurtherSeedsResult;
@@ -189,9 +190,16 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
         _ => None,
     };
 
+    let result = match further.as_ref().and_then(FurtherSeedsResult::worst_verdict) {
+        Some(verdict) => Ok(Exit::of(verdict)),
+        None => compared.map(|()| Exit::of(outcome.verdict)).map_err(Failure::from),
+    };
+
     if args.format == Format::Json {
         let run = report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome));
-        let mut extra = json!({ "digest_matches": is_same });
+        let exit = result.as_ref().map_or_else(|failure| failure.exit, |exit| *exit);
+        let verdict = conclusion::Verdict::worst(&[exit]);
+        let mut extra = json!({ "verdict": verdict.word(), "digest_matches": is_same });
         if !unfired.is_empty() {
             extra["unfired_faults"] = json!(unfired);
         }
@@ -202,12 +210,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
     } else if let Some(further) = &further {
         seeds::print(further, &subject, context, output)?;
     }
-
-    if let Some(verdict) = further.and_then(|further| further.worst_verdict()) {
-        return Ok(Exit::of(verdict));
-    }
-    compared?;
-    Ok(Exit::of(outcome.verdict))
+    result
 }
 
 /// Returns the faults of a passed trial that never fired. This takes another run, because only a written

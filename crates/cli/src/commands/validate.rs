@@ -1,14 +1,15 @@
 //! `seaworthy validate`: finds the errors in scenario files without running them.
 //!
 //! It also prints the lines that every run of a file would get. It refuses a step that is wrong as it is
-//! written, which `run` still reads so that stored files open.
+//! written, which `run` still reads so that stored files open, and one that fails `run` with every seed.
 
 use crate::args::Validate;
+use crate::failures::idle;
 use crate::input::files::{find, read_with_text};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::words::shown;
-use seaworthy_runner::IdleStep;
+use seaworthy_runner::{AlwaysIdle, IdleStep};
 use seaworthy_scenario::{Scenario, Spelling};
 use seaworthy_text::{escaped, short};
 
@@ -28,12 +29,17 @@ pub(crate) fn validate(args: &Validate, output: &mut Output) -> Result<Exit, Fai
             }
         };
 
-        let mut idle = IdleStep::written(&scenario);
-        idle.sort_by_key(|step| !step.reason.is_error());
-        let lines = warnings(&scenario, &idle);
-        if idle.iter().any(|step| step.reason.is_error() || scenario.check_steps) {
+        let mut steps = IdleStep::written(&scenario);
+        steps.sort_by_key(|step| !step.reason.is_error());
+        let lines = warnings(&scenario, &steps);
+        if steps.iter().any(|step| step.reason.is_error() || scenario.check_steps) {
             bad += 1;
             output.error(&format!("{}{lines}", shown(file)));
+        } else if let Some(always) = AlwaysIdle::written(&scenario)
+            && idle::applies_to(&scenario)
+        {
+            bad += 1;
+            output.error(&format!("{}{lines}\n     {}", shown(file), always.advice()));
         } else if !output.quiet || !lines.is_empty() {
             output.line(&format!("ok   {}  ({}){lines}{}", shown(file), scenario.name, spellings(&text)))?;
         }

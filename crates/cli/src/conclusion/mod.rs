@@ -35,7 +35,7 @@ pub(crate) enum Verdict {
 
 impl Verdict {
     /// Returns the verdict on scenarios or capsules that have these exit codes: the worst of them.
-    fn worst(exits: &[Exit]) -> Self {
+    pub(crate) fn worst(exits: &[Exit]) -> Self {
         let ranked = [Self::Fail, Self::Withheld, Self::NotReproduced, Self::Undecided];
         let worst = ranked.into_iter().find(|verdict| exits.contains(&verdict.exit()));
         let is_clean = exits.iter().all(|exit| *exit == Exit::Clean);

@@ -2,6 +2,7 @@
 //!
 //! Prints only progress and notices, to standard error. Must not know the formats of reports.
 
+pub(crate) mod idle;
 pub(crate) mod impact;
 pub(crate) mod kind;
 pub(crate) mod nearby;

@@ -269,6 +269,11 @@ mistakes! {
          peers and the client use. If a follower refuses reads, report `NoEffect`, in Go \
          `client.ErrNoEffect`. If the server needs more time, raise `election_timeout`. If a node has failed \
          to join, set `start_interval`.";
+    ServiceStops "service_stops"
+        "The cluster has served calls, and then the service stopped although no fault was injected. That is \
+         probably a bug in the server, and --skip goes on. Otherwise the client may not reconnect after an \
+         error. If a follower refuses reads, report `NoEffect`, in Go `client.ErrNoEffect`. If the server is \
+         only slow, raise `election_timeout`. If a node has failed to join, set `start_interval`.";
     UnnamedLeader "unnamed_leader"
         "Let `Leader` return whether the node of its connection leads, not whether it knows a leader.";
     WrongEvents "wrong_events"

@@ -2,7 +2,6 @@
 
 use crate::Failure;
 use crate::args::{Explain, Format, View};
-use crate::conclusion::Warning;
 use crate::context::Context;
 use crate::failures::provisional;
 use crate::input::subject::compare_with_capsule;
@@ -170,7 +169,7 @@ impl Play<'_> {
     /// Runs the scenario, and writes its files.
     pub(crate) fn play(&self, context: &Context, output: &mut Output) -> Result<RecordedRun, Failure> {
         let (run, likelihood) = self.record(context, output)?;
-        self.write_page(&run, likelihood, &[], context, output);
+        self.write_page(&run, likelihood, Vec::new(), context, output);
         Ok(run)
     }
 
@@ -217,7 +216,7 @@ impl Play<'_> {
         &self,
         run: &RecordedRun,
         likelihood: Likelihood,
-        further: &[Warning],
+        further: Vec<String>,
         context: &Context,
         output: &mut Output,
     ) {
@@ -225,7 +224,7 @@ impl Play<'_> {
         let line = self.subject.replay_line(&run.outcome);
         let mut about = likelihood.about(&self.subject.scenario, &run.outcome, line);
         about.warnings.extend(context.loss_warning());
-        about.warnings.extend(further.iter().map(ToString::to_string));
+        about.warnings.extend(further);
 
         if let Err(error) = pages::write(path, run.kept.records(), &about) {
             output.not_written(Failure::file(path, error));

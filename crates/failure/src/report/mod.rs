@@ -25,8 +25,8 @@ pub use json::{add_caveats, with_recognition};
 pub use logs::{log_lines, logs_of, write_logs};
 pub use shell::{Shell, quoted};
 pub use text::text;
+pub use text::{always_idle_lines, idle_lines, location, note, recognition, remarks};
 pub use text::{clipped, finding, verdict_lines};
-pub use text::{idle_lines, location, note, recognition, remarks};
 pub use variables::Variables;
 
 use seaworthy_scenario::Scenario;

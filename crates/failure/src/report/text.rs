@@ -87,6 +87,14 @@ pub fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
     lines.iter().map(|line| clipped(&line.sentence)).collect()
 }
 
+/// Returns the printable verdict on a scenario whose steps do nothing in every run, with their reasons.
+#[doc(hidden)]
+pub fn always_idle_lines(scenario: &Scenario, idle: &seaworthy_runner::AlwaysIdle) -> Vec<String> {
+    let mut lines = vec![format!("FAIL {}  {}", escaped(&super::search_title(scenario)), idle.headline())];
+    lines.extend(idle.details(scenario).iter().map(|line| format!("  {}", clipped(line))));
+    lines
+}
+
 /// Returns the printable lines that follow the explanation of a violation and the conditions of its run.
 #[doc(hidden)]
 pub fn remarks(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {

@@ -2,9 +2,11 @@
 //!
 //! Owns what the commands and the tests of users must do alike. Must not know the command line.
 
+mod author;
 mod fit;
 mod folder;
 
+pub use author::{Examples, MINIMAL_DIGITS, is_by_user};
 pub use fit::{Fitted, fit};
 pub use folder::files_in;
 

@@ -10,8 +10,8 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::{
-    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, Warnings,
-    add_counts,
+    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, StepEffects,
+    Warnings, add_counts,
 };
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
@@ -82,6 +82,9 @@ pub struct Tally {
     /// The steps of a written scenario that did nothing.
     #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
     pub idle_steps: IdleSteps,
+    /// Which of its steps did something in any run. Older results lack it.
+    #[serde(default, skip_serializing_if = "StepEffects::is_empty")]
+    pub step_effects: StepEffects,
     /// For whole programs: what was recognised in them, and which properties are not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recognition: Option<Recognition>,
@@ -190,6 +193,7 @@ impl Tally {
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
         self.add_caveats(caveats);
+        self.step_effects.add(outcome);
         self.situations.add(&happened.situations);
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
@@ -236,6 +240,7 @@ impl Tally {
             caveats: _,
             warnings: _,
             idle_steps: _,
+            step_effects,
             recognition,
             situations,
             activity,
@@ -243,6 +248,7 @@ impl Tally {
         } = next;
 
         self.add_caveats(&next.all_caveats());
+        self.step_effects.merge(step_effects);
         keep_common(&mut self.recognition, recognition.as_ref());
         self.situations.add(situations);
         self.activity.merge(activity);

@@ -172,11 +172,12 @@ pub(crate) fn excuse(causes: &[Cause]) -> &'static str {
     }
 }
 
-/// Replaces the lines of idle steps beyond [`IDLE_LINES_MAX`] by their number.
-pub(crate) fn first_idle_lines(mut lines: Vec<CaveatLine>) -> Vec<CaveatLine> {
-    let count = lines.len();
+/// Replaces the lines of idle steps beyond [`IDLE_LINES_MAX`] by their number. Makes only the others,
+/// because each line parses the file.
+pub(crate) fn first_idle_lines(all: impl ExactSizeIterator<Item = CaveatLine>) -> Vec<CaveatLine> {
+    let count = all.len();
+    let mut lines = Vec::from_iter(all.take(IDLE_LINES_MAX));
     if count > IDLE_LINES_MAX {
-        lines.truncate(IDLE_LINES_MAX);
         let rest = format!("{count} steps in all did nothing; `--format json` lists them");
         lines.push(CaveatLine::new(CaveatKind::IdleStep, &[], rest));
     }
@@ -189,6 +190,6 @@ impl IdleStep {
     #[must_use]
     pub fn lines(steps: &[Self], scenario: &Scenario) -> Vec<String> {
         let lines = steps.iter().map(|step| CaveatLine::of(&step.clone().into(), Some(scenario)));
-        first_idle_lines(lines.collect()).iter().map(ToString::to_string).collect()
+        first_idle_lines(lines).iter().map(ToString::to_string).collect()
     }
 }

@@ -95,6 +95,8 @@ pub enum IdleReason {
     StopsNoNode,
     /// It follows a `stop`.
     Unreachable,
+    /// Its fault ended at the instant at which it began.
+    NoTime,
 }
 
 impl IdleReason {
@@ -193,6 +195,7 @@ impl fmt::Display for IdleStep {
                 f.write_str("ends the run and stops no node: use `shutdown` or `crash`")
             }
             IdleReason::Unreachable => f.write_str("never runs: it follows a `stop`"),
+            IdleReason::NoTime => f.write_str("lasted no time: wait after it, for example with `sleep`"),
         }
     }
 }

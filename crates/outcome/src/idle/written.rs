@@ -1,9 +1,10 @@
 //! Finds the steps that do not do what they say, whatever happens in the run.
 
 use super::constants::why_constant;
+use super::no_time::lasts_no_time;
 use super::{IdleReason, IdleStep};
 use seaworthy_scenario::{
-    Call, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target, Texts,
+    Call, End, Key, NullField, Predicate, PredicateError, ReadKind, Scenario, Step, Target, Texts,
 };
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,18 +23,22 @@ impl IdleStep {
         }
         finder.has_numbered_keys = scenario.workload.is_some() || scenario.past.is_some();
 
-        finder.check(&scenario.steps, "steps");
+        finder.check(&scenario.steps, "steps", matches!(scenario.end, End::Live(_)));
         finder.found.retain(|step| !step.is_allowed(scenario));
         finder.found
     }
 
-    /// Returns whether `may_do_nothing` covers the step. It covers no error and no misspelling.
+    /// Returns whether `may_do_nothing` hides its warning. It hides no error and no misspelling.
     #[doc(hidden)]
     #[must_use]
     pub fn is_allowed(&self, scenario: &Scenario) -> bool {
         let is_misspelt = matches!(self.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));
-        let is_listed = scenario.may_do_nothing.iter().any(|verb| verb.as_str() == self.verb);
-        is_listed && !is_misspelt && !self.reason.is_error()
+        self.is_listed(scenario) && !is_misspelt && !self.reason.is_error()
+    }
+
+    /// Returns whether `may_do_nothing` has the verb of the step.
+    pub(crate) fn is_listed(&self, scenario: &Scenario) -> bool {
+        scenario.may_do_nothing.iter().any(|verb| verb.as_str() == self.verb)
     }
 }
 
@@ -82,12 +87,15 @@ impl Finder<'_> {
         }
     }
 
-    fn check(&mut self, steps: &[Step], list: &str) {
+    /// Checks a list of steps. `is_healed` says that the liveness check follows it.
+    fn check(&mut self, steps: &[Step], list: &str, is_healed: bool) {
         for (index, step) in steps.iter().enumerate() {
             let path = format!("{list}[{index}]");
             let mut reasons = self.errors(step, &path);
             if steps[..index].last().is_some_and(always_stops) {
                 reasons.push(IdleReason::Unreachable);
+            } else if lasts_no_time(&steps[index..], is_healed) {
+                reasons.push(IdleReason::NoTime);
             } else {
                 self.add_reasons(step, &mut reasons);
             }
@@ -106,7 +114,7 @@ impl Finder<'_> {
                     Step::Choose(_) => format!("choose[{block}].steps"),
                     _ => "repeat.steps".to_string(),
                 };
-                self.check(steps, &format!("{path}.{inner}"));
+                self.check(steps, &format!("{path}.{inner}"), false);
             }
         }
     }

@@ -35,11 +35,8 @@ impl Outcome {
                     let failed_step = self.violation().and_then(|violation| violation.step.as_deref());
                     let is_reported = scenario.is_some_and(|scenario| scenario.check_steps)
                         && of_kind(kind).next().is_some_and(|first| first.step.as_deref() == failed_step);
-                    let mut idle = of_kind(kind);
-                    if is_reported {
-                        idle.next();
-                    }
-                    lines.extend(first_idle_lines(idle.map(line).collect()));
+                    let idle = Vec::from_iter(of_kind(kind).skip(is_reported.into()));
+                    lines.extend(first_idle_lines(idle.into_iter().map(line)));
                 }
                 CaveatKind::RefusedCall => lines.extend(CaveatLine::of_refusals(of_kind(kind))),
                 _ => lines.extend(of_kind(kind).map(line)),

@@ -12,6 +12,7 @@ use seaworthy_checker::record::{Cause, Recognition};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
+use std::collections::BTreeSet;
 
 /// The result of a run compared with what its scenario expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +98,9 @@ pub struct Outcome {
     pub program_caveats: Vec<String>,
     /// The steps that did not do what they say. Only a written scenario has any.
     pub idle_steps: Vec<IdleStep>,
+    /// The paths of the steps that did something, at least in part. Only a written scenario has any.
+    #[doc(hidden)]
+    pub effective_steps: BTreeSet<String>,
     /// The path of the `stop` step that has ended the run.
     pub stopped_at: Option<String>,
     /// How often each property of [`Property::SERVICE`] was checked.

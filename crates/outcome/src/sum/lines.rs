@@ -108,11 +108,11 @@ fn case_lines(kind: CaveatKind, sum: &KindSum, scenario: Option<&Scenario>, tota
             line.in_runs(case.runs, &such_as(Some(case.example())), total)
         }
     };
-    let mut lines: Vec<CaveatLine> = sum.cases.iter().map(line).collect();
     if kind == CaveatKind::IdleStep {
-        return first_idle_lines(lines);
+        return first_idle_lines(sum.cases.iter().map(line));
     }
 
+    let mut lines: Vec<CaveatLine> = sum.cases.iter().map(line).collect();
     if !sum.is_covered_by_cases() {
         let ways = if lines.is_empty() { "" } else { " in these and other ways" };
         let properties: Vec<Property> = sum.properties.keys().copied().collect();

@@ -6,11 +6,13 @@
 mod example;
 mod lines;
 mod older;
+mod steps;
 #[cfg(test)]
 mod tests;
 
 pub use example::ExampleRun;
 pub use older::{IdleSteps, Warnings};
+pub use steps::{AlwaysIdle, StepEffects};
 
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind, ServerWarning, WarningKind};
 use crate::outcome::Outcome;

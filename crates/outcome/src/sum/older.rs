@@ -218,6 +218,11 @@ impl IdleSteps {
         *self = Self::from(&sum);
     }
 
+    /// Returns the steps.
+    pub fn steps(&self) -> impl Iterator<Item = &IdleStep> {
+        self.0.iter().map(|runs| &runs.idle)
+    }
+
     /// Returns whether every step did something in every run.
     #[must_use]
     pub const fn is_empty(&self) -> bool {

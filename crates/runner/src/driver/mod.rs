@@ -41,6 +41,7 @@ use crate::adapter::{ELECTION, HEARTBEAT, Request};
 use crate::kind::NodeKind;
 use crate::limits::Limits;
 use crate::observers::Cluster;
+use crate::observers::idle::Impairment;
 use crate::observers::stats::LinkTraffic;
 use crate::setup::clients::Clients;
 use crate::setup::{OptionalBug, keys};
@@ -318,6 +319,9 @@ impl<'s> Driver<'s> {
 
     /// Keeps the timers of a node from firing.
     pub(crate) fn hold_timers(&mut self, node: ProcessId) {
+        if !self.sim.timer(node, TIMERS[0]).is_held() {
+            self.track_impairment(Impairment::HeldTimers(node), true);
+        }
         for timer in TIMERS {
             let mut timer = self.sim.timer(node, timer);
             self.result.add_effect(!timer.is_held());
@@ -327,6 +331,7 @@ impl<'s> Driver<'s> {
 
     /// Lets the timers of a node run again.
     pub(crate) fn release_timers(&mut self, node: ProcessId) {
+        self.track_impairment(Impairment::HeldTimers(node), false);
         for timer in TIMERS {
             let mut timer = self.sim.timer(node, timer);
             self.result.add_effect(timer.is_held());

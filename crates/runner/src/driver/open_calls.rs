@@ -8,7 +8,6 @@ use crate::driver::{Driver, Halt};
 use crate::observers::requests::CallResult;
 use seaworthy_checker::record::{Bytes, Outcome};
 use seaworthy_checker::violation::Facts;
-use seaworthy_outcome::IdleReason;
 use seaworthy_scenario::{CallAnswer, CallOutcome};
 use seaworthy_text::literal;
 use sim_core::{ProcessId, Span};
@@ -106,7 +105,7 @@ impl Driver<'_> {
         let result = self.sim.observer().requests.call_result(open.client, open.number);
         let is_served = result.is_some_and(|it| !matches!(it.outcome, Outcome::Unknown | Outcome::Refused));
         if open.expect.is_none() && !is_served {
-            self.idle().add(without_rounds(&open.path), "call", Some(IdleReason::NotServed));
+            self.idle().add_unserved_call(without_rounds(&open.path));
         }
     }
 

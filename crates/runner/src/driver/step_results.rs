@@ -55,6 +55,7 @@ impl Driver<'_> {
     pub(crate) fn add_fault_to_result(&mut self, fault: &Fault) {
         // The fault may disarm one that has not fired.
         self.poll_triggers();
+        self.track_fault(fault);
 
         // `crash` sets the mode around each crash, also that of a node that is down.
         if self.result != PartialResult::SETTLED && !matches!(fault, Fault::SetCrashMode { .. }) {

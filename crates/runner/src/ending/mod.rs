@@ -14,13 +14,14 @@ use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::kind::running;
+use crate::observers::idle::StepResults;
 use crate::observers::{Cluster, Observers, all_nodes};
 use crate::unavailable::Unavailable;
 use drills::Drills;
 use requests::Requests;
 use seaworthy_checker::record::Directive;
 use seaworthy_checker::violation::{Hindrance, Property, RuleId};
-use seaworthy_outcome::{Caveat, CaveatFacts, IdleStep, Outcome, ServerRun, WarningKind, gather};
+use seaworthy_outcome::{Caveat, CaveatFacts, Outcome, ServerRun, WarningKind, gather};
 use seaworthy_scenario::{End, Live, Scenario};
 use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
@@ -56,13 +57,13 @@ pub(crate) fn conclude(
 
     let driver = &mut executor.driver;
     let ended = driver.tolerate(ended);
-    ending.idle_steps = driver.idle_steps(scenario, ended.is_ok());
+    ending.steps = driver.step_results(scenario, ended.is_ok());
 
     let is_complete = ended.is_ok();
     let failure = match ended {
         // This happened before any waiver.
         Ok(()) => {
-            driver.sim.observer().judge.invalid_snapshot().or_else(|| driver.idle_failure(&ending.idle_steps))
+            driver.sim.observer().judge.invalid_snapshot().or_else(|| driver.idle_failure(&ending.steps.idle))
         }
         Err(Halt::Failed(violation)) => Some(*violation),
         Err(Halt::Found | Halt::Stopped) => None,
@@ -122,7 +123,7 @@ struct Ending {
     liveness: Deviations,
     skipped_requests: Vec<&'static str>,
     drills: Drills,
-    idle_steps: Vec<IdleStep>,
+    steps: StepResults,
     stopped_at: Option<String>,
     /// A warning for each node with a call that has neither returned nor reached its limit.
     open_calls: Vec<Caveat>,
@@ -185,8 +186,7 @@ impl Ending {
             inspector.is_ending = true;
         }
 
-        // The liveness check removes all pins.
-        executor.driver.idle().unpin(None);
+        executor.driver.track_healing();
         executor.release_applies()?;
         note_steps_done(&mut executor.driver);
         Ok(())
@@ -206,7 +206,7 @@ impl Ending {
 
     /// Takes the warnings of the steps and of what followed them.
     fn take_warnings(&mut self) -> Vec<Caveat> {
-        let mut caveats = gather::of_steps(core::mem::take(&mut self.idle_steps), self.stopped_at.as_deref());
+        let mut caveats = gather::of_steps(core::mem::take(&mut self.steps.idle), self.stopped_at.as_deref());
         let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
         let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
         for facts in skipped.into_iter().chain(healed) {
@@ -286,6 +286,7 @@ impl Ending {
             skipped_drills: Vec::new(),
             program_caveats: Vec::new(),
             idle_steps: Vec::new(),
+            effective_steps: self.steps.effective,
             stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
             outside_checks: judge.outside_counts(),

@@ -139,12 +139,12 @@ pub struct Scenario {
     #[schemars(extend("examples" = [["linearizability"]]))]
     pub check_only: Vec<Property>,
     /// Whether the run fails if a step is refused, has no effect or never fires; `--check-steps` sets it.
-    /// Default: such a step gets a line below the verdict.
+    /// Default: such a step is a warning, and fails the scenario only if it does nothing in every run.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     #[schemars(extend("examples" = [true]))]
     pub check_steps: bool,
     /// The verbs of steps that may do nothing, such as a `restart` of a random node. These steps get no line
-    /// below the verdict.
+    /// below the verdict, and do not fail the scenario.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("examples" = [["restart"]]))]
     pub may_do_nothing: Vec<Verb>,

@@ -15,6 +15,20 @@ impl Scenario {
         self
     }
 
+    /// Returns the path of the file that the scenario was read from, if any.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn file_path(&self) -> Option<&str> {
+        Some(&self.source.file.as_ref()?.path)
+    }
+
+    /// Returns the steps as that file has them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn steps_in_file(&self) -> Option<&[Step]> {
+        Some(&self.source.file.as_ref()?.steps)
+    }
+
     /// Returns the file and the line of the step at a path, as `file:line`. Returns `None` if the scenario
     /// was not read from a file, or has gained or lost steps since.
     #[must_use]

@@ -6,17 +6,17 @@ use crate::Failure;
 use crate::args::{Format, Run, View};
 use crate::conclusion::{Conclusion, Warning, scenarios};
 use crate::context::Context;
-use crate::failures::seeds;
+use crate::failures::{idle, seeds};
 use crate::reports::junit::{self, Properties};
-use crate::reports::play::{Play, announce, next_command};
+use crate::reports::play::{Play, announce, next_command, verdict_with_tools};
 use crate::reports::warnings;
 use crate::terminal::annotation::plain;
 use crate::terminal::output::{Output, print_result};
-use seaworthy_campaign::{Accepted, Sweep, Watch};
+use seaworthy_campaign::{Accepted, IdleFinding, Sweep, Watch};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report;
-use seaworthy_runner::{Activity, CaveatKind, Outcome};
+use seaworthy_runner::{Activity, CaveatKind, Outcome, Verdict};
 use serde_json::json;
 use std::io;
 
@@ -70,6 +70,7 @@ impl ScenarioJob<'_> {
             announce(scenario, &format!("seeds {}..{}", range.0.start, range.0.end), output);
             let observe = |outcome: &Outcome| observed.add(outcome, subject);
             seeds::run(&mut sweep, range.0.clone(), args.jobs.count(), observe, output)?;
+            self.check_idle_steps(&mut sweep, &mut observed, output)?;
             let conclusion = self.conclude(&sweep, &observed);
             totals.documents.extend(sweep::json(&sweep, &conclusion, &range.0));
             if args.format == Format::Text && !self.is_brief(output) {
@@ -88,6 +89,9 @@ impl ScenarioJob<'_> {
 
         if let Some(mut properties) = observed.properties {
             properties.add_known(&sweep.known);
+            if let Some(idle) = &sweep.always_idle {
+                properties.add_always_idle(idle, scenario);
+            }
             let file = subject.replay.scenario.as_deref();
             // The name of a drawn scenario depends on its seed.
             let name = if file.is_none() && subject.capsule.is_none() { "seed" } else { &scenario.name };
@@ -104,6 +108,16 @@ impl ScenarioJob<'_> {
     /// Returns whether the scenario gets only a row.
     fn is_brief(&self, output: &Output) -> bool {
         self.is_list && self.view() == View::None && !output.verbose
+    }
+
+    fn check_idle_steps(
+        &self,
+        sweep: &mut Sweep<'_>,
+        observed: &mut Observed<'_>,
+        output: &mut Output,
+    ) -> Result<(), Failure> {
+        let Some(finding) = idle::of_sweep(sweep, output)? else { return Ok(()) };
+        Ok(sweep.add_idle(finding, |outcome| observed.add(outcome, self.subject))?)
     }
 
     fn conclude(&self, sweep: &Sweep<'_>, observed: &Observed<'_>) -> Conclusion {
@@ -138,6 +152,10 @@ impl ScenarioJob<'_> {
         if let Some(kind) = sweep.without_verdict.first() {
             played.outcome.clone_from(&kind.first);
         }
+        self.check_idle_steps(sweep, observed, output)?;
+        if sweep.always_idle.is_some() {
+            played.outcome.verdict = Verdict::Failed;
+        }
         let conclusion = self.conclude(sweep, observed);
 
         // The verdict of a single run includes its own warnings, and those about lost processes.
@@ -145,12 +163,22 @@ impl ScenarioJob<'_> {
             |warning: &&Warning| matches!(warning, Warning::OfRuns(_) | Warning::LostProcess(_));
         let further =
             Vec::from_iter(conclusion.warnings.iter().filter(|warning| !is_in_verdict(warning)).cloned());
-        play.write_page(&played, likelihood, &further, context, output);
+        let mut on_page = Vec::from_iter(further.iter().map(ToString::to_string));
+        on_page.extend(idle_notes(sweep));
+        play.write_page(&played, likelihood, on_page, context, output);
         if args.format == Format::Json {
             let line = subject.replay_line(&played.outcome);
             let mut run = report::run_json(&subject.scenario, &played.outcome, &line);
             run["accepted"] = json!(sweep.known.runs > 0);
+            if let Some(idle) = &sweep.always_idle {
+                run["always_idle"] = json!(idle);
+            }
             totals.documents.push(run);
+            totals.documents.extend(
+                sweep.further.iter().map(|outcome| {
+                    report::run_json(&subject.scenario, outcome, &subject.replay_line(outcome))
+                }),
+            );
         } else if !self.is_brief(output) {
             self.print_one_seed(&play, &played, sweep, &further, output)?;
         }
@@ -170,9 +198,10 @@ impl ScenarioJob<'_> {
         let mut further = warnings::lines(further.iter().filter(|it| it.is_urgent() || !output.quiet));
 
         if !(is_known && output.quiet) {
-            let next =
-                if self.is_list || is_known { None } else { next_command(self.subject, &played.outcome) };
-            let mut notes = Vec::new();
+            let has_next =
+                !self.is_list && !is_known && sweep.always_idle.is_none() && sweep.further.is_none();
+            let next = if has_next { next_command(self.subject, &played.outcome) } else { None };
+            let mut notes = idle_notes(sweep);
             if !output.quiet && !is_known {
                 notes.append(&mut further);
             }
@@ -187,6 +216,10 @@ impl ScenarioJob<'_> {
             }
 
             play.print(played, &notes, next, self.context, output)?;
+            if let Some(outcome) = &sweep.further {
+                let why = [IdleFinding::WHY_FURTHER.to_string()];
+                print_result(&verdict_with_tools(self.subject, outcome, &why, output), true, output)?;
+            }
             if let Some(kind) = sweep.without_verdict.first() {
                 sweep::propose_entry(sweep.known.accepted, &kind.finding, output)?;
             }
@@ -203,6 +236,11 @@ impl ScenarioJob<'_> {
     }
 }
 
+/// Returns the lines that say why idle steps fail a single run, if they do. Its warnings have their reasons.
+fn idle_notes(sweep: &Sweep<'_>) -> Vec<String> {
+    sweep.always_idle.iter().flat_map(|idle| [idle.headline(), idle.advice()]).collect()
+}
+
 /// Prints the row of a scenario in a list, and its idle steps.
 fn print_row(sweep: &Sweep<'_>, output: &mut Output) -> io::Result<()> {
     if output.quiet && !sweep.needs_attention() {
@@ -212,5 +250,5 @@ fn print_row(sweep: &Sweep<'_>, output: &mut Output) -> io::Result<()> {
     for line in sweep.caveat_lines().iter().filter(|line| line.kind == CaveatKind::IdleStep) {
         output.line(&format!("  {}", report::clipped(&line.to_string())))?;
     }
-    Ok(())
+    sweep.always_idle.as_ref().map_or(Ok(()), |idle| output.line(&format!("  {}", idle.advice())))
 }

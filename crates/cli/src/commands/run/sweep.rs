@@ -6,14 +6,14 @@ use crate::reports::{capsules, warnings};
 use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
 use indexmap::IndexMap;
-use seaworthy_campaign::{Accepted, Sweep};
+use seaworthy_campaign::{Accepted, IdleFinding, Sweep};
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_runner::{IdleSteps, Outcome, Warnings};
+use seaworthy_runner::{AlwaysIdle, IdleSteps, Outcome, Warnings};
 use seaworthy_scenario::{Expect, Seed};
 use seaworthy_text::escaped;
 use serde_json::{Value, json};
@@ -54,6 +54,9 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         "warning_counts": Warnings::from(&sweep.caveats),
         "digest": format!("{:016x}", sweep.digest.value()),
     });
+    if let Some(idle) = &sweep.always_idle {
+        sums["always_idle"] = json!(idle);
+    }
     if sweep.strict_hash != 0 {
         sums["strict_hash"] = json!(format!("{:016x}", sweep.strict_hash));
     }
@@ -72,7 +75,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
     let failures = sweep.broken.iter().map(failure).collect::<Vec<_>>().join(", ");
     let word = sweep.verdict().word();
 
-    let mut counts = Vec::new();
+    let mut counts = Vec::from_iter(sweep.always_idle.as_ref().map(AlwaysIdle::headline));
     if sweep.failed() > 0 {
         counts.push(format!("{} of {runs} seeds failed: {failures}", sweep.failed()));
     }
@@ -93,6 +96,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
         (true, _, expect) => {
             format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.caveats))
         }
+        (false, ..) if sweep.always_idle.is_some() => format!("{word} {name}  {}", counts.join("; ")),
         (false, 1, _) if sweep.failed() == 0 => format!("{word} {name}"),
         (false, 1, _) => format!("FAIL {name}  {failures}"),
         (false, ..) => format!("{word} {name}  {}", counts.join("; ")),
@@ -103,6 +107,13 @@ fn summary(sweep: &Sweep<'_>) -> String {
 /// Returns the result in one line.
 pub(super) fn row(sweep: &Sweep<'_>) -> String {
     warnings::row(summary(sweep), &sweep.caveats)
+}
+
+/// Returns the verdict of a run that has not passed, with the lines that explain and debug it.
+pub(super) fn example(sweep: &Sweep<'_>, outcome: &Outcome, output: &Output) -> String {
+    let is_further = sweep.further.as_ref().is_some_and(|further| further.seed == outcome.seed);
+    let notes = Vec::from_iter(is_further.then(|| IdleFinding::WHY_FURTHER.to_string()));
+    verdict_with_tools(sweep.subject, outcome, &notes, output)
 }
 
 /// Prints the first failure, or with `--verbose` the first few, and the sums. `is_last` adds what concerns
@@ -123,22 +134,24 @@ pub(super) fn print(
     for (index, outcome) in sweep.failures.iter().enumerate() {
         if output.verbose || sweep.failures[..index].iter().all(|other| property(other) != property(outcome))
         {
-            print_result(&verdict_with_tools(subject, outcome, &[], output), true, output)?;
+            print_result(&example(sweep, outcome, output), true, output)?;
         }
     }
 
     for kind in &sweep.without_verdict {
-        print_result(&verdict_with_tools(subject, &kind.first, &[], output), true, output)?;
+        print_result(&example(sweep, &kind.first, output), true, output)?;
         propose_entry(sweep.known.accepted, &kind.finding, output)?;
     }
     if let Some(outcome) = &sweep.first_undecided {
-        print_result(&verdict_with_tools(subject, outcome, &[], output), true, output)?;
+        print_result(&example(sweep, outcome, output), true, output)?;
     }
 
     let digest = output.verbose.then(|| format!("digest of all runs: {:016x}", sweep.digest.value()));
     let recognition =
         if is_last && !output.quiet { report::recognition(sweep.recognition.as_ref()) } else { Vec::new() };
-    let notes = warnings::lines(&conclusion.warnings).into_iter().chain(recognition).chain(digest);
+    let advice = sweep.always_idle.as_ref().map(AlwaysIdle::advice);
+    let notes =
+        warnings::lines(&conclusion.warnings).into_iter().chain(advice).chain(recognition).chain(digest);
     let text = notes.fold(summary(sweep), |text, note| format!("{text}\n  {note}"));
     print_result(&text, !conclusion.has_passed(), output)?;
 

@@ -5,7 +5,7 @@ use super::sweep;
 use crate::Exit;
 use crate::conclusion::Conclusion;
 use crate::conclusion::scenarios::ScenarioList;
-use crate::reports::play::{next_command, verdict_with_tools};
+use crate::reports::play::next_command;
 use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::{Accepted, AcceptedRuns, Sweep};
@@ -72,7 +72,7 @@ impl Totals {
 
     /// Keeps the runs of a scenario that are shown in full after the list.
     pub(super) fn keep_examples(&mut self, sweep: &Sweep<'_>, output: &Output) {
-        let text = |outcome| verdict_with_tools(sweep.subject, outcome, &[], output);
+        let text = |outcome| sweep::example(sweep, outcome, output);
         if let Some(outcome) = sweep.failures.first().or(sweep.first_undecided.as_ref()) {
             self.verdicts.add(outcome, || text(outcome));
         }

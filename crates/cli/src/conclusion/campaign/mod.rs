@@ -16,6 +16,7 @@ use super::{Conclusion, Warning};
 use crate::args::{Format, ReportOptions};
 use crate::code_coverage::Profile;
 use crate::edition::program;
+use crate::failures::idle::IdleFailure;
 use crate::failures::kind::{Examination, FailureKind, position};
 use crate::nodes::Nodes;
 use crate::terminal::output::Output;
@@ -61,6 +62,8 @@ pub(crate) struct CampaignConclusion<'a> {
     pub(crate) conclusion: Conclusion,
     /// The kinds of failure, and then the kinds of run without a verdict.
     pub(crate) kinds: Vec<FailureKind<'a>>,
+    /// Why its scenario does not pass although there are no such kinds.
+    pub(crate) idle: Option<IdleFailure>,
     pub(crate) results: &'a CampaignResults,
     /// The statistics of the runs that passed.
     pub(crate) tally: Tally,
@@ -99,6 +102,12 @@ impl<'a> CampaignConclusion<'a> {
             output.info(&format!("first failure in {}", position(first)));
         }
         let kinds = examination.kinds(groups, results.campaign(), output)?;
+        let has_all_runs = matches!(extent, Extent::Complete | Extent::Nothing(_));
+        let idle = if has_all_runs && kinds.is_empty() {
+            IdleFailure::of(results, examination, output)?
+        } else {
+            None
+        };
 
         let tally = results.tally();
         let known = AcceptedRuns::of(accepted, results);
@@ -112,9 +121,10 @@ impl<'a> CampaignConclusion<'a> {
         let extent = loose_ends::limit(extent, results, examination.replay, examination.context);
         let extent = extent.unless_inconclusive(why_undecided.as_deref(), vacuous);
         let verdict = extent.verdict(Findings {
-            has_failure: first_failure.is_some(),
+            has_failure: first_failure.is_some() || idle.as_ref().is_some_and(|it| !it.lacks_verdict()),
             fails_comparison: compared.as_ref().is_some_and(Compared::fails),
-            has_run_without_verdict: kinds.iter().any(FailureKind::lacks_verdict),
+            has_run_without_verdict: kinds.iter().any(FailureKind::lacks_verdict)
+                || idle.as_ref().is_some_and(IdleFailure::lacks_verdict),
         });
         let exit = if matches!(extent, Extent::Crashed(_)) { Exit::Internal } else { verdict.exit() };
         let reason = extent.reason().map(str::to_string);
@@ -122,6 +132,7 @@ impl<'a> CampaignConclusion<'a> {
         let mut campaign = Self {
             conclusion: Conclusion { verdict, exit, reason, warnings: of_command },
             kinds,
+            idle,
             results,
             recognition: recognition(results.campaign(), &tally),
             tally,

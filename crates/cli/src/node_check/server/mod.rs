@@ -7,7 +7,7 @@ use super::advice::{Interface, Mistake};
 use super::steps::{START, Step};
 use super::{Report, Verdict};
 use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{Property, RuleId, Violation};
+use seaworthy_checker::violation::{Facts, Property, RuleId, Violation};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{ClientOperation, Declaration, IdleChoice, ServerOffer};
@@ -228,7 +228,7 @@ impl Attempt<'_> {
                     return Ok(Verdict::Passed(Vec::new()));
                 }
                 let what = error.message.lines().next().unwrap_or_default().to_string();
-                return Ok(self.failed(step.suspect, what, transcript.log(None), replay));
+                return Ok(self.failed(suspect(step, &transcript), what, transcript.log(None), replay));
             }
             (Err(error), None) => return Err(error),
         };
@@ -241,18 +241,20 @@ impl Attempt<'_> {
         let belongs_here =
             |violation: &&Violation| step.name != START || violation.property == Property::NoPanic;
         let violation = outcome.violation().filter(belongs_here);
-        let failing = if step.name == CLIENTS { transcript.failing_operation(offer) } else { None };
+        // An operation may have had its first turn only after the service had stopped.
+        let blames_client = step.name == CLIENTS && !violation.is_some_and(|it| has_stopped(it, &transcript));
+        let failing = if blames_client { transcript.failing_operation(offer) } else { None };
         let (mistake, what) = match (violation, failing) {
             (_, Some(what)) if violation.is_none_or(|one| one.property == Property::Convergence) => {
                 (Mistake::FailingOperation, what)
             }
-            (Some(violation), _) => (mistake(step, violation), violation.what.clone()),
+            (Some(violation), _) => (mistake(step, violation, &transcript), violation.what.clone()),
             (None, _) if step.name == EVENTS => return Ok(self.check_kinds(&outcome, &records, replay)),
             (None, _) => return Ok(Verdict::without_mistake(outcome)),
         };
 
-        let suspect = violation.and_then(|violation| violation.node).filter(|node| node.0 < scenario.nodes);
-        Ok(self.failed(mistake, what, transcript.log(suspect), replay))
+        let culprit = violation.and_then(|violation| violation.node).filter(|node| node.0 < scenario.nodes);
+        Ok(self.failed(mistake, what, transcript.log(culprit), replay))
     }
 
     /// Names the declared kinds of event that a run lacks.
@@ -294,7 +296,23 @@ impl Attempt<'_> {
     }
 }
 
-fn mistake(step: &Step, violation: &Violation) -> Mistake {
+/// Returns whether the cluster no longer serves an operation that it has served before.
+fn has_stopped(violation: &Violation, transcript: &Transcript<'_>) -> bool {
+    let Some(Facts::NoService { operation: Some(name), .. }) = violation.facts.as_deref() else {
+        return false;
+    };
+    transcript.has_served(Some(name))
+}
+
+/// Returns the usual mistake of a step. A cluster that has served a call listens on the right address.
+fn suspect(step: &Step, transcript: &Transcript<'_>) -> Mistake {
+    match step.suspect {
+        Mistake::NoService if transcript.has_served(None) => Mistake::ServiceStops,
+        usual => usual,
+    }
+}
+
+fn mistake(step: &Step, violation: &Violation, transcript: &Transcript<'_>) -> Mistake {
     match (violation.rule_id(), violation.property) {
         (Some(RuleId::ServerAssertion), _) => Mistake::FailedAssertion,
         (_, Property::ReplicaConsistency) => Mistake::LocalState,
@@ -305,6 +323,7 @@ fn mistake(step: &Step, violation: &Violation) -> Mistake {
         | (_, Property::Linearizability | Property::StreamConsistency | Property::LeaseConsistency) => {
             Mistake::WrongAnswer
         }
-        _ => step.suspect,
+        (Some(RuleId::NoFirstWrite), _) => step.suspect,
+        _ => suspect(step, transcript),
     }
 }

@@ -139,6 +139,12 @@ impl<'a> Transcript<'a> {
         Some(format!("`{name}` gave no result in {}{error}", counted(attempts.count, "attempt")))
     }
 
+    /// Returns whether the operation with this name, or with `None` any operation, has ever succeeded.
+    pub(super) fn has_served(&self, operation: Option<&str>) -> bool {
+        let mut served = self.operations.iter().filter(|(_, attempts)| attempts.has_succeeded);
+        served.any(|(name, _)| operation.is_none_or(|operation| operation == *name))
+    }
+
     pub(super) const fn has_client_error(&self) -> bool {
         self.has_client_error
     }

@@ -9,6 +9,12 @@ use seaworthy_checker::violation::Property;
 /// Returns the lines that make GitHub annotate the commit.
 pub(in crate::reports) fn annotations(campaign: &CampaignConclusion<'_>) -> Vec<String> {
     let mut lines = Vec::from_iter(campaign.kinds.iter().take(KINDS_EXAMINED_MAX).map(of_kind));
+    if let Some(idle) = &campaign.idle {
+        let violation = idle.further_run().and_then(|run| run.outcome.violation());
+        let property = violation.map_or(Property::Expectation, |violation| violation.property);
+        let title = if idle.lacks_verdict() { "no verdict" } else { property.name() };
+        lines.push(github_line("error", title, &idle.lines(&campaign.replay).join("\n")));
+    }
     lines.extend(campaign.compared.as_ref().filter(|compared| compared.differs()).map(of_difference));
     lines.extend(warnings::annotations(&campaign.conclusion));
     lines

@@ -5,7 +5,9 @@ use super::{SEEDS_SHOWN, reach};
 use crate::conclusion::campaign::{CampaignConclusion, Compared};
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::reports::warnings::with_conclusion;
+use seaworthy_campaign::IdleFinding;
 use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};
 use seaworthy_runner::CaveatKind;
@@ -14,8 +16,19 @@ use serde_json::{Value, json};
 
 pub(in crate::reports) fn document(concluded: &CampaignConclusion<'_>) -> Value {
     let examined = concluded.kinds.iter().take(KINDS_EXAMINED_MAX);
-    let runs = examined.map(|one| one.json(concluded.results.campaign())).collect();
-    let about = with_conclusion(about(concluded), &concluded.conclusion);
+    let mut runs = Vec::from_iter(examined.map(|one| one.json(concluded.results.campaign())));
+    let mut about = with_conclusion(about(concluded), &concluded.conclusion);
+    if let Some(idle) = &concluded.idle {
+        match &idle.finding {
+            IdleFinding::Steps(steps) => about["always_idle"] = json!(steps),
+            IdleFinding::Run(run) => {
+                let line = concluded.replay.line(run.outcome.seed, &Fingerprint::of(&run.outcome));
+                runs.push(report::run_json(&run.scenario, &run.outcome, &line));
+                let capsule = idle.capsule.as_ref().map(|path| path.to_string_lossy());
+                about["further_seed"] = json!({ "seed": run.scenario.seed, "capsule": capsule });
+            }
+        }
+    }
     report::document(runs, report::with_recognition(about, concluded.recognition.as_ref()))
 }
 

@@ -9,6 +9,7 @@ use crate::failures::kind::FailureKind;
 use crate::reports::junit::{FailureText, Package, Properties, Report};
 use crate::terminal::annotation::plain;
 use core::time::Duration;
+use seaworthy_campaign::IdleFinding;
 use seaworthy_checker::violation::Property;
 use seaworthy_failure::words::shown;
 
@@ -26,6 +27,12 @@ pub(in crate::reports) fn report(concluded: &CampaignConclusion<'_>) -> Report {
             why.clone(),
             FailureText::new(format!("Undecided: {why}")),
         );
+    }
+    if let Some(idle) = &concluded.idle {
+        match &idle.finding {
+            IdleFinding::Steps(steps) => properties.add_always_idle(steps, &idle.scenario),
+            IdleFinding::Run(run) => properties.add_run(&run.outcome, &concluded.replay),
+        }
     }
     for kind in &concluded.kinds {
         if kind.lacks_verdict() {

@@ -38,6 +38,10 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
     page.list(&[reason, warnings, report::recognition(concluded.recognition.as_ref())].concat());
 
     add_kinds(&mut page, concluded, path);
+    if let Some(idle) = &concluded.idle {
+        page.heading("Steps that did nothing");
+        page.list(&idle.lines(&concluded.replay));
+    }
     if let Some(compared) = &concluded.compared {
         compared.add_to_page(&mut page);
     }
@@ -66,6 +70,7 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
 fn headline(concluded: &CampaignConclusion<'_>) -> String {
     let runs = reach::made(concluded.results);
     match concluded.conclusion.verdict {
+        _ if concluded.idle.is_some() => format!("A step did nothing in {runs}"),
         Verdict::Pass if concluded.known.runs > 0 => format!("No new failure in {runs}"),
         Verdict::Pass => format!("No failure in {runs}"),
         Verdict::Fail => {

@@ -4,13 +4,15 @@ use super::overview::overview;
 use super::{kind, reach};
 use crate::conclusion::campaign::CampaignConclusion;
 use crate::conclusion::{Verdict, Warning};
+use crate::failures::idle::IdleFailure;
 use crate::failures::kind::KINDS_EXAMINED_MAX;
 use crate::reports::play::{all_as, look_at_warning};
 use crate::reports::warnings;
-use crate::terminal::output::Output;
+use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::States;
+use seaworthy_runner::CaveatKind;
 use seaworthy_scenario::Expect;
 use seaworthy_text::escaped;
 use std::io;
@@ -22,6 +24,8 @@ pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> i
 
     if !campaign.kinds.is_empty() {
         print_failures(campaign, output)
+    } else if let Some(idle) = &campaign.idle {
+        print_idle(campaign, idle, output)
     } else if campaign.results.runs() == 0 {
         print_no_runs(campaign, output)
     } else if output.quiet && !campaign.needs_attention() {
@@ -70,6 +74,17 @@ fn print_failures(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io:
     }
     print_totals(campaign, output)?;
     print_overview(campaign, output)
+}
+
+/// Prints the warnings, and then the steps that fail the scenario or the run of a further seed.
+fn print_idle(campaign: &CampaignConclusion<'_>, idle: &IdleFailure, output: &mut Output) -> io::Result<()> {
+    // The failure has the lines of the steps.
+    let is_of_step = |warning: &Warning| warning.caveat().is_some_and(|it| it.kind == CaveatKind::IdleStep);
+    let others = campaign.conclusion.warnings.iter().filter(|warning| !is_of_step(warning));
+    for note in warnings::lines(others.filter(|warning| warning.is_urgent() || !output.quiet)) {
+        output.line(&note)?;
+    }
+    print_result(&idle.lines(&campaign.replay).join("\n"), true, output)
 }
 
 /// Prints the warnings of a campaign that has no result to print them under.

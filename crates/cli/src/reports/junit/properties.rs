@@ -10,7 +10,7 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, log_lines};
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::Tally;
-use seaworthy_runner::{CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
+use seaworthy_runner::{AlwaysIdle, CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
 use seaworthy_scenario::{End, Expect, Scenario, Step};
 use std::collections::BTreeMap;
 
@@ -132,6 +132,12 @@ impl<'a> Properties<'a> {
             let property = property.or_else(|| self.expected()).unwrap_or(Property::Expectation);
             self.evidence.entry(property).or_default().accepted.push(line);
         }
+    }
+
+    /// Adds the steps that did nothing in any run.
+    pub(crate) fn add_always_idle(&mut self, idle: &AlwaysIdle, scenario: &Scenario) {
+        let failure = FailureText::new(idle.headline()).with_lines(idle.details(scenario));
+        self.add_failure(Property::Expectation, failure);
     }
 
     pub(crate) fn add_failure(&mut self, property: Property, failure: FailureText) {

@@ -67,6 +67,7 @@ fn formats(conclusion: &Conclusion) -> Vec<(&'static str, String)> {
     let results = CampaignResults::new(Campaign::new("0x1".into(), "portfolio".into(), None, None), Some(0));
     let accepted = Accepted::default();
     let campaign = CampaignConclusion {
+        idle: None,
         conclusion: conclusion.clone(),
         kinds: Vec::new(),
         results: &results,

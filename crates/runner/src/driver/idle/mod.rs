@@ -10,14 +10,14 @@ pub(crate) use accidents::Accidents;
 
 use crate::adapter::Request;
 use crate::driver::Driver;
-use crate::observers::idle::{EarlierEntries, IdleTracker};
+use crate::observers::idle::{EarlierEntries, IdleTracker, Impairment, Quality, StepResults};
 use crate::observers::{all_nodes, state_of};
 use seaworthy_checker::record::Hash64;
 use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_node::Convention;
 use seaworthy_outcome::{IdleReason, IdleStep};
 use seaworthy_scenario::{Expect, Predicate, Scenario};
-use sim_core::ProcessId;
+use sim_core::{Fault, ProcessId};
 
 impl Driver<'_> {
     pub(crate) fn idle(&mut self) -> &mut IdleTracker {
@@ -45,6 +45,57 @@ impl Driver<'_> {
         }
     }
 
+    /// Returns the tracker after it has learnt the time, which decides whether a fault has lasted.
+    fn idle_now(&mut self) -> &mut IdleTracker {
+        let now = self.sim.now();
+        self.idle().advance_to(now);
+        self.idle()
+    }
+
+    /// Tracks the lasting faults that a fault begins or ends. It is about to be injected.
+    pub(crate) fn track_fault(&mut self, fault: &Fault) {
+        if !self.idle().is_on() || !self.sim.has_effect(fault) {
+            return;
+        }
+        self.idle_now().end_impairments_by(fault);
+
+        let (impairment, before, after) = match *fault {
+            Fault::SetQuality { from, to, quality } => (
+                Impairment::Link(from, to),
+                Quality::Link(self.sim.quality(from, to)),
+                Quality::Link(quality),
+            ),
+            Fault::SetDisk { process, ref quality } => {
+                let before = Quality::Disk(self.sim.disk_quality(process));
+                (Impairment::Disk(process), before, Quality::Disk(**quality))
+            }
+            _ => {
+                if let Some(impairment) = Impairment::of(fault, self.scenario.nodes) {
+                    self.idle().begin_impairment(impairment, None);
+                }
+                return;
+            }
+        };
+        if after.is_worse_than(&before) {
+            self.idle().begin_impairment(impairment, Some(before));
+        }
+    }
+
+    /// Tracks the beginning or the end of an impairment that is no [`Fault`].
+    pub(crate) fn track_impairment(&mut self, impairment: Impairment, begins: bool) {
+        if begins {
+            self.idle_now().begin_impairment(impairment, None);
+        } else {
+            self.idle_now().end_impairment(Some(impairment));
+        }
+    }
+
+    /// Notes that the liveness check begins, which removes all pins and ends all faults.
+    pub(crate) fn track_healing(&mut self) {
+        self.idle().unpin(None);
+        self.idle_now().end_impairment(None);
+    }
+
     /// Tracks a step that waits or checks, and so gets no result from its faults and requests.
     pub(crate) fn track_step(&mut self, verb: &'static str, reason: Option<IdleReason>) {
         let path = self.path.in_file();
@@ -68,16 +119,20 @@ impl Driver<'_> {
         }
     }
 
-    /// Returns the idle steps of a run that has ended. If a failure has cut it short, what has not fired yet
-    /// does not count.
-    pub(crate) fn idle_steps(&mut self, scenario: &Scenario, is_complete: bool) -> Vec<IdleStep> {
+    /// Returns what the steps of a run have done. If a failure has cut it short, what has not fired yet does
+    /// not count as idle.
+    pub(crate) fn step_results(&mut self, scenario: &Scenario, is_complete: bool) -> StepResults {
         if !self.sim.observer().idle.is_on() {
-            return Vec::new();
+            return StepResults::default();
         }
 
         self.poll_triggers();
+        let StepResults { idle, mut effective } = self.idle_now().finish(is_complete);
         let mut steps = IdleStep::written(scenario);
-        steps.extend(self.idle().finish(is_complete).filter(|step| !step.is_allowed(scenario)));
+        for written in &steps {
+            effective.remove(&written.step);
+        }
+        steps.extend(idle.into_iter().filter(|step| !step.is_allowed(scenario)));
 
         // The failure names the error. If the scenario expects a failure, only the line shows that it is none
         // of the cluster.
@@ -86,7 +141,7 @@ impl Driver<'_> {
             steps.retain(|step| step.step != failed || !matches!(step.reason, IdleReason::NotEvaluated(_)));
         }
         IdleStep::sort_and_dedup(&mut steps);
-        steps
+        StepResults { idle: steps, effective }
     }
 
     /// Returns the first idle step as a violation, if the scenario asks for that.

@@ -6,6 +6,7 @@ use crate::driver::Halt;
 use crate::driver::open_calls::OpenCall;
 use crate::executor::Executor;
 use crate::observers::Cluster;
+use crate::observers::all_nodes;
 use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
@@ -94,6 +95,10 @@ impl Executor<'_> {
             }),
         );
 
+        let sim = &self.driver.sim;
+        if all_nodes(sim).any(|node| sim.is_up(node) && to.is_none_or(|to| to == node)) {
+            self.driver.idle().note_receiver();
+        }
         self.driver.request(client, Request::Call(Box::new(script)));
         if !call.wait {
             self.driver.open_calls.push(open);

@@ -120,8 +120,7 @@ impl Executor<'_> {
         self.require_node(&hand_over.from, &nodes, hand_over.expect)?;
         if candidates.is_empty() {
             // The refusal that follows says nothing about the leader, even if the step expects it.
-            let path = self.driver.path.in_file();
-            self.driver.idle().add_later(path, IdleReason::NoNode(hand_over.among.to_string()));
+            self.driver.idle().miss(IdleReason::NoNode(hand_over.among.to_string()));
         }
 
         for node in nodes {
@@ -151,7 +150,7 @@ impl Executor<'_> {
     /// Gives the step a line if a leader is its only possible successor. Its refusal would not say that.
     fn report_own_succession(&mut self, node: ProcessId, successors: &[ProcessId], expected: Answer) {
         if successors == [node] && state_of(&self.driver.sim, node).leads() && !expected.is_refusal() {
-            self.driver.idle().refuse(IdleReason::LeadsAlready(node));
+            self.driver.idle().miss(IdleReason::LeadsAlready(node));
         }
     }
 

@@ -11,6 +11,7 @@
 //! 2. Here: its arm in `execute.rs`, its caption in `before_nodes`, and its kind in `marks.rs` if it injects
 //!    one kind of fault. It waits with `driver.advance`. Faults and requests give it its result. Other
 //!    effects call `result.add_effect`, and one that comes later needs a `Trigger` in `observers/idle/`.
+//!    A fault that needs time is an `Impairment` there.
 //! 3. In `seaworthy-fit`, if some nodes cannot do it.
 //! 4. In `seaworthy-fuzz`: its arm in `fault_kinds/`. Draw it, with its durations in `timing.rs`, or list it
 //!    in `NOT_DRAWN` of `swarm/tests.rs`.

@@ -71,10 +71,10 @@ impl Executor<'_> {
             self.driver.idle().meet_expectation();
         }
         if read.expect == ReadAnswer::Unanswered && refusal == Some(StepRefusal::Down) {
-            self.driver.idle().refuse(IdleReason::Refused { node, why: StepRefusal::Down });
+            self.driver.idle().miss(IdleReason::Refused { node, why: StepRefusal::Down });
         }
         if read.at_least_index.is_some() && index.is_none() {
-            self.driver.idle().refuse(IdleReason::UncheckedIndex(node));
+            self.driver.idle().miss(IdleReason::UncheckedIndex(node));
         }
 
         let words = super::Lazy(|| match end {

@@ -5,6 +5,7 @@ use crate::driver::Halt;
 use crate::executor::Executor;
 use crate::executor::steps::Response;
 use crate::kind::running;
+use crate::observers::idle::Impairment;
 use crate::observers::replies::NodeReply;
 use seaworthy_outcome::refusal_reason;
 use seaworthy_scenario::{Nodes, SendSnapshot, Step, Target};
@@ -48,6 +49,9 @@ impl Executor<'_> {
             let has_changed =
                 if held { self.held_applies.insert(node) } else { self.held_applies.remove(&node) };
             self.driver.result.add_effect(has_changed);
+            if has_changed {
+                self.driver.track_impairment(Impairment::HeldApplies(node), held);
+            }
             self.ask(node, Request::HoldApplies(held));
         }
         Ok(())

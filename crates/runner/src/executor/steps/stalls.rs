@@ -6,7 +6,7 @@ use crate::driver::run_state::point;
 use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::executor::steps::Lazy;
-use crate::observers::idle::Trigger;
+use crate::observers::idle::{Impairment, Trigger};
 use seaworthy_program::{PlannedStall, RandomStalls};
 use seaworthy_scenario::{Nodes, StallRandomly, StallThread, Step, Target};
 use sim_core::{ProcessId, RandomStream, Ratio, Span};
@@ -88,6 +88,7 @@ impl Executor<'_> {
         for node in nodes {
             let seed = first ^ u64::from(node.0);
             let random = RandomStalls { sites_seed, seed, sites, longest, kills };
+            self.driver.track_impairment(Impairment::Threads(node), sites != Ratio::ZERO);
             let stalls = self.driver.stalls(node);
             if sites == Ratio::ZERO {
                 stalls.set_random(None);

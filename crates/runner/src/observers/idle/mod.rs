@@ -1,22 +1,25 @@
 //! Sums up what each step of the file has done, over all of its rounds.
 //!
-//! `trigger` follows the effects that come later, `answers` the requests to nodes, and `proposals` their
-//! commands.
+//! `trigger` follows the effects that come later, `lasting` the faults that need time, `answers` the requests
+//! to nodes, and `proposals` their commands.
 
 mod answers;
+mod lasting;
 mod proposals;
 mod trigger;
 
+pub(crate) use lasting::{Impairment, Quality};
 pub(crate) use proposals::EarlierEntries;
 pub(crate) use trigger::Trigger;
 
 use answers::Answers;
+use lasting::NewImpairments;
 use proposals::Proposals;
 use seaworthy_checker::record::{MessageFacts, Note, Record, StepResult};
 use seaworthy_outcome::{IdleReason, IdleStep};
 use seaworthy_scenario::{Scenario, Step};
-use sim_core::{Interest, Observer, ProcessId, RecordKind, Reply, Stamp};
-use std::collections::BTreeMap;
+use sim_core::{Fault, Interest, Observer, ProcessId, RecordKind, Reply, Stamp, VirtualTime};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a step of the file has done so far.
 #[derive(Clone, Debug)]
@@ -28,6 +31,35 @@ struct Progress {
     idle_reason: Option<IdleReason>,
     /// The first reason that counts even if other rounds are done, such as a request that no node took.
     refusal: Option<IdleReason>,
+    /// How often it has done something, or may have. A call counts from its beginning.
+    effects: u64,
+    /// How many of its calls were not served, and have shown nothing by that.
+    unserved: u64,
+    /// Whether one of its calls had a running node to go to.
+    had_receiver: bool,
+}
+
+impl Progress {
+    const fn add_effect(&mut self) {
+        self.is_done = true;
+        self.effects += 1;
+    }
+
+    /// Keeps a reason that counts even if other rounds are done.
+    fn add_refusal(&mut self, reason: IdleReason) {
+        if matches!(reason, IdleReason::AmbiguousAnswer(_)) {
+            self.effects += 1;
+        }
+        self.refusal.get_or_insert(reason);
+    }
+}
+
+/// What the steps of a run have done.
+#[derive(Default)]
+pub(crate) struct StepResults {
+    pub(crate) idle: Vec<IdleStep>,
+    /// The paths of the steps that did something. One that did only a part is in both lists.
+    pub(crate) effective: BTreeSet<String>,
 }
 
 /// A request of a step that no node has taken yet. A step has one for each command, each time it runs.
@@ -47,6 +79,10 @@ struct CurrentStep {
     verb: &'static str,
     /// Whether it undoes a fault by setting a limit, which need not be reached.
     is_repair: bool,
+    /// Whether it does nothing but begin or end lasting faults.
+    only_impairs: bool,
+    /// Whether it has missed its purpose, whatever its result.
+    has_missed: bool,
     has_trigger: bool,
     /// Whether a node has answered as the step demands.
     is_as_expected: bool,
@@ -63,6 +99,9 @@ pub struct IdleTracker {
     current: Option<CurrentStep>,
     /// The triggers that can still fire, each with the path of its step.
     waiting: Vec<(String, Trigger)>,
+    impairments: NewImpairments,
+    /// Whether a step has injected a fault.
+    has_fault: bool,
     pub(crate) answers: Answers,
     /// By their numbers.
     open_rounds: BTreeMap<u64, Round>,
@@ -98,7 +137,16 @@ impl IdleTracker {
     }
 
     fn progress(&mut self, path: String, verb: &'static str) -> &mut Progress {
-        self.steps.entry(path).or_insert(Progress { verb, is_done: false, idle_reason: None, refusal: None })
+        let new = Progress {
+            verb,
+            is_done: false,
+            idle_reason: None,
+            refusal: None,
+            effects: 0,
+            unserved: 0,
+            had_receiver: false,
+        };
+        self.steps.entry(path).or_insert(new)
     }
 
     /// Adds a round of a step, and why it did nothing if it did.
@@ -109,21 +157,18 @@ impl IdleTracker {
 
         let progress = self.progress(path, verb);
         match reason {
-            None => progress.is_done = true,
+            None => progress.add_effect(),
             Some(
                 reason @ (IdleReason::Refused { .. }
                 | IdleReason::AmbiguousAnswer(_)
                 | IdleReason::LeadsAlready(_)
-                | IdleReason::NotServed
                 | IdleReason::Unfinished
                 | IdleReason::EarlierProposal(_)
                 | IdleReason::HigherTerm { .. }
                 | IdleReason::Unapplied(_)
                 | IdleReason::NotEvaluated(_)
                 | IdleReason::UncheckedIndex(_)),
-            ) => {
-                progress.refusal.get_or_insert(reason);
-            }
+            ) => progress.add_refusal(reason),
             Some(reason) => {
                 progress.idle_reason.get_or_insert(reason);
             }
@@ -133,7 +178,7 @@ impl IdleTracker {
     /// Adds why a step that has ended did nothing.
     pub(crate) fn add_later(&mut self, path: String, reason: IdleReason) {
         if let Some(progress) = self.steps.get_mut(&path) {
-            progress.refusal.get_or_insert(reason);
+            progress.add_refusal(reason);
         }
     }
 
@@ -146,6 +191,8 @@ impl IdleTracker {
             path,
             verb,
             is_repair,
+            only_impairs: lasting::only_impairs(step),
+            has_missed: false,
             has_trigger: false,
             is_as_expected: false,
             futility: None,
@@ -162,6 +209,11 @@ impl IdleTracker {
     /// Ends the current step. One that fails the run has no result.
     pub(crate) fn end_step(&mut self, result: Option<StepResult>) {
         let Some((step, result)) = self.current.take().zip(result) else { return };
+        let met = self.impairments.remove_met_by(&step.path);
+        self.add_lasted(met);
+        if step.has_missed {
+            return;
+        }
 
         let reason = match result {
             _ if step.is_as_expected => step.futility,
@@ -231,10 +283,78 @@ impl IdleTracker {
         }
     }
 
+    /// Notes that the current step has missed its purpose, even if a node answers as it demands.
+    pub(crate) fn miss(&mut self, reason: IdleReason) {
+        let Some(step) = &mut self.current else { return };
+        step.has_missed = true;
+        self.steps.get_mut(&step.path).expect("a step that has begun has progress").add_refusal(reason);
+    }
+
+    /// Notes that the call of the current step has a running node to go to.
+    pub(crate) fn note_receiver(&mut self) {
+        let Some(step) = &self.current else { return };
+        self.steps.get_mut(&step.path).expect("a step that has begun has progress").had_receiver = true;
+    }
+
+    /// Adds a call that was not served, and expects no result. After a fault that may be its purpose: it has
+    /// shown that a running node gives no wrong answer.
+    pub(crate) fn add_unserved_call(&mut self, path: String) {
+        let has_fault = self.has_fault;
+        let Some(progress) = self.steps.get_mut(&path) else { return };
+        progress.add_refusal(IdleReason::NotServed);
+        if !(has_fault && progress.had_receiver) {
+            progress.unserved += 1;
+        }
+    }
+
+    /// Counts the faults that began earlier as done.
+    pub(crate) fn advance_to(&mut self, now: VirtualTime) {
+        let lasted = self.impairments.advance_to(now);
+        self.add_lasted(lasted);
+    }
+
+    /// Counts the current step as done only once this impairment, or another of its own, has lasted. `before`
+    /// is the quality that it has made worse.
+    pub(crate) fn begin_impairment(&mut self, impairment: Impairment, before: Option<Quality>) {
+        let Some(step) = self.current.as_mut().filter(|step| step.only_impairs) else { return };
+        step.has_trigger = true;
+        self.has_fault = true;
+        self.impairments.add(impairment, step.path.clone(), before);
+    }
+
+    /// Ends an impairment, or with `None` all of them.
+    pub(crate) fn end_impairment(&mut self, impairment: Option<Impairment>) {
+        let ended = match impairment {
+            Some(impairment) => self.impairments.remove(impairment),
+            None => self.impairments.remove_all(),
+        };
+        self.add_without_time(ended);
+    }
+
+    /// Ends the impairments that a fault ends or replaces.
+    pub(crate) fn end_impairments_by(&mut self, fault: &Fault) {
+        let ended = self.impairments.remove_ended_by(fault);
+        self.add_without_time(ended);
+    }
+
+    fn add_lasted(&mut self, paths: Vec<String>) {
+        for path in paths {
+            self.steps.get_mut(&path).expect("an impairment has a step").add_effect();
+        }
+    }
+
+    fn add_without_time(&mut self, paths: Vec<String>) {
+        for path in paths {
+            let verb = self.steps[&path].verb;
+            self.add(path, verb, Some(IdleReason::NoTime));
+        }
+    }
+
     /// Counts the current step as done only once this trigger, or another of its own, fires.
     pub(crate) fn wait_for(&mut self, trigger: Trigger) {
         let Some(step) = self.current.as_mut().filter(|step| !step.is_repair) else { return };
         step.has_trigger = true;
+        self.has_fault = true;
 
         // A loop repeats its triggers, and the first effect settles a step.
         let entry = (step.path.clone(), trigger);
@@ -250,7 +370,7 @@ impl IdleTracker {
     pub(crate) fn fire(&mut self, index: usize) {
         let (path, _) = self.waiting.remove(index);
         self.waiting.retain(|(other, _)| *other != path);
-        self.steps.get_mut(&path).expect("a trigger has a step").is_done = true;
+        self.steps.get_mut(&path).expect("a trigger has a step").add_effect();
     }
 
     /// Gives up the triggers that match.
@@ -268,8 +388,9 @@ impl IdleTracker {
         self.give_up(|trigger| trigger.pinned_node().is_some_and(is_removed));
     }
 
-    /// Returns the idle steps. Unless the run `is_complete`, a trigger might still have fired.
-    pub(crate) fn finish(&mut self, is_complete: bool) -> impl Iterator<Item = IdleStep> {
+    /// Returns what the steps have done. Unless the run `is_complete`, a trigger might still have fired, and
+    /// a fault might have lasted.
+    pub(crate) fn finish(&mut self, is_complete: bool) -> StepResults {
         self.answers.give_up(None, !is_complete);
         self.settle_rounds();
 
@@ -277,12 +398,24 @@ impl IdleTracker {
         while !self.waiting.is_empty() {
             self.fire(0);
         }
+        if is_complete {
+            self.end_impairment(None);
+        }
+        let cut_short = self.impairments.remove_all();
+        self.add_lasted(cut_short);
 
-        core::mem::take(&mut self.steps).into_iter().filter_map(|(step, progress)| {
+        let mut results = StepResults::default();
+        for (step, progress) in core::mem::take(&mut self.steps) {
             let idle_reason = if progress.is_done { None } else { progress.idle_reason };
-            let reason = progress.refusal.or(idle_reason)?;
-            Some(IdleStep { step, verb: progress.verb.to_string(), reason })
-        })
+            let reason = progress.refusal.or(idle_reason);
+            if reason.is_none() || progress.effects > progress.unserved {
+                results.effective.insert(step.clone());
+            }
+            if let Some(reason) = reason {
+                results.idle.push(IdleStep { step, verb: progress.verb.to_string(), reason });
+            }
+        }
+        results
     }
 
     fn follow(&mut self, record: &Record) {
@@ -295,6 +428,7 @@ impl IdleTracker {
                 self.answers.give_up(Some(*process), false);
             }
             Record::Injected { fault } => {
+                self.has_fault |= self.current.is_some();
                 self.give_up(|trigger| trigger.is_ended_by(fault));
                 if let Some(trigger) = Trigger::of(fault) {
                     self.wait_for(trigger);
