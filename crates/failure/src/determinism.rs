@@ -10,7 +10,6 @@
 //! (`examples.rs` in the crate `campaign`).
 
 use crate::fingerprint::{Divergence, Fingerprint};
-use crate::report::clipped;
 use crate::words::full_seed_of;
 use core::fmt;
 use seaworthy_checker::violation::{Facts, Hindrance, Violation};
@@ -49,14 +48,17 @@ pub struct Nondeterminism {
 pub fn failure_of(outcome: &Outcome) -> Option<String> {
     /// The further lines of a violation list calls or entries.
     const LINES_MAX: usize = 3;
+    /// A panic may quote any amount of data.
+    const CHARACTERS_MAX: usize = 2_000;
 
     if !outcome.verdict.is_failure() {
         return None;
     }
     let violation = outcome.violation()?;
     let details = violation.details();
-    let lines = Vec::from_iter(details.lines().take(LINES_MAX).map(|line| clipped(line.trim())));
-    Some(format!("{}: {}", violation.property, lines.join(" ")))
+    let line = Vec::from_iter(details.lines().take(LINES_MAX).map(str::trim)).join(" ");
+    let line = String::from_iter(line.chars().take(CHARACTERS_MAX));
+    Some(format!("{}: {}", violation.property, escaped(&line)))
 }
 
 /// Returns a further line for a message if a run has failed. `which` names the run.
@@ -108,8 +110,8 @@ impl fmt::Display for Nondeterminism {
 
         match &self.calls {
             Some(calls) => {
-                write!(f, "seed {seed} gives two different runs of {node}: {divergence}{failures}")?;
-                write!(f, "\n  {calls}\n  {NATIVE_ADVICE}")
+                write!(f, "seed {seed} gives two different runs of {node}: {divergence}")?;
+                write!(f, "\n  {calls}\n  {NATIVE_ADVICE}{failures}")
             }
             None => {
                 write!(f, "{node} is not deterministic: ")?;

@@ -34,7 +34,7 @@ fn a_failure_whose_replay_differs_is_quoted_and_stored() {
 fn a_change_on_the_host_ends_a_campaign_and_its_error_quotes_the_failure() {
     let fake = Fake::register("host");
     fake.switches().forgets = true;
-    fake.switches().host_changes_after = Some(1);
+    fake.switches().host_changes_after = Some(0);
     let error = Search::of_scenario(&scenario("host", RESTART), 8).run().err().unwrap();
     assert!(error.blames_host() && error.message.contains(LOSS), "{error}");
 

@@ -140,6 +140,7 @@ pub(crate) fn add_search(
             "replay": replay_line(other, replay),
         })
     };
+
     if let Some(search) = search {
         document["nearby"] = json!({
             "runs": search.runs,

@@ -112,7 +112,8 @@ impl ProcessNode {
     }
 
     /// Shows and remembers a death at an event.
-    fn die(&self, kind: DeathKind, (message, details): Problem, event: &str) -> Death {
+    fn die(&self, kind: DeathKind, problem: Problem, event: &str) -> Death {
+        let (message, details) = problem;
         let death = Death { kind, message };
 
         // The run ends with the error of the program, so this is no finding.
