@@ -304,7 +304,7 @@ impl Server {
     }
 
     /// Says whether a panic fails the run even if the server survives it, as tokio lets it for a task.
-    /// By default it gives a warning.
+    /// By default it does. Otherwise it gives a warning.
     pub fn fail_on_panic(self, fails: bool) -> Self {
         self.with("panics", toml_string(if fails { "fail" } else { "warn" }))
     }

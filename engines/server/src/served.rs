@@ -1,7 +1,6 @@
 //! Remembers which kinds of reads and writes the nodes of a run have served.
 //!
-//! At the end of the run, the healed cluster must serve each of those kinds again. A kind that it has never
-//! served is not demanded, because the server or its client may simply lack it.
+//! A bare quorum must serve those kinds again, and so must each node that has served them as a follower.
 
 use crate::task::{CallKind, Job};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -14,6 +13,9 @@ struct KindHistory {
     nodes: SmallSet<ProcessId>,
     /// Those of the nodes that had served it before the first fault.
     nodes_before_faults: SmallSet<ProcessId>,
+    /// The same two for only the calls that go to the Raft group of the admin client's probes.
+    nodes_of_one_group: SmallSet<ProcessId>,
+    nodes_of_one_group_before_faults: SmallSet<ProcessId>,
 }
 
 /// The reads and writes that have succeeded in a run.
@@ -36,9 +38,12 @@ impl ServedCalls {
             last_job: job.clone(),
             nodes: SmallSet::new(),
             nodes_before_faults: SmallSet::new(),
+            nodes_of_one_group: SmallSet::new(),
+            nodes_of_one_group_before_faults: SmallSet::new(),
         });
         history.last_job.clone_from(job);
         history.nodes.insert(node);
+        history.nodes_of_one_group.extend(job.goes_with_probes().then_some(node));
     }
 
     pub(crate) fn kinds(&self) -> Vec<CallKind> {
@@ -66,11 +71,18 @@ impl ServedCalls {
     pub(crate) fn note_calm(&mut self) {
         for history in self.kinds.values_mut() {
             history.nodes_before_faults.clone_from(&history.nodes);
+            history.nodes_of_one_group_before_faults.clone_from(&history.nodes_of_one_group);
         }
     }
 
     pub(crate) fn nodes_before_faults(&self, kind: CallKind) -> Vec<ProcessId> {
         self.kinds.get(&kind).into_iter().flat_map(|it| it.nodes_before_faults.iter().copied()).collect()
+    }
+
+    /// Returns those of them that have served it for the Raft group of the admin client's probes.
+    pub(crate) fn nodes_of_one_group(&self, kind: CallKind) -> Vec<ProcessId> {
+        let history = self.kinds.get(&kind);
+        history.into_iter().flat_map(|it| it.nodes_of_one_group_before_faults.iter().copied()).collect()
     }
 }
 

@@ -12,7 +12,10 @@ use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_runner::Caveat;
 use seaworthy_runner::adapter::program::{Fx, page};
 use sim_core::small_map::{SmallMap, SmallSet};
-use sim_core::{ProcessId, VirtualTime};
+use sim_core::{ProcessId, Stamp, VirtualTime};
+
+/// The most failures that wait for the end of a run. The message of a panic may differ each time.
+const DEFERRED_MAX: usize = 16;
 
 /// How far a cluster has come. Until it serves, nothing shows that the simulator can run the server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -84,6 +87,8 @@ pub(crate) struct NodeState {
     pub(crate) supervised_exit: Option<String>,
     /// Whether a crash has stopped it in the phase [`Phase::Starting`].
     pub(crate) has_crashed_at_start: bool,
+    /// The first false assertion since its start that a disk error excuses as long as it serves no write.
+    pub(crate) excused_assertion: Option<(VirtualTime, Facts)>,
 }
 
 /// The unsupported system calls that may explain a failure.
@@ -140,8 +145,8 @@ pub(crate) struct ClusterState {
     pub(crate) unsupported_calls: UnsupportedCalls,
     /// The first initial member that ended at its first start before the cluster served, and how it ended.
     pub(crate) false_start: Option<(ProcessId, String)>,
-    /// The different crashes before the cluster had served. They fail the run if the cluster serves later.
-    pub(crate) early_crashes: Vec<(ProcessId, Facts)>,
+    /// The failures after which the run has gone on. They fail it at its end, if the cluster has served.
+    pub(crate) deferred: Vec<(ProcessId, Facts)>,
     /// Whether the liveness check has asked a bare quorum for service.
     pub(crate) has_quorum_check: bool,
     /// The first outage of a bare quorum. It fails the run at the end, unless the healed cluster fails too.
@@ -176,6 +181,13 @@ pub(crate) fn note_success(job: &Job, node: ProcessId, began: VirtualTime, fx: F
     if state(fx).past == Past::Calm {
         clients(fx).served.note_calm();
     }
+
+    let cluster = state(fx);
+    let served = &cluster.clients.served;
+    let excused = &mut cluster.nodes[node.index()].excused_assertion;
+    if let Some((_, facts)) = excused.take_if(|(time, _)| served.has_written_since(node, *time)) {
+        cluster.defer(node, facts);
+    }
 }
 
 impl ClusterState {
@@ -206,6 +218,16 @@ impl ClusterState {
         self.nodes_where(|node| {
             node.standing == Standing::Member || (is_certain && node.standing == Standing::Joining)
         })
+    }
+
+    /// Keeps a failure for the end of the run, unless an earlier one has the same signature.
+    pub(crate) fn defer(&mut self, node: ProcessId, facts: Facts) {
+        let start = Stamp { number: 0, at: VirtualTime::ZERO };
+        let signature = |facts: &Facts| Violation::of(facts.clone(), start, None).signature();
+        let own = signature(&facts);
+        if self.deferred.len() < DEFERRED_MAX && self.deferred.iter().all(|(_, it)| signature(it) != own) {
+            self.deferred.push((node, facts));
+        }
     }
 
     pub(crate) fn has_served(&self) -> bool {

@@ -58,7 +58,7 @@ fn a_server_has_three_nodes_and_timeouts_of_one_to_two_seconds_by_default() {
     assert_eq!(server.heartbeat_ns, 100_000_000);
     assert_eq!(server.start_interval, Span::ZERO);
     assert_eq!(server.fault_tolerance, FaultTolerance::Undeclared);
-    assert!(!native(&server).fails_on_panic);
+    assert!(!native(&server).catches_panics);
 }
 
 #[test]
@@ -74,8 +74,8 @@ fn each_key_sets_its_value() {
         ("fault_tolerance = 'minority'", |it| it.fault_tolerance == FaultTolerance::Minority),
         ("disk = '1MiB'", |it| it.disk == Some(1 << 20)),
         ("memory = '1024 GiB'", |it| native(it).memory == Some(1 << 40)),
-        ("panics = 'fail'", |it| native(it).fails_on_panic),
-        ("panics = 'warn'", |it| !native(it).fails_on_panic),
+        ("panics = 'fail'", |it| !native(it).catches_panics),
+        ("panics = 'warn'", |it| native(it).catches_panics),
         ("version = '2'", |it| it.version.as_deref() == Some("2")),
         ("fail_on = ['early_exit', 'early_exit']", |it| it.fail_on == [WarningKind::EarlyExit]),
         ("settings.sync = [true, 2, 'off']", |it| it.settings[0].values == ["true", "2", "off"]),

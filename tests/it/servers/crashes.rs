@@ -46,7 +46,7 @@ fn a_child_may_end_in_any_way_except_a_crash() {
         ("kill -PIPE $$", None),
         ("kill -TERM $$", None),
         ("exit 2", None),
-        ("echo \"thread 'task' panicked at a.rs:1:2:\nsurvived\" >&2; exit 2", None),
+        ("echo \"thread 'task' panicked at a.rs:1:2:\nsurvived\" >&2; exit 2", Some("survived")),
         ("exit 139", None),
     ] {
         with_child("child", script).ends("run story.json", crash.is_some().into(), crash.as_slice());
@@ -165,15 +165,20 @@ fn a_node_that_stays_up_after_a_failed_save_must_exit_at_the_next_sigterm() {
 
 #[test]
 #[ignore = "slow"]
-fn each_report_names_a_survived_panic_and_the_configuration_can_make_it_a_failure() {
+fn a_survived_panic_fails_unless_the_configuration_asks_for_a_warning_in_each_report() {
     needs!(native_engine);
     const PANIC: &str = "a thread of node 0 panicked: no index; at a.rs:1";
     let project = with_child("survived", "echo \"thread 'task' panicked at a.rs:1:2:\nno index\" >&2");
+    project.ends("run story.json", 1, &["no_panic", "no index", "a.rs:1"]);
+
+    let table = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap() + "panics = 'warn'\n";
+    project.write("seaworthy.toml", &table);
     project.ends("run story.json --quiet", 0, &[PANIC]);
     project.ends("run story.json story.json --quiet", 0, &[PANIC, "story with seed 0x"]);
     project.ends("fuzz --seed 1 --runs 2 --no-trials --quiet", 0, &[PANIC, "such as seed 0x"]);
+    let json = project.ends("run story.json --format json", 0, &[]);
+    assert!(json.contains(&format!(r#""warnings":["{PANIC}"#)), "{json}");
 
-    let table = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap();
     project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panic']"));
     project.ends("run story.json", 1, &["no_panic", "no index"]);
     project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panics']"));

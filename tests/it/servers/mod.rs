@@ -46,6 +46,7 @@ mod store_model;
 mod strace;
 mod stripped;
 mod summaries;
+mod symptoms;
 mod trials;
 mod undecided;
 mod verdicts;

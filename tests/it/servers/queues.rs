@@ -209,12 +209,12 @@ fn a_proxy_may_warm_up_before_the_queue_is_drained() {
 
 #[test]
 #[ignore = "slow"]
-fn a_queue_that_may_deliver_again_gets_a_warning_if_it_never_stops() {
+fn a_queue_that_may_deliver_again_fails_if_it_never_stops() {
     needs!(native_engine, system_python);
     let project = broker("endless", "ignores_ack", r#""steps": []"#);
     let client = std::fs::read_to_string(project.path().join("client.py")).unwrap();
     project.write("client.py", &client.replace("ordered=True", "redelivers=True"));
-    project.ends("run story.json --seed 1", 0, &["the queue never became empty"]);
+    project.ends("run story.json --seed 1", 1, &["the queue does not become empty"]);
 }
 
 #[test]

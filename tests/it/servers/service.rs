@@ -6,8 +6,6 @@ use seaworthy::WarningKind;
 use serde_json::Value;
 use test_host::needs;
 
-const ONLY_ERRORS: &str = "has served before, but after healing it gives only errors";
-
 #[test]
 #[ignore = "slow"]
 fn keys_that_never_take_a_write_again_fail_the_run() {
@@ -128,10 +126,10 @@ fn an_outage_names_its_operation() {
 
 #[test]
 #[ignore = "slow"]
-fn a_node_that_only_refuses_gets_a_line_unless_followers_never_serve() {
+fn a_node_that_only_refuses_fails_the_run_unless_followers_never_serve() {
     needs!(native_engine);
     let project = Project::raft_store("refuses", "node_refuses_all", "");
-    project.ends("run restart_one.json", 0, &[&format!("node 1 {ONLY_ERRORS}"), "Get, Put", "not ready"]);
+    project.ends("run restart_one.json", 1, &["node 1 did not serve", "not ready"]);
 
     for variant in ["", "followers_refuse"] {
         project.switch(variant, "");

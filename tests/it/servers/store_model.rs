@@ -78,27 +78,6 @@ fn a_lease_must_survive_the_last_restart() {
 
 #[test]
 #[ignore = "slow"]
-fn a_suspicious_answer_gets_a_line_that_the_correct_store_does_not_get() {
-    needs!(native_engine);
-    let cases = [
-        ("watch_from_is_silent", "watches", "`WatchFrom` reported no event"),
-        ("renew_denies_live_lease", "leases", "had ended while it had to be alive"),
-        ("lease_ten_times_too_long", "leases", "times as long without a renewal"),
-        ("range_invents_keys", "ranges", "a range has shown keys that no client wrote"),
-    ];
-    for (bug, case, line) in cases {
-        let project = Project::raft_store(bug, bug, "");
-        let command = format!("run {case}.json --seed 1");
-        project.ends(&command, 0, &[line]);
-
-        project.switch("", "");
-        let output = project.ends(&command, 0, &[]);
-        assert!(!Vec::from_iter(output.split_whitespace()).join(" ").contains(line), "{output}");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
 fn the_revision_of_a_read_that_may_be_stale_need_not_be_current() {
     needs!(native_engine);
     Project::raft_store("model-lag", "reads_lag", "stale_reads").ends(

@@ -98,6 +98,8 @@ operations! {
     State = "state"() in Cluster { returns: Returns::Text("value"), counted: Counted::AsAdministration }
 
     /// Returns whether this node believes that it is the leader. Faults can then aim at the leader.
+    /// If the server has several Raft groups, answer for one of them, because a healed cluster fails if two
+    /// nodes of one role keep claiming to lead.
     Leader = "leader"() in Cluster {
         returns: Returns::Flag("leads"),
         is_concurrent: true,
@@ -132,7 +134,7 @@ operations! {
     }
 
     /// Returns all keys that begin with a prefix, with their current values. The server must read them all at
-    /// one instant.
+    /// one instant. Leave out any key of the server's own that holds a copy of a client's value.
     Range = "range"(Prefix) in Keys {
         returns: Returns::PairsAndRevision,
         work: Some(Work { key: "range", in_check: 1 }),

@@ -314,7 +314,7 @@ rules! {
         }
         /// Without any fault, the node or the cluster did not serve `operation` `within` this time.
         Stuck "stuck" Liveness { within: Span, error: String, operation: Option<String> }
-        /// No node served an `operation` again `within` this time. It last got `error`, for this `key`.
+        /// No node served an `operation` `within` this time. It last got `error`, for this `key`.
         OperationFails "operation_fails" Liveness {
             operation: String, key: Option<String>, within: Span, error: String
         }

@@ -196,8 +196,7 @@ impl Facts {
                 "{node} did not serve{} within {}, although no fault was active{}",
                 after(" ", operation.as_deref()), duration(*within), last(error)),
             Self::OperationFails { operation, key, within, error } => format!(
-                "after healing, no node served {operation}{} within {}, although the cluster had served such \
-                 a call before{}",
+                "after healing, no node served {operation}{} within {}{}",
                 after(" on the key ", key.as_deref()), duration(*within), last(error)),
             Self::OperationHangs { operation, within } => format!(
                 "after healing, {node} let every {operation} time out for {}",

@@ -30,6 +30,7 @@ mod assertions;
 mod audit;
 mod client;
 mod commands;
+mod dead_threads;
 mod deaths;
 mod engine;
 mod installation;

@@ -1,5 +1,6 @@
 //! Records the lines that a machine prints, within bounds.
 
+use crate::dead_threads::DeadThreads;
 use crate::deaths::LastPanic;
 use seaworthy_checker::record::ProgramNote;
 use seaworthy_runner::adapter::program::{Fx, note_cut_log};
@@ -20,6 +21,7 @@ pub(crate) struct Log {
     /// The last line that is not blank.
     last: Option<Box<str>>,
     pub(crate) last_panic: LastPanic,
+    pub(crate) dead_threads: DeadThreads,
 }
 
 impl Log {
@@ -35,6 +37,7 @@ impl Log {
 
         let text = text(line);
         self.last_panic.read(&text, now);
+        self.dead_threads.read(&text);
         if !text.trim().is_empty() {
             self.last = Some(text.as_str().into());
         }

@@ -48,8 +48,8 @@ pub(crate) struct NativeServer {
     pub(crate) before: Vec<String>,
     /// The program of each hook.
     pub(crate) hooks: Vec<String>,
-    /// Whether a panic in Rust ends the node even if its server would survive it.
-    pub(crate) fails_on_panic: bool,
+    /// Whether a dead thread only gives a warning.
+    pub(crate) catches_panics: bool,
     pub(crate) coverage: Option<Arc<FunctionCoverage>>,
 }
 
@@ -163,6 +163,7 @@ impl NodeProgram for RunningKernel<Node> {
 
         let (state, seen) = self.step_with_commands(node, fx);
         let panic = self.log.last_panic.unreported.take();
+        let dead_threads = self.log.dead_threads.take();
         if !self.is_preparing() {
             for change in seen.unsupported_calls {
                 match change {
@@ -174,19 +175,17 @@ impl NodeProgram for RunningKernel<Node> {
 
             // A start script passes the crash of its server on, which is then reported only once.
             let is_passed_on = matches!(&state, State::Ended { death, .. } if is_crash(death));
+            let has_crashed_child = !seen.crashes.is_empty();
             if !is_passed_on && !fx.has_stopped() {
                 for (death, status) in seen.crashes {
                     self.report_end(NodeProcessKind::Child, death, Some(status), node, fx);
                 }
             }
 
-            let is_fatal = self.role.server.fails_on_panic || node.fails_on_panic();
-            match panic {
-                Some(panic) if is_fatal && !fx.has_stopped() => return self.end(panic, None, node, fx),
-                // A panic that ends the node is reported as that end.
-                Some(_) if is_passed_on => {}
-                Some(panic) => ServerNode::on_survived_panic(&panic, &self.machine, fx),
-                None => {}
+            // A panic that ends a process is reported as that end.
+            let survived = if is_passed_on || has_crashed_child { None } else { panic };
+            for death in survived.into_iter().chain(dead_threads) {
+                node.on_survived_panic(&death, self.role.server.catches_panics, &self.machine, fx);
             }
         }
 

@@ -2,14 +2,20 @@
 //!
 //! Followers may refuse an operation, unless two voters served it before the first fault or at the end. A
 //! node that once served the operation still gets the warning, unless it may be a former leader.
+//!
+//! A refusal fails the run only if the node itself has served the operation, and followers certainly serve
+//! it. Two voters that served it at some time do not prove that: the leader may have changed, or each may
+//! lead a Raft group for other keys.
 
-use super::AdminClient;
 use super::tasks::{layout, state};
+use super::{AdminClient, Attempt, Outage};
 use crate::state::ClusterState;
 use crate::tallies::last_error;
 use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
+use crate::workload::{Demand, Key};
 use seaworthy_node::ClientOperation;
+use seaworthy_runner::internals::Halt;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
@@ -45,6 +51,36 @@ impl AdminClient<'_, '_> {
         let can_poll = self.server.offer.offers(ClientOperation::Leader);
         let serving = Vec::from_iter(self.nodes.iter().copied().filter(|other| !refusing.contains(other)));
         is_suspicious(state(self.driver), node, kind, &Answers { serving: &serving, refusing }, can_poll)
+    }
+
+    /// Returns whether a node has served a kind of call as the member that it is now.
+    pub(crate) fn has_served_kind(&mut self, node: ProcessId, kind: CallKind) -> bool {
+        let cluster = state(self.driver);
+        // A node that has joined again may be a learner.
+        !cluster.node(node).has_joined && cluster.clients.served.has_served_kind(node, kind)
+    }
+
+    /// Returns whether the run fails because such a node has refused that call for the whole time limit. It
+    /// asks the other nodes, to see whether followers serve.
+    pub(crate) fn is_wrong_refusal(&mut self, node: ProcessId, kind: CallKind) -> Result<bool, Halt> {
+        let mut serving = Vec::new();
+        let mut demand = Demand::new(kind, Key::probe());
+        for other in self.nodes.clone().into_iter().filter(|other| *other != node) {
+            match self.try_demand(&mut demand, other) {
+                Ok(Attempt::Served(())) => serving.push(other),
+                Ok(Attempt::Failed(_)) | Err(Outage::Unserved { .. }) => {}
+                Err(Outage::Halted(halt)) => return Err(halt),
+            }
+        }
+
+        let cluster = state(self.driver);
+        let layout = &cluster.layout;
+        let earlier = layout.voters(&cluster.clients.served.nodes_of_one_group(kind));
+        let must_serve = !layout[node].role.votes || earlier.len() > 2 || layout.voters(&serving).len() > 1;
+
+        let exemptions = Vec::from_iter((!must_serve).then_some(Exemption::UnprovenService));
+        let status = Status { exemptions, ..Status::default() };
+        Ok(rule(Incident::Refusal, cluster.phase, &status) == Ruling::Fail)
     }
 
     /// Warns about each node that refused the last reads. A replica may leave reads to its leader, so it gets

@@ -86,9 +86,7 @@ pub(super) fn check(liveness: &mut Liveness<'_, '_>, server: &ConnectedServer) -
     let operation = admin.last_operation;
 
     let (node, error) = match found {
-        Ok(None) if server.invariants.is_empty() => return Ok(()),
-        // The admin client begins and ends one more check of the invariants in this time.
-        Ok(None) => return driver.advance(server.election_timeout_min().times(2)),
+        Ok(None) => return Ok(()),
         Ok(Some(BrokenPromise { node, facts, error })) => {
             rule_on(driver, Incident::BrokenPromise, Vec::new(), past, &error);
             return Err(driver.failed(node, facts));

@@ -5,6 +5,7 @@
 
 mod administration;
 mod damage;
+mod deferred;
 mod health;
 mod leaders;
 mod liveness;
@@ -236,12 +237,12 @@ impl ClusterKind for ThroughClients {
     }
 
     fn check_last(&self, driver: &mut Driver<'_>) -> Result<(), Halt> {
-        start::check_early_crash(driver)?;
+        deferred::check(driver)?;
         quorum::report_outage(driver)
     }
 
     fn deferred_violations(&self, driver: &mut Driver<'_>) -> Vec<Violation> {
-        let mut violations = start::early_crashes(driver);
+        let mut violations = deferred::violations(driver);
         violations.extend(state(driver).quorum_outage.take());
         violations
     }

@@ -9,6 +9,7 @@
 //! The later steps are therefore checked even if the user accepts that crash. The run ends early only if the
 //! crash leaves an initial member down before the first step.
 
+use super::deferred;
 use super::health::begins_healthy;
 use super::outage::{Reason, rule_on};
 use crate::admin_client::tasks::{clients, layout, start_invariants, state, state_in, with_obstacle};
@@ -24,7 +25,7 @@ use seaworthy_runner::internals::{Driver, Halt, all_nodes};
 use seaworthy_text::escaped;
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
-use sim_core::{Fault, ProcessId, Span, Stamp};
+use sim_core::{Fault, ProcessId, Span};
 
 /// Starts the clients and the initial members, role by role, and waits for a first write.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
@@ -175,36 +176,6 @@ pub(super) fn finish_bootstrap(driver: &mut Driver<'_>, server: &ConnectedServer
     driver.check()
 }
 
-/// Fails the run if a process crashed during bootstrap, and the cluster served afterwards.
-pub(super) fn check_early_crash(driver: &mut Driver<'_>) -> Result<(), Halt> {
-    let cluster = state(driver);
-    let Some((node, facts)) = cluster.early_crashes.first().cloned() else { return Ok(()) };
-    if !cluster.has_served() {
-        // If an initial member ended before the cluster served, the run can pass only with `while_forming`.
-        if cluster.has_crash_at_start() {
-            rule_on(driver, Incident::Outage, Vec::new(), Past::Faulty, "");
-        }
-        return Ok(());
-    }
-
-    // The record of a crash follows that of its stack.
-    let stack = driver.sim.observer().stats.first_stack;
-    let stamp = stack.map_or_else(|| driver.now(), |stack| Stamp { number: stack.number + 1, ..stack });
-    Err(Halt::Failed(Violation::of(facts, stamp, Some(node)).into()))
-}
-
-/// Returns each crash during bootstrap, if the cluster served afterwards.
-pub(super) fn early_crashes(driver: &mut Driver<'_>) -> Vec<Violation> {
-    let stamp = driver.now();
-    let cluster = state(driver);
-    if !cluster.has_served() {
-        return Vec::new();
-    }
-
-    let crashes = cluster.early_crashes.iter();
-    crashes.map(|(node, facts)| Violation::of(facts.clone(), stamp, Some(*node))).collect()
-}
-
 fn await_first_write(
     driver: &mut Driver<'_>,
     server: &ConnectedServer,
@@ -226,7 +197,7 @@ fn await_first_write(
     // The steps need every initial member, and the other members showed that the server can run.
     if has_written && state(admin.driver).has_crash_at_start() {
         state(driver).note_service();
-        return check_early_crash(driver);
+        return deferred::check(driver);
     }
 
     let served = answered.and_then(|()| {

@@ -4,7 +4,7 @@ use super::ServerNode;
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
 use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
-use seaworthy_checker::record::ProgramNote;
+use seaworthy_checker::record::{Assertion, ProgramNote};
 use seaworthy_checker::violation::Facts;
 use seaworthy_program::{Death, DeathKind};
 use seaworthy_runner::adapter::program::{Fx, Notebook, die, panic_report, withhold_verdict};
@@ -13,6 +13,8 @@ use seaworthy_text::escaped;
 
 /// The most frames in the warning about a panic.
 const FRAMES_MAX: usize = 8;
+
+const SERVED_AFTER_ASSERTION: &str = "its disk fault is no excuse, because it went on to serve a write";
 
 /// The status with which a shell reports SIGBUS.
 const BUS_ERROR: u8 = 135;
@@ -111,6 +113,9 @@ impl ServerNode {
             end.death.message += ", in a child process";
         }
 
+        if matches!(ruling, Ruling::Fail | Ruling::Defer) {
+            forget_survived_panic(&own_message, fx);
+        }
         match ruling {
             Ruling::Fail => die(end.death, fx),
             Ruling::Inconclusive(kind) => {
@@ -123,7 +128,7 @@ impl ServerNode {
                 }
                 die(end.death, fx)
             }
-            Ruling::Defer => note_early_crash(&end.death, fx),
+            Ruling::Defer => defer_death(&end.death, fx),
             _ => {}
         }
 
@@ -134,33 +139,35 @@ impl ServerNode {
         }
     }
 
-    /// Returns whether the server configuration makes a panic end the node, even if the server would survive
-    /// it.
-    #[must_use]
-    pub fn fails_on_panic(&self) -> bool {
-        self.server.server.fail_on.contains(&WarningKind::SurvivedPanic)
-    }
-
-    /// Takes a panic that the process may survive.
-    pub fn on_survived_panic<T>(Death { message, stack, .. }: &Death, machine: &Machine<T>, fx: Fx<'_, '_>) {
-        let status = Self::status_of_machine(machine, fx);
-        let Ruling::Warn(kind) = rule(Incident::SurvivedPanic, state(fx).phase, &status) else { return };
-
-        let reason = message.strip_prefix("panic: ").unwrap_or(message);
-        let when = if kind == WarningKind::AfterDiskFault { " after a disk fault" } else { "" };
-        let mut what = format!("a thread of node {} panicked{when}: {reason}", fx.id());
-        for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
-            what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
+    /// Takes the death of a thread or a task, which its process may survive. `is_caught` says whether the
+    /// server configuration has `panics = "warn"`.
+    pub fn on_survived_panic<T>(&self, death: &Death, is_caught: bool, machine: &Machine<T>, fx: Fx<'_, '_>) {
+        let mut status = Self::status_of_machine(machine, fx);
+        if is_caught && !self.server.server.fail_on.contains(&WarningKind::SurvivedPanic) {
+            status.exemptions.push(Exemption::CatchesPanics);
         }
 
-        // The message may quote other data each time.
-        let subject = stack.first().map_or_else(|| reason.replace(char::is_numeric, ""), ToString::to_string);
-        warn(Caveat::of_server(kind, fx.id(), escaped(&what)).with_subject(subject), fx);
+        match rule(Incident::SurvivedPanic, state(fx).phase, &status) {
+            Ruling::Warn(kind) => warn_of_panic(kind, death, fx),
+            Ruling::Inconclusive(_) => {
+                let call = unsupported_call(fx).unwrap_or_default();
+                let message =
+                    format!("a thread died after Seaworthy had refused `{call}`: {}", death.message);
+                withhold_verdict(&Death { message, ..death.clone() }, fx);
+            }
+            _ => {
+                defer_death(death, fx);
+                fx.note(
+                    ProgramNote::Printed(format!("(a thread has died: {})", death.message).into()).into(),
+                );
+            }
+        }
     }
 
-    /// Returns whether a failed assertion of the server is excused, and warns of it if so.
+    /// Returns whether a failed assertion of the server is excused, and warns of it if so. A disk error
+    /// excuses only a process that then stops, so the assertion still fails the run if it serves a write.
     pub fn excuses_assertion<T>(
-        message: &str,
+        Assertion { message, location, details, .. }: &Assertion,
         is_strict: bool,
         machine: &Machine<T>,
         fx: Fx<'_, '_>,
@@ -170,6 +177,19 @@ impl ServerNode {
         let Ruling::Warn(kind) = rule(incident, state(fx).phase, &status) else {
             return false;
         };
+
+        // A node with damaged files may notice that, and then get its data from the others.
+        if !status.exemptions.contains(&Exemption::Damaged) {
+            let separator = if details.is_empty() { "" } else { "; " };
+            let details = format!("{details}{separator}{SERVED_AFTER_ASSERTION}");
+            let facts = Facts::ServerAssertion {
+                message: message.to_string(),
+                location: location.to_string(),
+                details,
+            };
+            let now = fx.now();
+            own_state(fx).excused_assertion.get_or_insert((now, facts));
+        }
 
         let what = format!("the assertion `{message}` failed on node {} after a disk fault", fx.id());
         warn(Caveat::of_server(kind, fx.id(), escaped(&what)), fx);
@@ -259,14 +279,32 @@ fn stop_after_disk_fault<T>(death: &Death, machine: &Machine<T>, fx: Fx<'_, '_>)
     machine.stop_after_disk_fault(death, fx);
 }
 
-/// Notes a crash that fails the run if the cluster serves later. The next record must describe that crash.
-fn note_early_crash(death: &Death, fx: Fx<'_, '_>) {
-    let crash = (fx.id(), Facts::from(&panic_report(death)));
-    let crashes = &mut state(fx).early_crashes;
-    if !crashes.contains(&crash) {
-        crashes.push(crash);
-    }
+/// Notes a death that fails the run at its end. The next record must describe that death.
+fn defer_death(death: &Death, fx: Fx<'_, '_>) {
+    let node = fx.id();
+    state(fx).defer(node, Facts::from(&panic_report(death)));
     fx.note(ProgramNote::Stack(death.stack.clone()).into());
+}
+
+/// Forgets a panic that the process has not survived after all. Its end is reported instead.
+fn forget_survived_panic(own_message: &str, fx: Fx<'_, '_>) {
+    let own = fx.id();
+    state(fx).deferred.retain(|(node, facts)| {
+        *node != own || !matches!(facts, Facts::Panicked { message, .. } if message == own_message)
+    });
+}
+
+fn warn_of_panic(kind: WarningKind, Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
+    let reason = message.strip_prefix("panic: ").unwrap_or(message);
+    let when = if kind == WarningKind::AfterDiskFault { " after a disk fault" } else { "" };
+    let mut what = format!("a thread of node {} panicked{when}: {reason}", fx.id());
+    for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
+        what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
+    }
+
+    // The message may quote other data each time.
+    let subject = stack.first().map_or_else(|| reason.replace(char::is_numeric, ""), ToString::to_string);
+    warn(Caveat::of_server(kind, fx.id(), escaped(&what)).with_subject(subject), fx);
 }
 
 fn warn_of_child(message: &str, ruling: Ruling, fx: Fx<'_, '_>) {

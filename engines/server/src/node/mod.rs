@@ -98,6 +98,7 @@ impl ServerNode {
     /// launcher fails, the run ends without a verdict.
     pub fn launch(&self, is_new_disk: bool, fx: Fx<'_, '_>) -> Launch {
         own_state(fx).is_new_disk = is_new_disk;
+        own_state(fx).excused_assertion = None;
         let launch = self.fill_launch(fx);
 
         fx.set_tree_limit(launch.disk.unwrap_or(Tree::DEFAULT_LIMIT));

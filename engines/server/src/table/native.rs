@@ -36,8 +36,8 @@ pub struct NativeTable {
     pub file_options: FileOptions,
     /// A node's memory limit in bytes, if one is configured.
     pub memory: Option<u64>,
-    /// Whether a panic in Rust fails the run even if the server survives it.
-    pub fails_on_panic: bool,
+    /// Whether a dead thread only gives a warning, because the server catches its panics on purpose.
+    pub catches_panics: bool,
     /// The text of the whole server configuration. Without it, the server's files cannot be stored.
     pub text: Option<ConfigText>,
 }

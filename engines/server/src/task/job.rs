@@ -199,6 +199,15 @@ impl Job {
         }
     }
 
+    /// Returns whether it uses the key, the log or the queue of the admin client's probes.
+    pub(crate) const fn goes_with_probes(&self) -> bool {
+        match self {
+            Self::Key(call) => call.key == Call::PROBE_KEY,
+            Self::Append(_) | Self::Publish(_) | Self::Read { .. } | Self::Enqueue(_) => true,
+            _ => false,
+        }
+    }
+
     /// Returns its kind, unless it neither reads nor writes the data of users.
     pub(crate) fn kind(&self) -> Option<CallKind> {
         use ClientOperation::*;

@@ -13,7 +13,7 @@ use seaworthy_node::ClientOperation::*;
 const ALL: &str = "012";
 
 impl Fake {
-    fn brief(self) -> Self {
+    pub(super) fn brief(self) -> Self {
         self.keys("'end': { 'live': { 'brief': true } }")
     }
 }

@@ -121,7 +121,8 @@ fn the_admin_client_checks_invariants_until_the_end() {
             PUT,
             "client_assertion, unserved_operation",
         ),
-        (checking().answers(ALL, "rule", .., Refused), SLEEP, "passed, unserved_operation"),
+        (checking().answers(ALL, "rule", .., Refused), SLEEP, "operation_fails, unserved_operation"),
+        (checking().answers(ALL, "rule", ..30, Refused), SLEEP, "passed"),
         (checking().answers(ALL, "rule", 1.., Refused), SLEEP, "passed"),
     ]);
 }

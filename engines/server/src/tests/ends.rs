@@ -6,6 +6,7 @@ use super::script::When::*;
 use super::script::{Answer, Fake, fake};
 use super::{SLEEP, assert_runs};
 use crate::WarningKind;
+use seaworthy_checker::violation::{RuleId, Violation};
 
 const FAIL_SYNC: &str = "{ 'fail_write': { 'nodes': 1, 'what': 'fsync' } }";
 const LOSSY_CLIENTS: &str = "{ 'set_link': { 'from': 2, 'to': 'clients', 'loss': '1%' } }";
@@ -22,19 +23,28 @@ fn a_member_of_a_serving_cluster_must_not_end() {
         (later(Panic), SLEEP, "panicked@1"),
         (later(ChildCrash), SLEEP, "panicked@1"),
         (later(ExceedLimit), SLEEP, "no_verdict@1"),
-        (later(SurvivePanic), SLEEP, "passed, survived_panic@1"),
-        (
-            later(SurvivePanic).with(|it| it.server.fail_on = vec![WarningKind::SurvivedPanic]),
-            SLEEP,
-            "server_warning@1, survived_panic@1",
-        ),
-        (
-            later(SurvivePanic).with(|it| it.server.fail_on = vec![WarningKind::EarlyExit]),
-            SLEEP,
-            "passed, survived_panic@1",
-        ),
         (fake().acts("1", Restart, FailBefore), "{ 'reboot': 1 }", "no_verdict@1"),
     ]);
+}
+
+#[test]
+fn a_dead_thread_fails_the_run_at_its_end_unless_the_server_catches_panics() {
+    let later = |act| fake().acts("1", At(2), act);
+    let failing_on = |kind| later(CatchPanic).with(|it| it.server.fail_on = vec![kind]);
+    assert_runs([
+        (later(SurvivePanic), SLEEP, "panicked@1"),
+        (fake().acts("012", Start(1), SurvivePanic), SLEEP, "panicked@0"),
+        (later(SurvivePanic).acts("1", At(1), UnsupportedCall), SLEEP, "no_verdict@1"),
+        (later(SurvivePanic).keys("'check_only': ['linearizability']"), SLEEP, "passed"),
+        (later(CatchPanic), SLEEP, "passed, survived_panic@1"),
+        (failing_on(WarningKind::SurvivedPanic), SLEEP, "panicked@1"),
+        (failing_on(WarningKind::EarlyExit), SLEEP, "passed, survived_panic@1"),
+    ]);
+
+    // It hides no later failure.
+    let ran = later(SurvivePanic).answers("2", "*", 1.., Answer::Silent).run(SLEEP);
+    let rules = Vec::from_iter(ran.outcome.violations.iter().filter_map(Violation::rule_id));
+    assert_eq!(rules, [RuleId::NoService, RuleId::Panicked]);
 }
 
 #[test]
@@ -139,6 +149,18 @@ fn a_disk_error_excuses_an_assertion_unless_that_is_strict() {
         let ran = fake().acts("1", At(1), Sync).acts(node, At(2), act).run(&format!("{FAIL_SYNC}, {SLEEP}"));
         assert_eq!(ran.journal.excused_assertions, excused, "{node}, {act:?}");
     }
+}
+
+#[test]
+fn a_node_must_serve_no_write_after_an_assertion_that_a_disk_error_has_excused() {
+    let asserting = || fake().acts("1", At(1), Sync).acts("1", At(2), FailAssertion);
+    let steps = &*format!("{FAIL_SYNC}, {SLEEP}");
+    let restart = &*format!("{steps}, {{ 'reboot': 1 }}");
+    assert_runs([
+        (asserting(), steps, "server_assertion@1, after_disk_fault@1"),
+        (asserting().acts("1", At(2), Exit), steps, "passed, after_disk_fault@1"),
+        (asserting(), restart, "passed, after_disk_fault@1"),
+    ]);
 }
 
 #[test]

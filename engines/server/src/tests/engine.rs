@@ -10,7 +10,7 @@ use crate::{
     client_process, node_process, note_dropped_lines, take_event,
 };
 use core::fmt;
-use seaworthy_checker::record::{Bytes, StreamEntry};
+use seaworthy_checker::record::{Assertion, AssertionKind, Bytes, StreamEntry};
 use seaworthy_linux::{FileCall, FileResult, Handle, SocketEvent, SyncCall, Update};
 use seaworthy_program::{Death, DeathKind, Thread};
 use seaworthy_runner::adapter::program::{ForeignProcess, Fx, page};
@@ -159,10 +159,20 @@ impl Scripted {
             }
             Act::FailBefore => self.end(of_before(false), node, fx),
             Act::FailBeforeAfterUnsupportedCall => self.end(of_before(true), node, fx),
-            Act::SurvivePanic => ServerNode::on_survived_panic(&death(DeathKind::Panic), &self.machine, fx),
+            Act::SurvivePanic | Act::CatchPanic => {
+                node.on_survived_panic(&death(DeathKind::Panic), act == Act::CatchPanic, &self.machine, fx);
+            }
             Act::FailAssertion | Act::FailStrictAssertion => {
-                if ServerNode::excuses_assertion("holds", act == Act::FailStrictAssertion, &self.machine, fx)
-                {
+                let assertion = Assertion {
+                    kind: AssertionKind::Always,
+                    message: "holds".into(),
+                    holds: false,
+                    location: "".into(),
+                    details: "".into(),
+                    is_excused: false,
+                };
+                let is_strict = act == Act::FailStrictAssertion;
+                if ServerNode::excuses_assertion(&assertion, is_strict, &self.machine, fx) {
                     self.engine.journal().excused_assertions += 1;
                 }
             }

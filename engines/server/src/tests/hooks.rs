@@ -114,7 +114,7 @@ fn a_node_leads_if_its_hook_succeeds() {
         (leading(Unknown), steps, "passed"),
         (leading(Silent), steps, "passed"),
         (leading(Killed), steps, "passed"),
-        (fake().hook(Leader), "", "passed, several_leaders@0"),
+        (fake().hook(Leader), "", "no_progress"),
     ]);
 }
 

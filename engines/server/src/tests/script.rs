@@ -35,6 +35,8 @@ pub(super) enum Act {
     FailBefore,
     FailBeforeAfterUnsupportedCall,
     SurvivePanic,
+    /// The same with `panics = "warn"`.
+    CatchPanic,
     FailAssertion,
     FailStrictAssertion,
     UnsupportedCall,

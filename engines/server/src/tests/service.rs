@@ -74,6 +74,23 @@ fn each_kind_of_call_must_succeed_again_and_hang_nowhere() {
         (fake().answers("2", "get", .., Refused), steps, "passed, limited_client, refusing_node@2"),
         (fake().offers(&[State]).answers("2", "get", .., Refused), steps, "passed, refusing_node@2"),
         (fake().answers(ALL, "get", 1.., Refused), steps, "no_service"),
+        (fake().answers("2", "get", 1.., Refused), steps, "no_service@2"),
+        (fake().answers("12", "get", 1.., Refused), steps, "no_service@1"),
+        (fake().answers("2", "get", 1..50, Refused).offers(&[State]), steps, "passed, limited_client"),
+    ]);
+}
+
+#[test]
+fn a_healed_cluster_must_serve_an_operation_that_has_never_worked() {
+    let deleting = || with_workload(&[Put, Get, Delete], ", 'mix': { 'put': 1, 'delete': 1 }");
+    assert_runs([
+        (deleting().answers(ALL, "delete", .., Refused), SLEEP, "operation_fails, unserved_operation"),
+        (
+            deleting().brief().answers(ALL, "delete", .., Refused),
+            SLEEP,
+            "operation_fails, unserved_operation",
+        ),
+        (deleting().answers(ALL, "delete", ..50, Refused), SLEEP, "passed"),
     ]);
 }
 
@@ -105,7 +122,7 @@ fn a_queue_must_deliver_each_message_in_the_end() {
         (queue().acts("0", At(2), Forget), SLEEP, "message_lost@2"),
         (queue().answers(ALL, "dequeue", 1..30, Value("")), SLEEP, "passed"),
         (queue().answers(ALL, "dequeue", 1.., Value("")), SLEEP, "message_lost@2"),
-        (queue().answers("0", "dequeue", 1.., Refused), SLEEP, "passed, refusing_node@0"),
+        (queue().answers("0", "dequeue", 1.., Refused), SLEEP, "no_service@0"),
     ]);
 }
 
@@ -129,7 +146,7 @@ fn a_healed_cluster_must_settle_on_one_state_and_one_leader() {
         (fake().offers(&[State]).answers("2", "state", .., Value("other")), "", "quiet_replicas_differ@2"),
         (fake().offers(&[State]).answers("2", "state", .., Refused), "", "no_service@2"),
         (fake().offers(&[Leader]).answers("2", "leader", ..50, Value("true")), "", "passed"),
-        (fake().offers(&[Leader]).answers("2", "leader", .., Value("true")), "", "passed, several_leaders@0"),
+        (fake().offers(&[Leader]).answers("2", "leader", .., Value("true")), "", "no_progress"),
     ]);
 }
 
@@ -139,7 +156,7 @@ fn a_node_that_does_not_vote_must_work_too() {
     let worker = || fake().with_extra_node(false);
     assert_runs([
         (proxy().answers("3", "*", 1.., Silent), SLEEP, "no_service@3"),
-        (proxy().answers("3", "*", 1.., Refused), SLEEP, "passed, refusing_node@3"),
+        (proxy().answers("3", "*", 1.., Refused), SLEEP, "no_service@3"),
         (proxy().offers(&[State]).answers("3", "state", .., Value("other")), SLEEP, "passed"),
         (proxy().with(|it| it.client.has_stale_reads = true), PUT, "passed, limited_client"),
         (worker().answers("3", "*", .., Silent), SLEEP, "passed"),
@@ -185,7 +202,7 @@ fn a_step_finds_a_stuck_node_only_in_a_healthy_group() {
             "stuck@1",
         ),
         (stuck("1", Silent).answers(ALL, "remove", .., Unknown), &after(remove), "passed"),
-        (stuck("1", Refused), AWAIT_SERVICE, "passed, refusing_node@1"),
+        (stuck("1", Refused), AWAIT_SERVICE, "stuck@1"),
         (stuck("1", Silent), &after("{ 'kill': 2 }"), "passed, partial_service@1"),
         (stuck("1", Silent), &after("{ 'pause': 2 }"), "passed, partial_service@1"),
         (stuck(ALL, Refused), &after("{ 'kill': 2 }"), "no_quorum_service"),
@@ -214,11 +231,7 @@ fn a_bare_quorum_must_serve_if_the_server_promises_that() {
         (needing(3, FaultTolerance::Minority), SLEEP, "no_quorum_service"),
         (needing(3, FaultTolerance::Voters(0)), SLEEP, "passed"),
         (needing(3, FaultTolerance::Minority).while_forming(), SLEEP, "passed"),
-        (
-            needing(2, FaultTolerance::Minority).answers(ALL, "get", 1.., Refused),
-            SLEEP,
-            "no_quorum_service, refusing_node@2",
-        ),
+        (needing(2, FaultTolerance::Minority).answers(ALL, "get", 1.., Refused), SLEEP, "no_quorum_service"),
     ]);
 
     // Each of the two rounds takes another voter.

@@ -25,7 +25,7 @@ pub(crate) enum Incident {
     BusError,
     /// Any process of a node has died otherwise: of SIGSEGV, or of Go's `panic: runtime error`, for example.
     Crash,
-    /// A thread has panicked, and its process goes on.
+    /// A thread or a task has died of a panic or an uncaught exception, and its process goes on.
     SurvivedPanic,
     /// An assertion of the server's Antithesis SDK is false.
     FailedAssertion,
@@ -71,6 +71,10 @@ pub(crate) enum Exemption {
     InterruptedSetup,
     /// Nothing shows that other nodes than the leader serve such a call.
     Follower,
+    /// The node has never served such a call, or too little shows that followers serve it.
+    UnprovenService,
+    /// Its server configuration has `panics = "warn"`.
+    CatchesPanics,
 }
 
 /// Why the simulator or the server configuration may be at fault, rather than the server.
@@ -148,11 +152,12 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         }
         Crash | FailedStrictAssertion if has(Damaged) => Warn(WarningKind::AfterDiskFault),
 
-        SurvivedPanic => Warn(WarningKind::SurvivedPanic),
+        SurvivedPanic if has(CatchesPanics) => Warn(WarningKind::SurvivedPanic),
+        SurvivedPanic if !has_served => Defer,
         FailedPreparation => Inconclusive(FailedCommand),
         Exit if !has_served => Inconclusive(FalseStart),
         Panic | BusError | Crash if !has_served => inconclusive_or(&[NoMajority], Defer),
-        Exit | Panic | BusError | Crash | FailedAssertion | FailedStrictAssertion => {
+        Exit | Panic | BusError | Crash | SurvivedPanic | FailedAssertion | FailedStrictAssertion => {
             inconclusive_or(&[UnsupportedCall], Fail)
         }
 
@@ -170,6 +175,7 @@ pub(crate) fn rule(incident: Incident, phase: Phase, status: &Status) -> Ruling 
         PartialOutage if has(Follower) => Warn(WarningKind::PartialService),
         PartialOutage => Fail,
         Refusal if has(Follower) => Expected,
-        Refusal => Warn(WarningKind::RefusingNode),
+        Refusal if has(UnprovenService) => Warn(WarningKind::RefusingNode),
+        Refusal => inconclusive_or(&[FailedCommand, UnsupportedCall, FalseStart], Fail),
     }
 }

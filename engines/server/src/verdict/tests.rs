@@ -18,7 +18,9 @@ const ALWAYS: &[Phase] = &[EARLY[0], EARLY[1], EARLY[2], LATE[0]];
 
 const CRASHES: &[Incident] = &[Panic, BusError, Crash];
 const ON_PURPOSE: &[Incident] = &[Exit, Panic, BusError, SurvivedPanic, FailedAssertion, FailedPreparation];
-const OUTAGES: &[Incident] = &[Outage, BrokenPromise];
+const FAILURES: &[Incident] =
+    &[Exit, Panic, BusError, Crash, SurvivedPanic, FailedAssertion, FailedStrictAssertion];
+const OUTAGES: &[Incident] = &[Outage, BrokenPromise, Refusal];
 
 const INCIDENTS: [Incident; 14] = [
     Exit,
@@ -36,7 +38,7 @@ const INCIDENTS: [Incident; 14] = [
     BrokenPromise,
     Refusal,
 ];
-const EXEMPTIONS: [Exemption; 10] = [
+const EXEMPTIONS: [Exemption; 12] = [
     AskedToStop,
     Supervised,
     NotMember,
@@ -47,6 +49,8 @@ const EXEMPTIONS: [Exemption; 10] = [
     UncertainQuorum,
     InterruptedSetup,
     Follower,
+    UnprovenService,
+    CatchesPanics,
 ];
 const REASONS: [NoVerdictReason; 4] = [FailedCommand, UnsupportedCall, FalseStart, NoMajority];
 
@@ -80,28 +84,27 @@ const ROWS: &[Row] = &[
         &[Exit], LATE, AnyOf(&[NotMember]), Expected),
 
     ("After a disk error or low space, a process exits, panics, aborts, gets SIGBUS or fails an ordinary \
-        assertion.",
+        assertion. After such an assertion, it must serve no further write.",
         ON_PURPOSE, ALWAYS, AnyOf(&[DiskError, LowSpace]), Warn(AfterDiskFault)),
     ("After damage to the node's files, a process exits, panics, crashes or fails an assertion.",
         &[Exit, Panic, BusError, Crash, SurvivedPanic, FailedAssertion, FailedStrictAssertion,
             FailedPreparation],
         ALWAYS, AnyOf(&[Damaged]), Warn(AfterDiskFault)),
 
-    ("A thread panics, and its process keeps running.",
-        &[SurvivedPanic], ALWAYS, Nothing, Warn(WarningKind::SurvivedPanic)),
+    ("A thread dies, and the server configuration has `panics = \"warn\"`.",
+        &[SurvivedPanic], ALWAYS, AnyOf(&[CatchesPanics]), Warn(WarningKind::SurvivedPanic)),
     ("A command that prepares the disk (`before` in the server configuration) fails.",
         &[FailedPreparation], ALWAYS, Nothing, Inconclusive(FailedCommand)),
     ("A node exits during bootstrap.",
         &[Exit], EARLY, Nothing, Inconclusive(FalseStart)),
     ("Without `while_forming`, at least half of the initial voters crash before the first write.",
         CRASHES, EARLY, Reason(NoMajority), Inconclusive(NoMajority)),
-    ("A process crashes during bootstrap.",
-        CRASHES, EARLY, Nothing, Defer),
-    ("After an unsupported system call, the same node exits, crashes or fails an assertion.",
-        &[Exit, Panic, BusError, Crash, FailedAssertion, FailedStrictAssertion],
-        ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
-    ("A node exits, a process crashes or an assertion fails.",
-        &[Exit, Panic, BusError, Crash, FailedAssertion, FailedStrictAssertion], ALWAYS, Nothing, Fail),
+    ("A process crashes or a thread dies during bootstrap.",
+        &[Panic, BusError, Crash, SurvivedPanic], EARLY, Nothing, Defer),
+    ("After an unsupported system call, the same node exits, crashes, loses a thread or fails an assertion.",
+        FAILURES, ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
+    ("A node exits, a process crashes, a thread dies or an assertion fails.",
+        FAILURES, ALWAYS, Nothing, Fail),
 
     ("A node ignores SIGTERM while a fault is active or no majority is up. It is killed after 30 s or more.",
         &[IgnoredSigterm], ALWAYS, AnyOf(&[ActiveFault]), Warn(SlowShutdown)),
@@ -110,6 +113,10 @@ const ROWS: &[Row] = &[
     ("A node ignores SIGTERM for 90 s.",
         &[IgnoredSigterm], ALWAYS, Nothing, Fail),
 
+    ("A healed node refuses an operation, and there is no evidence that followers serve that operation.",
+        &[Refusal], ALWAYS, AnyOf(&[Follower]), Expected),
+    ("A healed node refuses an operation that it has never served, or the evidence on followers is weak.",
+        &[Refusal], ALWAYS, AnyOf(&[UnprovenService]), Warn(RefusingNode)),
     ("A new cluster is unavailable, and the scenario begins with a fault.",
         &[Outage], ALWAYS, AnyOf(&[ActiveFault]), Expected),
     ("A healed cluster is unavailable, and may lack a quorum after a `join` or `remove` of unknown outcome.",
@@ -122,17 +129,13 @@ const ROWS: &[Row] = &[
         OUTAGES, ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
     ("The cluster never becomes available, and a node died at its first start.",
         OUTAGES, ALWAYS, Reason(FalseStart), Inconclusive(FalseStart)),
-    ("The cluster or a node is unavailable, an operation fails, a watch stays silent or a lease never ends.",
+    ("The cluster or a node does not serve, an operation fails, a watch stays silent or a lease never ends.",
         OUTAGES, ALWAYS, Nothing, Fail),
 
     ("A [bare quorum](#a-bare-quorum) serves, but one of its nodes does not, and may depend on another node.",
         &[PartialOutage], ALWAYS, AnyOf(&[Follower]), Warn(PartialService)),
     ("A bare quorum serves, but one of its voters does not, although it otherwise serves as a follower.",
         &[PartialOutage], ALWAYS, Nothing, Fail),
-    ("A healed node refuses an operation, and there is no evidence that followers serve that operation.",
-        &[Refusal], ALWAYS, AnyOf(&[Follower]), Expected),
-    ("A healed node refuses an operation, although the node served calls earlier.",
-        &[Refusal], ALWAYS, Nothing, Warn(RefusingNode)),
 ];
 
 fn subset<T: Copy>(all: &[T], bits: usize) -> Vec<T> {

@@ -1,8 +1,8 @@
-//! Makes each kind of read and write again that the cluster has served before.
+//! Makes each kind of read and write again that the run has tried.
 //!
-//! - Some node must serve each kind, and each key of the run must take a put.
-//! - No healthy node may let all calls of a kind time out. It may answer them with an error.
-//! - A node that has served before gets a warning for such errors, unless only leaders seem to serve them.
+//! - Some node must serve each kind, even one that has never succeeded. Each key of the run must take a put.
+//! - No healthy node may let all calls of a kind time out.
+//! - A node must not answer them only with errors if it has served that kind, and followers serve it.
 //!
 //! The brief check repeats the plain write and read. Of the other kinds and keys, it takes only those whose
 //! last call has failed.
@@ -25,8 +25,8 @@ use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
 
-/// The number of errors after which a node gets a warning. The pauses between them add up to about three
-/// seconds.
+/// The number of errors after which a node that need not serve gets a warning. The pauses between them add up
+/// to about three seconds.
 const ERRORS_MAX: u32 = 12;
 
 /// The operations for which one node gives only errors.
@@ -37,8 +37,8 @@ struct Errors {
 }
 
 impl AdminClient<'_, '_> {
-    /// Tries the further operations of the workload before the faults. Otherwise one that an early fault
-    /// breaks could not be told from one that the server lacks.
+    /// Tries the further operations of the workload before the faults, so that a bare quorum must serve them
+    /// too.
     pub(crate) fn try_further_operations(&mut self) -> Result<(), Outage> {
         if self.server.offer.is_queue() {
             return queues::remove_probes(self);
@@ -58,7 +58,8 @@ impl AdminClient<'_, '_> {
     /// Returns the first kind of call that the cluster no longer serves, or that hangs at a node.
     pub(crate) fn await_operations(&mut self) -> Result<Option<BrokenPromise>, Outage> {
         let mut keys = self.knowledge().keys.writable();
-        let mut kinds = clients(self.driver).served.kinds();
+        let mut kinds = self.tried_kinds();
+        self.knowledge().leases.note_settled();
         if self.is_brief() {
             keys = self.knowledge().keys.few_writable();
             kinds.retain(|kind| self.is_in_brief_check(*kind));
@@ -89,13 +90,24 @@ impl AdminClient<'_, '_> {
         Ok(None)
     }
 
+    /// Returns the kinds of call that have succeeded, that have failed, or that the workload asks for.
+    fn tried_kinds(&mut self) -> Vec<CallKind> {
+        let mut kinds = SmallSet::from_iter(further_kinds(self.work(), &self.server.offer));
+        // Only the test knows whether its own commands and queries should succeed.
+        let is_ours = |kind: &CallKind| !matches!(kind, CallKind::Execute | CallKind::Query);
+        kinds.extend(self.knowledge().failing.iter().copied().filter(is_ours));
+        kinds.extend(clients(self.driver).served.kinds());
+        Vec::from_iter(kinds)
+    }
+
     /// Returns whether the brief check repeats a kind of call. Each node must answer a write and a read.
     fn is_in_brief_check(&mut self, kind: CallKind) -> bool {
         let has_served_read = |node| self.reads.get(node).is_some_and(|reads| reads.has_served);
         match kind {
             CallKind::Write | CallKind::Execute | CallKind::Query => true,
             CallKind::Read => !self.nodes.iter().all(has_served_read),
-            _ => self.knowledge().failing.contains(&kind),
+            _ if self.knowledge().failing.contains(&kind) => true,
+            _ => !clients(self.driver).served.kinds().contains(&kind),
         }
     }
 
@@ -158,17 +170,28 @@ impl AdminClient<'_, '_> {
                 continue;
             }
 
-            // Further attempts are worth their time only if they could spare the node its warning.
-            let errors_max = if errors.contains_key(&node) { 1 } else { ERRORS_MAX };
-            match self.await_answer(demand, node, errors_max) {
-                Ok(Attempt::Failed(error)) => {
-                    let of_node = errors.get_or_default(node);
-                    of_node.operations.extend(self.last_operation.clone());
-                    of_node.last = error;
-                }
-                Ok(Attempt::Served(())) => {}
+            // Further attempts are worth their time only if they could spare the node a failure or a warning.
+            let may_fail = self.has_served_kind(node, demand.kind);
+            let errors_max = match errors.contains_key(&node) {
+                _ if may_fail => u32::MAX,
+                true => 1,
+                false => ERRORS_MAX,
+            };
+            let error = match self.await_answer(demand, node, errors_max) {
+                Ok(Attempt::Failed(error)) => error,
+                Ok(Attempt::Served(())) => continue,
                 Err(outage) => return self.hang(outage).map(Some),
+            };
+
+            let operation = self.last_operation.clone();
+            if may_fail && self.is_wrong_refusal(node, demand.kind)? {
+                let facts = Facts::NoService { within: self.wait_limit, error: error.clone(), operation };
+                return Ok(Some(BrokenPromise { node: Some(node), facts, error }));
             }
+
+            let of_node = errors.get_or_default(node);
+            of_node.operations.extend(operation);
+            of_node.last = error;
         }
         Ok(None)
     }

@@ -197,7 +197,7 @@ fn fault_tolerance(value: &Value<'_>) -> Result<FaultTolerance, SpannedError> {
 /// Reads kinds of warning. Their order in the file does not matter.
 fn warning_kinds(value: &Value<'_>) -> Result<Vec<WarningKind>, SpannedError> {
     let mut named: Vec<WarningKind> = Vec::new();
-    for item in list(value, r#"a list of kinds of warning, such as ["survived_panic"]"#)? {
+    for item in list(value, r#"a list of kinds of warning, such as ["slow_shutdown"]"#)? {
         let Text { span, text } = string(item)?;
         named.push(text.parse().map_err(|why| (span, why))?);
     }

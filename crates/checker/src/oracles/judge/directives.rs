@@ -92,9 +92,9 @@ impl Judge {
                     self.violations.push(violation.property, violation.clone());
                 }
             }
-            // Several processes may have crashed while a cluster of servers formed. Each warning counts too.
+            // A run of servers goes on after some crashes and assertions. Each counts, as does each warning.
             Directive::Found(found)
-                if self.outside.is_some() && (found.death_kind().is_some() || is_warning(found)) =>
+                if self.outside.is_some() && (found.property == Property::NoPanic || is_warning(found)) =>
             {
                 self.violations.push_another(found.clone());
             }

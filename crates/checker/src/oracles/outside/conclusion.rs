@@ -132,6 +132,7 @@ impl Outside {
         let mut absences = findings.absences.into_iter();
         let early = absences.find_map(|(key, range)| self.leases.check_absence(&key, range).err());
         findings.violations.extend(early.map(|facts| *facts));
+        findings.violations.extend(self.store.misplaced_value());
         findings.violations
     }
 

@@ -8,9 +8,10 @@
 //! A stale read of the key looks like a breach of this rule. So a violation that rests on a read waits for
 //! the end of the history, and is dropped if the run fails for a stale read.
 //!
-//! Not asserted: how soon a lease expires, because a new leader may renew it; that a renewal which fails is
-//! right, because any node may answer it. Both get a warning. The runner checks at the end that leases
-//! expire, and the model of the store checks their keys, also after a grant with an unknown outcome.
+//! Not asserted: how soon a lease expires, because a new leader may renew it; that a renewal finds a lease
+//! which its node has never shown, because that node may lag. Both get a warning. The runner checks at the
+//! end that leases expire in time, and the model of the store checks their keys, also after a grant with an
+//! unknown outcome.
 //!
 //! Cost: a few sightings for each lease.
 
@@ -19,8 +20,8 @@ use crate::record::wording::holding;
 use crate::record::{Answer, Bytes, LeaseAction, StreamEntry};
 use crate::violation::{Facts, Sighting, duration};
 use core::hash::{Hash, Hasher};
-use sim_core::small_map::SmallMap;
-use sim_core::{Span, Stamp, VirtualTime};
+use sim_core::small_map::{SmallMap, SmallSet};
+use sim_core::{ProcessId, Span, Stamp, VirtualTime};
 
 const ROUNDING: Span = Span::from_secs(1);
 
@@ -47,7 +48,7 @@ pub(super) struct Leases {
     /// The lifetime of a lease that has lasted far too long.
     overdue: Option<Span>,
     /// The last sign that the leader may change: a crash, or a call that is slow or has an unknown outcome.
-    pub(super) disturbed: Option<VirtualTime>,
+    disturbed: Option<VirtualTime>,
     /// Whether a read has found a wrong value, or a wrong absence.
     pub(super) is_broken: bool,
     /// The first violation of each rule that a stale read would explain too.
@@ -82,6 +83,8 @@ struct Lease {
     granted: u64,
     /// The beginning of the last grant or renewal that succeeded.
     renewal: Sighting,
+    /// The nodes that have granted or renewed it, and have not stopped since.
+    witnesses: SmallSet<ProcessId>,
     /// The last time at which a grant or a renewal began or ended, with any result.
     extended: VirtualTime,
     /// When the first revocation began.
@@ -114,6 +117,14 @@ impl Leases {
     pub(super) fn note_call(&mut self, began: VirtualTime, ended: VirtualTime, is_unknown: bool) {
         if is_unknown || began.after(SLOW_CALL) < ended {
             self.disturbed = Some(ended);
+        }
+    }
+
+    /// Notes that a node has stopped. It may lag when it starts again, and it may have been the leader.
+    pub(super) fn note_crash(&mut self, at: VirtualTime, node: ProcessId) {
+        self.disturbed = Some(at);
+        for lease in self.by_key.values_mut() {
+            lease.witnesses.remove(&node);
         }
     }
 
@@ -163,11 +174,16 @@ impl Leases {
         match (action, answer) {
             (LeaseAction::Renew, Answer::Done) => {
                 lease.extended = stamp.at;
+                lease.witnesses.extend(call.node);
                 lease.renewal = seen(call.at, "a renewal");
                 lease.check_alive(key, lease.renewal.clone())?;
             }
-            (LeaseAction::Renew, Answer::Expired) => {
-                self.is_wrongly_denied |= lease.revoked.is_none() && lease.must_last_until(stamp.at);
+            (LeaseAction::Renew, Answer::Expired) if lease.revoked.is_none() => {
+                if call.node.is_some_and(|node| lease.witnesses.contains(&node)) {
+                    Lease { expiry: Some(seen(stamp.at, "a renewal")), ..lease.clone() }
+                        .check_lifetime(key)?;
+                }
+                self.is_wrongly_denied |= lease.must_last_until(stamp.at);
             }
             (LeaseAction::Revoke, Answer::Done) => lease.remove(stamp, seen(stamp.at, "a revocation")),
             (LeaseAction::Read, Answer::Found(found)) => match found.value_of(key) {
@@ -240,11 +256,12 @@ impl Leases {
 }
 
 impl Lease {
-    const fn new(value: Bytes, lifetime: Span, granted: Stamp, renewal: Sighting) -> Self {
+    fn new(value: Bytes, lifetime: Span, granted: Stamp, renewal: Sighting) -> Self {
         Self {
             value,
             lifetime,
             granted: granted.number,
+            witnesses: SmallSet::from_iter(renewal.node),
             renewal,
             extended: granted.at,
             revoked: None,

@@ -458,7 +458,7 @@ impl Outside {
     pub(super) fn crashed(&mut self, stamp: Stamp, node: ProcessId) {
         self.last_crashes.insert(node, stamp.number);
         self.crashes.insert(stamp.number);
-        self.leases.disturbed = Some(stamp.at);
+        self.leases.note_crash(stamp.at, node);
     }
 
     /// Forgets what a process has printed before this start.

@@ -3,6 +3,7 @@
 use super::fake_server::Deed::*;
 use super::fake_server::{Asked, Deed, Fake};
 use super::servers::{STORE, WORK, failure, healthy, only_the_leader, passes, when};
+use seaworthy_checker::violation::RuleId;
 use seaworthy_node::NodeRole;
 use seaworthy_runner::{Outcome, WarningKind};
 use seaworthy_server::Roster;
@@ -101,41 +102,37 @@ fn the_last_reads_wait_for_one_leader_or_else_for_fifteen_election_timeouts() {
 }
 
 #[test]
-fn two_nodes_that_keep_claiming_to_lead_get_a_warning_that_can_fail_the_run() {
+fn two_nodes_must_not_keep_claiming_to_lead() {
     let two = Fake::new(STORE, |it| when(it.operation == "Leader" && it.node > 0, Return("true")));
-    let outcome = passes(&two, FAILOVER);
-    assert_eq!(warnings(&outcome), [(WarningKind::SeveralLeaders, Some(ProcessId(1)))]);
-    assert_eq!(outcome.program_caveats, ["nodes 1 and 2 still claim to lead at the end of the run"]);
-
-    passes(&Fake { fail_on: vec![WarningKind::RefusingNode], ..two.clone() }, FAILOVER);
-    let found = failure(&Fake { fail_on: vec![WarningKind::SeveralLeaders], ..two }, FAILOVER);
-    assert_eq!(found.signature().as_str(), "expectation: server_warning: several_leaders");
-    assert_eq!(found.node, Some(ProcessId(1)));
+    let found = failure(&two, FAILOVER);
+    assert_eq!(found.signature().as_str(), "convergence: no_progress elect in end");
+    assert!(found.what.ends_with("nodes 1 and 2 still claim to lead"), "{}", found.what);
 }
 
 #[test]
-fn a_warning_that_fails_the_run_hides_neither_another_one_nor_a_lost_write() {
+fn a_warning_that_fails_the_run_hides_no_other_violation() {
     let fake = Fake::new(STORE, |it| match it.operation.as_str() {
         "Leader" => Return("true"),
         "Put" => when(it.at > 0 && it.node == 1, Refuse),
         _ => when(reads_x(it) && it.is_reconnected, Return("")),
     });
     let outcome = Fake { fail_on: WarningKind::ALL.to_vec(), ..fake }.run(FAILOVER).unwrap();
-    let signatures = Vec::from_iter(outcome.violations.iter().map(|it| it.signature().to_string()));
-    let last_words = Vec::from_iter(signatures.iter().filter_map(|it| it.rsplit(' ').next()));
-    assert_eq!(last_words, ["lost_write", "several_leaders", "refusing_node"]);
+    let rules = Vec::from_iter(outcome.violations.iter().filter_map(|it| it.rule_id()));
+    assert_eq!(rules, [RuleId::NoService, RuleId::NotLinearizable, RuleId::ServerWarning]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_node_that_took_writes_and_now_refuses_them_is_named_unless_it_only_follows() {
-    let named = |deed: fn(&Asked) -> _| warnings(&passes(&Fake::new("Put Get State", deed), FAILOVER));
-    let refusing = |node| (WarningKind::RefusingNode, Some(ProcessId(node)));
-    assert_eq!(named(|it| when(it.operation == "Put" && it.at > 0 && it.node == 1, Refuse)), [refusing(1)]);
+fn a_node_that_took_writes_must_not_refuse_them_unless_it_only_follows() {
+    let refusing = |deed: fn(&Asked) -> _| Fake::new("Put Get State", deed);
+    let found =
+        failure(&refusing(|it| when(it.operation == "Put" && it.at > 0 && it.node == 1, Refuse)), FAILOVER);
+    assert_eq!((found.rule_id(), found.node), (Some(RuleId::NoService), Some(ProcessId(1))));
 
-    // Two nodes took writes before the fault, so followers do.
-    let all_but_one = named(|it| when(it.operation == "Put" && it.at > 0 && it.node != 2, Refuse));
-    assert_eq!(all_but_one, [refusing(0), refusing(1)]);
+    // Two nodes took writes before the fault, but each may have led a group for its key.
+    let all_but_one = refusing(|it| when(it.operation == "Put" && it.at > 0 && it.node != 2, Refuse));
+    let named = [0, 1].map(|node| (WarningKind::RefusingNode, Some(ProcessId(node))));
+    assert_eq!(warnings(&passes(&all_but_one, FAILOVER)), named);
 
     // Node 1 was the leader, and now node 2 is.
     let late = FAILOVER.replace("2s", "12s");

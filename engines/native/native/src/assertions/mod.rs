@@ -5,8 +5,8 @@
 //! fails.
 //!
 //! A failed assertion is treated like a panic. After a disk fault on the node, it causes only a warning,
-//! unless it is strict. After an unsupported system call that the node did not work around, the run has no
-//! verdict.
+//! unless it is strict or the node goes on to serve a write. After an unsupported system call that the node
+//! did not work around, the run has no verdict.
 
 mod reader;
 #[cfg(test)]
@@ -58,8 +58,7 @@ impl Assertions {
             let is_strict = matches!(event, Event::ReachedStrict(_));
             match event {
                 Event::Reached(assertion) | Event::ReachedStrict(assertion) if assertion.is_broken() => {
-                    let is_excused =
-                        ServerNode::excuses_assertion(&assertion.message, is_strict, machine, fx);
+                    let is_excused = ServerNode::excuses_assertion(&assertion, is_strict, machine, fx);
                     self.add_broken(assertion, is_excused, fx);
                 }
                 Event::Reached(assertion) | Event::ReachedStrict(assertion) => {

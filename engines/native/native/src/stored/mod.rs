@@ -156,7 +156,7 @@ impl Manifest {
                 program: machine.program.clone(),
                 before: machine.before.clone(),
                 hooks: machine.hooks.clone(),
-                fails_on_panic: native.fails_on_panic,
+                catches_panics: native.catches_panics,
                 coverage: None,
             }));
         }

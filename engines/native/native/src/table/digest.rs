@@ -30,7 +30,7 @@ pub(super) fn add(
 ) -> Result<(), ServerError> {
     digest.text(&table.essence());
     digest.pair(native.memory.unwrap_or(0), table.disk.unwrap_or(0));
-    digest.word(native.fails_on_panic.into());
+    digest.word(native.catches_panics.into());
     for command in native.before.iter().chain(&native.client) {
         digest.word(command.arguments.len() as u64);
         for argument in &command.arguments {

@@ -211,7 +211,7 @@ fn server(
         program: programs[0].path.clone(),
         hooks: hooks.iter().map(|program| program.path.clone()).collect(),
         before: before.iter().map(|program| program.path.clone()).collect(),
-        fails_on_panic: native.fails_on_panic,
+        catches_panics: native.catches_panics,
         coverage: None,
     };
     Ok((server, programs))

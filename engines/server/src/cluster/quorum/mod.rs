@@ -151,7 +151,9 @@ impl Rounds<'_, '_, '_> {
 
         let mut unserving = Vec::new();
         for node in round.quorum.iter().copied() {
-            if let NodeService::Refuses(error) | NodeService::Silent(error) = admin.ask_node(node, &probe)? {
+            if let NodeService::Refuses(_, error) | NodeService::Silent(error) =
+                admin.ask_node(node, &probe)?
+            {
                 note_partial_outage(&mut admin, node, down, error);
                 unserving.push(node);
             }
@@ -269,12 +271,5 @@ fn note_partial_outage(admin: &mut AdminClient<'_, '_>, node: ProcessId, down: &
         let facts = Facts::PartialQuorumService { down: down.to_vec(), within, error, operation };
         let violation = Violation::of(facts, driver.now(), Some(node)).in_step(&driver.path.text());
         state(driver).partial_outages.get_or_insert(node, violation);
-    }
-}
-
-/// Gives the warning that an incident on a node calls for, if any.
-fn warn(driver: &mut Driver<'_>, incident: Incident, node: ProcessId, what: String, detail: &str) {
-    if let Ruling::Warn(kind) = rule(incident, state(driver).phase, &Status::default()) {
-        driver.warn(Caveat::of_server(kind, node, what).with_detail(detail));
     }
 }

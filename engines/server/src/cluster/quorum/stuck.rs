@@ -4,7 +4,7 @@
 //! The group is the whole cluster, or a bare quorum whose other voters are down, paused or cut off. The rules
 //! of a bare quorum apply to the latter.
 
-use super::{Unserved, forget_outage, note_outage, note_partial_outage, survey, warn, why_not_asked};
+use super::{Unserved, forget_outage, note_outage, note_partial_outage, survey, why_not_asked};
 use crate::admin_client::tasks::{state, with_obstacle};
 use crate::admin_client::{AdminClient, wait_limit_without};
 use crate::cluster::health::healthy_group;
@@ -16,6 +16,7 @@ use crate::tallies::last_error;
 use crate::verdict::Incident;
 use seaworthy_checker::violation::{Facts, node_list};
 use seaworthy_runner::internals::{Driver, Halt};
+use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, VirtualTime};
 
@@ -99,12 +100,19 @@ pub(in crate::cluster) fn ask_if_healthy(
             NodeService::Serves => {}
             // A fault may explain that answer, and those of the remaining nodes.
             _ if !beginning.has_lasted(admin.driver, server) => break,
-            NodeService::Refuses(error) | NodeService::Silent(error) if !away.is_empty() => {
+            NodeService::Refuses(_, error) | NodeService::Silent(error) if !away.is_empty() => {
                 note_partial_outage(&mut admin, node, &away, error);
             }
-            NodeService::Refuses(error) => {
+            NodeService::Refuses(kind, error) => {
+                let unserved = Unserved::last(&admin, error);
+                let is_wrong = admin.has_served_kind(node, kind) && admin.is_wrong_refusal(node, kind)?;
+                if is_wrong && beginning.has_lasted(admin.driver, server) {
+                    return Err(stuck(driver, Some(node), unserved));
+                }
+
                 let what = format!("node {node} gives only errors, although no fault is active");
-                warn(admin.driver, Incident::Refusal, node, what, &last_error(&error));
+                let caveat = Caveat::of_server(WarningKind::RefusingNode, node, what);
+                admin.driver.warn(caveat.with_detail(&last_error(&unserved.error)));
             }
             NodeService::Silent(error) => {
                 let unserved = Unserved::last(&admin, error);

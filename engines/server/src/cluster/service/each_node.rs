@@ -13,8 +13,8 @@ use sim_core::ProcessId;
 pub(in crate::cluster) enum NodeService {
     /// It has served, or has refused only calls that it may leave to the leader.
     Serves,
-    /// It has answered a call that it should serve only with errors. This is the last.
-    Refuses(String),
+    /// It has answered a kind of call that it should serve only with errors. The text is the last of them.
+    Refuses(CallKind, String),
     /// It has not answered in time. The client last got this error.
     Silent(String),
 }
@@ -27,8 +27,7 @@ impl AdminClient<'_, '_> {
         probe: &Probe,
     ) -> Result<NodeService, Halt> {
         match self.await_node(node, probe) {
-            Ok(Attempt::Served(())) => Ok(NodeService::Serves),
-            Ok(Attempt::Failed(error)) => Ok(NodeService::Refuses(error)),
+            Ok(service) => Ok(service),
             Err(Outage::Unserved { error, .. }) => Ok(NodeService::Silent(error)),
             Err(Outage::Halted(halt)) => Err(halt),
         }
@@ -59,10 +58,10 @@ impl AdminClient<'_, '_> {
         Ok(true)
     }
 
-    fn await_node(&mut self, node: ProcessId, probe: &Probe) -> Result<Attempt<()>, Outage> {
+    fn await_node(&mut self, node: ProcessId, probe: &Probe) -> Result<NodeService, Outage> {
         if self.inner_nodes.contains(&node) {
             self.retry(Some(node), |admin| admin.ping_inner_node(node))?;
-            return Ok(Attempt::Served(()));
+            return Ok(NodeService::Serves);
         }
 
         self.retry(Some(node), |admin| admin.ping(node, probe))?;
@@ -75,11 +74,11 @@ impl AdminClient<'_, '_> {
             let must_serve = must_serve(state(self.driver), node, kind);
             let errors_max = if must_serve { u32::MAX } else { 1 };
             let answer = self.await_answer(&mut Demand::new(kind, Key::probe()), node, errors_max)?;
-            if must_serve && matches!(answer, Attempt::Failed(_)) {
-                return Ok(answer);
+            if must_serve && let Attempt::Failed(error) = answer {
+                return Ok(NodeService::Refuses(kind, error));
             }
         }
-        Ok(Attempt::Served(()))
+        Ok(NodeService::Serves)
     }
 }
 

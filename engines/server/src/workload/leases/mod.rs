@@ -11,7 +11,7 @@ mod tests;
 
 use super::BrokenPromise;
 use super::turn::{Draw, Turn};
-use crate::admin_client::{AdminClient, Outage, PAUSE_MIN, longer};
+use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MIN, longer};
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, bytes};
 use seaworthy_checker::record::{Answer, Bytes, Found, LeaseAction};
@@ -30,6 +30,10 @@ const RECENT_LEASES: usize = 6;
 /// ones.
 const LEASES_MAX: usize = 64;
 
+/// A lease of a settled cluster must end within this many lifetimes, while nothing shows a new leader. A
+/// correct server may take two of them on purpose, or after a change of leader that nothing shows.
+const LIFETIMES_MAX: u64 = 3;
+
 /// What the clients of a run know about leases.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KnownLeases {
@@ -37,9 +41,16 @@ pub(crate) struct KnownLeases {
     keys: Vec<Bytes>,
     /// Those that the brief liveness check has found absent. It does not read them again.
     ended: BTreeSet<Bytes>,
+    /// The number of keys when the healed cluster had settled.
+    before_settling: usize,
 }
 
 impl KnownLeases {
+    /// Notes that no fault can touch the leases that are granted from now on.
+    pub(crate) const fn note_settled(&mut self) {
+        self.before_settling = self.keys.len();
+    }
+
     /// Returns the key of a new lease, which must expire at the end of the run.
     fn new_key(&mut self) -> Bytes {
         let key = bytes(&format!("{PREFIX}{}", self.keys.len()));
@@ -197,6 +208,10 @@ pub(crate) fn read_back(admin: &mut AdminClient<'_, '_>) -> Result<(), Outage> {
 
 /// Reads the keys until they are gone. A new leader may renew each lease.
 pub(crate) fn await_expiry(admin: &mut AdminClient<'_, '_>) -> Result<Option<BrokenPromise>, Outage> {
+    if let Some(broken) = await_timely_expiry(admin)? {
+        return Ok(Some(broken));
+    }
+
     let within = admin.wait_limit.plus(lifetime(admin.server));
     let deadline = admin.driver.sim.now().after(within);
     for key in keys_to_check(admin) {
@@ -214,6 +229,43 @@ pub(crate) fn await_expiry(admin: &mut AdminClient<'_, '_>) -> Result<Option<Bro
             admin.driver.advance(pause)?;
             pause = longer(pause);
         }
+    }
+    Ok(None)
+}
+
+/// Reads the keys of the leases that the settled cluster has granted, until they are gone or the leader may
+/// have changed.
+fn await_timely_expiry(admin: &mut AdminClient<'_, '_>) -> Result<Option<BrokenPromise>, Outage> {
+    let mut keys = keys_to_check(admin);
+    let known = &admin.knowledge().leases;
+    keys.retain(|key| known.keys[known.before_settling..].contains(key));
+    if keys.is_empty() {
+        return Ok(None);
+    }
+
+    let within = lifetime(admin.server).times(LIFETIMES_MAX).plus(Span::from_secs(1));
+    let deadline = admin.driver.sim.now().after(within);
+    let leaders = admin.claimants()?;
+    let mut pause = PAUSE_MIN;
+    while let Some(key) = keys.last() {
+        let began = admin.driver.sim.now();
+        let Attempt::Served(served) = admin.attempt(read(key.clone()), admin.candidates[0])? else { break };
+        if served.value().is_none() {
+            keys.pop();
+            continue;
+        }
+
+        let was_slow = admin.driver.sim.now().since(began) > admin.server.election_timeout_min();
+        if was_slow || admin.claimants()? != leaders {
+            break;
+        }
+        if began >= deadline {
+            let facts = Facts::LeaseNeverEnds { key: key.quoted(), within };
+            return Ok(Some(BrokenPromise { node: None, facts, error: String::new() }));
+        }
+
+        admin.driver.advance(pause)?;
+        pause = longer(pause);
     }
     Ok(None)
 }

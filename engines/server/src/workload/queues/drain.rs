@@ -6,7 +6,7 @@
 
 use super::{DEQUEUE, FINAL_DEQUEUE};
 use crate::admin_client::tasks::state;
-use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MIN, WAIT_LIMIT_MIN, longer};
+use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MAX, PAUSE_MIN, WAIT_LIMIT_MIN, longer};
 use crate::task::{Job, Served};
 use crate::workload::Probe;
 use seaworthy_checker::record::Directive;
@@ -20,6 +20,8 @@ const WAITS_MAX: u32 = 5;
 
 /// The most rounds of dequeues in a row that bring messages, but no missing one.
 const IDLE_ROUNDS_MAX: u32 = 300;
+
+const NEVER_EMPTY: &str = "the queue does not become empty, because the same messages keep coming again";
 
 /// Returns the warning about missing messages that are not known to be lost.
 fn not_lost(why: &str) -> Caveat {
@@ -128,10 +130,7 @@ impl Drain<'_, '_, '_> {
 
     /// Waits for the missing messages. Returns why some of them could still come, if they could.
     fn await_messages(&mut self, probe: &Probe) -> Result<Option<&'static str>, Outage> {
-        if !self.take_all()? {
-            let what = "the queue never became empty: removed messages kept coming again";
-            self.admin.driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
-        }
+        self.await_empty()?;
         for _ in 0..WAITS_MAX {
             if !self.missing().is_unexplained() {
                 return Ok(None);
@@ -149,6 +148,24 @@ impl Drain<'_, '_, '_> {
             }
         }
         Ok(self.missing().is_unexplained().then_some("calls kept failing, or the queue never became empty"))
+    }
+
+    /// Takes messages until the queue is empty. Even one that delivers messages again must get there in time.
+    fn await_empty(&mut self) -> Result<(), Outage> {
+        let deadline = self.admin.driver.sim.now().after(self.admin.wait_limit);
+        let mut pause = PAUSE_MAX;
+        loop {
+            let is_last = self.admin.driver.sim.now() >= deadline;
+            if self.take_all()? {
+                return Ok(());
+            }
+            if is_last {
+                return Err(Outage::Unserved { node: None, error: NEVER_EMPTY.into() });
+            }
+
+            self.admin.driver.advance(pause)?;
+            pause = pause.times(2);
+        }
     }
 
     /// Takes messages until none is missing, or no missing message arrives within the time limit. Returns

@@ -53,7 +53,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         user: keys.get("user").map(path).transpose()?,
         file_options: Default::default(),
         memory: keys.get("memory").map(limit).transpose()?,
-        fails_on_panic: keys.get("panics").map(fails).transpose()?.unwrap_or(false),
+        catches_panics: keys.get("panics").map(warns).transpose()?.unwrap_or(false),
         text: None,
     }))
 }
@@ -69,10 +69,10 @@ fn working_directory(value: &Value<'_>) -> Result<Option<String>, SpannedError> 
     Ok(Some(path.to_string()))
 }
 
-fn fails(value: &Value<'_>) -> Result<bool, SpannedError> {
+fn warns(value: &Value<'_>) -> Result<bool, SpannedError> {
     match string(value)? {
-        Text { text: "fail", .. } => Ok(true),
-        Text { text: "warn", .. } => Ok(false),
+        Text { text: "fail", .. } => Ok(false),
+        Text { text: "warn", .. } => Ok(true),
         Text { span, .. } => Err((span, r#"expected "warn" or "fail""#.to_string())),
     }
 }

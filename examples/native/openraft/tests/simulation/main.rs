@@ -12,8 +12,7 @@ use seaworthy::prelude::*;
 fn store() -> Builder {
     let server = Server::from_project("seaworthy.toml", "store")
         .program(env!("CARGO_BIN_EXE_openraft-store"))
-        .client(client::serve)
-        .fail_on_panic(true);
+        .client(client::serve);
     Cluster::builder().server(server).bug_from_env("BUG")
 }
 

@@ -16,6 +16,7 @@ static long lease_count;
 static void extend(Lease *lease) {
     long lifetime = lease->lifetime;
     if (bug.lease_early) lifetime /= 3;
+    if (variant.lease_lasts_twice) lifetime *= 2;
     if (bug.lease_ten_times_too_long) lifetime *= 10;
 
     // After a slow sync or a pause, `now` can be from before the client's call.

@@ -13,13 +13,13 @@
 //! | `reads` | finds the reads that are wrong in every order |
 //! | `diagnosis` | names the anomalies of a history that has no order |
 //! | `watches` | compares each watch with the accesses and with the other watches |
-//!
-//! Not asserted: anything about a key that no call names, because a server may have keys of its own.
+//! | `foreign` | checks the keys that no call names |
 //!
 //! Cost: all calls and events of the run. With revisions, a correct history takes O(n log n), and O(n) for
 //! each range that has a revision.
 
 mod diagnosis;
+mod foreign;
 mod model;
 mod order;
 mod reads;
@@ -33,7 +33,6 @@ use crate::record::{
     Action, Answer, Bytes, Call, Found, LeaseAction, Outcome, Pair, ReadKind, Request, Return, Transaction,
 };
 use crate::violation::{RefusedWrite, Sighting};
-use sim_core::order::set_of;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -243,29 +242,6 @@ impl Store {
     /// Returns whether the model has all that the calls say about each key.
     pub(super) fn is_complete(&self) -> bool {
         !self.has_recovery && self.appended.is_empty()
-    }
-
-    fn is_foreign(&self, key: &Bytes) -> bool {
-        !self.keys.contains(key) && !self.appended.contains(key)
-    }
-
-    /// Describes the keys that no call names, but that a range has shown, or a watch with a client's value.
-    pub(super) fn caveats(&self) -> Vec<String> {
-        let writes = self.accesses.values().flat_map(|access| &access.writes);
-        let values = set_of(writes.filter_map(|(_, value)| value.as_ref()));
-        let has_own_value = |(_, value): &&Pair| value.as_ref().is_some_and(|value| values.contains(value));
-        let is_foreign = |(key, _): &&Pair| self.is_foreign(key);
-
-        let ranged = self.accesses.values().flat_map(|access| &access.reads).find(is_foreign);
-        let watched = self.feeds.values().flat_map(Feed::changes).filter(has_own_value).find(is_foreign);
-        let describe = |(source, pair): (&str, Option<&Pair>)| {
-            let key = pair?.0.quoted();
-            Some(format!(
-                "{source} has shown keys that no client wrote, such as {key}; that is wrong unless they are \
-                 the server's own"
-            ))
-        };
-        [("a range", ranged), ("a watch", watched)].into_iter().filter_map(describe).collect()
     }
 }
 

@@ -133,15 +133,11 @@ impl Store {
 }
 
 impl Feed {
-    pub(super) fn changes(&self) -> impl Iterator<Item = &Pair> {
-        self.events.iter().map(|event| &event.change)
-    }
-
     const fn at(&self, stamp: Stamp, position: u64, content: Option<String>) -> Sighting {
         Sighting { record: stamp.number, at: stamp.at, node: self.node, position, content }
     }
 
-    fn sighting(&self, event: &Event) -> Sighting {
+    pub(super) fn sighting(&self, event: &Event) -> Sighting {
         self.at(event.stamp, event.position, Some(change_text(&event.change)))
     }
 }
