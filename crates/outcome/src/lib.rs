@@ -13,8 +13,9 @@
 //! | `stats/server/` | the faults, calls and steps of server runs |
 //! | `audit/` | the system calls and the binaries of native programs |
 //!
-//! To add a kind of warning, add its row in `caveat/kind.rs`, its key in `sum/mod.rs` and its sentence in
-//! `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`, and its row in `docs/checks.md`.
+//! To add a kind of warning, add its row in `caveat/kind.rs`, its class in `caveat/class.rs`, its key in
+//! `sum/mod.rs` and its sentence in `caveat/print.rs`. Then add an example in `tests/it/caveats/forms.rs`,
+//! and its row in `docs/checks.md`.
 
 mod audit;
 mod caveat;
@@ -25,7 +26,8 @@ mod sum;
 
 pub use audit::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall};
 pub use caveat::{
-    Caveat, CaveatFacts, CaveatKind, CaveatLine, ServerWarning, WarningKind, gather, some_names,
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, Class, ServerWarning, Tolerance, WarningKind, gather,
+    some_names,
 };
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};

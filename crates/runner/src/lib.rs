@@ -109,7 +109,8 @@ pub use {
     observers::{Cluster, Observers},
     seaworthy_fit::{assign_roles, misdeclared},
     seaworthy_outcome::{
-        CallDifference, CallLog, ExampleRun, LoadedFile, LoadedFiles, SystemCall, add_counts,
+        CallDifference, CallLog, Class, ExampleRun, LoadedFile, LoadedFiles, SystemCall, Tolerance,
+        add_counts,
     },
     watcher::{Position, Watcher, Watching},
 };

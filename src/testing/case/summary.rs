@@ -5,15 +5,16 @@
 //! runs. Without that link, each run prints its own warnings.
 //!
 //! The summary of any search also counts the runs in which a check gave up, and fails the test if they are
-//! too many.
+//! too many. A search on a server also fails if it has left something else untested.
 
 use super::TestCase;
 use crate::WarningKind;
-use crate::execute::{Activity, Caveat, Outcome};
+use crate::execute::{Activity, Caveat, Caveats, Outcome};
 use crate::fuzz::trials::Reach;
 use crate::report;
 use crate::scenario::Scenario;
 use crate::testing::environment;
+use crate::text::escaped;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::{counted, runs_and_trials};
 use std::collections::BTreeSet;
@@ -35,6 +36,7 @@ struct Runs {
     /// The seed and the digest of each run, because a test may check a scenario twice.
     counted: BTreeSet<(u64, u64)>,
     activity: Activity,
+    caveats: Caveats,
     /// The cluster sizes that the search has chosen in place of those of the server.
     chosen_sizes: Option<Vec<u16>>,
     /// How many of the counted runs are trials.
@@ -74,6 +76,7 @@ impl Summary {
         let is_trial = case.trial.is_some();
         let activity = run.activity.clone();
         runs.activity.merge(&if is_trial { activity.into_calm() } else { activity });
+        runs.caveats.add(outcome);
         runs.trials += u64::from(is_trial);
 
         if is_unserved(outcome) {
@@ -112,6 +115,16 @@ impl Summary {
     }
 }
 
+impl Runs {
+    /// Returns the warning which shows that the search on a server has not tested what it should, if any.
+    fn untested(&self) -> Option<String> {
+        let all = self.activity.runs;
+        let mut lines = self.caveats.lines(None, all).into_iter();
+        let line = lines.find(|line| line.class().prevents_pass(line.runs, all));
+        line.map(|line| escaped(&line.to_string())).or_else(|| self.activity.warning_about_operations())
+    }
+}
+
 const fn is_unserved(outcome: &Outcome) -> bool {
     outcome.happened.calls > 0 && outcome.happened.answers == 0
 }
@@ -133,6 +146,10 @@ impl Drop for Summary {
         }
         if runs.activity.is_empty() {
             return;
+        }
+
+        if let Some(what) = runs.untested() {
+            panic!("the search has tested too little: {}", what.trim_start_matches("warning: "));
         }
 
         let mut lines = Vec::from_iter(runs.activity.warning());

@@ -86,6 +86,20 @@ impl Conclusion {
         Self { verdict, exit: verdict.exit(), reason: None, warnings }
     }
 
+    /// Takes the pass from a search of this many runs, if a warning shows that it has tested too little.
+    fn require_tests(&mut self, runs: u64) {
+        let untested = self.warnings.iter().find(|warning| warning.prevents_pass(runs));
+        if let Some(warning) = untested
+            && self.has_passed()
+        {
+            let what = warning.printable();
+            self.reason =
+                Some(format!("the search has tested too little: {}", what.trim_start_matches("warning: ")));
+            self.verdict = Verdict::Incomplete;
+            self.exit = self.verdict.exit();
+        }
+    }
+
     pub(crate) fn has_passed(&self) -> bool {
         self.verdict == Verdict::Pass
     }

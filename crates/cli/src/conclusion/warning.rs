@@ -6,7 +6,7 @@ use core::fmt;
 use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{self, clipped};
-use seaworthy_runner::{CaveatLine, WarningKind};
+use seaworthy_runner::{CaveatLine, Class, Tolerance, WarningKind};
 
 /// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -19,6 +19,8 @@ pub(crate) enum Warning {
     NeverChecked(String),
     /// The clients got too few answers for the checks to see much.
     FewAnswers(String),
+    /// A search has drawn an operation many times, and no call of it has succeeded.
+    UntestedOperation(String),
     /// A search has not tested some cluster sizes that the server declares.
     MissedSizes(String),
 
@@ -44,6 +46,8 @@ pub(crate) enum Warning {
 
     /// A failure has had a notice, but is not in the report.
     Dropped(DroppedFailure),
+    /// A failure of the report did not repeat.
+    Unrepeated(DroppedFailure),
     /// The run with this seed does not need the injected bug to fail, or to have no verdict.
     NeedsNoBug { seed: String, lacks_verdict: bool },
     /// The failures were found with this other `sim_version`.
@@ -61,6 +65,43 @@ impl Warning {
         warnings
     }
 
+    /// Returns why it is no failure.
+    const fn class(&self) -> Class {
+        match self {
+            Self::OfRuns(line) => line.class(),
+            Self::UntestedOperation(_) | Self::Dropped(_) | Self::CannotStart => {
+                Class::Untested(Tolerance::Never)
+            }
+
+            // These add to a failure, which fails the command unless the user has accepted it.
+            Self::Accepted(_)
+            | Self::MostlyAccepted
+            | Self::UnusedEntry(_)
+            | Self::WeakEntry(_)
+            | Self::LostProcess(_)
+            | Self::Unrepeated(_)
+            | Self::NeedsNoBug { .. }
+            | Self::OtherVersion(_) => Class::Legal,
+            // Faults keep a correct server from answering, and the liveness check still demands service.
+            Self::FewAnswers(_) => Class::Legal,
+
+            // The user has limited the runs or their time. The extent of a campaign says if any are lacking.
+            Self::NeverChecked(_)
+            | Self::MissedSizes(_)
+            | Self::Abandoned { .. }
+            | Self::MissingRuns(_)
+            | Self::OfResults(_) => Class::Limit,
+            // Each of the files has its own verdict.
+            Self::OfFiles { .. } | Self::NearestMatch(_) => Class::Limit,
+        }
+    }
+
+    /// Returns whether it shows that a search of this many runs has not tested what it should.
+    pub(super) fn prevents_pass(&self, runs: u64) -> bool {
+        let affected = self.caveat().map_or_else(|| runs.max(1), |line| line.runs);
+        self.class().prevents_pass(affected, runs)
+    }
+
     /// Returns whether something went wrong, so that even `--quiet` shows a pass.
     pub(crate) fn is_urgent(&self) -> bool {
         match self {
@@ -69,6 +110,7 @@ impl Warning {
             }
             Self::OfFiles { is_urgent, .. } => *is_urgent,
             Self::FewAnswers(_)
+            | Self::UntestedOperation(_)
             | Self::MissedSizes(_)
             | Self::MostlyAccepted
             | Self::WeakEntry(_)
@@ -76,6 +118,7 @@ impl Warning {
             | Self::CannotStart
             | Self::LostProcess(_)
             | Self::Dropped(_)
+            | Self::Unrepeated(_)
             | Self::NeedsNoBug { .. } => true,
             // The flaw of a file is also printed as soon as the file is read.
             Self::OfResults(_)
@@ -91,10 +134,11 @@ impl Warning {
     /// Returns whether JSON and JUnit list it under `warnings`. The others are under `caveats`.
     pub(crate) fn is_serious(&self) -> bool {
         match self {
-            Self::OfRuns(line) => report::is_warning_of_runs(line.kind),
+            Self::OfRuns(line) => self.is_urgent() || report::is_warning_of_runs(line.kind),
             Self::OfFiles { is_serious, .. } => *is_serious,
             Self::NeverChecked(_) | Self::NearestMatch(_) => false,
             Self::FewAnswers(_)
+            | Self::UntestedOperation(_)
             | Self::MissedSizes(_)
             | Self::Accepted(_)
             | Self::MostlyAccepted
@@ -106,6 +150,7 @@ impl Warning {
             | Self::LostProcess(_)
             | Self::OfResults(_)
             | Self::Dropped(_)
+            | Self::Unrepeated(_)
             | Self::NeedsNoBug { .. }
             | Self::OtherVersion(_) => true,
         }
@@ -129,6 +174,7 @@ impl fmt::Display for Warning {
             Self::OfResults(flaw) => flaw.fmt(f),
             Self::OfFiles { line, .. }
             | Self::FewAnswers(line)
+            | Self::UntestedOperation(line)
             | Self::MissedSizes(line)
             | Self::Accepted(line)
             | Self::UnusedEntry(line)
@@ -154,7 +200,8 @@ impl fmt::Display for Warning {
             Self::MissingRuns(holes) => write!(f, "missing runs: {}", ranges(holes)),
             Self::CannotStart => f.write_str(CANNOT_START),
 
-            Self::Dropped(DroppedFailure { seed, fate }) => {
+            Self::Dropped(DroppedFailure { seed, fate })
+            | Self::Unrepeated(DroppedFailure { seed, fate }) => {
                 write!(f, "warning: the failure with seed {seed} {fate}")
             }
             Self::NeedsNoBug { seed, lacks_verdict: true } => {

@@ -14,15 +14,16 @@ use crate::fingerprint::Divergence;
 use crate::recordings::Recordings;
 use crate::shrink::run_reproduction;
 use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
-use seaworthy_checker::violation::{Hindrance, Property, RuleId, Violation};
+use seaworthy_checker::violation::{Facts, Hindrance, Property, RuleId, Violation};
 use seaworthy_fuzz::trials::LastOperations;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict, WarningKind};
 use seaworthy_scenario::{Expect, FileSite, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 
-/// Before this [`SIM_VERSION`], a server without `fault_tolerance` lost only one voter.
-const FIRST_WITH_MINORITY_DOWN: u32 = 55;
+/// Before this [`SIM_VERSION`], a server without `fault_tolerance` lost only one voter, and many of its
+/// failures were warnings.
+const FIRST_WITH_STRICT_SERVERS: u32 = 55;
 
 /// The result of a replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -315,10 +316,34 @@ impl Capsule {
         if self.signature.covers(&found.signature()) || self.is_same_panic(found) {
             return true;
         }
+        if self.has_become_rule(found) {
+            return true;
+        }
         let is_older = self.sim_version != SIM_VERSION && found.label() == self.violation.label();
         is_older
             && !self.lacks_verdict()
             && (found.property != Property::Expectation || found.has_same_step(&self.violation))
+    }
+
+    /// Returns whether the capsule has failed for a warning in `fail_on`, whose symptom now breaks this rule.
+    fn has_become_rule(&self, found: &Violation) -> bool {
+        use RuleId::*;
+        let Some(Facts::ServerWarning { warning, .. }) = self.violation.facts.as_deref() else {
+            return false;
+        };
+        let rules: &[RuleId] = match warning.parse() {
+            _ if self.sim_version >= FIRST_WITH_STRICT_SERVERS => &[],
+            Ok(WarningKind::SeveralLeaders) => &[NoProgress],
+            Ok(WarningKind::RefusingNode) => &[NoService, Stuck],
+            Ok(WarningKind::PartialService) => &[PartialQuorumService],
+            Ok(WarningKind::UnservedOperation) => &[OperationFails],
+            Ok(WarningKind::AfterDiskFault) => &[ServerAssertion],
+            Ok(WarningKind::SuspiciousAnswer) => {
+                &[ValueInvented, LeaseEndedEarly, LeaseNeverEnds, OperationFails, NoService]
+            }
+            _ => &[],
+        };
+        found.rule_id().is_some_and(|rule| rules.contains(&rule))
     }
 
     /// Returns whether a test with a state machine panics at the place of this capsule. The message may quote
@@ -365,7 +390,7 @@ impl Capsule {
     /// Keeps as many voters of a server down as the capsule's version did. A second missing voter would give
     /// another run, which may not reach the failure.
     pub(super) fn keep_fault_tolerance(&self, scenario: &mut Scenario) {
-        if self.sim_version < FIRST_WITH_MINORITY_DOWN && abilities(scenario).is_opaque {
+        if self.sim_version < FIRST_WITH_STRICT_SERVERS && abilities(scenario).is_opaque {
             scenario.program.fault_tolerance = Some(1);
         }
     }

@@ -39,7 +39,9 @@ impl Sentences {
     fn of(lines: &[CaveatLine], is_warning: fn(CaveatKind) -> bool) -> Self {
         let mut sentences = Self::default();
         for line in lines {
-            let list = if is_warning(line.kind) { &mut sentences.warnings } else { &mut sentences.caveats };
+            let is_suspicious = line.warning.is_some_and(WarningKind::is_suspicious);
+            let is_serious = is_suspicious || is_warning(line.kind);
+            let list = if is_serious { &mut sentences.warnings } else { &mut sentences.caveats };
             list.push(line.to_string());
         }
         sentences

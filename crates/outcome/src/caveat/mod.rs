@@ -4,13 +4,15 @@
 //! them, or their sum over runs, and gets its sentences here. It may shorten a kind, but not leave it out.
 //!
 //! `kind` lists the kinds, `gather` finds the warnings of a run, and `print` has the sentences. `warning`
-//! defines the types of server warnings.
+//! defines the types of server warnings. `class` has the rule that decides what may be a warning.
 
+mod class;
 pub mod gather;
 mod kind;
 pub(crate) mod print;
 mod warning;
 
+pub use class::{Class, Tolerance};
 pub use kind::{Caveat, CaveatFacts, CaveatKind};
 pub use print::{CaveatLine, some_names};
 pub use warning::{ServerWarning, WarningKind};

@@ -8,13 +8,13 @@ named_enum! {
     /// A kind of [`ServerWarning`]. Reports list them in this order, and a server configuration names them in
     /// `fail_on`.
     WarningKind "kind of warning" {
-        /// A thread has panicked, and its process has gone on.
+        /// A thread has died in a server whose configuration has `panics = "warn"`.
         SurvivedPanic "survived_panic" "a node has survived a panic";
         /// Confirmed messages of a queue have not come, but they could still come.
         MissingMessages "missing_messages" "messages may be lost";
-        /// Two nodes still claim to lead at the end of the run.
+        /// Two nodes still claim to lead at the end. They have different roles, or the run has failed.
         SeveralLeaders "several_leaders" "several nodes claim to lead";
-        /// A healed node answers only with errors, although it should serve.
+        /// A healed node answers only with errors, but nothing proves that it must serve.
         RefusingNode "refusing_node" "a healed node refuses calls";
         /// The cluster has served while some voters were down, but one of the other nodes has not.
         PartialService "partial_service" "a node does not serve while voters are down";

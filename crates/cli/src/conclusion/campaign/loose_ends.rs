@@ -63,5 +63,5 @@ pub(super) fn unrepeated(results: &CampaignResults, kinds: &[FailureKind<'_>]) -
         let fate = format!("did not repeat in its replay, so its run has no verdict: {}", escaped(message));
         failures.push(DroppedFailure { seed, fate });
     }
-    failures.into_iter().map(Warning::Dropped).collect()
+    failures.into_iter().map(Warning::Unrepeated).collect()
 }

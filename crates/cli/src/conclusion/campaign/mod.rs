@@ -33,6 +33,9 @@ use seaworthy_runner::{CaveatKind, Caveats};
 use seaworthy_scenario::Scenario;
 use std::path::Path;
 
+/// The results of an earlier [`SIM_VERSION`] keep their verdict, whatever the classes of their warnings.
+const FIRST_WITH_CLASSES: u32 = 55;
+
 /// What a command knows about its campaign when the search has ended.
 pub(crate) struct Searched<'a> {
     pub(crate) results: &'a CampaignResults,
@@ -151,6 +154,10 @@ impl<'a> CampaignConclusion<'a> {
         }
         let warnings = campaign.warnings_of_results(examination.context.loss_warning());
         campaign.conclusion.warnings.extend(warnings);
+        // The other shards may test what one has not.
+        if !is_shard && results.campaign().sim_version >= FIRST_WITH_CLASSES {
+            campaign.conclusion.require_tests(results.runs_and_trials());
+        }
         Ok(campaign)
     }
 
@@ -161,7 +168,11 @@ impl<'a> CampaignConclusion<'a> {
         if known.runs > results.runs_and_trials() / 2 {
             warnings.push(Warning::MostlyAccepted);
         }
-        warnings.extend(tally.activity.warning().map(Warning::FewAnswers));
+        // A scenario may make calls that should fail.
+        warnings.extend(match tally.activity.warning_about_operations() {
+            Some(line) if results.campaign().scenario.is_none() => Some(Warning::UntestedOperation(line)),
+            _ => tally.activity.warning().map(Warning::FewAnswers),
+        });
         warnings.extend(
             self.caveats.lines(self.written, tally.runs + known.runs).into_iter().map(Warning::OfRuns),
         );

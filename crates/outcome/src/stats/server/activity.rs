@@ -230,7 +230,10 @@ impl Activity {
             .then(|| format!("warning: these cluster sizes never ran to the end: {sizes}; make more runs"))
     }
 
-    fn warning_about_operations(&self) -> Option<String> {
+    /// Returns a warning if many calls of an operation have all failed, so that it was not tested.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn warning_about_operations(&self) -> Option<String> {
         let failing = self.operations().filter(|(_, it)| it.answered == 0 && it.called >= UNANSWERED_MIN);
         let names = escaped(&Vec::from_iter(failing.map(|(name, _)| name.as_str())).join(", "));
         (!names.is_empty())
