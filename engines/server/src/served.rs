@@ -79,7 +79,12 @@ impl ServedCalls {
         self.kinds.get(&kind).into_iter().flat_map(|it| it.nodes_before_faults.iter().copied()).collect()
     }
 
-    /// Returns those of them that have served it for the Raft group of the admin client's probes.
+    /// Returns whether a node has ever served a call for the Raft group of the admin client's probes.
+    pub(crate) fn has_served_probes(&self, node: ProcessId) -> bool {
+        self.kinds.values().any(|history| history.nodes_of_one_group.contains(&node))
+    }
+
+    /// Returns the nodes that had served a kind of call for that group before the first fault.
     pub(crate) fn nodes_of_one_group(&self, kind: CallKind) -> Vec<ProcessId> {
         let history = self.kinds.get(&kind);
         history.into_iter().flat_map(|it| it.nodes_of_one_group_before_faults.iter().copied()).collect()

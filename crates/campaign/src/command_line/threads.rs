@@ -137,6 +137,7 @@ impl Threaded<'_> {
         }
 
         let summary = collector.finish();
+        results.note_stray_exit(self.program.and_then(|program| program.unreported_exit()));
         let mut set_aside = None;
         if let Some(mut file) = file
             && write_error.is_none()

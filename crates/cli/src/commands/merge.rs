@@ -129,7 +129,12 @@ fn check_nothing_is_lost(path: &Path, merged: &CampaignResults, output: &mut Out
     let mut both = merged.clone();
     let may_replace = match results::read(path, &mut Vec::new(), output) {
         Ok(Ok(old)) => match both.merge(old) {
-            Ok(()) => both.chunks().eq(merged.chunks()),
+            Ok(()) => {
+                both.chunks().eq(merged.chunks())
+                    && both.failed().eq(merged.failed())
+                    && both.overlong().eq(merged.overlong())
+                    && both.stray_exit() == merged.stray_exit()
+            }
             Err(_) => is_output_of_merge(path).unwrap_or(false),
         },
         Ok(Err(_)) | Err(_) => false,

@@ -14,6 +14,9 @@ pub(super) struct LooseEnds {
     failed: Vec<FailedRun>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     overlong: Vec<OverlongRun>,
+    /// How a pipeline's process has exited, if no run has repeated that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exit: Option<String>,
 }
 
 /// A run that the time limit has ended after far more time than any other run needed. It may be a livelock.
@@ -32,7 +35,7 @@ pub struct OverlongRun {
 }
 
 impl LooseEnds {
-    pub(super) const NONE: Self = Self { failed: Vec::new(), overlong: Vec::new() };
+    pub(super) const NONE: Self = Self { failed: Vec::new(), overlong: Vec::new(), exit: None };
 
     /// Returns whether its numbers can be true in a campaign with chunks of this size.
     pub(super) fn is_plausible(&self, size: u64) -> bool {
@@ -59,6 +62,17 @@ impl CampaignResults {
         }
     }
 
+    /// Notes that a pipeline's process has exited in this way, and that no run has repeated that.
+    pub fn note_stray_exit(&mut self, exit: Option<String>) {
+        self.loose_ends.exit = self.loose_ends.exit.take().into_iter().chain(exit).min();
+    }
+
+    /// Returns such an exit.
+    #[must_use]
+    pub fn stray_exit(&self) -> Option<&str> {
+        self.loose_ends.exit.as_deref()
+    }
+
     /// Returns the overlong runs that no later command has finished.
     pub fn overlong(&self) -> impl Iterator<Item = &OverlongRun> {
         self.loose_ends.overlong.iter().filter(|run| {
@@ -76,11 +90,13 @@ impl CampaignResults {
     /// Returns the loose ends that the chunks have not settled, if there are any.
     pub(super) fn open_ends(&self) -> Option<LooseEnds> {
         let failed = self.strays().cloned().collect();
-        let open = LooseEnds { failed, overlong: self.overlong().cloned().collect() };
+        let exit = self.loose_ends.exit.clone();
+        let open = LooseEnds { failed, overlong: self.overlong().cloned().collect(), exit };
         (open != LooseEnds::NONE).then_some(open)
     }
 
-    pub(super) fn add_loose_ends(&mut self, LooseEnds { failed, overlong }: LooseEnds) {
+    pub(super) fn add_loose_ends(&mut self, LooseEnds { failed, overlong, exit }: LooseEnds) {
+        self.note_stray_exit(exit);
         for found in failed {
             self.add_stray(found);
         }

@@ -18,7 +18,8 @@ pub enum Contents<'a> {
     Trace,
     /// The events of `import`, which replace those of an earlier import.
     ImportedEvents,
-    /// Any scenario. It replaces a generated one, but none that a person has written or edited.
+    /// A scenario whose text is not known yet, or that the debugger saves. It may replace a generated one,
+    /// but none that a person has written or edited.
     SomeScenario,
     /// The text of a scenario, which replaces only the same text.
     Scenario(&'a str),

@@ -56,6 +56,8 @@ pub(crate) struct Worker {
     pub(crate) generation: u64,
     /// Whether each slot holds a node.
     pub(crate) slots: Vec<bool>,
+    /// Whether the last answer was a panic, after which a process may exit.
+    pub(crate) has_panicked: bool,
 }
 
 /// Locks a mutex. A finding unwinds, but leaves nothing half done.

@@ -165,9 +165,11 @@ impl ProcessNode {
         match answer {
             Ok(answer) => {
                 worker.child = Some(child);
+                worker.has_panicked = answer.panic().is_some();
                 Ok((answer, errors))
             }
             Err(fault) => {
+                let has_panicked = core::mem::take(&mut worker.has_panicked);
                 worker.lose();
                 self.program.count_loss(&fault);
                 let (output, may_have_other_cause) = match &fault {
@@ -184,7 +186,7 @@ impl ProcessNode {
                     problem: (fault.message(), details(output, &errors)),
                     kind,
                     may_have_other_cause,
-                    has_exited: matches!(fault, Fault::Exit(_)),
+                    has_exited: matches!(fault, Fault::Exit(_)) && !has_panicked,
                 })
             }
         }

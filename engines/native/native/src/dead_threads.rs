@@ -1,10 +1,14 @@
 //! Finds the threads and tasks that an uncaught exception has ended, in the log of a machine.
 //!
 //! The runtimes of Python, Java and Ruby announce such a death, and let the process go on. An exception that
-//! a program catches and logs has no announcement. The death of a main thread is left out, because it ends
-//! its process, and `deaths.rs` describes that.
+//! a program catches and logs has no announcement. The death of a main thread usually ends its process,
+//! which `deaths.rs` describes. Java's counts here only if the process outlives it.
 
 use seaworthy_program::{Death, DeathKind, Frame};
+use sim_core::Span;
+
+/// How long Java may take to exit after the death of its main thread.
+const EXIT_DELAY_MAX: Span = Span::from_secs(5);
 
 /// The most characters of an exception.
 const LENGTH_MAX: usize = 400;
@@ -30,6 +34,8 @@ const OF_RUBY: &str = " terminated with exception (report_on_exception is true):
 pub(crate) struct DeadThreads {
     open: Option<Open>,
     found: Vec<Death>,
+    /// The death of Java's main thread with its time, until a process fails or outlives it.
+    of_main: Option<(Death, u64)>,
 }
 
 /// An announcement whose next lines are still to come.
@@ -40,17 +46,22 @@ enum Open {
     /// Python prints the outermost frame first, and the exception last.
     Traceback(Vec<Frame>),
     /// Java has printed this exception. Its innermost frame follows.
-    Java(String),
+    Java { exception: String, is_main: bool },
     /// Ruby prints the innermost frame and the exception in the next line.
     Ruby,
 }
 
 impl DeadThreads {
-    /// Reads a line of the log.
-    pub(crate) fn read(&mut self, line: &str) {
+    /// Reads a line of the log. `now` is on the clock of the machine.
+    pub(crate) fn read(&mut self, line: &str, now: u64) {
         let open = self.open.take();
-        if let Some(Open::Java(exception)) = &open {
-            self.add(exception, Vec::from_iter(java_frame(line)));
+        if let Some(Open::Java { exception, is_main }) = &open {
+            let stack = Vec::from_iter(java_frame(line));
+            if *is_main {
+                self.of_main = Some((death(exception, stack), now));
+            } else {
+                self.add(exception, stack);
+            }
         }
 
         // A further thread may die while Python prints a traceback, which then stands for both.
@@ -86,22 +97,32 @@ impl DeadThreads {
 
     fn add(&mut self, exception: &str, stack: Vec<Frame>) {
         if self.found.len() < DEATHS_MAX {
-            let exception: String = exception.trim().chars().take(LENGTH_MAX).collect();
-            let message = format!("uncaught exception: {exception}");
-            self.found.push(Death { kind: DeathKind::Panic, message, stack });
+            self.found.push(death(exception, stack));
         }
     }
 
+    /// Notes that a child process has failed. A start script may run a tool in Java, and try it again.
+    pub(crate) fn note_failed_child(&mut self) {
+        self.of_main = None;
+    }
+
     /// Takes the deaths since the last call.
-    pub(crate) fn take(&mut self) -> Vec<Death> {
+    pub(crate) fn take(&mut self, now: u64) -> Vec<Death> {
+        let outlived = self.of_main.take_if(|(_, time)| now - *time > EXIT_DELAY_MAX.nanos());
+        self.found.extend(outlived.map(|(death, _)| death));
         core::mem::take(&mut self.found)
     }
+}
+
+fn death(exception: &str, stack: Vec<Frame>) -> Death {
+    let exception: String = exception.trim().chars().take(LENGTH_MAX).collect();
+    Death { kind: DeathKind::Panic, message: format!("uncaught exception: {exception}"), stack }
 }
 
 fn announcement(line: &str) -> Option<Open> {
     if let Some(rest) = line.strip_prefix(OF_JAVA) {
         let (thread, exception) = rest.split_once("\" ")?;
-        return (thread != "main").then(|| Open::Java(exception.into()));
+        return Some(Open::Java { exception: exception.into(), is_main: thread == "main" });
     }
     if line.starts_with("#<Thread:") && line.ends_with(OF_RUBY) {
         return Some(Open::Ruby);
@@ -160,13 +181,13 @@ mod tests {
     fn deaths(log: &str) -> Vec<String> {
         let mut threads = DeadThreads::default();
         for line in log.lines() {
-            threads.read(line);
+            threads.read(line, 0);
         }
         let describe = |death: Death| {
             let place = death.stack.first().map(ToString::to_string).unwrap_or_default();
             format!("{} @{place}", death.message.strip_prefix("uncaught exception: ").unwrap())
         };
-        threads.take().into_iter().map(describe).collect()
+        threads.take(0).into_iter().map(describe).collect()
     }
 
     #[test]
@@ -202,6 +223,19 @@ mod tests {
         let ruby = "#<Thread:0x7f3a store.rb:3 run> terminated with exception (report_on_exception is true):\n\
             /app/store.rb:7:in `apply': no term (RuntimeError)\n\tfrom /app/store.rb:3:in `block in <main>'\n";
         assert_eq!(deaths(ruby), ["no term (RuntimeError) @store.rb:7"]);
+    }
+
+    #[test]
+    fn the_main_thread_of_java_counts_if_its_process_lives_on() {
+        for (has_failed_child, count) in [(false, 1), (true, 0)] {
+            let mut threads = DeadThreads::default();
+            threads.read("Exception in thread \"main\" java.io.IOException: closed", 0);
+            threads.read("\tat app.Store.main(Store.java:7)", 0);
+            if has_failed_child {
+                threads.note_failed_child();
+            }
+            assert_eq!(threads.take(Span::from_secs(6).nanos()).len(), count);
+        }
     }
 
     #[test]

@@ -37,7 +37,7 @@ impl Log {
 
         let text = text(line);
         self.last_panic.read(&text, now);
-        self.dead_threads.read(&text);
+        self.dead_threads.read(&text, now);
         if !text.trim().is_empty() {
             self.last = Some(text.as_str().into());
         }

@@ -163,7 +163,7 @@ impl NodeProgram for RunningKernel<Node> {
 
         let (state, seen) = self.step_with_commands(node, fx);
         let panic = self.log.last_panic.unreported.take();
-        let dead_threads = self.log.dead_threads.take();
+        let dead_threads = self.log.dead_threads.take(self.machine.now());
         if !self.is_preparing() {
             for change in seen.unsupported_calls {
                 match change {

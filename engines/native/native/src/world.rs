@@ -180,6 +180,7 @@ impl World for ProcessWorld<'_, '_> {
             Report::Called(call) => self.unsupported_calls.on_call(&call),
             Report::ChildFailed { death, shell_status, has_exited } => {
                 let now = self.machine.now();
+                self.log.dead_threads.note_failed_child();
                 if let Some(crash) = self.log.last_panic.crash_of_child(death, shell_status, has_exited, now)
                 {
                     self.note_activity();

@@ -53,24 +53,31 @@ impl AdminClient<'_, '_> {
         is_suspicious(state(self.driver), node, kind, &Answers { serving: &serving, refusing }, can_poll)
     }
 
-    /// Returns whether a node has served a kind of call as the member that it is now.
+    /// Returns whether a node has served a kind of call as the member that it is now, and holds the probes.
     pub(crate) fn has_served_kind(&mut self, node: ProcessId, kind: CallKind) -> bool {
         let cluster = state(self.driver);
         // A node that has joined again may be a learner.
-        !cluster.node(node).has_joined && cluster.clients.served.has_served_kind(node, kind)
+        let has_joined = cluster.node(node).has_joined;
+        let served = &cluster.clients.served;
+        !has_joined && served.has_served_kind(node, kind) && served.has_served_probes(node)
     }
 
     /// Returns whether the run fails because such a node has refused that call for the whole time limit. It
-    /// asks the other nodes, to see whether followers serve.
+    /// asks each node for the probes, to see whether followers serve them and only this node does not.
     pub(crate) fn is_wrong_refusal(&mut self, node: ProcessId, kind: CallKind) -> Result<bool, Halt> {
         let mut serving = Vec::new();
         let mut demand = Demand::new(kind, Key::probe());
-        for other in self.nodes.clone().into_iter().filter(|other| *other != node) {
+        for other in self.nodes.clone() {
             match self.try_demand(&mut demand, other) {
                 Ok(Attempt::Served(())) => serving.push(other),
                 Ok(Attempt::Failed(_)) | Err(Outage::Unserved { .. }) => {}
                 Err(Outage::Halted(halt)) => return Err(halt),
             }
+        }
+
+        // It may only lack a replica of the key that it has refused.
+        if serving.contains(&node) {
+            return Ok(false);
         }
 
         let cluster = state(self.driver);

@@ -199,9 +199,10 @@ impl Job {
         }
     }
 
-    /// Returns whether it uses the key, the log or the queue of the admin client's probes.
+    /// Returns whether it uses the key, the log or the queue of the admin client's probes, or a test's model.
     pub(crate) const fn goes_with_probes(&self) -> bool {
         match self {
+            Self::Key(Call { action: Action::Execute(_) | Action::Query(_), .. }) => true,
             Self::Key(call) => call.key == Call::PROBE_KEY,
             Self::Append(_) | Self::Publish(_) | Self::Read { .. } | Self::Enqueue(_) => true,
             _ => false,

@@ -129,7 +129,8 @@ const ROWS: &[Row] = &[
         OUTAGES, ALWAYS, Reason(UnsupportedCall), Inconclusive(UnsupportedCall)),
     ("The cluster never becomes available, and a node died at its first start.",
         OUTAGES, ALWAYS, Reason(FalseStart), Inconclusive(FalseStart)),
-    ("The cluster or a node does not serve, an operation fails, a watch stays silent or a lease never ends.",
+    ("The cluster or a node does not serve, a node keeps refusing, an operation fails, a watch stays silent \
+        or a lease does not end.",
         OUTAGES, ALWAYS, Nothing, Fail),
 
     ("A [bare quorum](#a-bare-quorum) serves, but one of its nodes does not, and may depend on another node.",

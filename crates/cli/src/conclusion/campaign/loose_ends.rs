@@ -2,7 +2,6 @@
 
 use super::Extent;
 use crate::conclusion::Warning;
-use crate::context::Context;
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::failures::provisional::DroppedFailure;
 use seaworthy_checker::violation::Violation;
@@ -13,7 +12,7 @@ use seaworthy_text::escaped;
 use std::collections::BTreeMap;
 
 /// Returns the extent of a campaign that is otherwise complete, if a run may never end or a death has no run.
-pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay, context: &Context) -> Extent {
+pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay) -> Extent {
     if extent != Extent::Complete {
         return extent;
     }
@@ -30,8 +29,10 @@ pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay, 
              {advice}"
         ));
     }
-    match context.programs().find_map(|program| program.unreported_exit()) {
-        Some(cause) => Extent::Incomplete(format!("{cause} with `pipelining`, and no run has repeated that")),
+    match results.stray_exit() {
+        Some(cause) => {
+            Extent::Incomplete(format!("{} with `pipelining`, and no run has repeated that", escaped(cause)))
+        }
         None => extent,
     }
 }

@@ -105,7 +105,7 @@ impl<'a> CampaignConclusion<'a> {
             output.info(&format!("first failure in {}", position(first)));
         }
         let kinds = examination.kinds(groups, results.campaign(), output)?;
-        let has_all_runs = matches!(extent, Extent::Complete | Extent::Nothing(_));
+        let has_all_runs = !is_shard && matches!(extent, Extent::Complete | Extent::Nothing(_));
         let idle = if has_all_runs && kinds.is_empty() {
             IdleFailure::of(results, examination, output)?
         } else {
@@ -121,7 +121,7 @@ impl<'a> CampaignConclusion<'a> {
         let why_undecided =
             why_undecided(tally.caveats.runs(CaveatKind::Undecided), results.runs_and_trials());
         let vacuous = why_vacuous(results, &known, compared.as_ref());
-        let extent = loose_ends::limit(extent, results, examination.replay, examination.context);
+        let extent = loose_ends::limit(extent, results, examination.replay);
         let extent = extent.unless_inconclusive(why_undecided.as_deref(), vacuous);
         let verdict = extent.verdict(Findings {
             has_failure: first_failure.is_some() || idle.as_ref().is_some_and(|it| !it.lacks_verdict()),

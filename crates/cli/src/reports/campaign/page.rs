@@ -70,6 +70,9 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
 fn headline(concluded: &CampaignConclusion<'_>) -> String {
     let runs = reach::made(concluded.results);
     match concluded.conclusion.verdict {
+        _ if concluded.idle.as_ref().is_some_and(|idle| idle.further_run().is_some()) => {
+            format!("A further seed did not pass after {runs}")
+        }
         _ if concluded.idle.is_some() => format!("A step did nothing in {runs}"),
         Verdict::Pass if concluded.known.runs > 0 => format!("No new failure in {runs}"),
         Verdict::Pass => format!("No failure in {runs}"),

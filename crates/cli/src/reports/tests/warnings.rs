@@ -37,6 +37,7 @@ fn examples() -> Vec<(Warning, &'static str)> {
         (of_files(false), "idle (2 files)"),
         (Warning::NeverChecked("read_safety".into()), "no run had anything to check for read_safety"),
         (Warning::FewAnswers("only a few were answered".into()), "only a few were answered"),
+        (Warning::MissedSizes("no run had 5 nodes".into()), "no run had 5 nodes"),
         (Warning::UntestedOperation("no call of Join".into()), "no call of Join"),
         (Warning::Unrepeated(DroppedFailure { seed: "0x7".into(), fate: "differs".into() }), "0x7 differs"),
         (Warning::Accepted("accepted in 3 runs".into()), "accepted in 3 runs"),

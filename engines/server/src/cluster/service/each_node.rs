@@ -33,7 +33,7 @@ impl AdminClient<'_, '_> {
         }
     }
 
-    /// Returns whether a voter serves calls as a follower, both before the first fault and now.
+    /// Returns whether a voter serves calls as a follower now, as some follower did before the first fault.
     ///
     /// Earlier calls alone are no proof, because each node may lead a Raft group for other keys. So the voter
     /// must serve the same call before and after another voter does.
