@@ -155,9 +155,9 @@ fn the_saved_scenario_of_a_seed_may_have_idle_steps() {
     let directory = directory_with("always_idle/drawn", &[]);
     let mut with_idle_step = 0;
     for seed in 1..9 {
-        printed(&directory, &format!("replay {seed} --view none --output drawn.json"), 0);
-        printed(&directory, "validate drawn.json", 0);
-        let report = Document::of(&directory, &format!("run drawn.json --seed {seed}"), 0);
+        printed(&directory, &format!("replay {seed} --view none --output drawn{seed}.json"), 0);
+        printed(&directory, &format!("validate drawn{seed}.json"), 0);
+        let report = Document::of(&directory, &format!("run drawn{seed}.json --seed {seed}"), 0);
         with_idle_step += report.at::<Vec<seaworthy::IdleStep>>("/runs/0/idle_steps").len().min(1);
     }
     assert!(with_idle_step > 0);

@@ -17,6 +17,9 @@ pub(crate) const HELLO: &str = r#"echo '{"protocol":1,"name":"mock","version":"1
 
 pub(crate) const CAMPAIGN: &str = r#"{ "sleep": "1ms" }, { "campaign": 1 }, { "sleep": "1ms" }"#;
 
+/// The node answers `campaign` without actions.
+const IDLE: &str = r#""may_do_nothing": ["campaign"]"#;
+
 /// A directory with the node `node.sh` and the scenario `scenario.json`.
 pub(crate) struct Mock(pub(crate) PathBuf);
 
@@ -33,7 +36,7 @@ impl Mock {
             "echo $$ >>pids; read -r line; {HELLO}; while read -r line; do {each}; done; echo end >ended"
         );
         let scenario = format!(
-            r#"{{ "name": "mock", "nodes": 2, "end": {{ "stop": "no Raft" }}, "steps": [{steps}] }}"#
+            r#"{{ "name": "mock", "nodes": 2, "end": {{ "stop": "no Raft" }}, {IDLE}, "steps": [{steps}] }}"#
         );
         for (name, content) in [("node.sh", script), ("scenario.json", scenario)] {
             fs::write(mock.0.join(name), content).expect("it can be written");

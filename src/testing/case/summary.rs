@@ -121,7 +121,7 @@ impl Runs {
         let all = self.activity.runs;
         let mut lines = self.caveats.lines(None, all).into_iter();
         let line = lines.find(|line| line.class().prevents_pass(line.runs, all));
-        line.map(|line| escaped(&line.to_string())).or_else(|| self.activity.warning_about_operations())
+        line.map(|line| escaped(&line.to_string())).or_else(|| self.activity.warning_about_untested())
     }
 }
 

@@ -134,11 +134,14 @@ fn a_configuration_that_names_another_output_switches_the_check_off() {
 
 #[test]
 #[ignore = "slow"]
-fn a_disk_error_makes_a_false_always_a_warning() {
+fn a_disk_error_excuses_a_false_always_only_if_the_node_serves_no_further_write() {
     needs!(native_engine);
     let script = format!("(sleep 5; echo a >>/data/other || {FAIL}) &");
     let steps = r#"{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "6s" }"#;
-    let project = asserting("disk", &format!("echo a >/data/other\n{script}"), steps);
+    let script = format!("echo a >/data/other\n{script}");
+    asserting("disk", &script, steps).ends(RUN, 1, &["`crc32 matches`", "went on to serve a write"]);
+
+    let project = asserting("disk", &script, &format!(r#"{steps}, {{ "kill": 0 }}"#));
     project.ends(RUN, 0, &["`crc32 matches` failed on node 0 after a disk fault"]);
 }
 

@@ -106,6 +106,7 @@ fn a_cluster_must_serve_without_a_damaged_node_once_it_is_healed() {
     project.ends(RUN, 1, &["convergence", &format!("the damaged node 2 {STAYED_DOWN}")]);
 
     write_steps_for_three(&project, r#"{ "kill": [1, 2] }, { "wipe": 1 }, { "restart": 1 }"#);
+    project.allow_idle(&["restart"]);
     let output = passes_twice(&project, &["the damaged node 1 stayed down"]);
     assert_omits(&output, &["waived"]);
 }

@@ -76,6 +76,7 @@ fn a_stall_without_an_end_outlasts_heal_and_a_spinning_thread_but_not_the_livene
     let put = r#"{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } }"#;
     let waits = waits_before("rename");
     write_steps(&project, &format!(r#"{STALL}, {{ "sleep": "90s" }}, "heal", {put}, {waits}"#));
+    project.allow_idle(&["heal"]);
 
     let output = project.ends(RUN, 0, &["did rename."]);
     assert_eq!(project.ends(RUN, 0, &[]), output);
@@ -101,6 +102,7 @@ fn a_release_cancels_a_stall_that_has_not_begun() {
     let project = with_worker("cancelled-stall");
     let ends = format!(r#"{{ "until": {} }}"#, printed(RESULT));
     write_steps(&project, &format!(r#"{STALL}, {{ "release_threads": 0 }}, {ends}"#));
+    project.allow_idle(&["stall"]);
     project.ends(RUN, 0, &["node 0 never reached its stall before the rename"]);
 
     write_steps(&project, &format!("{STALL}, {ends}"));
@@ -121,6 +123,7 @@ fn await_service_asks_a_stalled_node_only_after_its_release_or_restart() {
     ] {
         let sleep = r#"{ "sleep": "2s" }"#;
         write_steps(&project, &format!(r#"{STALL}, {sleep}, {end}, {sleep}, {{ "await_service": 0 }}"#));
+        project.allow_idle(&["heal", "await_service"]);
         assert_eq!(project.ends(RUN, 0, &[]).contains(asks), is_asked, "{end}");
     }
 }
@@ -168,6 +171,7 @@ fn a_wait_for_another_leader_may_time_out() {
             {{ "assert": {{ "count": {{ "of": "new", "equals": {count} }} }} }}"#
         );
         project.write("story.json", &format!(r#"{{ "name": "story", "nodes": 3, "steps": [{steps}] }}"#));
+        project.allow_idle(&["heal"]);
         assert_eq!(project.ends(RUN, 0, &[outcome]), project.ends(RUN, 0, &[]));
     }
 }

@@ -131,6 +131,12 @@ impl Project {
         self.write("story.json", &format!(r#"{{ "name": "story", "nodes": 1, {fields} }}"#));
     }
 
+    /// Lets the steps of `story.json` with these verbs do nothing.
+    fn allow_idle(&self, verbs: &[&str]) {
+        let text = std::fs::read_to_string(self.0.join("story.json")).expect("the project has a scenario");
+        self.write("story.json", &text.replacen('{', &format!(r#"{{ "may_do_nothing": {verbs:?},"#), 1));
+    }
+
     /// Pipes commands into the debugger, which must end within five minutes. Returns its exit code, and what
     /// it has printed.
     #[track_caller]

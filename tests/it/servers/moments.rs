@@ -61,7 +61,7 @@ fn a_site_that_is_disarmed_replaced_or_healed_is_reported() {
         r#"{ "sleep": "1ms" }"#,
     ] {
         write_steps(&project, &format!("{armed}, {rest}"));
-        project.ends(RUN, 0, &["kill_at", "never fired"]);
+        project.ends(RUN, 1, &["kill_at", "never fired"]);
     }
 }
 

@@ -217,14 +217,14 @@ fn an_unsupported_call_excuses_an_outage_unless_the_cluster_has_served_without_i
 }
 
 #[test]
-fn a_panic_that_the_server_survives_is_a_warning() {
+fn a_panic_that_the_server_survives_at_its_start_fails_the_run() {
     needs!(native_engine);
     let keys = "program = 'sh'\nfolders = ['store', 'start']\narguments = ['/opt/start']";
     let project = Project::new("survived", keys);
     let panic = "thread 'worker' panicked at src/raft.rs:7:9:\nterm 3 is gone";
     project.write("start", &format!("echo \"{panic}\" >&2\nexec store serve /data on\n"));
     project.write_scenario(r#""steps": []"#);
-    project.ends("run story.json --seed 1", 0, &["a thread of node 0 panicked: term 3 is gone"]);
+    project.ends("run story.json --seed 1", 1, &["node 0 panicked: term 3 is gone", "raft.rs:7"]);
 }
 
 #[test]

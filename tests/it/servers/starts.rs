@@ -70,6 +70,7 @@ fn a_run_from_a_copy_repeats_in_a_new_process() {
                 "steps": [{{ "start_clients": {{}} }}, {{ "sleep": "50ms" }}, {{ "crash": 0 }}, {{ "restart": 0 }}] }}"#
         );
         project.write("story.json", &story);
+        project.allow_idle(&["start_clients"]);
 
         assert_copies_agree(&project, 2..7, 2);
     }

@@ -101,8 +101,8 @@ fn an_exception_of_python_fails_the_run_if_it_ends_a_thread_or_a_task() {
     for (way, code) in [("thread", 1), ("task", 1), ("caught", 0)] {
         project.set(&format!(
             "program = 'python3'\nfolders = ['store', 'raising.py']\narguments = ['-S', '-c', \
-             'import os; os.system(\"store serve /data on &\"); exec(compile(open(\"/opt/raising.py\").read(), \
-             \"raising.py\", \"exec\"))', '{way}']"
+             'import os; os.system(\"store serve /data on &\"); \
+             exec(compile(open(\"/opt/raising.py\").read(), \"raising.py\", \"exec\"))', '{way}']"
         ));
         project.ends("run story.json", code, &[]);
         if code == 1 {

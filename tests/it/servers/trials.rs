@@ -263,8 +263,9 @@ fn shards_merge_with_their_trials_and_a_baseline_compares_only_random_runs() {
     assert_eq!(merged["baseline"]["measured_runs"], 8);
     assert_eq!(merged["baseline"]["differences"], 0);
 
-    // A larger budget makes the shard look as if a signal had ended its trials.
-    project.write("1", &results(&project, "1").text().replace("\"random_cost\":", "\"random_cost\":99"));
+    // The shard now looks as if a signal had ended its trials.
+    project
+        .write("1", &results(&project, "1").text().replace("\"is_finished\":true", "\"is_finished\":false"));
     project.ends("merge 0 1", 6, &["missing trials, the first ones after run 8"]);
 }
 

@@ -104,7 +104,7 @@ fn a_shrink_shows_its_bound_and_its_progress() {
 }
 
 fn survive_two_panics(seed: u64) {
-    let mut cluster = Cluster::builder().server(server()).nodes(2).seed(seed).start();
+    let mut cluster = Cluster::builder().server(server().fail_on_panic(false)).nodes(2).seed(seed).start();
     cluster.put("x", "1").unwrap();
     cluster.put("panic", "1").unwrap_err();
     cluster.put("panic", "2").unwrap_err();

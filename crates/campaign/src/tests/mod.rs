@@ -47,7 +47,7 @@ const RESTART: &str = r#"{ "sleep": "100ms" }, { "pause": 2 }, { "resume": 2 },
 /// Returns a scenario for the server with this name.
 fn scenario(name: &str, steps: &str) -> Scenario {
     let text = format!(
-        r#"{{ "name": "test", "nodes": 3, "steps": [{steps}],
+        r#"{{ "name": "test", "nodes": 3, "steps": [{steps}], "may_do_nothing": ["pause"],
             "workload": {{ "clients": 2, "operations": 12, "keys": 9, "think": ["10ms", "20ms"] }} }}"#
     );
     let mut scenario =

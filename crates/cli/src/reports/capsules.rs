@@ -150,6 +150,7 @@ pub(crate) fn add_search(
             "failures": Vec::from_iter(search.others.iter().map(describe)),
         });
     }
+
     if !capsule.files.is_empty() {
         document["changed_files"] = json!(run.files.changed_since(&capsule.files));
     }

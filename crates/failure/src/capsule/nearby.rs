@@ -6,12 +6,12 @@
 
 use super::Capsule;
 use super::basis::Basis;
-use super::other_failure::{OtherFailure, as_near, real_violation};
+use super::other_failure::{OtherFailure, as_near, is_undecided, real_violation};
 use crate::recordings::Recordings;
 use core::fmt;
 use seaworthy_checker::violation::Property;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable, Verdict};
+use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_scenario::{
     CrashAt, DeliverOne, End, Expect, KillAt, OperationRef, Scenario, Seed, Sleep, Step,
 };
@@ -44,7 +44,7 @@ pub enum Nearby {
 impl Nearby {
     /// Returns what a run shows that does not have the failure of the capsule.
     pub(super) fn of_other(outcome: &Outcome) -> Self {
-        if matches!(outcome.verdict, Verdict::Undecided | Verdict::Withheld) {
+        if is_undecided(outcome) {
             return Self::Undecided;
         }
 

@@ -1,10 +1,10 @@
 //! A run near a capsule that has another failure than the capsule. It fails the check like any failed run.
 
-use super::{Capsule, Nearby};
+use super::Capsule;
 use crate::determinism;
 use crate::shrink::as_it_ran;
 use seaworthy_checker::violation::{Signature, Violation};
-use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable, Verdict};
 use seaworthy_scenario::Scenario;
 use std::path::PathBuf;
 
@@ -39,6 +39,11 @@ impl OtherFailure {
 /// run.
 pub(super) fn real_violation(outcome: &Outcome) -> Option<&Violation> {
     outcome.violations.iter().find(|found| !found.is_failed_step())
+}
+
+/// Returns whether a check has given up in a run, or the run has no verdict.
+pub(super) const fn is_undecided(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict, Verdict::Undecided | Verdict::Withheld)
 }
 
 /// Returns a run that follows its steps as closely as it can.
@@ -84,7 +89,7 @@ impl Capsule {
         scenario: &Scenario,
         outcome: Outcome,
     ) -> Result<Option<OtherFailure>, Unavailable> {
-        if !matches!(Nearby::of_other(&outcome), Nearby::FailsOtherwise(_)) {
+        if is_undecided(&outcome) || real_violation(&outcome).is_none() {
             determinism::confirm_by(as_near(self, scenario), scenario, &outcome)?;
             return Ok(None);
         }

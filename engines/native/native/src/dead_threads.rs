@@ -208,8 +208,8 @@ mod tests {
     #[test]
     fn a_group_of_exceptions_counts_as_one() {
         let log = "Exception in thread worker:\n  + Exception Group Traceback (most recent call last):\n  \
-            |   File \"/app/store.py\", line 7, in apply\n  | ExceptionGroup: two errors (2 sub-exceptions)\n  \
-            +-+---- 1 ----\n    | KeyError: 3\n";
+            |   File \"/app/store.py\", line 7, in apply\n  \
+            | ExceptionGroup: two errors (2 sub-exceptions)\n  +-+---- 1 ----\n    | KeyError: 3\n";
         assert_eq!(deaths(log), ["ExceptionGroup: two errors (2 sub-exceptions) @store.py:7"]);
     }
 
@@ -220,8 +220,8 @@ mod tests {
         let expected = "java.lang.IllegalStateException: no term @Store.java:7";
         assert_eq!(deaths(&java.repeat(2)), [expected, expected]);
 
-        let ruby = "#<Thread:0x7f3a store.rb:3 run> terminated with exception (report_on_exception is true):\n\
-            /app/store.rb:7:in `apply': no term (RuntimeError)\n\tfrom /app/store.rb:3:in `block in <main>'\n";
+        let ruby = "#<Thread:0x7f3a store.rb:3 run> terminated with exception \
+            (report_on_exception is true):\n/app/store.rb:7:in `apply': no term (RuntimeError)\n";
         assert_eq!(deaths(ruby), ["no term (RuntimeError) @store.rb:7"]);
     }
 

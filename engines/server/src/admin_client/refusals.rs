@@ -7,13 +7,12 @@
 //! it. Two voters that served it at some time do not prove that: the leader may have changed, or each may
 //! lead a Raft group for other keys.
 
+use super::AdminClient;
 use super::tasks::{layout, state};
-use super::{AdminClient, Attempt, Outage};
 use crate::state::ClusterState;
 use crate::tallies::last_error;
 use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
-use crate::workload::{Demand, Key};
 use seaworthy_node::ClientOperation;
 use seaworthy_runner::internals::Halt;
 use seaworthy_runner::{Caveat, WarningKind};
@@ -65,16 +64,7 @@ impl AdminClient<'_, '_> {
     /// Returns whether the run fails because such a node has refused that call for the whole time limit. It
     /// asks each node for the probes, to see whether followers serve them and only this node does not.
     pub(crate) fn is_wrong_refusal(&mut self, node: ProcessId, kind: CallKind) -> Result<bool, Halt> {
-        let mut serving = Vec::new();
-        let mut demand = Demand::new(kind, Key::probe());
-        for other in self.nodes.clone() {
-            match self.try_demand(&mut demand, other) {
-                Ok(Attempt::Served(())) => serving.push(other),
-                Ok(Attempt::Failed(_)) | Err(Outage::Unserved { .. }) => {}
-                Err(Outage::Halted(halt)) => return Err(halt),
-            }
-        }
-
+        let serving = self.nodes_that_serve(kind)?;
         // It may only lack a replica of the key that it has refused.
         if serving.contains(&node) {
             return Ok(false);

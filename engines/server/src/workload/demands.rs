@@ -21,6 +21,7 @@ use crate::task::{CallKind, Job, Served};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_checker::violation::Facts;
 use seaworthy_kv::ServerWork;
+use seaworthy_runner::internals::Halt;
 use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -194,6 +195,20 @@ impl AdminClient<'_, '_> {
             of_node.last = error;
         }
         Ok(None)
+    }
+
+    /// Asks each node once for a kind of call on the probes, and returns those that serve it.
+    pub(crate) fn nodes_that_serve(&mut self, kind: CallKind) -> Result<Vec<ProcessId>, Halt> {
+        let mut serving = Vec::new();
+        let mut demand = Demand::new(kind, Key::probe());
+        for node in self.nodes.clone() {
+            match self.try_demand(&mut demand, node) {
+                Ok(Attempt::Served(())) => serving.push(node),
+                Ok(Attempt::Failed(_)) | Err(Outage::Unserved { .. }) => {}
+                Err(Outage::Halted(halt)) => return Err(halt),
+            }
+        }
+        Ok(serving)
     }
 
     /// Asks a node until it serves, or has answered with `errors_max` errors. It is an outage only if every

@@ -50,7 +50,9 @@ proptest! {
     }
 }
 
+// Its file has a step without effect on purpose, which now fails.
 #[test]
+#[should_panic(expected = "did nothing in each")]
 fn the_scenario_files_pass() {
     Cluster::builder().check_folder("tests/released/fourth/files/scenarios");
 }

@@ -169,7 +169,7 @@ impl<'a> CampaignConclusion<'a> {
             warnings.push(Warning::MostlyAccepted);
         }
         // A scenario may make calls that should fail.
-        warnings.extend(match tally.activity.warning_about_operations() {
+        warnings.extend(match tally.activity.warning_about_untested() {
             Some(line) if results.campaign().scenario.is_none() => Some(Warning::UntestedOperation(line)),
             _ => tally.activity.warning().map(Warning::FewAnswers),
         });

@@ -14,6 +14,9 @@ const ANSWERED_PERCENT_MIN: u64 = 50;
 /// It also warns about an operation with this many calls and no answer.
 const UNANSWERED_MIN: u64 = 20;
 
+/// A search does not pass if those calls come from this many runs.
+const UNTESTED_RUNS_MIN: u64 = 8;
+
 fn feature_of_fault(name: &str) -> String {
     format!("the fault `{name}`")
 }
@@ -211,7 +214,7 @@ impl Activity {
     /// Returns a warning if so few calls were answered that the checks had little to see.
     #[must_use]
     pub fn warning(&self) -> Option<String> {
-        self.warning_about_all().or_else(|| self.warning_about_operations())
+        self.warning_about_all().or_else(|| self.warning_about_operations(0))
     }
 
     /// Returns a warning that names the cluster sizes which a search has not tested. They are those that the
@@ -230,11 +233,18 @@ impl Activity {
             .then(|| format!("warning: these cluster sizes never ran to the end: {sizes}; make more runs"))
     }
 
-    /// Returns a warning if many calls of an operation have all failed, so that it was not tested.
+    /// Returns a warning if an operation has failed throughout many runs, so that it is untested.
+    /// A few runs may all have given their calls too little time.
     #[doc(hidden)]
     #[must_use]
-    pub fn warning_about_operations(&self) -> Option<String> {
-        let failing = self.operations().filter(|(_, it)| it.answered == 0 && it.called >= UNANSWERED_MIN);
+    pub fn warning_about_untested(&self) -> Option<String> {
+        self.warning_about_operations(UNTESTED_RUNS_MIN)
+    }
+
+    fn warning_about_operations(&self, runs_min: u64) -> Option<String> {
+        let is_failing =
+            |it: &CallCounts| it.answered == 0 && it.called >= UNANSWERED_MIN && it.runs >= runs_min;
+        let failing = self.operations().filter(|(_, counts)| is_failing(counts));
         let names = escaped(&Vec::from_iter(failing.map(|(name, _)| name.as_str())).join(", "));
         (!names.is_empty())
             .then(|| format!("warning: no call of {names} was answered: check the client's errors"))
@@ -309,6 +319,15 @@ mod tests {
         };
         assert!(warning(20, 0).unwrap().contains("no call of Range was answered"));
         assert_eq!((warning(20, 1), warning(3, 0)), (None, None));
+    }
+
+    #[test]
+    fn an_operation_is_untested_only_after_it_has_failed_in_several_runs() {
+        for (runs, answered, is_untested) in [(7, 0, false), (8, 0, true), (8, 1, false)] {
+            let join = CallCounts { runs, calm_runs: 0, called: 20, answered };
+            let activity = Activity { administration: [("join".into(), join)].into(), ..Activity::default() };
+            assert_eq!(activity.warning_about_untested().is_some(), is_untested);
+        }
     }
 
     #[test]

@@ -15,7 +15,7 @@ pub(crate) use trigger::Trigger;
 use answers::Answers;
 use lasting::NewImpairments;
 use proposals::Proposals;
-use seaworthy_checker::record::{MessageFacts, Note, Record, StepResult};
+use seaworthy_checker::record::{MessageFacts, Note, Record, StepRefusal, StepResult};
 use seaworthy_outcome::{IdleReason, IdleStep};
 use seaworthy_scenario::{Scenario, Step};
 use sim_core::{Fault, Interest, Observer, ProcessId, RecordKind, Reply, Stamp, VirtualTime};
@@ -408,7 +408,10 @@ impl IdleTracker {
         for (step, progress) in core::mem::take(&mut self.steps) {
             let idle_reason = if progress.is_done { None } else { progress.idle_reason };
             let reason = progress.refusal.or(idle_reason);
-            if reason.is_none() || progress.effects > progress.unserved {
+            // An operation of a server whose outcome is unknown may have taken effect.
+            let is_unknown = matches!(reason, Some(IdleReason::Refused { why: StepRefusal::Unanswered, .. }));
+            let may_have_acted = is_unknown && progress.verb == "administer";
+            if reason.is_none() || may_have_acted || progress.effects > progress.unserved {
                 results.effective.insert(step.clone());
             }
             if let Some(reason) = reason {

@@ -48,8 +48,8 @@ impl Store {
         set_of(writes.filter_map(|(_, value)| value.as_ref()))
     }
 
-    fn is_foreign(&self, (key, _): &Pair) -> bool {
-        !self.keys.contains(key) && !self.appended.contains(key)
+    fn is_foreign(&self, pair: &Pair) -> bool {
+        !self.keys.contains(&pair.0) && !self.appended.contains(&pair.0)
     }
 
     fn foreign_in_ranges(&self) -> impl Iterator<Item = (&Pair, Sighting)> {
@@ -67,6 +67,6 @@ impl Store {
     }
 }
 
-fn holds_any((_, value): &Pair, values: &BTreeSet<&Bytes>) -> bool {
-    value.as_ref().is_some_and(|value| values.contains(value))
+fn holds_any(pair: &Pair, values: &BTreeSet<&Bytes>) -> bool {
+    pair.1.as_ref().is_some_and(|value| values.contains(value))
 }
