@@ -83,7 +83,7 @@ fn regress_finds_a_site_whose_line_has_moved() {
     project.ends("fuzz story.json --seeds 1..2 --capsules found", 1, &[]);
 
     project.compile(&format!("\n{source}"), "-g -o store");
-    project.ends(RUN, 0, &["never fired"]);
+    project.ends(RUN, 1, &["never fired"]);
     project.ends(&format!("regress {}", capsule(&project)), 1, &[]);
 }
 

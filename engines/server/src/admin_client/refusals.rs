@@ -65,8 +65,8 @@ impl AdminClient<'_, '_> {
     /// asks each node for the probes, to see whether followers serve them and only this node does not.
     pub(crate) fn is_wrong_refusal(&mut self, node: ProcessId, kind: CallKind) -> Result<bool, Halt> {
         let serving = self.nodes_that_serve(kind)?;
-        // It may only lack a replica of the key that it has refused.
-        if serving.contains(&node) {
+        // The whole cluster may refuse, or the node may only lack a replica of the key that it has refused.
+        if serving.is_empty() || serving.contains(&node) {
             return Ok(false);
         }
 

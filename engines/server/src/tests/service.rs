@@ -76,7 +76,7 @@ fn each_kind_of_call_must_succeed_again_and_hang_nowhere() {
         (fake().answers(ALL, "get", 1.., Refused), steps, "no_service"),
         (fake().answers("2", "get", 1.., Refused), steps, "no_service@2"),
         (fake().answers("12", "get", 1.., Refused), steps, "no_service@1"),
-        (fake().answers("2", "get", 1..50, Refused).offers(&[State]), steps, "passed, limited_client"),
+        (fake().answers("2", "get", 1..50, Refused).offers(&[State]), steps, "passed"),
     ]);
 }
 
@@ -84,12 +84,8 @@ fn each_kind_of_call_must_succeed_again_and_hang_nowhere() {
 fn a_healed_cluster_must_serve_an_operation_that_has_never_worked() {
     let deleting = || with_workload(&[Put, Get, Delete], ", 'mix': { 'put': 1, 'delete': 1 }");
     assert_runs([
-        (deleting().answers(ALL, "delete", .., Refused), SLEEP, "operation_fails, unserved_operation"),
-        (
-            deleting().brief().answers(ALL, "delete", .., Refused),
-            SLEEP,
-            "operation_fails, unserved_operation",
-        ),
+        (deleting().answers(ALL, "delete", .., Refused), SLEEP, "operation_fails"),
+        (deleting().brief().answers(ALL, "delete", .., Refused), SLEEP, "operation_fails"),
         (deleting().answers(ALL, "delete", ..50, Refused), SLEEP, "passed"),
     ]);
 }
@@ -231,7 +227,11 @@ fn a_bare_quorum_must_serve_if_the_server_promises_that() {
         (needing(3, FaultTolerance::Minority), SLEEP, "no_quorum_service"),
         (needing(3, FaultTolerance::Voters(0)), SLEEP, "passed"),
         (needing(3, FaultTolerance::Minority).while_forming(), SLEEP, "passed"),
-        (needing(2, FaultTolerance::Minority).answers(ALL, "get", 1.., Refused), SLEEP, "no_quorum_service"),
+        (
+            needing(2, FaultTolerance::Minority).answers(ALL, "get", 1.., Refused),
+            SLEEP,
+            "no_quorum_service, refusing_node@2",
+        ),
     ]);
 
     // Each of the two rounds takes another voter.

@@ -16,9 +16,7 @@ const CASES: u32 = 50;
 
 #[test]
 fn node() -> TestNode<Types> {
-    stores(async |directory| Ok(open_stores(directory)?))
-        .state(async |machine| Ok(machine.state()))
-        .serve()
+    stores(async |directory| Ok(open_stores(directory)?)).state(async |machine| Ok(machine.state())).serve()
 }
 
 /// Returns the number of the first case that fails with a bug, and the first lines of its report.

@@ -77,7 +77,8 @@ fn read(began: u64, ended: u64, exists: bool) -> (u64, u64, LeaseAction, Answer)
 fn a_lease_lasts_from_the_beginning_of_its_last_renewal_less_a_second() {
     assert_eq!(lease(&[read(3_000, 5_000, false)]), "");
     assert_eq!(lease(&[read(3_000, 4_999, false)]), "lease_ended_early");
-    assert_eq!(lease(&[(3_000, 4_999, LeaseAction::Renew, Answer::Expired)]), "");
+    assert_eq!(lease(&[(3_000, 5_000, LeaseAction::Renew, Answer::Expired)]), "");
+    assert_eq!(lease(&[(3_000, 4_999, LeaseAction::Renew, Answer::Expired)]), "lease_ended_early");
 
     let renewed = |answer| lease(&[(4_000, 4_500, LeaseAction::Renew, answer), read(7_000, 7_999, false)]);
     assert_eq!([Answer::Unknown, Answer::Done].map(renewed), ["", "lease_ended_early"]);
