@@ -264,7 +264,6 @@ impl Accepted {
     }
 
     /// Returns whether a decision needs the run without the injected bug.
-    #[cfg(feature = "cli")]
     pub(crate) const fn needs_plain_run(&self) -> bool {
         self.has_bug && !self.findings.is_empty()
     }

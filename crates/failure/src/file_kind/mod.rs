@@ -83,7 +83,8 @@ impl FileKind {
             () if dense.contains(r#""capsule_version":"#) => Self::Capsule,
             () if dense.starts_with(r#"{"campaign":{"#) => Self::Results,
             () if dense.contains(r#""files_version":"#) => Self::StoredFiles,
-            () if dense.contains(r#""schema_version":"#) => {
+            // The events of a history may each have a field of this name.
+            () if dense.matches(r#""schema_version":"#).count() == 1 => {
                 return dense.contains(r#""situations":["#).then_some(Self::Scorecard);
             }
             () if has_call(&dense) => Self::History,
