@@ -16,6 +16,7 @@ fn inputs_are_recognized_in_every_notation() {
                 r#"[{"type": ":invoke", "f": ":read", "name": "a", "nodes": 3}]"#,
                 "#jepsen.history.Op{:index 0, :type :invoke}",
                 r#"{"type" :invoke}"#,
+                r#"{"schema_version":1,"type":"invoke"} {"schema_version":1,"type":"ok"}"#,
                 ":nemesis\t:info\t:start\tnil\n0\t:invoke\t:write\t\"a\"",
                 "2024-01-01T00:00:00.0Z 0 invoke read nil",
                 "INFO [jepsen test runner] jepsen.core: Running test:",

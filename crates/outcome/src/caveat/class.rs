@@ -25,7 +25,7 @@ pub enum Tolerance {
     Never,
     /// In a tenth of its runs, rounded down.
     Tenth,
-    /// In three quarters of its runs. A few runs may all have bad luck, so [`FEW_RUNS`] are always tolerated.
+    /// In three quarters of its runs. A few runs may all have bad luck, so seven are always tolerated.
     MostRuns,
     /// Until further seeds show that no run tests it. `idle/` decides that for each step.
     AllButOneRun,
