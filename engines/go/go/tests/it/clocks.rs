@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 /// Nine nodes read their clocks. At the same instant, one of them restarts and does so again.
 const READINGS: &str = r#"{ "name": "s", "nodes": 9, "end": { "stop": "done" }, "steps": [
     { "propose": { "to": "all", "command": "clocks" } }, { "reboot": 0 },
-    { "propose": { "to": 0, "command": "clocks" } }, { "sleep": "1ms" }] }"#;
+    { "propose": { "to": 0, "command": "clocks" } }, { "sleep": "1ms" }], "may_do_nothing": ["propose"] }"#;
 
 /// Returns the wall clock of each process, and what its initialisers have read.
 fn readings(seed: u64) -> (Vec<u64>, BTreeSet<u64>) {

@@ -14,7 +14,7 @@ fn found_in(line: &str) -> Option<String> {
 /// Returns what the node finds after some steps and a crash. The file begins with a durable `AAAA`.
 fn left_on(storage: &str, steps: &str) -> String {
     let steps = format!(r#"{}, {steps}, {REBOOT}, {{ "sleep": "9ms" }}"#, command("AAAA"));
-    let end = r#""end": { "stop": "done" }"#;
+    let end = r#""end": { "stop": "done" }, "may_do_nothing": ["propose"]"#;
     let text = format!(r#"{{ "name": "s", "nodes": 1, "storage": {storage}, "steps": [{steps}], {end} }}"#);
     let package = Package::new(&[("s.json", &text)]);
 

@@ -8,7 +8,8 @@ pub(crate) const PROGRAM: &str = "engines/go/go/tests/linux";
 /// Runs a command on a scenario with these steps for one node.
 pub(crate) fn on_one_node(command: &str, steps: &str) -> CommandOutput {
     let text = format!(
-        r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }} }}"#
+        r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }},
+        "may_do_nothing": ["propose", "heal", "fill_disk"] }}"#
     );
     let package = Package::new(&[("s.json", &text)]);
     CommandOutput::of(program(package.path(), &format!("{command} --go")).arg(root().join(PROGRAM)))

@@ -17,7 +17,8 @@ fn run(steps: &[&str]) -> (CommandOutput, Package) {
     };
     let steps = Vec::from_iter(steps.iter().map(expand)).join(",");
     let text = format!(
-        r#"{{ "name": "s", "nodes": 2, "steps": [{steps}, {{ "sleep": "200s" }}], "end": {{ "stop": "done" }} }}"#
+        r#"{{ "name": "s", "nodes": 2, "steps": [{steps}, {{ "sleep": "200s" }}], "end": {{ "stop": "done" }},
+        "may_do_nothing": ["propose", "heal"] }}"#
     );
 
     let package = Package::new(&[("s.json", &text)]);

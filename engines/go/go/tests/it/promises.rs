@@ -31,7 +31,8 @@ fn run(fields: &str, options: &str) -> CommandOutput {
 
 #[test]
 fn a_request_must_end_once_the_cluster_has_recovered() {
-    let steps = r#""steps": [{ "elect": 0 }, { "propose": { "to": 1, "command": "x" } }]"#;
+    let steps = r#""steps": [{ "elect": 0 }, { "propose": { "to": 1, "command": "x" } }],
+        "may_do_nothing": ["propose"]"#;
     run(steps, "").ends(0, &["PASS"]);
     run(steps, "--mutation follower_waits").ends(1, &["`Propose` had not returned on node 1"]);
 }
@@ -101,7 +102,8 @@ fn a_goroutine_that_outlives_the_stop_is_named() {
 fn a_step_gets_the_result_of_its_operation() {
     let step = |name: &str, more: &str| {
         let operation = format!(r#"{{ "operation": "{name}", "node": 1, "within": "1s"{more} }}"#);
-        run(&format!(r#""steps": [{{ "administer": {operation} }}]"#), "--view table")
+        let steps = format!(r#""steps": [{{ "administer": {operation} }}]"#);
+        run(&format!(r#"{steps}, "may_do_nothing": ["administer"]"#), "--view table")
     };
 
     step("greet", "").ends(0, &["hello", "PASS"]);

@@ -40,7 +40,7 @@ fn a_stall_that_no_thread_reaches_is_named() {
     };
     write(&directory, &steps(r#""before": "Lock", "at": "raft.go:99999""#));
     on("threaded", &directory, "run s.json")
-        .ends(0, &[&format!("node 1 {MISSED_STALL} its stall before `Lock` at raft.go:99999")]);
+        .ends(1, &[&format!("node 1 {MISSED_STALL} its stall before `Lock` at raft.go:99999")]);
     on("threaded", &directory, "run s.json --check-steps").ends(1, &["`stall` never fired"]);
     write(&directory, &steps(r#""before": "Lock""#));
     let reached = on("threaded", &directory, "run s.json --check-steps");

@@ -36,7 +36,10 @@ fn a_program_reaches_no_real_socket_file_or_environment() {
 fn init_functions_see_the_name_the_address_and_the_process_id_of_their_node() {
     let ask = r#"{ "propose": { "to": 2, "command": "identity" } }, { "sleep": "1s" }"#;
     let steps = format!(r#"{ask}, {{ "reboot": 2 }}, {{ "sleep": "1s" }}, {ask}"#);
-    let text = format!(r#"{{ "name": "s", "nodes": 3, "steps": [{steps}], "end": {{ "stop": "done" }} }}"#);
+    let text = format!(
+        r#"{{ "name": "s", "nodes": 3, "steps": [{steps}], "end": {{ "stop": "done" }},
+        "may_do_nothing": ["propose"] }}"#
+    );
     let package = Package::new(&[("s.json", &text)]);
     let mut run = program(package.path(), "run s.json --trace trace --go");
     CommandOutput::of(run.arg(root().join(PROGRAM))).ends(0, &[]);
