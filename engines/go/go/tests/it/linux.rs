@@ -9,7 +9,7 @@ pub(crate) const PROGRAM: &str = "engines/go/go/tests/linux";
 pub(crate) fn on_one_node(command: &str, steps: &str) -> CommandOutput {
     let text = format!(
         r#"{{ "name": "s", "nodes": 1, "steps": [{steps}, {{ "sleep": "9ms" }}], "end": {{ "stop": "done" }},
-        "may_do_nothing": ["propose", "heal", "fill_disk"] }}"#
+        "may_do_nothing": ["propose", "heal", "fill_disk", "crash"] }}"#
     );
     let package = Package::new(&[("s.json", &text)]);
     CommandOutput::of(program(package.path(), &format!("{command} --go")).arg(root().join(PROGRAM)))

@@ -38,9 +38,12 @@ fn a_stall_that_no_thread_reaches_is_named() {
     let steps = |stall: &str| {
         format!(r#""steps": [{{ "stall": {{ "nodes": 1, {stall}, "for": "1ms" }} }}, {{ "sleep": "1s" }}]"#)
     };
-    write(&directory, &steps(r#""before": "Lock", "at": "raft.go:99999""#));
+    let missed = steps(r#""before": "Lock", "at": "raft.go:99999""#);
+    write(&directory, &format!(r#"{missed}, "may_do_nothing": ["stall"]"#));
     on("threaded", &directory, "run s.json")
-        .ends(1, &[&format!("node 1 {MISSED_STALL} its stall before `Lock` at raft.go:99999")]);
+        .ends(0, &[&format!("node 1 {MISSED_STALL} its stall before `Lock` at raft.go:99999")]);
+    write(&directory, &missed);
+    on("threaded", &directory, "run s.json").ends(1, &["`stall` never fired"]);
     on("threaded", &directory, "run s.json --check-steps").ends(1, &["`stall` never fired"]);
     write(&directory, &steps(r#""before": "Lock""#));
     let reached = on("threaded", &directory, "run s.json --check-steps");
