@@ -278,9 +278,7 @@ fn seeds_can_be_decimal_hexadecimal_or_a_commit_hash() {
 fn drawn_scenarios_can_be_saved_and_run() {
     let output = seaworthy(&["fuzz", "--seeds", "5..6", "--format", "json"]);
     assert_eq!(output.status.code(), Some(0));
-    let saved = temporary("drawn.json");
-    // An earlier build may have saved another scenario.
-    let _ = std::fs::remove_file(&saved);
+    let saved = crate::support::directory_with("drawn", &[]).join("drawn.json");
     let saved = saved.to_str().expect("the path is UTF-8");
     let replay = seaworthy(&["replay", "5", "--save", saved, "--format", "json"]);
     let text = std::fs::read_to_string(saved).expect("it was saved");

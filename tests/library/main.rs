@@ -9,8 +9,8 @@ mod driving;
 mod explaining;
 mod failing;
 mod folders;
-#[cfg(unix)]
 mod idle_steps;
+#[cfg(unix)]
 mod inspecting;
 mod machines;
 mod map;

@@ -1,7 +1,7 @@
 //! Decides whether a scenario fails because a step does nothing in every run.
 //!
-//! A few runs do not show that, so further seeds follow until each such step has done something. They are the
-//! same whichever seeds came before, so that a scenario does not pass with one seed and fail with the next.
+//! A few runs do not show that, so further seeds follow until each such step has done something. They are
+//! fixed, so that the verdict depends little on the seeds that the user has chosen.
 
 use crate::failure::{confirmed_run, finding_of};
 use crate::further_seeds::FurtherRun;
