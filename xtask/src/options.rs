@@ -9,14 +9,18 @@ Usage: cargo xtask TASK... [OPTIONS]
 Options:
   --size SIZE      gate, night or full: how many runs the checks make [default: the smallest of the tasks]
   --runs N         the number of runs of `campaign` [default: 100,000; full: 10,000,000],
-                   or of `figures` for each node
+                   of `figures` for each node, or of `mutants` for each mutant [default: 500]
   --seeds N        the most seeds with which `figures` runs each example scenario,
                    or the seeds of each server of `native` and `stores`
-  --seed N         the seed of the campaigns of `known-bugs` [default: 1]
-  --minutes N      the processor minutes of each of them [default: 5 or 10, by version]
-  --output PATH    the file of `playground`, or the directory of `dist` or `known-bugs`
+  --seed N         the seed of the campaigns of `known-bugs`, or of the sample of `mutants` [default: 1]
+  --minutes N      the processor minutes of each campaign of `known-bugs` [default: 5 or 10, by version]
+  --sample N       the number of mutants that `mutants` draws [default: 240]
+  --mutant N,...   the mutants to try instead of a sample
+  --commit COMMIT  let `mutants` measure this commit instead of the working tree
+  --output PATH    the file of `playground`, or the directory of `dist`, `known-bugs` or `mutants`
   --only NODE      a node of `figures`, a server of `native`, `findings` or `stores`, a version of
-                   `known-bugs` or `known-scenarios`, or a package of `go-tests`; repeatable [default: all]
+                   `known-bugs` or `known-scenarios`, a package of `go-tests`, or a library of `mutants`;
+                   repeatable [default: all]
   --built DIR      take the programs for the examples, the scorecard and the browser from this directory
   --again          also run the nightly tasks and the longest tests that have passed on the same files,
                    and repeat the campaigns that `known-bugs` has kept
@@ -52,6 +56,9 @@ pub(crate) struct Options {
     pub(crate) seeds: Option<u64>,
     pub(crate) seed: Option<u64>,
     pub(crate) minutes: Option<u64>,
+    pub(crate) sample: Option<usize>,
+    pub(crate) mutant: Vec<usize>,
+    pub(crate) commit: Option<String>,
     pub(crate) output: Option<PathBuf>,
     pub(crate) only: Vec<String>,
     pub(crate) built: Option<PathBuf>,
@@ -80,6 +87,13 @@ impl Options {
                 "--seeds" => options.seeds = Some(value()?.parse().context("--seeds needs a number")?),
                 "--seed" => options.seed = Some(value()?.parse().context("--seed needs a number")?),
                 "--minutes" => options.minutes = Some(value()?.parse().context("--minutes needs a number")?),
+                "--sample" => options.sample = Some(value()?.parse().context("--sample needs a number")?),
+                "--mutant" => {
+                    for number in value()?.split(',') {
+                        options.mutant.push(number.parse().context("--mutant needs numbers")?);
+                    }
+                }
+                "--commit" => options.commit = Some(value()?.to_string()),
                 "--output" => options.output = Some(std::path::absolute(value()?)?),
                 "--only" => options.only.push(value()?.to_string()),
                 "--built" => options.built = Some(std::path::absolute(value()?)?),

@@ -6,7 +6,7 @@ use crate::options::{Options, Size};
 use crate::tasks::{
     book, campaign, dist, go, install, lints, native, one_build, package, pages, playground, scenarios,
 };
-use crate::tasks::{changed, first_build, scorecard, search, slurm, systems, templates, tests};
+use crate::tasks::{changed, first_build, mutants, scorecard, search, slurm, systems, templates, tests};
 use anyhow::{Context, Result};
 
 /// When a task runs.
@@ -152,6 +152,7 @@ static TASKS: &[Task] = &[
     .with_native_runs(),
     task("known-bugs", When::ByName, native::known_bugs, "how soon the search finds published bugs")
         .with_native_runs(),
+    task("mutants", When::ByName, mutants::run, "which mutants of a Raft library the search misses"),
 ];
 
 /// The tasks of the check before a commit. Each runs if the path of a changed file begins or ends with one of

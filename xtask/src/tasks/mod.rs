@@ -11,6 +11,7 @@ pub(crate) mod install;
 mod licenses;
 pub(crate) mod lints;
 mod longest_tests;
+pub(crate) mod mutants;
 pub(crate) mod native;
 pub(crate) mod one_build;
 pub(crate) mod package;
