@@ -286,6 +286,16 @@ fn a_scenario_that_was_saved_is_not_replaced_by_another_one() {
 }
 
 #[test]
+fn an_output_replaces_no_script_and_no_program_of_linux_or_macos() {
+    let directory = directory("programs");
+    for start in [b"#!/b", b"\x7fELF", b"\xcf\xfa\xed\xfe"] {
+        fs::write(directory.join("program"), start).expect("it can be written");
+        assert_eq!(ends(&directory, "run scenario.json --junit program").0, Some(2));
+        assert_eq!(fs::read(directory.join("program")).expect("it is there"), start);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn merge_replaces_only_results_that_it_keeps() {
     let directory = directory("merged");

@@ -1,7 +1,6 @@
 //! Confirms a failed run of a search, and describes it for the results.
 
 use crate::evidence;
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::campaign_results::{Evidence, FailedRun};
 use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
@@ -62,12 +61,10 @@ pub fn failed_run(
     has_bug: bool,
     recordings: &Recordings,
 ) -> Result<FailedRun, Unavailable> {
-    let signatures =
-        |outcome: &Outcome| outcome.violations.iter().map(Violation::signature).collect::<Vec<_>>();
     let fails_without_bug = has_bug && {
         let plain = Scenario { mutation: None, ..scenario.clone() };
         let plain = recordings.outcome(&plain, outcome.seed, limits)?;
-        plain.verdict == outcome.verdict && signatures(&plain) == signatures(outcome)
+        plain.verdict == outcome.verdict && plain.signatures() == outcome.signatures()
     };
 
     let violation = outcome.violation();
@@ -82,7 +79,7 @@ pub fn failed_run(
     let mut idle_steps = IdleSteps::default();
     idle_steps.add(outcome);
 
-    let mut signatures = signatures(outcome).into_iter();
+    let mut signatures = outcome.signatures().into_iter();
     let mut failed = FailedRun {
         run,
         seed: Seed(outcome.seed),

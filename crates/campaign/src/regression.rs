@@ -112,7 +112,7 @@ fn new_kinds(
         if is_accepted(&other, capsule, accepted)? {
             continue;
         }
-        match kinds.iter_mut().find(|kind| kind.signatures() == other.signatures()) {
+        match kinds.iter_mut().find(|kind| kind.outcome.signatures() == other.outcome.signatures()) {
             // Only a run with a scenario can get a capsule.
             Some(kind) if kind.scenario.is_none() => *kind = OtherFailure { runs: kind.runs + 1, ..other },
             Some(kind) => kind.runs += 1,

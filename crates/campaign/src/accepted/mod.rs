@@ -12,7 +12,7 @@ pub use runs::AcceptedRuns;
 use crate::evidence::{self, Demands, Mismatch};
 use crate::failed_run;
 use crate::toml::toml_line;
-use seaworthy_checker::violation::{Property, RuleId, Signature, Violation};
+use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
@@ -283,7 +283,7 @@ impl Accepted {
     /// Returns whether entries have all signatures of a run, so that only its evidence can make it new.
     pub(crate) fn may_accept(&self, outcome: &Outcome) -> bool {
         let has_entry = |signature| self.findings.iter().any(|finding| finding.pattern.covers(signature));
-        let signatures = Vec::from_iter(outcome.violations.iter().map(Violation::signature));
+        let signatures = outcome.signatures();
         has_entry(signatures.first()) && signatures.iter().map(Some).all(has_entry)
     }
 

@@ -7,7 +7,7 @@ use super::confirm::require_steady_host;
 use super::{Search, UNPOISONED};
 use crate::Examples;
 use crate::failure::finding_of;
-use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Message};
 use seaworthy_failure::determinism::failure_of;
 use seaworthy_failure::recordings::Recordings;
@@ -26,10 +26,6 @@ pub struct StrayFailure {
 }
 
 impl StrayFailure {
-    fn signatures(&self) -> Vec<Signature> {
-        self.outcome.violations.iter().map(Violation::signature).collect()
-    }
-
     /// Returns whether the results have this run, or failures with all its signatures.
     fn is_in(&self, results: &CampaignResults) -> bool {
         let is_same = |found: &FailedRun| found.seed.0 == self.outcome.seed && found.trial == self.trial;
@@ -39,7 +35,7 @@ impl StrayFailure {
                 .flat_map(|it| it.signature.iter().chain(&it.other_signatures))
                 .any(|it| it == own)
         };
-        let signatures = self.signatures();
+        let signatures = self.outcome.signatures();
         results.failed().any(is_same) || (!signatures.is_empty() && signatures.iter().all(is_known))
     }
 }
@@ -47,7 +43,7 @@ impl StrayFailure {
 impl Search<'_> {
     /// Keeps a failure that may be new, unless one of its kind is kept.
     pub(crate) fn note_stray(&self, stray: StrayFailure) {
-        self.strays.lock().expect(UNPOISONED).entry(stray.signatures()).or_insert(stray);
+        self.strays.lock().expect(UNPOISONED).entry(stray.outcome.signatures()).or_insert(stray);
     }
 
     /// Does the same for a server's run or trial that has just ended, if it has failed.

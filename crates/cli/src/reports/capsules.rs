@@ -132,7 +132,7 @@ pub(crate) fn add_search(
     let describe = |other: &OtherFailure| {
         json!({
             "property": other.violation().property,
-            "signatures": other.signatures(),
+            "signatures": other.outcome.signatures(),
             "violations": other.outcome.violations,
             "count": other.runs,
             "seed": Seed(other.outcome.seed),

@@ -3,7 +3,7 @@
 use super::Capsule;
 use crate::determinism;
 use crate::shrink::as_it_ran;
-use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_checker::violation::Violation;
 use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable, Verdict};
 use seaworthy_scenario::Scenario;
 use std::path::PathBuf;
@@ -26,12 +26,6 @@ impl OtherFailure {
     #[must_use]
     pub fn violation(&self) -> &Violation {
         real_violation(&self.outcome).expect("the run has such a violation")
-    }
-
-    /// Returns the signatures of all its violations.
-    #[must_use]
-    pub fn signatures(&self) -> Vec<Signature> {
-        self.outcome.violations.iter().map(Violation::signature).collect()
     }
 }
 

@@ -6,8 +6,7 @@ pub mod guard;
 #[cfg(test)]
 mod tests;
 
-use seaworthy_text::file::Text;
-use std::fs::File;
+use seaworthy_text::file::{Text, is_executable};
 use std::io::Read;
 use std::path::Path;
 
@@ -52,7 +51,7 @@ pub enum FileKind {
     Scorecard,
     /// The output of `go test`, which `import` reads.
     TestLog,
-    /// A Linux program or a script.
+    /// A program, a library or a script.
     Program,
 }
 
@@ -121,12 +120,6 @@ fn start_of(path: &Path) -> Option<String> {
     let mut bytes = Vec::new();
     Text::open(path).ok()?.replacing().take(START).read_to_end(&mut bytes).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
-}
-
-fn is_executable(path: &Path) -> bool {
-    let mut head = [0; 4];
-    let is_read = File::open(path).and_then(|mut file| file.read_exact(&mut head)).is_ok();
-    is_read && (head == *b"\x7fELF" || head.starts_with(b"#!"))
 }
 
 /// Returns whether JSON without white space has steps, or a name and a number of nodes.

@@ -9,7 +9,7 @@ use crate::stats::RunStats;
 use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
 use seaworthy_checker::record::{Cause, Recognition};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_checker::violation::{Property, Signature, Violation};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
 use std::collections::BTreeSet;
@@ -171,6 +171,13 @@ impl Outcome {
     #[must_use]
     pub fn violation(&self) -> Option<&Violation> {
         self.violations.first()
+    }
+
+    /// Returns the signatures of all violations.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn signatures(&self) -> Vec<Signature> {
+        self.violations.iter().map(Violation::signature).collect()
     }
 
     /// Returns whether a property is among [`Self::voided`].

@@ -9,10 +9,10 @@
 
 mod processes;
 
+use seaworthy_text::file::is_executable;
 use sim_core::Digest;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::Read;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The extensions of code that is loaded or compiled when a program starts.
@@ -24,9 +24,6 @@ const CODE: [&str; 34] = [
 
 /// The extensions of settings. They count only if a command names them, because programs also write them.
 const SETTINGS: [&str; 8] = ["cfg", "conf", "ini", "json", "properties", "toml", "yaml", "yml"];
-
-/// The first bytes of a script, and of a program or library for Linux and macOS.
-const MAGIC: [&[u8]; 3] = [b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe"];
 
 /// The names that a language loads without being told.
 const IMPLIED: [&str; 6] = ["__init__", "__main__", "index", "init", "main", "node_modules"];
@@ -115,12 +112,7 @@ fn has_extension(path: &Path, extensions: &[&str]) -> bool {
 }
 
 fn is_code(path: &Path) -> bool {
-    let has_magic = || {
-        let mut start = [0; 4];
-        let is_read = File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
-        is_read && MAGIC.iter().any(|magic| start.starts_with(magic))
-    };
-    path.is_file() && (has_extension(path, &CODE) || has_magic())
+    path.is_file() && (has_extension(path, &CODE) || is_executable(path))
 }
 
 /// Returns a path without links, unless it is missing or belongs to the system.

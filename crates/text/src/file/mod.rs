@@ -15,6 +15,20 @@ use std::path::Path;
 /// The number of bytes that are decoded at a time.
 const CHUNK: usize = 1 << 16;
 
+/// The first bytes of a script, and of a program or library for Linux and macOS.
+const PROGRAM_STARTS: [&[u8]; 3] = [b"#!", b"\x7fELF", b"\xcf\xfa\xed\xfe"];
+
+/// Returns whether a file begins like a script, a program or a library. Does not read from a pipe.
+#[must_use]
+pub fn is_executable(path: &Path) -> bool {
+    if !path.is_file() {
+        return false;
+    }
+    let mut start = [0; 4];
+    let is_read = File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
+    is_read && PROGRAM_STARTS.iter().any(|known| start.starts_with(known))
+}
+
 fn open_file(path: &Path) -> io::Result<File> {
     // Windows refuses to open a directory, with an error about permissions.
     if path.is_dir() {
