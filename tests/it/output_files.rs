@@ -322,3 +322,33 @@ fn merge_replaces_only_results_that_it_keeps() {
     }
     assert_eq!(fs::read(directory.join("part0")).expect("it is there"), before);
 }
+
+#[test]
+#[ignore = "slow"]
+fn merge_knows_its_own_output_whatever_an_editor_does_to_the_line_ends() {
+    let directory = directory("edited_results");
+    let read = |name: &str| fs::read_to_string(directory.join(name)).expect("it was written");
+    for command in [
+        "fuzz scenario.json --runs 3 --seed 1 --results own",
+        "fuzz scenario.json --runs 3 --seed 2 --results other",
+        "merge own --output merged",
+        "merge own --output continued",
+        "fuzz scenario.json --runs 6 --seed 1 --results continued",
+    ] {
+        assert_eq!(ends(&directory, command).0, Some(0), "{command}");
+    }
+
+    for (text, code) in [
+        (read("merged"), 0),
+        (read("own"), 2),
+        (read("continued"), 2),
+        (read("own") + &read("merged"), 2),
+        (read("merged") + &read("own"), 2),
+    ] {
+        for saved in [format!("{text}\n"), text.trim_end().to_string(), text.replace('\n', "\r\n")] {
+            fs::write(directory.join("saved"), &saved).expect("it can be written");
+            assert_eq!(ends(&directory, "merge other --output saved").0, Some(code), "{saved}");
+            assert_eq!(read("saved") == saved, code == 2);
+        }
+    }
+}

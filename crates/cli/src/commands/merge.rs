@@ -22,8 +22,6 @@ use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{adapt_written, build};
 use seaworthy_scenario::Scenario;
-use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
 /// Whether a campaign's scenario is that of a file, as it stands or fitted to the campaign's node.
@@ -90,7 +88,7 @@ fn merge_files(args: &Merge, context: &Context, output: &mut Output) -> Result<E
     }
 
     if let Some(path) = &args.output
-        && let Err(error) = capsule::replace(path, &(merged.text() + "\n"))
+        && let Err(error) = capsule::replace(path, &merged.merged_text())
     {
         output.not_written(Failure::file(path, error));
     }
@@ -135,7 +133,7 @@ fn check_nothing_is_lost(path: &Path, merged: &CampaignResults, output: &mut Out
                     && both.overlong().eq(merged.overlong())
                     && both.stray_exit() == merged.stray_exit()
             }
-            Err(_) => is_output_of_merge(path).unwrap_or(false),
+            Err(_) => results::is_merged(path),
         },
         Ok(Err(_)) | Err(_) => false,
     };
@@ -143,15 +141,6 @@ fn check_nothing_is_lost(path: &Path, merged: &CampaignResults, output: &mut Out
         return Ok(());
     }
     Err(output_paths::refusal("--output", Protected(FileKind::Results), path))
-}
-
-/// Returns whether results end with an empty line. `merge` writes one, and `fuzz` never does.
-fn is_output_of_merge(path: &Path) -> io::Result<bool> {
-    let mut file = File::open(path)?;
-    file.seek(SeekFrom::End(-2))?;
-    let mut end = [0; 2];
-    file.read_exact(&mut end)?;
-    Ok(end == *b"\n\n")
 }
 
 /// Merges the results of all files, and returns the first file that has any. An empty one is only a flaw,

@@ -97,6 +97,12 @@ pub(crate) fn read(
     Ok(results)
 }
 
+/// Returns whether `merge` has written a results file, and no other command has added to it.
+pub(crate) fn is_merged(path: &Path) -> bool {
+    let Ok(source) = text_file::open_lines(path) else { return false };
+    read_lines(source, true).is_ok_and(|(reader, _)| reader.is_merged())
+}
+
 /// Opens a results file to append to it, and returns the results that it holds.
 pub(crate) fn open(
     path: &Path,

@@ -48,6 +48,8 @@ impl ResultsError {
 enum Line {
     Campaign(Campaign),
     Bound(Option<u64>),
+    /// Ends the header of merged results, with the number of lines that the merge has written after it.
+    Merged(u64),
     Chunk(Box<Chunk>),
     LooseEnds(LooseEnds),
 }
@@ -120,7 +122,19 @@ impl CampaignResults {
     /// Returns the whole file, with the chunks in order.
     #[must_use]
     pub fn text(&self) -> String {
-        self.chunks().fold(self.head(), |text, chunk| text + &chunk.line()) + &self.loose_ends_line()
+        self.with_body(self.head())
+    }
+
+    /// Returns the same with a header that marks it as the output of a merge.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn merged_text(&self) -> String {
+        let lines = self.chunks().count() as u64 + u64::from(self.open_ends().is_some());
+        self.with_body(self.head() + &Line::Merged(lines).text())
+    }
+
+    fn with_body(&self, head: String) -> String {
+        self.chunks().fold(head, |text, chunk| text + &chunk.line()) + &self.loose_ends_line()
     }
 
     /// Reads results. Ignores an incomplete last line, which a killed campaign can leave.
@@ -146,6 +160,8 @@ pub struct Reader {
     results: Option<CampaignResults>,
     /// The line in which the same campaign begins a second time.
     restart: Option<u64>,
+    /// The number of lines that a merge has written and that are still to come. `None` after any other line.
+    merged_lines: Option<u64>,
 }
 
 impl Reader {
@@ -172,6 +188,7 @@ impl Reader {
             .or_else(|_| parse_document(line))
             .map_err(|error| wrong(within_line(&error) + advice))?;
 
+        self.merged_lines = self.merged_lines.and_then(|lines| lines.checked_sub(1));
         match (line, &mut self.results) {
             (Line::Campaign(campaign), None) => {
                 self.results = Some(CampaignResults::new(campaign, Some(0)));
@@ -188,6 +205,7 @@ impl Reader {
             }
             (_, None) => return Err(wrong("expected the campaign".to_string())),
             (Line::Bound(bound), Some(results)) => results.extend(bound),
+            (Line::Merged(lines), Some(_)) => self.merged_lines = Some(lines),
             (Line::LooseEnds(ends), Some(results)) => {
                 if !ends.is_plausible(results.campaign.runs_per_chunk()) {
                     return Err(wrong("the number of a run is too large".to_string()));
@@ -209,6 +227,13 @@ impl Reader {
     #[must_use]
     pub const fn restart(&self) -> Option<u64> {
         self.restart
+    }
+
+    /// Returns whether a merge has written all these lines, so that other files have held their runs too.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn is_merged(&self) -> bool {
+        self.merged_lines.is_some() && self.restart.is_none()
     }
 
     /// Returns the results.
