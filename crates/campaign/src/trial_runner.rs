@@ -17,6 +17,7 @@ pub(crate) struct TrialRunner {
 }
 
 /// A run from which the targeted search has not learned yet.
+#[derive(Clone)]
 pub(crate) struct TapedRun {
     outcome: Outcome,
     tape: Tape,

@@ -37,7 +37,7 @@ struct Recording {
 }
 
 /// The records and the steps of a run, and perhaps the bytes of its messages.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Tape {
     records: Records,
     steps: Vec<Done>,
@@ -45,6 +45,7 @@ pub struct Tape {
 }
 
 /// All records of a run, or `None` if they are too many.
+#[derive(Clone)]
 struct Records(Option<Vec<(Stamp, Record)>>);
 
 impl Default for Records {

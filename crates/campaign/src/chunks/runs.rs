@@ -195,7 +195,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let took = watch.elapsed();
         if let Ok(outcome) = &outcome {
             clock.note_duration(outcome, took);
-            self.search.note_made(Some(number), None, &scenario, limits, outcome);
+            self.search.note_made(Some(number), None, &scenario, limits, outcome, || recordings.clone());
         }
         Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took })
     }

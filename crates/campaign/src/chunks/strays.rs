@@ -5,8 +5,8 @@
 
 use super::confirm::require_steady_host;
 use super::{Search, UNPOISONED};
-use crate::Examples;
-use crate::failure::finding_of;
+use crate::failure::{failed_run, finding_of};
+use crate::{Accepted, Examples};
 use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Message};
 use seaworthy_failure::determinism::failure_of;
@@ -26,15 +26,11 @@ pub struct StrayFailure {
 }
 
 impl StrayFailure {
-    /// Returns whether the results have this run, or failures with all its signatures.
-    fn is_in(&self, results: &CampaignResults) -> bool {
+    /// Returns whether the results have this run, or all its signatures in failures that are not accepted.
+    fn is_in(&self, results: &CampaignResults, accepted: &Accepted) -> bool {
         let is_same = |found: &FailedRun| found.seed.0 == self.outcome.seed && found.trial == self.trial;
-        let is_known = |own: &Signature| {
-            results
-                .failed()
-                .flat_map(|it| it.signature.iter().chain(&it.other_signatures))
-                .any(|it| it == own)
-        };
+        let is_known =
+            |own: &Signature| results.failed().any(|it| accepted.new_signatures(it).contains(&own));
         let signatures = self.outcome.signatures();
         results.failed().any(is_same) || (!signatures.is_empty() && signatures.iter().all(is_known))
     }
@@ -46,7 +42,8 @@ impl Search<'_> {
         self.strays.lock().expect(UNPOISONED).entry(stray.outcome.signatures()).or_insert(stray);
     }
 
-    /// Does the same for a server's run or trial that has just ended, if it has failed.
+    /// Does the same for a server's run or trial that has just ended, if it has failed and no entry accepts
+    /// it. `record` supplies the records for its evidence.
     pub(super) fn note_made(
         &self,
         run: Option<u64>,
@@ -54,13 +51,24 @@ impl Search<'_> {
         scenario: &Scenario,
         limits: Limits,
         outcome: &Outcome,
+        record: impl FnOnce() -> Recordings,
     ) {
-        if self.abilities.is_opaque && outcome.verdict.is_failure() && !self.plan.accepted.may_accept(outcome)
-        {
-            let trial = trial.cloned();
-            let outcome = outcome.clone();
-            self.note_stray(StrayFailure { run, trial, scenario: scenario.clone(), limits, outcome });
+        if !self.abilities.is_opaque || !outcome.verdict.is_failure() {
+            return;
         }
+
+        let accepted = self.plan.accepted;
+        if accepted.may_accept(outcome) {
+            let _watching = self.plan.stop.watch_all();
+            let found = failed_run(0, scenario, limits, outcome, accepted.needs_plain_run(), &record());
+            if found.is_ok_and(|found| accepted.accepts(&found)) {
+                return;
+            }
+        }
+
+        let trial = trial.cloned();
+        let outcome = outcome.clone();
+        self.note_stray(StrayFailure { run, trial, scenario: scenario.clone(), limits, outcome });
     }
 
     /// Confirms and adds the kept failures that the results lack, until the campaign has enough.
@@ -76,7 +84,7 @@ impl Search<'_> {
             if plan.stop.is_set() || plan.is_enough(plan.count_new(results.failed()), results.failed()) {
                 break;
             }
-            if !stray.is_in(results) {
+            if !stray.is_in(results, plan.accepted) {
                 plan.stop.unless_abandoned(self.add_stray(stray, results, examples))?;
             }
         }

@@ -66,13 +66,19 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     ) -> MadeTrial {
         let _watching = self.search.clock.abandon_if_unwanted(unwanted);
         let watch = Watch::start();
-        let run = runner.run(scenario, self.limits_of(scenario), trial.shared_steps());
+        let limits = self.limits_of(scenario);
+        let run = runner.run(scenario, limits, trial.shared_steps());
 
         let took = watch.elapsed();
         if let Ok(taped) = &run {
             let outcome = taped.observed(scenario).outcome;
             self.search.clock.note_duration(outcome, took);
-            self.search.note_made(None, Some(trial), scenario, self.limits_of(scenario), outcome);
+            let record = || {
+                let recordings = Recordings::default();
+                taped.clone().record(scenario, limits, &recordings);
+                recordings
+            };
+            self.search.note_made(None, Some(trial), scenario, limits, outcome, record);
         }
         MadeTrial { run, took }
     }

@@ -1,13 +1,15 @@
 //! Tests of failures that no replay confirms, or that join no chunk.
 
 use super::engine::Fake;
+use super::stored::{entry_after, failed};
 use super::{IDLE, RESTART, Search, scenario, sweep};
+use crate::accepted::Finding;
 use crate::chunks::{self, Collector, Piece, Worker};
 use crate::tests::front_ends::Listener;
 use crate::trial_runner::TrialRunner;
 use crate::{Accepted, Watch};
 use seaworthy_checker::violation::Hindrance;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, OverlongRun};
+use seaworthy_failure::campaign_results::{CampaignResults, Chunk, EvidenceKind, OverlongRun};
 use seaworthy_failure::parallel::{Flow, Series, Unwanted};
 use seaworthy_fuzz::Scope;
 use seaworthy_scenario::Seed;
@@ -42,28 +44,59 @@ fn a_change_on_the_host_ends_a_campaign_and_its_error_quotes_the_failure() {
     assert_eq!(outcome.violations[0].hindrance(), Some(Hindrance::Host));
 }
 
+/// Makes one run of a campaign before its turn, and then ends the campaign.
+fn make_and_leave_out(campaign: &Search, run: u64, accepted: &Accepted, results: &mut CampaignResults) {
+    let scope = Scope::default();
+    let node = seaworthy_node::find(campaign.campaign.node()).unwrap();
+    let plan = campaign.plan(node.declaration(), &scope, accepted);
+
+    let on_progress = &mut |_| {};
+    let search = &chunks::Search::new(&plan, results, Watch::start(), on_progress);
+    let mut listener = Listener::of(node.declaration().name());
+    listener.campaign = campaign.campaign.clone();
+    let worker = Worker { search, front_end: &listener };
+    drop(worker.make(&Piece::Run(run), &mut TrialRunner::default(), &Unwanted::default()));
+    Collector::new(search, results, &mut |_, _| Flow::Continue).finish().unwrap();
+}
+
 #[test]
 fn the_failure_of_a_run_that_never_has_its_turn_is_reported_and_stored_once() {
     Fake::register("stray").switches().forgets = true;
     let campaign = Search::of_scenario(&scenario("stray", RESTART), 4);
-    let scope = Scope::default();
-    let accepted = Accepted::default();
-    let node = seaworthy_node::find("stray").unwrap();
-    let plan = campaign.plan(node.declaration(), &scope, &accepted);
     let mut results = CampaignResults::new(campaign.campaign.clone(), campaign.bound());
-
-    let on_progress = &mut |_| {};
-    let search = &chunks::Search::new(&plan, &results, Watch::start(), on_progress);
-    let mut listener = Listener::of("stray");
-    listener.campaign = campaign.campaign.clone();
-    let worker = Worker { search, front_end: &listener };
-    drop(worker.make(&Piece::Run(2), &mut TrialRunner::default(), &Unwanted::default()));
-    Collector::new(search, &mut results, &mut |_, _| Flow::Continue).finish().unwrap();
+    make_and_leave_out(&campaign, 2, &Accepted::default(), &mut results);
 
     let stored = CampaignResults::parse(&results.text()).unwrap();
     assert_eq!(Vec::from_iter(stored.failed().map(|found| found.seed)), [Seed(3)]);
     let whole = Search { failures_max: 9, ..campaign };
     assert_eq!(whole.resume(stored).unwrap().results.text(), whole.run().unwrap().results.text());
+}
+
+#[test]
+fn a_run_that_never_has_its_turn_is_accepted_only_with_the_evidence_of_the_entry() {
+    Fake::register("stray_evidence").switches().forgets = true;
+    let scenario = scenario("stray_evidence", RESTART);
+    let campaign = Search::of_scenario(&scenario, 4);
+    let signatures = super::run(&scenario, 3).signatures();
+    let signatures = Vec::from_iter(signatures.iter().map(|it| it.as_str()));
+
+    for (event, expected) in [("restart", 0), ("partition", 1)] {
+        let entry = |signature: &&str| entry_after(1, signature, event);
+        let entries: Vec<Finding> = signatures.iter().map(entry).collect();
+        let accepted = super::stored::accepted(&entries);
+
+        // An accepted failure with the same signatures does not stand for a new one.
+        let mut known = failed(&signatures);
+        known.evidence = [(EvidenceKind::After, [(event.into(), 5)].into())].into();
+        assert!(accepted.accepts(&known));
+        for earlier in [Vec::new(), vec![known]] {
+            let mut results = super::stored::results(campaign.campaign.clone(), &[0], earlier);
+            make_and_leave_out(&campaign, 2, &accepted, &mut results);
+            let added = Vec::from_iter(results.failed().filter(|found| found.seed == Seed(3)));
+            assert_eq!(added.len(), expected, "{event}");
+            assert!(added.iter().all(|found| !accepted.accepts(found)));
+        }
+    }
 }
 
 #[test]
