@@ -99,6 +99,20 @@ fn every_command_and_format_has_the_failure() {
 
 #[test]
 #[ignore = "slow"]
+fn the_replay_line_shows_the_failure_in_every_format() {
+    let directory = with_scenario("replay_line", REFUSED);
+    let command = "run a.json --seed 5 --check-anyway --html a.html";
+    let text = printed(&directory, command, 1);
+    let line = text.lines().find_map(|line| line.strip_prefix("replay: ")).unwrap();
+    let (_, arguments) = line.split_once(' ').unwrap();
+
+    assert_eq!(printed(&directory, arguments, 1), text);
+    assert!(read(&directory, "a.html").contains(arguments));
+    assert_eq!(Document::of(&directory, command, 1).at::<String>("/runs/0/replay"), line);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_step_that_does_something_with_another_seed_stays_a_warning() {
     let directory = with_scenario("sometimes", SOMETIMES);
     let seed = idle_seed(&directory);

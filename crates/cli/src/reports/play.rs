@@ -16,7 +16,7 @@ use seaworthy_failure::report::{self, Likelihood, Replay, Sentences, Tool};
 use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CaveatKind, Caveats, Outcome, resolved};
+use seaworthy_runner::{CaveatKind, Caveats, Outcome, Verdict, resolved};
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_text::escaped;
 use seaworthy_view::{Heading, Records, TableOptions};
@@ -83,8 +83,18 @@ pub(crate) fn verdict(
         lines.push(format!("  {} records, digest {:016x}", outcome.records, outcome.digest));
     }
 
-    lines.push(format!("replay: {}", replay.line(outcome.seed, &output.digest(&Fingerprint::of(outcome)))));
+    let digest = output.digest(&Fingerprint::of(outcome));
+    lines.push(format!("replay: {}", line_for_verdict(replay, outcome, &digest)));
     lines.join("\n")
+}
+
+/// Returns the command that shows the verdict of a run again. A failure without a violation comes from steps
+/// that do nothing with any seed, which `run` checks and `replay` does not.
+pub(crate) fn line_for_verdict(replay: &Replay, outcome: &Outcome, digest: &Fingerprint) -> String {
+    if outcome.verdict == Verdict::Failed && outcome.violation().is_none() {
+        return replay.command("run", Some(outcome.seed));
+    }
+    replay.line(outcome.seed, digest)
 }
 
 /// Returns the same, followed by the lines that explain and debug a failure.
@@ -221,7 +231,7 @@ impl Play<'_> {
         output: &mut Output,
     ) {
         let Some(path) = self.html else { return };
-        let line = self.subject.replay_line(&run.outcome);
+        let line = line_for_verdict(&self.subject.replay, &run.outcome, &Fingerprint::of(&run.outcome));
         let mut about = likelihood.about(&self.subject.scenario, &run.outcome, line);
         about.warnings.extend(context.loss_warning());
         about.warnings.extend(further);

@@ -8,11 +8,12 @@ use crate::conclusion::{Conclusion, Warning, scenarios};
 use crate::context::Context;
 use crate::failures::{idle, seeds};
 use crate::reports::junit::{self, Properties};
-use crate::reports::play::{Play, announce, next_command, verdict_with_tools};
+use crate::reports::play::{Play, announce, line_for_verdict, next_command, verdict_with_tools};
 use crate::reports::warnings;
 use crate::terminal::annotation::plain;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::{Accepted, IdleFinding, Sweep, Watch};
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report;
@@ -167,7 +168,7 @@ impl ScenarioJob<'_> {
         on_page.extend(idle_notes(sweep));
         play.write_page(&played, likelihood, on_page, context, output);
         if args.format == Format::Json {
-            let line = subject.replay_line(&played.outcome);
+            let line = line_for_verdict(&subject.replay, &played.outcome, &Fingerprint::of(&played.outcome));
             let mut run = report::run_json(&subject.scenario, &played.outcome, &line);
             run["accepted"] = json!(sweep.known.runs > 0);
             if let Some(idle) = &sweep.always_idle {
