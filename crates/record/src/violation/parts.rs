@@ -170,6 +170,8 @@ stored! {
         Change,
         /// A leadership transfer starts an election.
         Transfer,
+        /// All nodes apply the leader's log without a new command.
+        Agree,
     }
 
     /// What an idle node keeps.

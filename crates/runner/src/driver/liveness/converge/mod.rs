@@ -1,16 +1,18 @@
 //! Checks that a healed core makes progress.
 
+mod agreement;
+
 use super::Liveness;
 use super::core::Core;
 use super::installs::snapshot_loop;
 use super::pending::Pending;
-use super::probe::Probe;
+use super::probe::{Probe, new_command};
 use crate::adapter::program::Installs;
 use crate::adapter::{Change, Request};
 use crate::driver::Halt;
 use crate::kind::{RunningNode, running};
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::{Directive, Hash64, Members, Role};
+use seaworthy_checker::record::{Directive, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Step, Target};
@@ -222,7 +224,7 @@ impl Liveness<'_, '_> {
 
             // Before the followers catch up, which may take long and must not be disrupted.
             self.stop_removed(core, &leadership, &mut stopped)?;
-            if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
+            if !only_elects && !self.converge(&leadership, &clients, &stopped, &mut attempt, due)? {
                 continue;
             }
             self.driver.note_recovery();
@@ -348,7 +350,7 @@ impl Liveness<'_, '_> {
 
     /// Proposes a command to the leader.
     fn probe(&mut self, leadership: &Leadership<'_>, attempt: &mut u32) -> Probe {
-        let command = self.new_command(*attempt);
+        let command = new_command(&self.driver.sim, *attempt);
         *attempt += 1;
         let asked = Propose { to: Target::Node(leadership.leader.0), ..Propose::to_leader(command.as_str()) };
         self.driver.log_action(Step::Propose(asked));
@@ -459,21 +461,6 @@ impl Liveness<'_, '_> {
                 return Err(self.no_progress(Goal::Idle, within, leadership.core, pending));
             }
         }
-    }
-
-    /// Returns a command that no log contains.
-    fn new_command(&self, attempt: u32) -> String {
-        let seen = |command: &str| {
-            let hash = Hash64::of_command(command.as_bytes());
-            let nodes = &self.driver.sim.observer().judge.cluster().nodes;
-            let mut logs = nodes.iter().flat_map(|node| node.log.cells().chain(node.durable.log.cells()));
-            logs.any(|cell| cell.command == hash)
-        };
-        let mut command = format!("seaworthy probe {attempt}");
-        while seen(&command) {
-            command.push('+');
-        }
-        command
     }
 
     fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
