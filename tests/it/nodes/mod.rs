@@ -20,6 +20,7 @@ mod reports;
 mod search;
 mod service;
 mod slow_start;
+mod stalls;
 mod upgrades;
 mod wrapped;
 
