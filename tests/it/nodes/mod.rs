@@ -16,6 +16,7 @@ mod own;
 mod promises;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
+mod repetition;
 mod reports;
 mod search;
 mod service;

@@ -371,6 +371,10 @@ impl Kinds {
         self.declarations().all(Declaration::stops_itself)
     }
 
+    pub(crate) fn are_in_child_process(&self) -> bool {
+        self.implementation.as_ref().is_some_and(Implementation::is_in_child_process)
+    }
+
     pub(crate) fn share_starts(&self) -> bool {
         self.nodes[0].abilities().shares_starts
     }

@@ -79,7 +79,7 @@ impl Liveness<'_, '_> {
         };
         let backlog = |sim: &Cluster<'_>| leadership.backlog(sim, is_inferred);
         let mut seen = None;
-        self.driver.run_to(due.at, |sim| {
+        self.await_progress(due.at, |sim| {
             changed(sim, &mut seen)
                 && (is_over(sim) || backlog(sim).is_none() || snapshot_loop(sim).is_some())
         })?;
@@ -92,8 +92,10 @@ impl Liveness<'_, '_> {
 
         // A cluster that a new command does not repair fails as it does in any other run.
         let stall = self.no_progress(Goal::Agree, due.within, leadership.core, pending);
-        let repair = Span::from_nanos(due.within.nanos() / REPAIR_DIVISOR);
-        let later = Deadline { at: self.driver.sim.now().after(repair), ..due };
+        let now = self.driver.sim.now();
+        let spared = if self.repeats_itself() { due.at.since(now) } else { Span::ZERO };
+        let within = Span::from_nanos(due.within.nanos().saturating_sub(spared.nanos()));
+        let later = Deadline { at: now.after(Span::from_nanos(within.nanos() / REPAIR_DIVISOR)), within };
         self.commit(leadership, clients, stopped, attempt, later)?;
         Err(stall)
     }

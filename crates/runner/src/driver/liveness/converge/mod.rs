@@ -2,11 +2,11 @@
 
 mod agreement;
 
-use super::Liveness;
 use super::core::Core;
 use super::installs::snapshot_loop;
 use super::pending::Pending;
 use super::probe::{Probe, new_command};
+use super::{Liveness, waits};
 use crate::adapter::program::Installs;
 use crate::adapter::{Change, Request};
 use crate::driver::Halt;
@@ -169,11 +169,6 @@ impl<'a> Leadership<'a> {
     }
 }
 
-fn waits(sim: &Cluster<'_>, process: ProcessId) -> bool {
-    let client = sim.process(process).and_then(|member| member.client());
-    client.is_some_and(|client| client.client().has_more_to_do())
-}
-
 /// Whether every running client is done.
 fn are_answered(clients: &[ProcessId], sim: &Cluster<'_>) -> Result<(), Pending> {
     let waiting = clients.iter().find(|client| waits(sim, **client));
@@ -203,7 +198,7 @@ impl Liveness<'_, '_> {
         let mut stopped = Vec::new();
         loop {
             let mut seen = None;
-            self.driver.run_to(due.at, |sim| {
+            self.await_progress(due.at, |sim| {
                 changed(sim, &mut seen)
                     && (needed_again(sim, core, &stopped).is_some()
                         || Leadership::of(sim, core, refused, explicit).is_ok()
@@ -300,7 +295,7 @@ impl Liveness<'_, '_> {
                 // earlier entries to be committed, and will accept another command.
                 let retry = self.driver.sim.now().after(time_limit).min(due.at);
                 let mut seen = None;
-                self.driver.run_to(retry, |sim| {
+                self.await_progress(retry, |sim| {
                     changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())
                 })?;
             }
@@ -309,7 +304,7 @@ impl Liveness<'_, '_> {
                 if is_over(&self.driver.sim) {
                     return Ok(false);
                 }
-                if self.driver.sim.now() >= due.at {
+                if self.driver.sim.now() >= due.at || self.repeats_itself() {
                     let shows_log =
                         self.driver.kinds[leadership.leader].declaration().checks(Property::LogMatching);
                     return Err(self.no_progress(
@@ -327,7 +322,7 @@ impl Liveness<'_, '_> {
             let mut seen = None;
             // The client that waited last. Asking all of them at every event would take long.
             let mut waiting = clients.first().copied();
-            self.driver.run_to(due.at, |sim| {
+            self.await_progress(due.at, |sim| {
                 let has_changed = changed(sim, &mut seen);
                 if has_changed && (is_over(sim) || snapshot_loop(sim).is_some()) {
                     return true;
@@ -473,7 +468,7 @@ impl Liveness<'_, '_> {
             return self.driver.failed(Some(node), Facts::NoProgress { goal, within, obstacle });
         }
         let obstacle = self.obstacle(pending, core, current_leader(&self.driver.sim, core));
-        self.driver.failed(None, Facts::NoProgress { goal, within, obstacle })
+        self.driver.failed(None, self.with_repetition(goal, within, obstacle))
     }
 }
 
