@@ -67,6 +67,7 @@
 //! | `server.rs`, `operations/` | what a server offers; the table of its client's operations |
 //! | `builtin/` | our own node behind the trait |
 //! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
+//! | `watchdog/` | ends a node that does not return from an event |
 //! | `tampering.rs`, `transcript.rs` | bugs around any node; what a node got and answered |
 //!
 //! A new feature or convention needs its row in `declaration/mod.rs` and in `docs/node-protocol.md`, and its
@@ -90,6 +91,8 @@ mod server;
 mod tampering;
 #[doc(hidden)]
 pub mod transcript;
+#[doc(hidden)]
+pub mod watchdog;
 
 pub use declaration::{BUILTIN, Convention, Declaration, Feature, Program, Recognition, Setting};
 pub use event::{Event, Start, Ticks};

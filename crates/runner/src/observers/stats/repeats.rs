@@ -46,7 +46,7 @@ impl Repeats {
 
     /// Returns the fixed interval at which the nodes have campaigned since the last news, if they have.
     pub(crate) fn campaign_interval(&self) -> Option<Span> {
-        self.interval.filter(|_| self.campaigns.values().any(|at| *at > self.since))
+        if self.campaigns.values().any(|at| *at > self.since) { self.interval } else { None }
     }
 
     const fn note_news(&mut self, at: VirtualTime) {
