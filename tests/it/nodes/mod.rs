@@ -13,6 +13,7 @@ mod invalid_actions;
 mod legal;
 mod mixed;
 mod own;
+mod postconditions;
 mod promises;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;

@@ -28,6 +28,9 @@ const fn death_words(kind: DeathKind) -> Option<(&'static str, [&'static str; 2]
         DeathKind::FailedTester => {
             ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "])
         }
+        DeathKind::Postcondition => {
+            ("postcondition: ", ["breaks a postcondition: ", "broke a postcondition: "])
+        }
         _ => return None,
     })
 }
