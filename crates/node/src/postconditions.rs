@@ -7,7 +7,7 @@ use core::fmt;
 use seaworthy_record::record::DeathKind;
 use std::sync::Arc;
 
-/// States what must hold at once after a call of your library. `duty` continues the sentence "`call` must …".
+/// States what must hold at once after a call of your library. `duty` continues "`call` must …".
 ///
 /// ```
 /// # struct Raft { is_paused: bool }
@@ -78,7 +78,7 @@ impl<L> Deadlines<L> {
         self.0.push(Deadline { call, duty, ticks_max, ticks: 0, holds: Arc::new(holds) });
     }
 
-    /// Ends the postconditions that hold now, and counts `ticks` against the others. Call it after each event.
+    /// Ends the postconditions that hold now, and counts `ticks` for the others. Call it after each event.
     ///
     /// # Panics
     ///

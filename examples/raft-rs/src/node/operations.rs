@@ -116,7 +116,7 @@ impl RaftRs {
         }
     }
 
-    /// Follows a configuration change, in which the crate gives each new member the usual window and no group.
+    /// Follows a configuration change, which gives each new member the usual window and no group.
     pub fn renew_limits(&mut self) {
         self.operations.windows.clear();
         if self.choices.regroups && self.leads() {
