@@ -64,6 +64,7 @@ impl RaftRs {
             "group_commit" => self.draw_commit_groups(),
             "adjust_inflight" => self.draw_windows(),
             "free_inflight_buffers" => self.raw.raft.maybe_free_inflight_buffers(),
+
             "set_priority" => {
                 let priority = *self.operations.draws.pick(&[-1, 0, 1, 5]);
                 self.raw.set_priority(priority);
@@ -79,6 +80,7 @@ impl RaftRs {
                 self.operations.options_since = Some(now);
             }
             "set_options" => self.draw_options(),
+
             "broadcast" => self.broadcast(),
             "transfer_leader" => self.transfer_to_any(),
             "abort_transfer" => {
