@@ -6,7 +6,7 @@ use seaworthy::node::{
     Builtin, BuiltinSettings, Deadlines, Declaration, Event, Host, Implementation, MessageFacts, Node,
     NodeId, Start, Timer, ensure, register,
 };
-use seaworthy::sim_core::DeathKind;
+use seaworthy::sim_core::{DeathKind, catch};
 use seaworthy::{Outcome, Run, Scenario};
 
 /// The heartbeats within which a flush must end.
@@ -91,5 +91,5 @@ fn a_postcondition_that_has_held_once_is_over_but_not_in_an_earlier_copy() {
     deadlines.check(&true, 0);
     deadlines.check(&false, u64::MAX);
     copy.check(&false, 0);
-    assert!(seaworthy::sim_core::catch(move || copy.check(&false, 1)).is_err());
+    assert!(catch(move || copy.check(&false, 1)).is_err());
 }
