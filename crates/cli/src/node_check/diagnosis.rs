@@ -100,6 +100,7 @@ impl Suspect<'_> {
             _ => match violation.property {
                 Property::ConfigSafety => Mistake::Configuration,
                 Property::SnapshotConsistency => Mistake::Snapshot,
+                Property::Conformance => Mistake::Unsafe,
                 _ if self.life.start.durable.hard.term.0 > 0 => Mistake::NotRestored,
                 _ => Mistake::Unsafe,
             },

@@ -59,3 +59,9 @@ pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> Str
         _ => [verb, detail].concat(),
     }
 }
+
+impl From<&sim_core::PanicReport> for super::Facts {
+    fn from(report: &sim_core::PanicReport) -> Self {
+        Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
+    }
+}

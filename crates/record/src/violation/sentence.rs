@@ -479,6 +479,7 @@ impl Facts {
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }
             | VoterNeverCampaigns { .. } | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
+            super::conformance::any_conformance_rule!({ .. }) => self.conformance_sentence(&node),
         }
     }
 }

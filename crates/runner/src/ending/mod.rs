@@ -260,6 +260,7 @@ impl Ending {
         caveats.extend(program_caveats);
         caveats.append(&mut self.open_calls);
         caveats.extend(gather::of_recognition(recognition));
+        caveats.extend(gather::of_conformance(&judge));
         // A violation ends a run before the clients and the options have had their turn.
         if violations.is_empty() {
             caveats.extend(gather::of_clients(whole, &happened, &judge));

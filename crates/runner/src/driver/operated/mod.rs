@@ -120,7 +120,7 @@ impl Driver<'_> {
                 node,
                 kind.process(setup::node_config(node, &initial_members, &options, self.kinds.bug), true),
             );
-            let mut own = setup::rules(kind, &options, self.scenario.strict);
+            let mut own = setup::rules(&self.scenario, node, kind, &options);
             if self.operated.redirected.contains(&node) {
                 own.send_limits = None;
             }

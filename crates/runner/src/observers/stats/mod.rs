@@ -149,6 +149,7 @@ impl StatsCollector {
         stats.situations = self.situations;
         stats.committed_at_end = self.committed;
         stats.disk_faults = self.disks.counts(misdirected);
+        stats.steps_judged = judge.conformance_count();
         for (total, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
             *total = count;
         }

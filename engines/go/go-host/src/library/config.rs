@@ -82,14 +82,6 @@ impl LibraryConfig {
         &self.choices.declaration
     }
 
-    /// Returns whether the program declares that a leader without a quorum steps down, with these options.
-    pub(super) fn checks_quorum(&self) -> bool {
-        let node = self.declared();
-        let is_asked = node.has(Feature::CheckQuorum) && self.node.raft.options.check_quorum;
-        (is_asked || node.differs(Difference::AlwaysChecksQuorum))
-            && !node.differs(Difference::PausesWithoutQuorum)
-    }
-
     /// Returns the initial configuration of the cluster.
     pub(super) fn initial_members(&self) -> Members {
         adapter::members(&self.node.raft.membership)
