@@ -366,10 +366,15 @@ impl NodeStep<'_> {
         Some((duty.reminders - 1, within))
     }
 
-    /// Reports a broken rule.
+    /// Reports a broken rule. The broken promise of a program ends the run, so its threads show the cause.
     #[cold]
     pub(super) fn report(&mut self, facts: Facts) {
-        self.violations.defer(self.stamp, self.id, facts);
+        let property = facts.rule_id().property();
+        if self.is_exact() || property == Property::Conformance {
+            self.violations.defer(self.stamp, self.id, facts);
+        } else {
+            self.violations.add(property, self.stamp, self.id, || facts);
+        }
     }
 
     /// Reports a broken rule, unless a report of the same instant [`explains`] the step.

@@ -9,7 +9,7 @@ use crate::value::Value;
 use core::fmt;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::Declaration;
 use seaworthy_program::Module;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx};
 use seaworthy_runner::adapter::{self, NodeConfig};
