@@ -95,11 +95,12 @@ fn run(habit: Habit, rest: &str) -> Outcome {
     Run::new(&scenario).seed(1).run().expect("the node is registered")
 }
 
-const NO_STEPS: &str = r#""steps": []"#;
+/// No request for a vote arrives before the next node times out.
+const NO_STEPS: &str = r#""network": { "latency": { "constant": "10ms" } }, "steps": []"#;
 
 #[track_caller]
 fn stuck_at(outcome: &Outcome) -> u64 {
-    let violation = outcome.violation().expect("the cluster is stuck");
+    let violation = outcome.violation().unwrap_or_else(|| panic!("not stuck: {:?}", outcome.caveats));
     assert_eq!(violation.rule_id(), Some(RuleId::NoProgress), "{violation}");
     violation.at.nanos()
 }

@@ -340,8 +340,14 @@ impl<'s> Driver<'s> {
     /// Tells the rules of each step what is done to a node.
     pub(crate) fn intervene(&mut self, node: ProcessId, kind: Intervention) {
         if node.0 < self.scenario.nodes && !self.kinds[node].abilities().is_opaque {
+            self.operated.interventions += 1;
             self.direct(Directive::Intervention { node, kind });
         }
+    }
+
+    /// Returns the number of records without those of interventions, which show no effect of a step.
+    pub(crate) fn own_records(&self) -> u64 {
+        self.sim.records().saturating_sub(self.operated.interventions)
     }
 
     /// Keeps the timers of a node from firing.

@@ -22,13 +22,13 @@ struct Link {
 
 /// All links, by sender and receiver.
 #[derive(Clone, Debug)]
-pub(super) struct Links {
+pub(crate) struct Links {
     nodes: usize,
     all: Vec<Link>,
 }
 
 impl Links {
-    pub(super) fn new(nodes: usize) -> Self {
+    pub(crate) fn new(nodes: usize) -> Self {
         Self { nodes, all: vec![Link::default(); nodes * nodes] }
     }
 
@@ -38,7 +38,7 @@ impl Links {
     }
 
     #[inline(always)]
-    pub(super) fn send(&mut self, stamp: Stamp, id: &MessageId) {
+    pub(crate) fn send(&mut self, stamp: Stamp, id: &MessageId) {
         let index = self.index(id.from, id.to);
         let link = &mut self.all[index];
         link.last = Some(*id);
@@ -47,7 +47,7 @@ impl Links {
     }
 
     #[inline(always)]
-    pub(super) fn deliver(&mut self, id: &MessageId) {
+    pub(crate) fn deliver(&mut self, id: &MessageId) {
         let index = self.index(id.from, id.to);
         let link = &mut self.all[index];
         link.arrived_from = link.sent_in;
@@ -56,7 +56,7 @@ impl Links {
 
     /// Notes an acknowledgement that has arrived. It begins a new series if it comes after more than `gap`.
     #[inline(always)]
-    pub(super) fn acknowledge(&mut self, id: &MessageId, at: VirtualTime, gap: Span) {
+    pub(crate) fn acknowledge(&mut self, id: &MessageId, at: VirtualTime, gap: Span) {
         let index = self.index(id.from, id.to);
         let link = &mut self.all[index];
         if at.since(link.acknowledged_at) > gap {
@@ -66,28 +66,28 @@ impl Links {
     }
 
     /// Returns the time for which acknowledgements have arrived without a `gap`, up to `at`.
-    pub(super) fn steady_for(&self, from: ProcessId, to: ProcessId, at: VirtualTime, gap: Span) -> Span {
+    pub(crate) fn steady_for(&self, from: ProcessId, to: ProcessId, at: VirtualTime, gap: Span) -> Span {
         let link = (from.index() < self.nodes).then(|| &self.all[self.index(from, to)]);
         link.filter(|link| at.since(link.acknowledged_at) <= gap)
             .map_or(Span::ZERO, |it| at.since(it.steady_since))
     }
 
     /// Returns when the last message that has arrived was sent, or 0 if that is not known.
-    pub(super) fn departure(&self, from: ProcessId, to: ProcessId) -> VirtualTime {
+    pub(crate) fn departure(&self, from: ProcessId, to: ProcessId) -> VirtualTime {
         self.all[self.index(from, to)].departure
     }
 
     /// Returns whether a response that has just arrived ends a round trip of less than `limit`. A node that
     /// makes calls may never see a slower one.
     #[inline]
-    pub(super) fn is_prompt(&self, response: &MessageId, at: VirtualTime, limit: Span) -> bool {
+    pub(crate) fn is_prompt(&self, response: &MessageId, at: VirtualTime, limit: Span) -> bool {
         let back = &self.all[self.index(response.from, response.to)];
         let there = &self.all[self.index(response.to, response.from)];
         back.last == Some(*response) && at.since(there.departure) < limit
     }
 
     /// Returns whether `to` may have received a message that `from` has sent after a record.
-    pub(super) fn has_news(&self, from: ProcessId, to: ProcessId, record: u64) -> bool {
+    pub(crate) fn has_news(&self, from: ProcessId, to: ProcessId, record: u64) -> bool {
         from.index() < self.nodes && self.all[self.index(from, to)].arrived_from > record
     }
 }

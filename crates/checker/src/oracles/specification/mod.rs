@@ -2,7 +2,7 @@
 //!
 //! The other oracles wait for harm. These rules find the wrong decision itself.
 //!
-//! | module | rules | source |
+//! | module in `rules/` | rules | source |
 //! |---|---|---|
 //! | `terms.rs` | all nodes | Raft Figure 2, §5.1 |
 //! | `votes.rs` | the receiver of RequestVote and PreVote | Raft §5.2, §5.4.1 |
@@ -16,7 +16,7 @@
 //! | `reads.rs` | reads that bypass the log | thesis §6.4 |
 //! | `limits.rs` | the window, and uncommitted bytes | the node's options |
 //!
-//! `step.rs` passes each record to its rules. A step fails only if no legal design explains it:
+//! `records.rs` passes each record to its rules. A step fails only if no legal design explains it:
 //!
 //! - A **permission** says what a node may do. It credits the node with everything that was delivered, and
 //!   takes an undescribed message for whatever would allow the step.
@@ -32,32 +32,19 @@
 //! To add a rule, add its row and its words to `violation/conformance.rs` of `seaworthy-record`, its runs to
 //! `tests/`, and its row to `docs/conformance.md`. Then run the example libraries and `designs`.
 
-mod candidates;
-mod check_quorum;
 mod clock;
-mod followers;
-mod knowledge;
-mod leaders;
-mod limits;
 mod links;
-mod pre_votes;
-mod reads;
-mod step;
-mod terms;
+mod rules;
 #[cfg(test)]
 mod tests;
-mod timers;
-mod transfers;
-mod votes;
 
 use super::Violations;
 use crate::cluster_state::ClusterState;
 use crate::record::{Directive, Intervention, MessageFacts, NodeRules, Note, Record};
 use core::hash::{Hash, Hasher};
-use knowledge::{Knowledge, Shared};
+use rules::{Knowledge, NodeStep, Shared};
 use seaworthy_record::raft::{Protocol, Shown};
 use sim_core::{Fault, Interest, MessageId, ProcessId, RecordKind, Span, Stamp, VirtualTime};
-use step::NodeStep;
 
 /// The oracle for [`Property::Conformance`](crate::violation::Property::Conformance), and for the rules of
 /// declared features.

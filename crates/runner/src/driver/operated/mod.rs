@@ -25,6 +25,8 @@ pub struct Operated {
     settings: SmallMap<ProcessId, BTreeMap<String, String>>,
     /// The current version of each node that runs the previous one.
     current: SmallMap<ProcessId, Arc<dyn NodeKind>>,
+    /// The number of recorded interventions.
+    pub(crate) interventions: u64,
     /// The only initial member, after a new cluster was forced.
     pub(crate) sole_initial_member: Option<ProcessId>,
     /// The nodes whose requests were redirected. Records no longer show what they mean to send to each

@@ -6,10 +6,8 @@
 //!
 //! A node may ignore the timeouts of the options, so the timers that it sets widen their range.
 
-use super::clock::{Duty, Misses, Reading};
-use super::knowledge::{Arrival, ArrivalKind};
-use super::step::NodeStep;
-use super::votes::Request;
+use super::{Arrival, ArrivalKind, NodeStep};
+use crate::oracles::specification::clock::{Duty, Misses, Reading};
 use crate::record::Role;
 use crate::record::timers::{BATCH, ELECTION, HEARTBEAT};
 use crate::violation::Facts;
@@ -37,25 +35,25 @@ const ROUNDING: Span = Span::from_micros(1);
 
 /// A message that has restarted the timer, as the node's answer shows.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Restart {
-    pub(super) from: ProcessId,
-    pub(super) term: u64,
+pub(crate) struct Restart {
+    pub(crate) from: ProcessId,
+    pub(crate) term: u64,
     /// When the message arrived.
-    pub(super) at: VirtualTime,
+    pub(crate) at: VirtualTime,
     answered: Reading,
-    pub(super) has_voted: bool,
+    pub(crate) has_voted: bool,
 }
 
 /// What is known of a node's timers.
 #[derive(Clone, Debug)]
-pub(super) struct Timers {
+pub(crate) struct Timers {
     shortest: Span,
-    pub(super) longest: Span,
+    pub(crate) longest: Span,
     /// When the host's election timer was last set to fire, if the node uses it.
     due: Option<VirtualTime>,
     fired: Reading,
     /// The latest restart, unless another message has arrived since.
-    pub(super) restart: Option<Restart>,
+    pub(crate) restart: Option<Restart>,
     /// Since when the node has heard only older terms, and has asked for no vote.
     silent_since: Reading,
     /// The messages of older terms since then.
@@ -65,7 +63,7 @@ pub(super) struct Timers {
 }
 
 impl Timers {
-    pub(super) fn new(protocol: &Protocol) -> Self {
+    pub(crate) fn new(protocol: &Protocol) -> Self {
         let (shortest, longest) = protocol.election_timeout;
         Self {
             shortest,
@@ -80,17 +78,17 @@ impl Timers {
     }
 
     /// Returns the time after a restart in which the timer cannot fire.
-    pub(super) const fn earliest(&self) -> Span {
+    pub(crate) const fn earliest(&self) -> Span {
         Span::from_nanos(self.shortest.nanos() / EARLIEST_PART)
     }
 
     #[inline]
-    pub(super) const fn break_silence(&mut self, now: Reading) {
+    pub(crate) const fn break_silence(&mut self, now: Reading) {
         self.silent_since = now;
         self.old_terms.discharge();
     }
 
-    pub(super) fn was_restarted_before(&self, term: u64) -> bool {
+    pub(crate) fn was_restarted_before(&self, term: u64) -> bool {
         self.restart.is_some_and(|restart| restart.term < term)
     }
 }
@@ -98,7 +96,7 @@ impl Timers {
 impl NodeStep<'_> {
     /// Follows a message from another node. Any message may give it a reason to campaign.
     #[inline(always)]
-    pub(super) fn hear(&mut self, from: ProcessId, term: u64, kind: ArrivalKind) {
+    pub(crate) fn hear(&mut self, from: ProcessId, term: u64, kind: ArrivalKind) {
         self.own.timers.restart = None;
         if kind == ArrivalKind::OfLeader && self.is_old_leader(from, term) {
             self.hear_old_leader(from, term);
@@ -114,7 +112,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn restart_timer_for_leader(&mut self, to: ProcessId, term: u64) {
+    pub(crate) fn restart_timer_for_leader(&mut self, to: ProcessId, term: u64) {
         let is_request = |arrival: Arrival| {
             arrival.kind == ArrivalKind::OfLeader && arrival.from == to && arrival.term == term
         };
@@ -125,8 +123,7 @@ impl NodeStep<'_> {
         }
     }
 
-    pub(super) fn restart_timer_for_vote(&mut self, to: ProcessId, request: &Request) {
-        let Request { term, at, .. } = *request;
+    pub(crate) fn restart_timer_for_vote(&mut self, to: ProcessId, term: u64, at: VirtualTime) {
         if (self.node.role, self.node.term) == (Role::Follower, term) {
             self.own.timers.restart =
                 Some(Restart { from: to, term, at, answered: self.now, has_voted: true });
@@ -135,7 +132,7 @@ impl NodeStep<'_> {
 
     /// Returns whether a leader was healthy when it sent its last message. A follower may give up on one that
     /// lacks a quorum, or is stuck.
-    pub(super) fn is_healthy(&self, leader: ProcessId) -> bool {
+    pub(crate) fn is_healthy(&self, leader: ProcessId) -> bool {
         let at = self.stamp.at;
         let (shortest, longest) = self.own.protocol.election_timeout;
         let links = &self.shared.links;
@@ -150,7 +147,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a follower campaigns only when a timeout has passed since the last restart.
-    pub(super) fn time_out(&mut self) {
+    pub(crate) fn time_out(&mut self) {
         if self.is_prompted() {
             return;
         }
@@ -170,7 +167,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn set_timer(&mut self, timer: TimerId, due: VirtualTime) {
+    pub(crate) fn set_timer(&mut self, timer: TimerId, due: VirtualTime) {
         if !matches!(timer, ELECTION | HEARTBEAT | BATCH) {
             return;
         }
@@ -205,7 +202,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn fire_timer(&mut self) {
+    pub(crate) fn fire_timer(&mut self) {
         self.own.timers.fired = self.now;
         self.own.arrival = None;
     }
@@ -235,7 +232,7 @@ impl NodeStep<'_> {
 
     /// Duty: a voter that hears from no leader campaigns. Without a declaration, it may decline when one of
     /// its timers fires.
-    pub(super) fn check_silence(&mut self) {
+    pub(crate) fn check_silence(&mut self) {
         let timers = &self.own.timers;
         let since = timers.silent_since.max(self.own.changed);
         let (since, within) = if self.own.protocol.starts_elections && self.node.role == Role::Follower {

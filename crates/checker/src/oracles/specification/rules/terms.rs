@@ -3,7 +3,7 @@
 //! A request for a vote is exempt, because a node that has a leader may ignore it (thesis §4.2.3). So is a
 //! response that a follower gets, and one whose call may have timed out.
 
-use super::step::NodeStep;
+use super::NodeStep;
 use crate::record::Role;
 use crate::violation::Facts;
 use sim_core::{MessageId, ProcessId};
@@ -11,7 +11,7 @@ use sim_core::{MessageId, ProcessId};
 impl NodeStep<'_> {
     /// Takes the term of AppendEntries or InstallSnapshot.
     #[inline(always)]
-    pub(super) fn receive_from_leader(&mut self, from: ProcessId, term: u64) {
+    pub(crate) fn receive_from_leader(&mut self, from: ProcessId, term: u64) {
         self.own.leader_term = self.own.leader_term.max(term);
         if term > self.node.term {
             self.receive_higher_term(from, term);
@@ -20,7 +20,7 @@ impl NodeStep<'_> {
 
     /// Takes the term of a response.
     #[inline(always)]
-    pub(super) fn receive_response(&mut self, id: &MessageId, term: u64) {
+    pub(crate) fn receive_response(&mut self, id: &MessageId, term: u64) {
         if term > self.node.term
             && matches!(self.node.role, Role::Leader | Role::Candidate)
             && self.is_prompt(id)

@@ -4,7 +4,7 @@
 //! Any message counts as a confirmation, if its sender has sent it after the read arrived. The node that
 //! collects them may be the reader, or one that the reader has heard from since.
 
-use super::step::NodeStep;
+use super::NodeStep;
 use crate::record::ReadKind;
 use crate::violation::Facts;
 use sim_core::ProcessId;
@@ -12,21 +12,21 @@ use std::collections::VecDeque;
 
 /// The reads that a node has neither served nor refused, each with the record of its request.
 #[derive(Clone, Debug, Default)]
-pub(super) struct OpenReads(VecDeque<(u64, u64)>);
+pub(crate) struct OpenReads(VecDeque<(u64, u64)>);
 
 impl OpenReads {
     /// The most reads that are remembered. Older ones are not checked.
     const COUNT_MAX: usize = 256;
 
     /// Ends a read, and returns the record of its request.
-    pub(super) fn take(&mut self, read: u64) -> Option<u64> {
+    pub(crate) fn take(&mut self, read: u64) -> Option<u64> {
         let position = self.0.iter().position(|(open, _)| *open == read)?;
         self.0.remove(position).map(|(_, record)| record)
     }
 }
 
 impl NodeStep<'_> {
-    pub(super) fn begin_read(&mut self, read: u64, kind: ReadKind) {
+    pub(crate) fn begin_read(&mut self, read: u64, kind: ReadKind) {
         if self.shared.has_leases || !matches!(kind, ReadKind::ReadIndex | ReadKind::Follower) {
             return;
         }
@@ -38,7 +38,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a node serves a read only after a round of messages.
-    pub(super) fn serve_read(&mut self, read: u64) {
+    pub(crate) fn serve_read(&mut self, read: u64) {
         let Some(asked) = self.own.reads.take(read) else { return };
         if self.shared.reconfigured_in > asked || self.shared.has_leases || self.shared.is_administered {
             return;

@@ -3,36 +3,36 @@
 //! - A node grants its vote only to a candidate whose log is at least as up to date as its own.
 //! - A voter without a leader grants its vote to the first such candidate of a new term.
 
-use super::clock::{Misses, Reading};
-use super::step::{NodeStep, end_of};
 use super::timers::Restart;
+use super::{NodeStep, end_of};
+use crate::oracles::specification::clock::{Misses, Reading};
 use crate::record::{MessageFacts, Role};
 use crate::violation::{Facts, LogEnd};
 use sim_core::{ProcessId, VirtualTime};
 
 /// A request for a vote or a pre-vote.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Request {
-    pub(super) term: u64,
-    pub(super) is_pre_vote: bool,
+pub(crate) struct Request {
+    pub(crate) term: u64,
+    pub(crate) is_pre_vote: bool,
     claimed: LogEnd,
-    pub(super) at: VirtualTime,
+    pub(crate) at: VirtualTime,
     /// Whether the node may grant it, by what it knew at the arrival.
     is_allowed: bool,
     /// The message of its leader that the node had just answered, if that speaks against the request.
-    pub(super) against: Option<Restart>,
+    pub(crate) against: Option<Restart>,
 }
 
 /// The requests of one peer.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Requests {
+pub(crate) struct Requests {
     latest: Option<Request>,
     arrived: Reading,
     unanswered: u32,
 }
 
 impl Requests {
-    pub(super) const fn add_unknown(&mut self) {
+    pub(crate) const fn add_unknown(&mut self) {
         self.latest = None;
         self.unanswered = self.unanswered.saturating_add(1);
     }
@@ -40,7 +40,7 @@ impl Requests {
 
 /// The vote that a node owes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Ballot {
+pub(crate) struct Ballot {
     owed: Option<(ProcessId, Request, Reading)>,
     misses: Misses,
     /// When the node last heard of a leader, or granted a vote.
@@ -50,7 +50,7 @@ pub(super) struct Ballot {
 impl NodeStep<'_> {
     /// Returns the shortest log that the node can take for its own. It may ignore what is not durable. And it
     /// may have dropped all uncommitted entries for a later leader, and write that only with the next ones.
-    pub(super) fn least_log(&self) -> LogEnd {
+    pub(crate) fn least_log(&self) -> LogEnd {
         let log = &self.node.log;
         let least = end_of(log).min(end_of(&self.node.durable.log));
         if self.own.leader_term <= log.last_term() {
@@ -60,7 +60,7 @@ impl NodeStep<'_> {
         least.min(LogEnd { term: log.term_at(index).unwrap_or(0), index })
     }
 
-    pub(super) fn receive_vote_request(&mut self, from: ProcessId, facts: &MessageFacts) {
+    pub(crate) fn receive_vote_request(&mut self, from: ProcessId, facts: &MessageFacts) {
         let (term, claimed, is_pre_vote, is_transfer) = match *facts {
             MessageFacts::RequestVote { term, last_index, last_term, transfer } => {
                 (term, LogEnd { term: last_term, index: last_index }, false, transfer)
@@ -91,7 +91,7 @@ impl NodeStep<'_> {
     }
 
     /// Checks a response. It is judged only if it can answer no other request than the latest.
-    pub(super) fn answer_vote(&mut self, to: ProcessId, term: u64, granted: bool, is_pre_vote: bool) {
+    pub(crate) fn answer_vote(&mut self, to: ProcessId, term: u64, granted: bool, is_pre_vote: bool) {
         let requests = &mut self.peer(to).vote_requests;
         let is_only = requests.unanswered == 1;
         requests.unanswered = requests.unanswered.saturating_sub(1);
@@ -106,7 +106,7 @@ impl NodeStep<'_> {
         self.check_log_of_candidate(to, &request);
         self.check_loyalty(to, &request);
         if !is_pre_vote {
-            self.restart_timer_for_vote(to, &request);
+            self.restart_timer_for_vote(to, term, request.at);
         }
     }
 
@@ -120,7 +120,7 @@ impl NodeStep<'_> {
     }
 
     /// Notes that the log loses entries, so that the node may now grant a request that waits.
-    pub(super) fn replace_entries(&mut self) {
+    pub(crate) fn replace_entries(&mut self) {
         for request in self.own.peers.iter_mut().filter_map(|peer| peer.vote_requests.latest.as_mut()) {
             request.is_allowed = true;
         }
@@ -160,7 +160,7 @@ impl NodeStep<'_> {
     }
 
     /// Follows a vote in memory. One that comes at once may have been decided before the request was read.
-    pub(super) fn vote(&mut self, candidate: ProcessId) {
+    pub(crate) fn vote(&mut self, candidate: ProcessId) {
         if candidate == self.id {
             self.count_missed_vote();
         }
@@ -169,7 +169,7 @@ impl NodeStep<'_> {
 
     /// Notes a message that may come from a leader. The node then owes no vote.
     #[inline(always)]
-    pub(super) fn meet_leader(&mut self) {
+    pub(crate) fn meet_leader(&mut self) {
         self.own.ballot.committed_to_other = self.now;
         self.own.ballot.owed = None;
     }

@@ -4,7 +4,7 @@
 //! - A follower that has just heard from a healthy leader grants no vote, except in a transfer (thesis §4.2.3).
 //! - With the option off, a leader steps down only for a higher term.
 
-use super::step::NodeStep;
+use super::NodeStep;
 use super::timers::Restart;
 use super::votes::Request;
 use crate::violation::Facts;
@@ -17,7 +17,7 @@ const NOTICE_TIMEOUTS: u64 = 3;
 
 impl NodeStep<'_> {
     /// Duty: a leader that hears from no quorum steps down.
-    pub(super) fn check_quorum(&mut self) {
+    pub(crate) fn check_quorum(&mut self) {
         // A program declares this for all its operations too.
         let is_bound = self.own.protocol.without_quorum == WithoutQuorum::StepsDown
             && self.shows_roles()
@@ -34,7 +34,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: without CheckQuorum, a leader gives up its term only when it is asked to, or is removed.
-    pub(super) fn step_down(&mut self, term: u64) {
+    pub(crate) fn step_down(&mut self, term: u64) {
         let is_own_choice = self.node.leader_of == Some(term) && self.own.heard_term <= term;
         if self.own.protocol.without_quorum == WithoutQuorum::Leads
             && is_own_choice
@@ -50,7 +50,7 @@ impl NodeStep<'_> {
     }
 
     /// Returns the message of its leader that should keep the node from granting a request of `term`.
-    pub(super) fn leader_against(&self, candidate: ProcessId, term: u64) -> Option<Restart> {
+    pub(crate) fn leader_against(&self, candidate: ProcessId, term: u64) -> Option<Restart> {
         let restart = self.own.timers.restart?;
         // A description may lack the flag of a transfer.
         let may_be_forced = self.shared.is_administered || self.shared.transfers.are_allowed_in(restart.term);
@@ -60,7 +60,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a follower grants no vote within the shortest timeout after a message of its leader.
-    pub(super) fn check_loyalty(&mut self, to: ProcessId, request: &Request) {
+    pub(crate) fn check_loyalty(&mut self, to: ProcessId, request: &Request) {
         let Some(Restart { from: leader, at, .. }) = request.against else { return };
         let after = self.stamp.at.since(at);
         if after < self.own.timers.earliest() && !self.is_prompted() {

@@ -4,7 +4,7 @@
 //! Some designs send the request early, and let the successor wait for the entries. So the rule is broken only
 //! when the successor campaigns at once without them.
 
-use super::step::NodeStep;
+use super::NodeStep;
 use crate::violation::Facts;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
@@ -21,7 +21,7 @@ struct EarlyRequest {
 
 /// The transfers of a run.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Transfers {
+pub(crate) struct Transfers {
     /// The latest term whose leader may have handed over.
     term: Option<u64>,
     /// By successor.
@@ -29,18 +29,18 @@ pub(super) struct Transfers {
 }
 
 impl Transfers {
-    pub(super) fn allow(&mut self, term: u64) {
+    pub(crate) fn allow(&mut self, term: u64) {
         self.term = self.term.max(Some(term));
     }
 
     /// Returns whether the leader of a term, or of a later one, may have handed over.
-    pub(super) fn are_allowed_in(&self, term: u64) -> bool {
+    pub(crate) fn are_allowed_in(&self, term: u64) -> bool {
         self.term >= Some(term)
     }
 }
 
 impl NodeStep<'_> {
-    pub(super) fn send_timeout_now(&mut self, to: ProcessId, term: u64) {
+    pub(crate) fn send_timeout_now(&mut self, to: ProcessId, term: u64) {
         self.shared.transfers.allow(term);
         self.shared.transfers.early.remove(&to);
 
@@ -53,7 +53,7 @@ impl NodeStep<'_> {
         }
     }
 
-    pub(super) fn receive_timeout_now(&mut self, term: u64) {
+    pub(crate) fn receive_timeout_now(&mut self, term: u64) {
         self.own.prompt(self.now);
         if let Some(request) = self.shared.transfers.early.get_mut(&self.id).filter(|it| it.term == term) {
             request.arrived = Some(self.stamp.at);
@@ -61,7 +61,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a leader lets its successor campaign only with the whole log.
-    pub(super) fn check_transfer(&mut self, election: u64) {
+    pub(crate) fn check_transfer(&mut self, election: u64) {
         let Some(request) = self.shared.transfers.early.remove(&self.id) else { return };
         let EarlyRequest { leader, term, acknowledged, last, arrived } = request;
         if election == term + 1 && arrived == Some(self.stamp.at) && self.node.log.last_index() < last {

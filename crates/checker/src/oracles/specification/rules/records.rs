@@ -1,39 +1,14 @@
-//! One record of one node: passes it to the rules that it concerns, and answers their common questions.
+//! Passes each record of a node to the rules that it concerns.
 
-use super::clock::{Duty, Reading};
-use super::knowledge::{Arrival, ArrivalKind, Knowledge, Peer, Shared, Suspicion};
-use crate::cluster_state::{ClusterState, LogState, NodeState};
-use crate::oracles::Violations;
+use super::{Arrival, ArrivalKind, NodeStep};
 use crate::record::{MessageFacts, Note, ProgramNote, Role};
 use crate::violation::{Facts, LogEnd, Property};
-use seaworthy_record::raft::Shown;
 use sim_core::tcp::SegmentKind;
-use sim_core::{MessageId, ProcessId, Span, Stamp};
+use sim_core::{MessageId, ProcessId};
 
-/// A node at one record.
-pub(super) struct NodeStep<'a> {
-    pub(super) stamp: Stamp,
-    /// What its clock shows.
-    pub(super) now: Reading,
-    pub(super) id: ProcessId,
-    /// Its state before the record.
-    pub(super) node: &'a NodeState,
-    pub(super) own: &'a mut Knowledge,
-    pub(super) shared: &'a mut Shared,
-    pub(super) cluster: &'a ClusterState,
-    pub(super) violations: &'a mut Violations,
-}
-
-/// Returns the end of a log.
-#[inline]
-pub(super) fn end_of(log: &LogState) -> LogEnd {
-    LogEnd { term: log.last_term(), index: log.last_index() }
-}
-
-/// The records.
 impl NodeStep<'_> {
     #[inline(always)]
-    pub(super) fn receive(&mut self, id: &MessageId, facts: &MessageFacts) {
+    pub(crate) fn receive(&mut self, id: &MessageId, facts: &MessageFacts) {
         if matches!(facts, MessageFacts::Tcp(kind) if *kind != SegmentKind::Data) {
             return;
         }
@@ -128,7 +103,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn send(&mut self, id: &MessageId, facts: &MessageFacts) {
+    pub(crate) fn send(&mut self, id: &MessageId, facts: &MessageFacts) {
         let to = id.to;
         let now = self.now;
         self.shared.links.send(self.stamp, id);
@@ -188,7 +163,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn note(&mut self, note: &Note) {
+    pub(crate) fn note(&mut self, note: &Note) {
         match *note {
             Note::Commit { index } => self.commit(index),
             Note::Append { index, command, .. } if index > self.node.log.last_index() => {
@@ -253,7 +228,7 @@ impl NodeStep<'_> {
     }
 
     /// Checks the duties that no message reminds the node of.
-    pub(super) fn audit(&mut self) {
+    pub(crate) fn audit(&mut self) {
         self.confirm_suspicion();
         if self.node.leads() {
             self.check_quorum();
@@ -272,123 +247,5 @@ fn explains(note: &Note, facts: &Facts) -> bool {
         Facts::CandidateStays { .. } => matches!(note, Note::Role { .. } | Note::Term { .. }),
         Facts::NeedlessStepDown { .. } => matches!(note, Note::Members { .. } | Note::Term { .. }),
         _ => matches!(note, Note::Members { .. }),
-    }
-}
-
-/// What the rules share.
-impl NodeStep<'_> {
-    #[inline(always)]
-    pub(super) fn peer(&mut self, id: ProcessId) -> &mut Peer {
-        &mut self.own.peers[id.index()]
-    }
-
-    fn term_of(&self, id: ProcessId) -> u64 {
-        self.cluster.node(id).map_or(0, |node| if node.up { node.term } else { node.durable.term })
-    }
-
-    /// Returns whether the records show each change of the node when it happens.
-    #[inline]
-    pub(super) fn is_exact(&self) -> bool {
-        self.own.protocol.shown == Shown::State
-    }
-
-    #[inline]
-    pub(super) fn shows_roles(&self) -> bool {
-        self.own.protocol.shown != Shown::Messages
-    }
-
-    /// Returns whether the node still has the options that it has started with.
-    #[inline]
-    pub(super) const fn has_duties(&self) -> bool {
-        !self.own.is_administered
-    }
-
-    /// Returns whether the node may have been asked to start an election or to step down.
-    pub(super) fn is_prompted(&self) -> bool {
-        self.own.is_administered || self.own.prompted_until.is_some_and(|until| self.now <= until)
-    }
-
-    /// Returns whether the node knows that its configuration is committed.
-    #[inline]
-    pub(super) const fn is_settled(&self) -> bool {
-        self.node.members_index <= self.node.commit
-    }
-
-    /// Returns whether the state machine is behind. A node may then refuse more work.
-    #[inline]
-    pub(super) const fn is_applying(&self) -> bool {
-        self.node.applied < self.node.commit
-    }
-
-    /// Returns whether both the node and another one are in its configuration. It may ignore strangers.
-    pub(super) fn knows(&self, other: ProcessId) -> bool {
-        self.node.members.contains(other) && self.node.members.contains(self.id)
-    }
-
-    /// Returns whether the node is a quorum together with the peers for which `holds` returns true.
-    #[inline]
-    pub(super) fn is_quorum(&self, holds: impl Fn(&Peer) -> bool) -> bool {
-        self.node.members.is_quorum(|id| id == self.id || self.own.peers.get(id.index()).is_some_and(&holds))
-    }
-
-    /// Returns the other members for which `holds` returns true.
-    pub(super) fn those(&self, holds: impl Fn(&Peer) -> bool) -> Vec<ProcessId> {
-        let peers = (0..=u16::MAX).map(ProcessId).zip(&self.own.peers);
-        let others =
-            peers.filter(|(id, peer)| *id != self.id && self.node.members.contains(*id) && holds(peer));
-        others.map(|(id, _)| id).collect()
-    }
-
-    /// Returns the message that the node has received in this instant, if nothing has happened since.
-    #[inline]
-    pub(super) fn arrival(&self) -> Option<Arrival> {
-        self.own.arrival.filter(|arrival| arrival.at == self.stamp.at)
-    }
-
-    /// Returns half a heartbeat interval. No call times out sooner.
-    #[inline]
-    pub(super) const fn moment(&self) -> Span {
-        Span::from_nanos(self.own.protocol.heartbeat.nanos() / 2)
-    }
-
-    #[inline]
-    pub(super) fn is_prompt(&self, response: &MessageId) -> bool {
-        self.shared.links.is_prompt(response, self.stamp.at, self.moment())
-    }
-
-    /// Reminds the node of a duty. Returns the number of reminders and their time if it is overdue.
-    #[inline]
-    pub(super) fn remind(&mut self, duty: impl FnOnce(&mut Knowledge) -> &mut Duty) -> Option<(u32, Span)> {
-        let spacing = self.moment();
-        let deadline = self.own.deadline();
-        let duty = duty(self.own);
-        let within = duty.remind(self.now, spacing, deadline)?;
-        Some((duty.reminders - 1, within))
-    }
-
-    /// Reports a broken rule. The broken promise of a program ends the run, so its threads show the cause.
-    #[cold]
-    pub(super) fn report(&mut self, facts: Facts) {
-        let property = facts.rule_id().property();
-        if self.is_exact() || property == Property::Conformance {
-            self.violations.defer(self.stamp, self.id, facts);
-        } else {
-            self.violations.add(property, self.stamp, self.id, || facts);
-        }
-    }
-
-    /// Reports a broken rule, unless a report of the same instant [`explains`] the step.
-    #[cold]
-    pub(super) fn suspect(&mut self, facts: Facts) {
-        self.own
-            .suspicion
-            .get_or_insert_with(|| Box::new(Suspicion { stamp: self.stamp, since: self.now, facts }));
-    }
-
-    #[inline(always)]
-    fn confirm_suspicion(&mut self) {
-        if let Some(suspicion) = self.own.suspicion.take_if(|suspicion| suspicion.since < self.now) {
-            self.violations.defer(suspicion.stamp, self.id, suspicion.facts);
-        }
     }
 }

@@ -6,8 +6,8 @@
 //! A command counts until a quorum has acknowledged it, so a commit that is reported late changes nothing.
 //! Only the commands of steps have a known size, which makes the sum a lower bound.
 
-use super::clock::Reading;
-use super::step::NodeStep;
+use super::NodeStep;
+use crate::oracles::specification::clock::Reading;
 use crate::record::Hash64;
 use crate::violation::{Facts, Limit};
 use sim_core::ProcessId;
@@ -15,13 +15,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// The sizes of proposed commands, in bytes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct CommandSizes(BTreeMap<Hash64, u64>);
+pub(crate) struct CommandSizes(BTreeMap<Hash64, u64>);
 
 impl CommandSizes {
     /// The most commands that are remembered.
     const COUNT_MAX: usize = 4_096;
 
-    pub(super) fn add(&mut self, command: Hash64, bytes: u64) {
+    pub(crate) fn add(&mut self, command: Hash64, bytes: u64) {
         if self.0.len() == Self::COUNT_MAX {
             self.0.pop_first();
         }
@@ -29,21 +29,21 @@ impl CommandSizes {
     }
 
     #[inline]
-    pub(super) fn are_known(&self) -> bool {
+    pub(crate) fn are_known(&self) -> bool {
         !self.0.is_empty()
     }
 }
 
 /// The commands that a leader has appended and cannot have committed.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Uncommitted {
+pub(crate) struct Uncommitted {
     /// Each index with its size.
     commands: VecDeque<(u64, u64)>,
     bytes: u64,
 }
 
 impl Uncommitted {
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         self.commands.clear();
         self.bytes = 0;
     }
@@ -51,7 +51,7 @@ impl Uncommitted {
 
 /// Messages that continue each other's entries, to a follower that has been silent since before the first.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Burst {
+pub(crate) struct Burst {
     began: Reading,
     messages: u32,
     last_index: u64,
@@ -61,7 +61,7 @@ impl NodeStep<'_> {
     /// Permission: a leader sends new entries only while its window has room. Any response may free a slot,
     /// and so may a timeout, a repetition or a report that the follower is unreachable.
     #[inline(never)]
-    pub(super) fn fill_window(&mut self, to: ProcessId, prev_index: u64, entries: u32, max: u32) {
+    pub(crate) fn fill_window(&mut self, to: ProcessId, prev_index: u64, entries: u32, max: u32) {
         let now = self.now;
         let heartbeat = self.own.protocol.heartbeat;
         let quiet_from = self.own.peers[to.index()].heard.max(self.own.changed).after(heartbeat);
@@ -80,7 +80,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a leader appends a command only within its limit, or if it is the only one.
-    pub(super) fn append_command(&mut self, index: u64, command: Hash64) {
+    pub(crate) fn append_command(&mut self, index: u64, command: Hash64) {
         let Some(max) = self.own.protocol.uncommitted_bytes else { return };
         let Some(&size) = self.shared.commands.0.get(&command) else { return };
         if !self.node.leads() || !self.is_exact() || !self.is_settled() || !self.has_duties() {

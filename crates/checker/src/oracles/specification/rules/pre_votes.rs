@@ -4,15 +4,14 @@
 //! - A pre-vote changes no term.
 //! - A node tells a leader of an older term its own. Its pre-votes do not, so it might never rejoin.
 
-use super::knowledge::{Arrival, ArrivalKind, Peer};
-use super::step::NodeStep;
+use super::{Arrival, ArrivalKind, NodeStep, Peer};
 use crate::record::Role;
 use crate::violation::Facts;
 use sim_core::ProcessId;
 
 impl NodeStep<'_> {
     /// Permission: a node becomes a candidate only with the pre-votes of a quorum.
-    pub(super) fn check_pre_votes(&mut self, term: u64) {
+    pub(crate) fn check_pre_votes(&mut self, term: u64) {
         // A candidate may try again at once, and the first election can disturb no leader.
         let is_new = matches!(self.node.role, Role::Follower | Role::PreCandidate);
         let has_had_leader = self.cluster.winners_after(0).next().is_some();
@@ -28,7 +27,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a node does not take the term that a pre-vote only asks about.
-    pub(super) fn take_term(&mut self, term: u64) {
+    pub(crate) fn take_term(&mut self, term: u64) {
         if let Some(Arrival { from, term: asked, kind: ArrivalKind::Hypothetical, .. }) = self.arrival()
             && term == asked
             && term > self.own.heard_term
@@ -42,7 +41,7 @@ impl NodeStep<'_> {
 
     /// Duty: a node without a leader answers one of an older term, if its other messages do not stop that one.
     #[cold]
-    pub(super) fn receive_old_term(&mut self, leader: ProcessId, term: u64) {
+    pub(crate) fn receive_old_term(&mut self, leader: ProcessId, term: u64) {
         let record = self.stamp.number;
         let reminded_in = self.peer(leader).as_leader.reminded_in;
         let is_heard = self.shared.links.has_news(self.id, leader, reminded_in);

@@ -8,8 +8,8 @@
 //! A follower whose state machine is behind may refuse or ignore entries, and any follower may ignore a leader
 //! that is not in its configuration.
 
-use super::clock::{Duty, Misses, Reading};
-use super::step::{NodeStep, end_of};
+use super::{NodeStep, end_of};
+use crate::oracles::specification::clock::{Duty, Misses, Reading};
 use crate::record::{MessageFacts, Role};
 use crate::violation::{Facts, LogEnd};
 use sim_core::ProcessId;
@@ -17,7 +17,7 @@ use sim_core::ProcessId;
 /// The requests that a peer has sent as a leader. Responses may come in any order, so the counts
 /// are upper bounds.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Requests {
+pub(crate) struct Requests {
     arrived: Reading,
     unanswered: u32,
     /// The highest term of a request.
@@ -27,12 +27,12 @@ pub(super) struct Requests {
     /// How many of them did not continue the log.
     unfitting: u32,
     /// The record of the latest request that was a reminder.
-    pub(super) reminded_in: u64,
-    pub(super) answer: Duty,
+    pub(crate) reminded_in: u64,
+    pub(crate) answer: Duty,
 }
 
 impl Requests {
-    pub(super) const fn add_unknown(&mut self) {
+    pub(crate) const fn add_unknown(&mut self) {
         self.unanswered = self.unanswered.saturating_add(1);
         self.older = self.unanswered;
         self.unfitting = self.unanswered;
@@ -41,7 +41,7 @@ impl Requests {
 
 /// What a follower has left undone.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Following {
+pub(crate) struct Following {
     refusals: Misses,
     /// Its commit index when the leader announced a higher one.
     commit: (u64, Duty),
@@ -70,7 +70,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn receive_entries(&mut self, from: ProcessId, facts: &MessageFacts) {
+    pub(crate) fn receive_entries(&mut self, from: ProcessId, facts: &MessageFacts) {
         let MessageFacts::AppendEntries { term, prev_index, prev_term, entries, commit } = *facts else {
             return;
         };
@@ -93,7 +93,7 @@ impl NodeStep<'_> {
 
     /// Duty: a follower answers entries.
     #[inline]
-    pub(super) fn demand_answer(&mut self, leader: ProcessId, term: u64) {
+    pub(crate) fn demand_answer(&mut self, leader: ProcessId, term: u64) {
         if self.is_applying() {
             return self.peer(leader).as_leader.answer.discharge();
         }
@@ -126,7 +126,7 @@ impl NodeStep<'_> {
     }
 
     /// Duty: a follower installs a whole snapshot that reaches beyond its log, and has it as a member.
-    pub(super) fn receive_snapshot(&mut self, leader: ProcessId, facts: &MessageFacts) {
+    pub(crate) fn receive_snapshot(&mut self, leader: ProcessId, facts: &MessageFacts) {
         let MessageFacts::InstallSnapshot { term, index, offset, done, .. } = *facts else { return };
         self.count_request(leader, term, false);
         if term < self.node.term {
@@ -149,7 +149,7 @@ impl NodeStep<'_> {
 
     /// Checks the response to entries or to a snapshot.
     #[inline(always)]
-    pub(super) fn answer_leader(&mut self, leader: ProcessId, term: u64, accepts: bool) {
+    pub(crate) fn answer_leader(&mut self, leader: ProcessId, term: u64, accepts: bool) {
         let requests = &mut self.peer(leader).as_leader;
         let open = requests.unanswered;
         let is_of_term = requests.term == term && open > 0 && requests.older == 0;

@@ -4,16 +4,15 @@
 //! - It becomes leader when it has received the votes of a quorum, and only then.
 //! - It becomes a follower when it hears from the leader of its term.
 
-use super::clock::{Misses, Reading};
-use super::knowledge::Peer;
-use super::step::{NodeStep, end_of};
+use super::{NodeStep, Peer, end_of};
+use crate::oracles::specification::clock::{Misses, Reading};
 use crate::record::Role;
 use crate::violation::{Facts, LogEnd};
 use sim_core::{MessageId, ProcessId};
 
 /// The election that a node runs.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Candidacy {
+pub(crate) struct Candidacy {
     /// The end of its log when it last began a campaign, and the least that it could take for that.
     logs: Option<[LogEnd; 2]>,
     /// Since when it has the votes of a quorum.
@@ -24,14 +23,14 @@ pub(super) struct Candidacy {
 }
 
 impl Candidacy {
-    pub(super) const fn end(&mut self) {
+    pub(crate) const fn end(&mut self) {
         self.won = None;
     }
 }
 
 impl NodeStep<'_> {
     /// Follows the role of a candidate or a pre-candidate.
-    pub(super) fn begin_campaign(&mut self) {
+    pub(crate) fn begin_campaign(&mut self) {
         self.count_missed_victory();
         if self.is_exact() {
             self.time_out();
@@ -39,7 +38,7 @@ impl NodeStep<'_> {
         self.own.candidacy.logs = Some([end_of(&self.node.log), self.least_log()]);
     }
 
-    pub(super) fn ask_for_vote(&mut self, to: ProcessId, term: u64, claimed: LogEnd) {
+    pub(crate) fn ask_for_vote(&mut self, to: ProcessId, term: u64, claimed: LogEnd) {
         if term > self.own.candidacy.asked_in {
             self.own.candidacy.asked_in = term;
             if !self.is_exact() && self.own.timers.was_restarted_before(term) {
@@ -52,7 +51,7 @@ impl NodeStep<'_> {
         }
     }
 
-    pub(super) fn ask_for_pre_vote(&mut self, to: ProcessId, claimed: LogEnd) {
+    pub(crate) fn ask_for_pre_vote(&mut self, to: ProcessId, claimed: LogEnd) {
         self.own.timers.break_silence(self.now);
         // A request that has waited for a write may be that of an earlier round.
         if self.node.role == Role::PreCandidate && self.own.clock.is_idle(self.stamp.at) {
@@ -75,7 +74,7 @@ impl NodeStep<'_> {
         }
     }
 
-    pub(super) fn receive_vote(&mut self, id: &MessageId, term: u64) {
+    pub(crate) fn receive_vote(&mut self, id: &MessageId, term: u64) {
         let is_prompt = self.is_prompt(id);
         let peer = self.peer(id.from);
         peer.granted = peer.granted.max(term);
@@ -90,7 +89,7 @@ impl NodeStep<'_> {
     }
 
     /// Permission: a candidate leads only after it has received the votes of a quorum.
-    pub(super) fn win(&mut self, term: u64) {
+    pub(crate) fn win(&mut self, term: u64) {
         self.own.candidacy.misses.clear();
         let has_granted = |peer: &Peer| peer.granted >= term;
         let is_candidate = (self.node.role, self.node.term) == (Role::Candidate, term);
@@ -113,7 +112,7 @@ impl NodeStep<'_> {
 
     /// Permission: a node that answers the leader of its term is no candidate any more.
     #[cold]
-    pub(super) fn answer_as_candidate(&mut self, leader: ProcessId, term: u64) {
+    pub(crate) fn answer_as_candidate(&mut self, leader: ProcessId, term: u64) {
         if self.shows_roles() && self.knows(leader) {
             self.suspect(Facts::CandidateStays { leader, term });
         }

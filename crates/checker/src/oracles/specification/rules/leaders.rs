@@ -6,9 +6,8 @@
 //! - It commits an entry of its term when a quorum has acknowledged it, and only then.
 //! - If it declares that, its heartbeats end with its leadership and with the removal of their receiver.
 
-use super::clock::{Duty, Reading};
-use super::knowledge::Peer;
-use super::step::NodeStep;
+use super::{NodeStep, Peer};
+use crate::oracles::specification::clock::{Duty, Reading};
 use crate::record::MessageFacts;
 use crate::violation::Facts;
 use sim_core::small_map::SmallMap;
@@ -22,7 +21,7 @@ const LATE_HEARTBEATS_MAX: u32 = 10;
 
 /// What a leader has exchanged with a follower.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Progress {
+pub(crate) struct Progress {
     /// The latest term in which the follower has acknowledged entries, and the last of them.
     acknowledged: (u64, u64),
     sent: Reading,
@@ -35,25 +34,25 @@ pub(super) struct Progress {
 
 impl Progress {
     #[inline(always)]
-    pub(super) const fn send(&mut self, now: Reading) {
+    pub(crate) const fn send(&mut self, now: Reading) {
         self.sent = now;
         self.is_waiting = true;
     }
 
-    pub(super) const fn acknowledge_all(&mut self, term: u64) {
+    pub(crate) const fn acknowledge_all(&mut self, term: u64) {
         self.acknowledged = (term, u64::MAX);
     }
 
     /// Returns the last index that the follower has acknowledged in a term.
     #[inline]
-    pub(super) const fn acknowledged(&self, term: u64) -> u64 {
+    pub(crate) const fn acknowledged(&self, term: u64) -> u64 {
         if self.acknowledged.0 >= term { self.acknowledged.1 } else { 0 }
     }
 }
 
 /// What a leader has left undone, or does without a purpose.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Leadership {
+pub(crate) struct Leadership {
     /// The first entry of its term that a quorum has acknowledged, and that it has not committed.
     due: Option<u64>,
     /// By receiver and term: since when its heartbeats have no purpose, and how many have left too late.
@@ -61,14 +60,14 @@ pub(super) struct Leadership {
 }
 
 impl Leadership {
-    pub(super) const fn end(&mut self) {
+    pub(crate) const fn end(&mut self) {
         self.due = None;
     }
 }
 
 impl NodeStep<'_> {
     #[inline(always)]
-    pub(super) fn send_entries(&mut self, to: ProcessId, facts: &MessageFacts) {
+    pub(crate) fn send_entries(&mut self, to: ProcessId, facts: &MessageFacts) {
         let MessageFacts::AppendEntries { term, prev_index, prev_term, entries, commit } = *facts else {
             return;
         };
@@ -102,7 +101,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    pub(super) fn receive_acknowledgement(&mut self, id: &MessageId, term: u64, index: u64) {
+    pub(crate) fn receive_acknowledgement(&mut self, id: &MessageId, term: u64, index: u64) {
         self.shared.links.acknowledge(id, self.stamp.at, self.own.protocol.election_timeout.0);
         let is_prompt = self.is_prompt(id);
         let is_current = term == self.node.term;
@@ -118,7 +117,7 @@ impl NodeStep<'_> {
 
     /// Permission: a leader commits an entry of its term only when a quorum has acknowledged it.
     #[inline(always)]
-    pub(super) fn commit(&mut self, index: u64) {
+    pub(crate) fn commit(&mut self, index: u64) {
         let term = self.node.term;
         if !self.node.leads() {
             return;
@@ -138,7 +137,7 @@ impl NodeStep<'_> {
     }
 
     /// Finds an entry that the leader could commit.
-    pub(super) fn look_for_due_commit(&mut self) {
+    pub(crate) fn look_for_due_commit(&mut self) {
         let node = self.node;
         let is_plain = self.is_exact() && self.has_duties() && self.is_settled() && !self.is_applying();
         if !is_plain || !node.members.is_voter(self.id) {
@@ -174,7 +173,7 @@ impl NodeStep<'_> {
     }
 
     /// Duty: a leader sends heartbeats to each member that has answered the last one, or has got none.
-    pub(super) fn check_heartbeats(&mut self) {
+    pub(crate) fn check_heartbeats(&mut self) {
         let within = self.own.timers.longest.times(SILENT_TIMEOUTS);
         let is_neglected = |peer: &Peer| {
             let Progress { sent, is_waiting, .. } = peer.as_follower;
