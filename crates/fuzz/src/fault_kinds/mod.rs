@@ -212,7 +212,6 @@ pub(crate) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
         | Strategy::Reactive
         | Strategy::Sizes
         | Strategy::Operations
-        | Strategy::Dense
-        | Strategy::Backlog => &[],
+        | Strategy::Dense => &[],
     }
 }

@@ -205,9 +205,7 @@ impl Tally {
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
-        if self.is_seen_inside() {
-            add_to(&mut self.judged, Property::Conformance.name(), happened.steps_judged, is_first);
-        } else {
+        if !self.is_seen_inside() {
             for (property, count) in Property::OUTSIDE.into_iter().zip(outcome.outside_checks) {
                 add_to(&mut self.judged, property.name(), count, is_first);
             }

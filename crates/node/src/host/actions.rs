@@ -1,6 +1,5 @@
 //! Calls of a host as data.
 
-use crate::watchdog;
 use crate::{
     Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
     TimeoutRange, Timer, Write,
@@ -99,93 +98,86 @@ impl<M> Actions<M> {
     pub(crate) const fn fork(&self) -> Self {
         Self { now: self.now, list: Vec::new(), last_write: self.last_write }
     }
-
-    #[inline]
-    fn record(&mut self, action: Action<M>) {
-        watchdog::count_host_call();
-        self.list.push(action);
-    }
 }
 
 /// Implements all of [`Host`] except `send` by recording in the [`Actions`] that `$actions` names.
 macro_rules! record_calls {
     ($this:ident => $actions:expr) => {
         fn now(&$this) -> LocalTime {
-            watchdog::count_clock_reading();
             $actions.now
         }
 
         fn persist(&mut $this, write: &Write) -> PersistId {
-            $actions.record(Action::Persist(write.clone()));
+            $actions.list.push(Action::Persist(write.clone()));
             $actions.last_write = $actions.last_write.next();
             $actions.last_write
         }
 
         fn set_metadata(&mut $this, bytes: &[u8]) {
-            $actions.record(Action::SetMetadata(Payload::new(bytes)));
+            $actions.list.push(Action::SetMetadata(Payload::new(bytes)));
         }
 
         fn set_entry_fields(&mut $this, index: LogIndex, bytes: &[u8]) {
-            $actions.record(Action::SetEntryFields(index, Payload::new(bytes)));
+            $actions.list.push(Action::SetEntryFields(index, Payload::new(bytes)));
         }
 
         fn set_timer(&mut $this, timer: Timer, range: TimeoutRange) {
-            $actions.record(Action::SetTimer(timer, range));
+            $actions.list.push(Action::SetTimer(timer, range));
         }
 
         fn rearm_timer(&mut $this, timer: Timer) {
-            $actions.record(Action::RearmTimer(timer));
+            $actions.list.push(Action::RearmTimer(timer));
         }
 
         fn cancel_timer(&mut $this, timer: Timer) {
-            $actions.record(Action::CancelTimer(timer));
+            $actions.list.push(Action::CancelTimer(timer));
         }
 
         fn apply(&mut $this, index: LogIndex, entry: &Entry) {
-            $actions.record(Action::Apply(index, entry.clone()));
+            $actions.list.push(Action::Apply(index, entry.clone()));
         }
 
         fn install(&mut $this, snapshot: &Arc<Snapshot>) {
-            $actions.record(Action::Install(Arc::clone(snapshot)));
+            $actions.list.push(Action::Install(Arc::clone(snapshot)));
         }
 
         fn request_snapshot(&mut $this) {
-            $actions.record(Action::RequestSnapshot);
+            $actions.list.push(Action::RequestSnapshot);
         }
 
         fn accept(&mut $this, index: LogIndex, term: Term) {
-            $actions.record(Action::Accept(index, term));
+            $actions.list.push(Action::Accept(index, term));
         }
 
         fn refuse(&mut $this, reason: Refusal) {
-            $actions.record(Action::Refuse(reason));
+            $actions.list.push(Action::Refuse(reason));
         }
 
         fn refuse_proposal(&mut $this, command: &Payload, reason: Refusal) {
-            $actions.record(Action::RefuseProposal(command.clone(), reason));
+            $actions.list.push(Action::RefuseProposal(command.clone(), reason));
         }
 
         fn forward(&mut $this, to: NodeId) {
-            $actions.record(Action::Forward(to));
+            $actions.list.push(Action::Forward(to));
         }
 
         fn serve_read(&mut $this, id: ReadId, index: LogIndex) {
-            $actions.record(Action::ServeRead(id, index));
+            $actions.list.push(Action::ServeRead(id, index));
         }
 
         fn refuse_read(&mut $this, id: ReadId) {
-            $actions.record(Action::RefuseRead(id));
+            $actions.list.push(Action::RefuseRead(id));
         }
 
         fn report(&mut $this, report: &Report) {
-            $actions.record(Action::Report(report.clone()));
+            $actions.list.push(Action::Report(report.clone()));
         }
     };
 }
 
 impl<M> Host<M> for Actions<M> {
     fn send(&mut self, to: NodeId, message: M) {
-        self.record(Action::Send(to, message));
+        self.list.push(Action::Send(to, message));
     }
 
     record_calls!(self => self);

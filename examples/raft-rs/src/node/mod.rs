@@ -1,8 +1,6 @@
 //! A `RawNode` behind Seaworthy's trait: its state, its start, and which call each event becomes.
 
-mod calls;
 mod deferred;
-mod groups;
 mod guards;
 mod operations;
 mod reads;
@@ -17,7 +15,7 @@ use crate::choices::{Applied, Choices};
 use crate::convert::{optional_node_id, raft_id};
 use crate::messages;
 use crate::store::Store;
-use crate::timers::{self, Timers};
+use crate::timers::{ELECTION_TICKS, HEARTBEAT_TICKS, Timers};
 use guards::Guards;
 use operations::Operations;
 use prost::Message as _;
@@ -25,7 +23,7 @@ use raft::eraftpb::Message;
 use raft::{Config, RawNode, ReadOnlyOption, StateRole};
 use reads::Reads;
 use seaworthy::node::{
-    Deadlines, Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
+    Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
 };
 use std::collections::VecDeque;
 use transport::Transport;
@@ -46,7 +44,6 @@ pub struct RaftRs {
     pub options: Options,
     pub choices: Choices,
     pub operations: Operations,
-    pub deadlines: Deadlines<RawNode<Store>>,
     pub transport: Transport,
     pub timers: Timers,
     pub reads: Reads,
@@ -67,8 +64,6 @@ pub struct RaftRs {
     pub blocks: bool,
     /// Whether the application has `batch_append` on now.
     pub batches_appends: bool,
-    /// The `max_committed_size_per_ready` that the application has set.
-    pub committed_bytes_max: u64,
     /// Whether `Timer::Batch` is running.
     pub has_batch_timer: bool,
 }
@@ -81,6 +76,10 @@ fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &St
     Config {
         id: raft_id(*id),
         applied,
+        election_tick: ELECTION_TICKS,
+        heartbeat_tick: HEARTBEAT_TICKS,
+        // This leaves `thread_rng` one value to draw.
+        max_election_tick: ELECTION_TICKS + 1,
         pre_vote: options.pre_vote,
         check_quorum: options.check_quorum,
         priority: options.priority,
@@ -94,7 +93,7 @@ fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &St
         batch_append: choices.batch_append,
         skip_bcast_commit: choices.skip_bcast_commit,
         max_committed_size_per_ready: choices.max_committed_size_per_ready,
-        ..timers::config(options, choices.counts_ticks)
+        ..Config::default()
     }
 }
 
@@ -107,16 +106,16 @@ impl RaftRs {
         match event {
             Event::Message { message, .. } => self.receive(message, host),
             Event::Timer(Timer::Election) => {
-                self.timers.expire(&mut self.raw);
+                self.timers.expire(&mut self.raw.raft);
                 if self.leads() || self.may_time_out(host.now()) {
-                    self.time_out();
+                    self.raw.tick();
                 }
             }
             Event::Timer(Timer::Heartbeat) => {
                 host.rearm_timer(Timer::Heartbeat);
                 self.report_late_snapshots();
-                if !self.renew_lease(host.now()) || self.choices.counts_ticks {
-                    self.timers.tick_until_heartbeat(&mut self.raw);
+                if !self.renew_lease(host.now()) {
+                    self.tick_until_heartbeat();
                 }
             }
             Event::Timer(Timer::Batch) => self.on_batch_timer(),
@@ -129,7 +128,7 @@ impl RaftRs {
             Event::Change(request) => self.change(&request, host),
             Event::Transfer { to } => self.transfer(to, host),
             Event::Read { id, mode } => self.read(id, mode, host),
-            Event::Unreachable(node) => self.report_unreachable(raft_id(node)),
+            Event::Unreachable(node) => self.raw.report_unreachable(raft_id(node)),
 
             // A deferred `Ready` may just have installed a later snapshot.
             Event::SnapshotTaken { index, data } if index.0 > self.raw.store().snapshot_index() => {
@@ -147,9 +146,16 @@ impl RaftRs {
         }
     }
 
+    fn tick_until_heartbeat(&mut self) {
+        for _ in self.raw.raft.heartbeat_elapsed()..HEARTBEAT_TICKS {
+            self.raw.tick();
+        }
+    }
+
     fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
         if self.admit(&mut message, host.now()) {
-            self.step(message);
+            // The crate returns an error if it drops a proposal, or a response from a removed node.
+            _ = self.raw.step(message);
         }
     }
 }
@@ -163,11 +169,13 @@ impl Node for RaftRs {
         let store = Store::recover(start, &choices);
         let applied = store.initially_applied;
         let handed_out = if choices.applied == Applied::Unset { 0 } else { applied };
+        let logger = slog::Logger::root(slog::Discard, slog::o!());
 
         let mut node = Self {
-            raw: calls::new_node(&config(settings, &choices, start, handed_out), store),
+            raw: RawNode::new(&config(settings, &choices, start, handed_out), store, &logger)
+                .expect("the options are valid"),
             options: start.options.clone(),
-            timers: Timers::start(start, choices.counts_ticks, host),
+            timers: Timers::start(start, host),
             reads: Reads::default(),
             guards: settings.is_guarded.then(|| Guards::new(host.now())),
             unsynced: VecDeque::new(),
@@ -178,11 +186,9 @@ impl Node for RaftRs {
             handed_out,
             blocks: settings.blocks,
             batches_appends: choices.batch_append,
-            committed_bytes_max: choices.max_committed_size_per_ready,
             has_batch_timer: false,
             choices,
             operations: Operations::new(start.seed),
-            deadlines: Deadlines::default(),
             transport: Transport::default(),
         };
         node.report_recovery(host);
@@ -192,7 +198,7 @@ impl Node for RaftRs {
     }
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
-        self.timers.before_event(&mut self.raw, host.now());
+        self.timers.before_event(&mut self.raw.raft, host.now());
         let shares_ready = self.may_share_ready(&event);
         if self.has_batch_timer && !shares_ready {
             self.process_ready(host);
@@ -208,9 +214,6 @@ impl Node for RaftRs {
         }
         self.schedule_deferred(host);
         self.timers.after_event(&self.raw.raft, host);
-
-        self.check_windows();
-        self.deadlines.check(&self.raw, self.timers.leader_ticks);
     }
 
     fn leader(&self) -> Option<NodeId> {

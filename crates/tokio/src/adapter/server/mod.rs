@@ -15,7 +15,6 @@ pub use storage::Written;
 use crate::{Adapter, lock};
 use calls::Calls;
 use roles::Roles;
-use seaworthy_node::watchdog;
 use seaworthy_node::{
     Action, Entry, EntryKind, Host, LogIndex, MessageFacts, NodeId, Payload, ReadId, Refusal, Report,
     Snapshot, Start,
@@ -132,7 +131,7 @@ impl<A: Adapter> Server<A> {
     pub fn install(&self, snapshot: Arc<Snapshot>) -> Written {
         let mut state = self.state();
         state.applied = snapshot.index;
-        state.record(Action::Install(Arc::clone(&snapshot)));
+        state.of_poll.push(Action::Install(Arc::clone(&snapshot)));
         drop(state);
         self.persist(seaworthy_node::Write { snapshot: Some(snapshot), ..Default::default() })
     }
@@ -185,7 +184,7 @@ impl<A: Adapter> Server<A> {
     }
 
     fn push(&self, action: Action<Packet<A>>) {
-        self.state().record(action);
+        self.state().of_poll.push(action);
     }
 
     pub(crate) fn leader(&self) -> Option<NodeId> {
@@ -234,12 +233,7 @@ impl<A: Adapter> Server<A> {
 impl<A: Adapter> State<A> {
     fn apply(&mut self, index: LogIndex, entry: Entry) {
         self.applied = index;
-        self.record(Action::Apply(index, entry));
-    }
-
-    fn record(&mut self, action: Action<Packet<A>>) {
-        watchdog::count_host_call();
-        self.of_poll.push(action);
+        self.of_poll.push(Action::Apply(index, entry));
     }
 
     /// Returns an entry of the log if it is no command.
