@@ -47,7 +47,7 @@ fn a_change_on_the_host_ends_a_campaign_and_its_error_quotes_the_failure() {
 /// Makes one run of a campaign before its turn, and then ends the campaign.
 fn make_and_leave_out(campaign: &Search, run: u64, accepted: &Accepted, results: &mut CampaignResults) {
     let scope = Scope::default();
-    let node = seaworthy_node::find(campaign.campaign.node()).unwrap();
+    let node = seaworthy_node::find(campaign.campaign.node()).expect("the node is registered");
     let plan = campaign.plan(node.declaration(), &scope, accepted);
 
     let on_progress = &mut |_| {};
@@ -56,7 +56,7 @@ fn make_and_leave_out(campaign: &Search, run: u64, accepted: &Accepted, results:
     listener.campaign = campaign.campaign.clone();
     let worker = Worker { search, front_end: &listener };
     drop(worker.make(&Piece::Run(run), &mut TrialRunner::default(), &Unwanted::default()));
-    Collector::new(search, results, &mut |_, _| Flow::Continue).finish().unwrap();
+    Collector::new(search, results, &mut |_, _| Flow::Continue).finish().expect("the campaign can end");
 }
 
 #[test]
