@@ -54,12 +54,12 @@ pub mod node {
         NodeRole, ServerOffer, Storage, operations, transcript,
     };
     pub use seaworthy_node::{
-        Action, Actions, BUILTIN, BadChange, Change, ChangeRequest, Configuration, Convention, Declaration,
-        Difference, Durable, Entries, Entry, EntryKind, Event, FaultTolerance, Feature, FileStore, HardState,
-        Host, Implementation, LocalTime, LogIndex, LogWrite, MessageFacts, Node, NodeId, Options, Payload,
-        PersistId, Program, ReadId, ReadMode, Recognition, Refusal, Report, Role, STORED_COPIES,
-        STORED_LIST_MAX, Setting, Snapshot, Start, Tampering, Term, Ticks, TimeoutRange, Timer, Transition,
-        Write, find, register, registered,
+        Action, Actions, BUILTIN, BadChange, Change, ChangeRequest, Configuration, Convention, Deadlines,
+        Declaration, Difference, Durable, Entries, Entry, EntryKind, Event, FaultTolerance, Feature,
+        FileStore, HardState, Host, Implementation, LocalTime, LogIndex, LogWrite, MessageFacts, Node,
+        NodeId, Options, Payload, PersistId, Program, ReadId, ReadMode, Recognition, Refusal, Report, Role,
+        STORED_COPIES, STORED_LIST_MAX, Setting, Snapshot, Start, Tampering, Term, Ticks, TimeoutRange,
+        Timer, Transition, Write, ensure, find, register, registered,
     };
 }
 

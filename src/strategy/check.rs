@@ -11,7 +11,7 @@ use crate::testing::case::{Summary, TestCase};
 use crate::testing::environment::NamedRun;
 use crate::testing::failure::{Failure, needs_test};
 use crate::testing::replay::Source;
-use crate::testing::{FOLDER, environment, files, idle, inspection, used_seeds, warnings};
+use crate::testing::{FOLDER, environment, files, idle, inspection, runaway, used_seeds, warnings};
 use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
@@ -69,6 +69,7 @@ fn run_case(given: &Scenario, case: &TestCase, folder: &Path) -> Result<(), Test
 fn run_new_case(run: &PlannedRun, case: &TestCase, folder: &Path) -> Result<(), TestCaseError> {
     let mut scenario = run.scenario.clone();
     let mut source = run.source;
+    let _watched = runaway::watch(case, source, &scenario);
     match (&case.search_scope, source) {
         (Some(scope), Source::Seed(seed)) => scenario = explored(scope, seed, scenario),
         // A test that draws its scenario in another way has the line `seaworthy replay`, where that works.

@@ -8,6 +8,7 @@ use crate::report::Tool;
 use crate::scenario::Seed;
 use crate::text::{escaped, short};
 use core::fmt;
+use sim_core::Span;
 use std::io::Write;
 use std::path::PathBuf;
 
@@ -17,6 +18,7 @@ pub(super) const DIGEST: &str = "SEAWORTHY_DIGEST";
 pub(super) const FILE: &str = "SEAWORTHY_FILE";
 pub(super) const SHRINK: &str = "SEAWORTHY_SHRINK";
 pub(super) const NEARBY: &str = "SEAWORTHY_NEARBY";
+pub(super) const NODE_TIMEOUT: &str = "SEAWORTHY_NODE_TIMEOUT";
 pub(super) const USE_FILES: &str = "SEAWORTHY_USE_FILES";
 
 /// The value of a tool's variable that stands for the test's first failure, in place of a file.
@@ -164,6 +166,20 @@ pub(super) fn nearby_runs() -> Option<u64> {
     match text.parse() {
         Ok(runs @ 1..) => Some(runs),
         _ => panic!("{NEARBY}={}: expected a number of runs, at least 1", escaped(&short(&text))),
+    }
+}
+
+/// Returns the processor time for one event of a Rust node, if the variable sets it.
+///
+/// # Panics
+///
+/// If it holds no duration.
+#[track_caller]
+pub(super) fn node_timeout() -> Option<Span> {
+    let text = variable(NODE_TIMEOUT)?;
+    match text.parse() {
+        Ok(limit) if limit > Span::ZERO => Some(limit),
+        _ => panic!("{NODE_TIMEOUT}={}: expected a duration, such as 1min", escaped(&short(&text))),
     }
 }
 

@@ -7,7 +7,7 @@ use super::explanation::{ExplainedRun, conditions};
 use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
 use super::files::{attach, load, prepare};
 use super::replay::Source;
-use super::{determinism, environment, idle, inspection, replay, used_seeds, warnings};
+use super::{determinism, environment, idle, inspection, replay, runaway, used_seeds, warnings};
 use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
 use crate::execute::{Limits, Outcome, Run, Unavailable, build};
 use crate::report::{self, Tool, page};
@@ -99,6 +99,8 @@ fn shown(path: &Path) -> String {
 }
 
 fn check_file(path: &Path, test: &Scenario, case: &TestCase) -> Result<FileResult, Box<dyn Error>> {
+    let file = path.to_path_buf();
+    let _watched = runaway::watch_with(command(case, None), move |command, _| command.with_file(&file));
     match load(path, test, case)? {
         Stored::Scenario(scenario) => Ok(check_scenario(path, *scenario, test, case)?),
         Stored::Capsule(capsule) => check_capsule(path, *capsule, test, case),

@@ -25,6 +25,7 @@
 //! | `SEAWORTHY_DEBUG` | opens the same run in the debugger |
 //! | `SEAWORTHY_NEARBY` | sets the number of similar runs in which [`Builder::check_folder`] looks for a fixed bug |
 //! | `SEAWORTHY_SHRINK` | `0` reports a failure without shrinking it; `1` shrinks it despite [`Builder::shrink`] |
+//! | `SEAWORTHY_NODE_TIMEOUT` | sets the processor time that a Rust node gets for one event, such as `1min` |
 //! | `SEAWORTHY_STORE_FILES` | `1` stores a Linux server's programs and configuration next to its capsule |
 //! | `SEAWORTHY_USE_FILES` | runs the programs that this `.files` file lists, in place of those of the host |
 
@@ -49,6 +50,7 @@ mod notice;
 mod own_test;
 pub(crate) mod replay;
 mod replicas;
+pub(crate) mod runaway;
 #[cfg(feature = "servers")]
 mod server;
 #[cfg(feature = "servers")]
@@ -99,6 +101,8 @@ pub(crate) struct RunningTest {
     drawn_calls: Cell<drawn_calls::DrawnCalls>,
     /// The clusters that are alive, and the last one of each line that starts some.
     clusters: Cell<Vec<used_seeds::StartedCluster>>,
+    /// What the watchdog's thread needs to name the test.
+    thread: std::cell::OnceCell<std::sync::Arc<command::TestThread>>,
     /// The numbers of the runs, for replay lines.
     runs: Cell<replay::Runs>,
     /// What the replicas do, while a run is recorded for a report.

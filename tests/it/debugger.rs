@@ -92,7 +92,7 @@ fn the_violation_is_announced_where_continue_stops_and_a_change_shows_what_diffe
 #[test]
 fn capsules_open_at_the_minimal_reproduction_or_the_whole_run() {
     // A capsule of this version, so that the numbers of its records still hold.
-    let name = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
+    let name = "tests/capsules/durable_vote-79a2c07a84f66631.json";
     let capsule = std::fs::read_to_string(root().join(name)).expect("the file exists");
     let capsule: serde_json::Value = serde_json::from_str(&capsule).expect("it is JSON");
     for (args, violation) in

@@ -126,7 +126,7 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
     assert_eq!(late.violation(), Some(violation));
     let report = seaworthy::report::text(&scenario, &late, "");
     assert!(
-        report.contains("was wiped: durability, linearizability and 21 more"),
+        report.contains("was wiped: durability, linearizability and 22 more"),
         "the violated one is left out: {report}"
     );
 }

@@ -356,6 +356,24 @@ fn sigterm_ends_a_campaign_within_five_seconds_although_a_node_hangs() {
 }
 
 #[test]
+#[ignore = "slow"]
+#[expect(clippy::disallowed_types, reason = "the promise is about wall time")]
+fn sigterm_ends_a_long_run_whose_node_keeps_answering() {
+    let again = r#"{"actions":[{"set_timer":{"timer":"election","min_ns":1000000,"max_ns":1000000}}]}"#;
+    let mock = Mock::new("long_run", ":", r#"{ "sleep": "10min" }"#);
+    let script = format!("read -r line; {HELLO}; while read -r line; do : >ready; echo '{again}'; done");
+    fs::write(mock.0.join("node.sh"), script).unwrap();
+
+    let mut command = mock.command("fuzz scenario.json --runs 200 --jobs 1", "sh node.sh");
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    wait_until(|| mock.0.join("ready").exists());
+    let began = std::time::Instant::now();
+    assert!(kill("TERM", child.id()));
+    streams(child.wait_with_output(), 130);
+    assert!(began.elapsed() < Duration::from_secs(5), "{:?}", began.elapsed());
+}
+
+#[test]
 fn a_program_that_cannot_be_started_again_is_an_error_and_no_finding() {
     for command in ["run scenario.json", "fuzz scenario.json --runs 5"] {
         let (output, errors) = Mock::new("gone", "rm node.sh; exit 1", CAMPAIGN).run(command, 3);

@@ -138,7 +138,7 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/import", "sim-core record text"),
     ("crates/checker", "sim-core import record text"),
     ("crates/view", "sim-core checker text"),
-    ("crates/node", "raft-node record text"),
+    ("crates/node", "sim-core raft-node record text trap"),
     ("crates/tokio", "sim-core node"),
     ("crates/process", "sim-core record node text trap"),
     ("crates/scenario", "sim-core record kv text"),

@@ -19,7 +19,8 @@
 
 pub use seaworthy_record::violation::{
     Anomaly, BrokenRule, CALLED_FROM, Data, Detail, DiskVote, EARLIER_ERROR, EntryFacts, FATAL_LINE,
-    FIRST_ERROR, FURTHER_LINES, Facts, Goal, Hindrance, Kept, Limit, LogChange, Mark, Mismatch, Necessity,
-    NodeAction, Property, Quorum, ROOT_CAUSE, RefusedWrite, Remarks, Response, RuleId, SecondLeader,
-    Sighting, Signature, SnapshotSource, UNKNOWN_LOCATION, Violation, configuration, duration, node_list,
+    FIRST_ERROR, FURTHER_LINES, Facts, Goal, Hindrance, Kept, Limit, LogChange, LogEnd, Mark, Mismatch,
+    Necessity, NodeAction, Property, Quorum, ROOT_CAUSE, RefusedWrite, Remarks, Response, RuleId,
+    SecondLeader, Sighting, Signature, SnapshotSource, UNKNOWN_LOCATION, Violation, configuration, duration,
+    node_list,
 };

@@ -3,9 +3,9 @@
 use crate::CodeCoverage;
 use crate::edition::{Counting, Edition, program};
 use crate::terminal::output::Output;
-use seaworthy_failure::report::Replay;
+use seaworthy_failure::report::{Replay, Shell, quoted};
 use seaworthy_failure::words::counted;
-use seaworthy_node::Implementation;
+use seaworthy_node::{Implementation, watchdog};
 use seaworthy_process::Program;
 use seaworthy_text::escaped;
 use serde_json::{Value, json};
@@ -13,6 +13,21 @@ use sim_core::Span;
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
+
+/// Tells the watchdog that this whole command, with these further words, replays the following runs.
+pub(crate) fn replay_by_repeating(further: Vec<String>) -> watchdog::Scope {
+    watchdog::Context::replay_with(move |_| {
+        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+        let words = Vec::from_iter(words.chain(further.clone()).map(|word| quoted(&word)));
+        format!("{} {}", Shell::LOCAL.program(&program()), words.join(" "))
+    })
+}
+
+/// Tells the watchdog that `replay` replays the following runs from their seeds.
+pub(crate) fn replay_by_seed(replay: Replay) -> watchdog::Scope {
+    let verb = if replay.scenario.is_some() { "run" } else { "replay" };
+    watchdog::Context::replay_with(move |runaway| replay.command(verb, runaway.seed))
+}
 
 /// A node that this program has only because the command line asks for it.
 pub(crate) struct Started {
@@ -40,6 +55,8 @@ pub(crate) struct Context {
     code_coverage: OnceLock<Arc<CodeCoverage>>,
     passed_status: OnceLock<u8>,
     stores_files: OnceLock<()>,
+    /// The value of `--node-timeout` for a Rust node.
+    event_limit: OnceLock<Span>,
 }
 
 impl Context {
@@ -52,6 +69,7 @@ impl Context {
             code_coverage: OnceLock::new(),
             passed_status: OnceLock::new(),
             stores_files: OnceLock::new(),
+            event_limit: OnceLock::new(),
         }
     }
 
@@ -114,6 +132,12 @@ impl Context {
         node.clone()
     }
 
+    /// Sets the processor time that a Rust node gets for one event.
+    pub(crate) fn limit_events(&self, limit: Span) {
+        self.event_limit.get_or_init(|| limit);
+        watchdog::set_time_limit(std::time::Duration::from_nanos(limit.nanos()));
+    }
+
     /// Keeps the previous version of the node. `value` is that of `--previous`.
     pub(crate) fn connect_previous(&self, started: Started, value: &str) {
         let arguments = vec!["--previous".to_string(), value.to_string()];
@@ -154,7 +178,9 @@ impl Context {
 
     /// Returns the arguments that start the nodes again, for replay lines.
     pub(crate) fn node_arguments(&self) -> Vec<String> {
-        self.connections().flat_map(|connection| connection.arguments.clone()).collect()
+        let limit = self.event_limit.get().map(|limit| ["--node-timeout".to_string(), limit.to_string()]);
+        let started = self.connections().flat_map(|connection| connection.arguments.clone());
+        started.chain(limit.into_iter().flatten()).collect()
     }
 
     /// Returns what it takes to replay a capsule.

@@ -66,7 +66,7 @@ pub use seaworthy_server::{ServerError, ServerTable, Template};
 use args::{Cli, help};
 use clap::{ArgMatches, FromArgMatches};
 use context::Context;
-use reports::{junit, output_paths};
+use reports::{junit, output_paths, runaway};
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -92,6 +92,7 @@ pub fn run(edition: Edition, bundle: &'static Bundle) -> ExitCode {
     let result = sim_core::catch(|| {
         output_paths::check(&cli.command, &mut output)?;
         let _progress = progress::Progress::of_single_runs(&output);
+        let _replay = context::replay_by_repeating(Vec::new());
         commands::dispatch(&cli.command, &context, &mut output)
     });
     context.disconnect();
@@ -126,6 +127,7 @@ fn parse(edition: Edition) -> Result<Cli, clap::Error> {
     let matches = help::command(edition).try_get_matches().or_else(|error| {
         help::command_with_any_bug(edition).try_get_matches().ok().filter(has_server).ok_or(error)
     })?;
+    runaway::install(&matches);
     Cli::from_arg_matches(&matches)
 }
 

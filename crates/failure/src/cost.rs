@@ -15,6 +15,9 @@ pub(crate) const SET_UP: u64 = 300;
 /// The cost of an event of a node on tokio, which runs several tasks. An idle wake-up costs 1.
 const TOKIO_EVENT: u64 = 6;
 
+/// The cost of a Rust node that runs into its limit of host calls or polls in one event.
+const CHEAP_HANG: u64 = 10_000;
+
 /// The cost of an event of a costly node. With these weights, the budget of a shrink lasts about a minute.
 const COSTLY_EVENT: u64 = 4;
 
@@ -73,15 +76,15 @@ impl Meter {
 
     /// Returns the cost of the run that has just ended.
     pub(crate) fn cost(&mut self, outcome: &Outcome) -> u64 {
+        let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
         match self {
-            Self::Cheap => outcome.stats.events,
-            Self::Tokio => outcome.stats.events * TOKIO_EVENT + outcome.stats.polls,
+            Self::Cheap => outcome.stats.events + hangs * CHEAP_HANG,
+            Self::Tokio => outcome.stats.events * TOKIO_EVENT + outcome.stats.polls + hangs * CHEAP_HANG,
             Self::Opaque { timeout_ns } => {
                 let timeouts = (outcome.at.nanos() / *timeout_ns).max(OPAQUE_TIMEOUTS);
                 outcome.stats.events.max(timeouts.saturating_mul(OPAQUE_RUN) / OPAQUE_TIMEOUTS)
             }
             Self::Costly { nodes } => {
-                let hangs = breaches(outcome).filter(|found| has_run_away(found)).count() as u64;
                 outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG
             }
             #[cfg(feature = "campaigns")]

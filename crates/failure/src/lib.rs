@@ -61,4 +61,4 @@ pub mod words;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and
 /// digests of other versions are recognized.
-pub const SIM_VERSION: u32 = 55;
+pub const SIM_VERSION: u32 = 56;

@@ -117,7 +117,11 @@ fn of_servers(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys) 
         unused.add("retry_after", "on a server: a call waits for its answer until `within`");
     }
     if let End::Live(live) = &scenario.end {
-        let keys = [("stable_for", live.stable_for.is_some()), ("each_request", live.each_request)];
+        let keys = [
+            ("stable_for", live.stable_for.is_some()),
+            ("agree_first", live.agree_first),
+            ("each_request", live.each_request),
+        ];
         for (key, _) in keys.iter().filter(|(_, is_set)| *is_set) {
             unused.add(format!("end.live.{key}"), "on a server, whose end only checks its service");
         }

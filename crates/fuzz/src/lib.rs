@@ -28,6 +28,7 @@
 // |---|---|
 // | `strategy.rs`, `portfolio.rs` | the strategies' names and shares; the draw for a seed and a node |
 // | `swarm/`, `reactive.rs`, `dense/`, … | one module for each strategy, which opens with its model |
+// | `ending.rs` | how the runs of every strategy end |
 // | `programs/`, `servers/` | what whole programs get in addition; the one strategy for servers |
 // | `trials/` | single faults at the injection points that runs of a native server reveal |
 // | `scope/`, `fault_kinds/`, `timing.rs`, `duration.rs` | narrow a drawn scenario to what a test allows |
@@ -40,6 +41,7 @@
 // `portfolio.rs` and in `fault_kinds/mod.rs`. Describe it in `docs/contributing/design.md`.
 
 mod aimed;
+mod backlog;
 mod canary;
 #[cfg(test)]
 mod checksums;
@@ -48,6 +50,7 @@ mod coverage;
 mod crashes;
 mod dense;
 mod duration;
+mod ending;
 mod explore;
 mod fault_kinds;
 mod insert;

@@ -5,8 +5,8 @@
 //! with the others: `servers` draws its scenarios.
 
 use crate::{
-    Strategy, aimed, crashes, dense, explore, operations, priority, programs, race, reactive, servers, sizes,
-    splice, stream_for, swarm,
+    Strategy, aimed, backlog, crashes, dense, ending, explore, operations, priority, programs, race,
+    reactive, servers, sizes, splice, stream_for, swarm,
 };
 use seaworthy_node::Declaration;
 use seaworthy_scenario::Scenario;
@@ -39,7 +39,9 @@ pub(crate) fn draw_sized(strategy: Strategy, seed: u64, nodes: Option<u16>) -> S
         Strategy::Operations => operations::draw(seed, nodes),
         Strategy::Crashes => crashes::draw(seed, nodes),
         Strategy::Dense => dense::draw(seed, nodes),
+        Strategy::Backlog => backlog::draw(seed, nodes),
     };
+    ending::vary(seed, &mut scenario);
     scenario.name = format!("fuzz_{strategy}");
     scenario.origin = strategy.origin().into();
     scenario

@@ -39,11 +39,13 @@ pub enum Strategy {
     Crashes,
     /// Long runs with a fault or a request every election timeout or two, at nodes in any role.
     Dense,
+    /// Large and small commands under tight limits, while followers cannot take them or are removed.
+    Backlog,
 }
 
 impl Strategy {
     /// Every strategy, the portfolio first.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Portfolio,
         Self::Swarm,
         Self::Priority,
@@ -56,18 +58,20 @@ impl Strategy {
         Self::Operations,
         Self::Crashes,
         Self::Dense,
+        Self::Backlog,
     ];
 
     /// The shares of the strategies in the portfolio, in percent. `reactive` finds the bugs that need several
     /// steps in order. Only `swarm` draws all disk faults, and each of the others is the fastest for some
     /// bugs. `explore` gets a small share because it finds little for its cost.
-    pub const SHARES: [(Self, u32); 11] = [
+    pub const SHARES: [(Self, u32); 12] = [
         (Self::Swarm, 20),
         (Self::Priority, 3),
         (Self::Race, 7),
         (Self::Aimed, 6),
         (Self::Splice, 3),
-        (Self::Reactive, 43),
+        (Self::Reactive, 39),
+        (Self::Backlog, 4),
         (Self::Dense, 1),
         (Self::Explore, 1),
         (Self::Sizes, 6),
@@ -77,14 +81,15 @@ impl Strategy {
 
     /// The shares for a costly node. Its bugs often need a thread that stalls for as long as an election
     /// takes, which is likely only in the long runs of `dense`. Those of `crashes` are the cheapest.
-    pub(crate) const COSTLY_SHARES: [(Self, u32); 11] = [
+    pub(crate) const COSTLY_SHARES: [(Self, u32); 12] = [
         (Self::Swarm, 6),
         (Self::Priority, 1),
         (Self::Race, 2),
         (Self::Aimed, 2),
         (Self::Splice, 1),
         (Self::Reactive, 31),
-        (Self::Dense, 36),
+        (Self::Backlog, 3),
+        (Self::Dense, 33),
         (Self::Explore, 1),
         (Self::Sizes, 1),
         (Self::Operations, 3),
@@ -107,6 +112,7 @@ impl Strategy {
             Self::Operations => "operations",
             Self::Crashes => "crashes",
             Self::Dense => "dense",
+            Self::Backlog => "backlog",
         }
     }
 
@@ -144,7 +150,9 @@ impl Strategy {
     /// Returns this strategy if it suits a node, and otherwise the one that gets its share.
     fn or_substitute(self, node: &Declaration) -> Self {
         match self {
-            Self::Sizes | Self::Operations if !node.has(Feature::Operations) => Self::Swarm,
+            Self::Backlog | Self::Sizes if node.lacks_commands() => Self::Swarm,
+            Self::Sizes if !node.has(Feature::Operations) => Self::Backlog,
+            Self::Operations if !node.has(Feature::Operations) => Self::Swarm,
             // These make timers fire early.
             Self::Reactive | Self::Explore | Self::Crashes if node.has_course_faults() => Self::Dense,
             Self::Crashes if node.lacks_persistence() => Self::Dense,

@@ -55,6 +55,7 @@
 //! | [`Host`] | what a node can do |
 //! | [`Declaration`] | name, version, a node's [`Feature`]s, its [`Convention`]s, and its [`Difference`]s from the Raft paper |
 //! | [`Implementation`] | a node type with its declaration, ready to run |
+//! | [`ensure`], [`Deadlines`] | what must hold after a call of your library |
 //! | [`Tampering`] | bugs to inject around your node, to see that the search finds them |
 //! | [`Actions`] | a host that only records, for unit tests and for async code |
 //!
@@ -64,9 +65,11 @@
 //! |---|---|
 //! | `node.rs`, `event.rs`, `host/` | the trait, what goes into a node, and what it can do |
 //! | `declaration/`, `abilities.rs` | what a node offers, and how it is run |
+//! | `postconditions.rs` | what an adapter demands of its library |
 //! | `server.rs`, `operations/` | what a server offers; the table of its client's operations |
 //! | `builtin/` | our own node behind the trait |
 //! | `guest/` | validates and completes the actions of other nodes, and adapts to their `conventions/` |
+//! | `watchdog/` | ends a node that does not return from an event |
 //! | `tampering.rs`, `transcript.rs` | bugs around any node; what a node got and answered |
 //!
 //! A new feature or convention needs its row in `declaration/mod.rs` and in `docs/node-protocol.md`, and its
@@ -84,12 +87,15 @@ mod implementation;
 mod node;
 #[doc(hidden)]
 pub mod operations;
+mod postconditions;
 mod registry;
 mod roles;
 mod server;
 mod tampering;
 #[doc(hidden)]
 pub mod transcript;
+#[doc(hidden)]
+pub mod watchdog;
 
 pub use declaration::{BUILTIN, Convention, Declaration, Feature, Program, Recognition, Setting};
 pub use event::{Event, Start, Ticks};
@@ -98,6 +104,7 @@ pub use implementation::{FileStore, Implementation, STORED_COPIES, STORED_LIST_M
 pub use node::Node;
 #[doc(hidden)]
 pub use operations::ClientOperation;
+pub use postconditions::{Deadlines, ensure};
 pub use registry::{find, register, registered};
 #[doc(hidden)]
 pub use roles::NodeRole;

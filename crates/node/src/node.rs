@@ -18,6 +18,7 @@ use core::fmt::Debug;
 ///   before you send as the leader, and persist or report an entry before you commit it.
 ///
 /// A panic crashes this node only, and violates the property `no_panic`. That event's actions are lost.
+/// An endless loop or an abort violates it too, but may end the whole process, with a replay line.
 pub trait Node: Send + Sized + 'static {
     /// A message between nodes. The simulator delays, drops and duplicates it, but never changes or
     /// serializes it. Reports show its `Debug` text.

@@ -15,7 +15,7 @@ use crate::unavailable::Unavailable;
 use crate::watcher::{self, WatchedRun};
 use seaworthy_checker::record::{MessageFacts, Note};
 use seaworthy_checker::violation::Facts;
-use seaworthy_node::Implementation;
+use seaworthy_node::{Implementation, watchdog};
 use seaworthy_outcome::Outcome;
 use seaworthy_scenario::{InvalidScenario, Scenario, Validator};
 use sim_core::Observer;
@@ -180,7 +180,9 @@ impl<'a> Run<'a> {
         let kinds = build::kinds(self.scenario, &self.implementations)?;
         let repeater = self.repeater(&kinds);
         let name = &self.scenario.name;
-        let watched = kinds.nodes.iter().any(|kind| kind.abilities().is_opaque).then(WatchedRun::begin);
+        let _seed = watchdog::Context::with_seed(self.seed);
+        let is_opaque = kinds.nodes.iter().any(|kind| kind.abilities().is_opaque);
+        let watched = (is_opaque || kinds.are_in_child_process()).then(|| WatchedRun::begin(is_opaque));
         let outcome = self.play(&kinds, &|driver| driver.set_repeater(repeater.clone()));
         if watched.is_some() && watcher::is_abandoned() {
             return Err(Unavailable::abandoned(name));

@@ -1,7 +1,8 @@
 //! Lets a caller see how far the slow runs of its thread have come, and abandon them.
 //!
-//! A server run can take minutes. Its watcher is called after each event, and may read the wall clock,
-//! because it decides nothing within the run: an abandoned run has no outcome, only an error.
+//! The run of a server, or of a node in a child process, can take minutes. Its watcher is called after each
+//! event, and may read the wall clock, because it decides nothing within the run: an abandoned run has no
+//! outcome, only an error.
 
 use core::cell::Cell;
 use sim_core::VirtualTime;
@@ -16,7 +17,7 @@ pub struct Position {
     pub now: VirtualTime,
 }
 
-/// Watches the runs of opaque nodes.
+/// Watches the runs of opaque nodes. It can also abandon those of nodes in a child process.
 #[derive(Clone, Default)]
 pub struct Watcher {
     show: Option<Arc<dyn Fn(Option<Position>) + Send + Sync>>,
@@ -31,6 +32,8 @@ pub struct Watching(Watcher);
 enum State {
     Unwatched,
     Watched,
+    /// It can be abandoned, but its position is not shown.
+    Hidden,
     Abandoned,
 }
 
@@ -75,18 +78,23 @@ fn with_watcher<T>(call: impl FnOnce(&Watcher) -> T) -> T {
 }
 
 /// The time during which the thread makes a run that is watched.
-pub(crate) struct WatchedRun(State);
+pub(crate) struct WatchedRun {
+    outer: State,
+    is_shown: bool,
+}
 
 impl WatchedRun {
-    pub(crate) fn begin() -> Self {
-        Self(STATE.replace(State::Watched))
+    pub(crate) fn begin(is_shown: bool) -> Self {
+        Self { outer: STATE.replace(if is_shown { State::Watched } else { State::Hidden }), is_shown }
     }
 }
 
 impl Drop for WatchedRun {
     fn drop(&mut self) {
-        STATE.set(self.0);
-        with_watcher(|watcher| watcher.show.as_ref().map(|show| show(None)));
+        STATE.set(self.outer);
+        if self.is_shown {
+            with_watcher(|watcher| watcher.show.as_ref().map(|show| show(None)));
+        }
     }
 }
 
@@ -102,7 +110,9 @@ pub(crate) fn is_abandoned() -> bool {
 #[inline(never)]
 pub(crate) fn report(position: Position) -> bool {
     with_watcher(|Watcher { show, abandons }| {
-        if let Some(show) = show {
+        if let Some(show) = show
+            && STATE.get() != State::Hidden
+        {
             show(Some(position));
         }
         if abandons.as_ref().is_some_and(|is_due| is_due()) {

@@ -43,6 +43,12 @@ pub struct Live {
     /// How long the leader must stay. Default: ten times the shortest election timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stable_for: Option<Span>,
+    /// Whether all nodes must apply the leader's log before the check proposes its command, which could
+    /// repair a stalled cluster. It applies once the leader has an entry of its own term. Servers ignore it.
+    /// Default: false.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    #[schemars(extend("examples" = [true]))]
+    pub agree_first: bool,
     /// Whether the cluster must then serve each kind of request that its nodes declare: reads, a forwarded
     /// command, membership changes, and a transfer. Servers ignore it. Default: false.
     #[serde(skip_serializing_if = "core::ops::Not::not")]

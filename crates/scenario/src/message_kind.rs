@@ -14,6 +14,8 @@ pub struct MessageKind(u8);
 impl MessageKind {
     /// The request that carries entries, or a heartbeat.
     pub const APPEND_ENTRIES: Self = Self(2);
+    /// The response to that request.
+    pub const APPEND_ENTRIES_RESPONSE: Self = Self(3);
     /// The request that carries a chunk of a snapshot.
     pub const INSTALL_SNAPSHOT: Self = Self(6);
 
@@ -69,6 +71,7 @@ mod tests {
     #[test]
     fn the_constants_have_their_names() {
         assert_eq!(MessageKind::APPEND_ENTRIES.name(), "AppendEntries");
+        assert_eq!(MessageKind::APPEND_ENTRIES_RESPONSE.name(), "AppendEntriesResponse");
         assert_eq!(MessageKind::INSTALL_SNAPSHOT.name(), "InstallSnapshot");
     }
 }

@@ -3,7 +3,7 @@
 use seaworthy::node::{Declaration, Start};
 
 /// Each setting with its values, the default first.
-const SETTINGS: [(&str, &[&str]); 14] = [
+const SETTINGS: [(&str, &[&str]); 17] = [
     ("batch_append", &["off", "on"]),
     ("skip_bcast_commit", &["off", "on"]),
     ("max_committed_size_per_ready", &["unlimited", "0", "100"]),
@@ -18,6 +18,9 @@ const SETTINGS: [(&str, &[&str]); 14] = [
     ("entries", &["cached", "fetched"]),
     ("snapshots", &["usable", "latest"]),
     ("snapshot_status", &["at_once", "late", "failing"]),
+    ("timers", &["host", "ticks"]),
+    ("context", &["empty", "set"]),
+    ("commit_groups", &["on_request", "after_changes"]),
 ];
 
 /// Adds the settings to a declaration.
@@ -72,6 +75,12 @@ pub struct Choices {
     /// Whether the storage also returns a snapshot from before the follower joined.
     pub sends_any_snapshot: bool,
     pub snapshot_reports: SnapshotReports,
+    /// Whether the crate counts its ticks itself; see `timers.rs`.
+    pub counts_ticks: bool,
+    /// Whether every proposal has a context.
+    pub sets_context: bool,
+    /// Whether a leader assigns commit groups after each configuration change.
+    pub regroups: bool,
 }
 
 impl Choices {
@@ -102,6 +111,9 @@ impl Choices {
                 "failing" => SnapshotReports::Failing,
                 _ => SnapshotReports::AtOnce,
             },
+            counts_ticks: value("timers") == "ticks",
+            sets_context: value("context") == "set",
+            regroups: value("commit_groups") == "after_changes",
         }
     }
 }

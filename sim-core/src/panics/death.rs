@@ -30,6 +30,8 @@ pub enum DeathKind {
     Disconnected,
     /// It needs more than the simulator or this machine offers. That is an error of the tool.
     Unsupported,
+    /// A call of its library did not have the effect that its adapter demands.
+    Postcondition,
 }
 
 impl DeathKind {

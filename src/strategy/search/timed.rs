@@ -14,7 +14,7 @@ use crate::strategy::seeds::rng_of;
 use crate::testing::case::TestCase;
 use crate::testing::failure::{Failure, warn_of_provisional_verdict};
 use crate::testing::replay::Source;
-use crate::testing::{FOLDER, environment, used_seeds};
+use crate::testing::{FOLDER, environment, runaway, used_seeds};
 use core::cell::Cell;
 use core::panic::Location;
 use core::time::Duration;
@@ -107,6 +107,9 @@ impl<M> Search<M> {
             error: Cell::new(None),
         };
         let mut results = CampaignResults::new(campaign.clone(), None);
+        let command = self.builder.settings.case.command.clone();
+        let _watched =
+            runaway::watch_with(command, |command, run| command.with_seed(run.unwrap_or_default()));
         let ended = plan.run(&mut results, &test);
         if let Some(scenario) = test.invalid.take() {
             // From here, the message names the line of the test.
@@ -197,6 +200,7 @@ impl<M> FrontEnd for Test<'_, M> {
 
     fn inspect(&self, EndedRun { drawn, outcome, recordings, .. }: EndedRun<'_>) -> Flow {
         let case = case_of(drawn);
+        let _watched = runaway::watch(&case, Source::Seed(drawn.seed), drawn.scenario);
         let failure = self.begin_case(drawn, &case, recordings.clone());
         let Err(error) = conclude_ended(&failure, outcome) else { return Flow::Continue };
         self.error.set(Some(error));

@@ -75,6 +75,7 @@ impl<M> Cluster<M> {
         let validated = self.validator.add_client(&name);
         self.accept(validated);
 
+        let _watched = self.watch();
         if self.recorder_mut().add_client(&name).is_err() {
             self.conclude();
         }

@@ -21,6 +21,7 @@ use super::view::{NodeView, View};
 use super::warnings;
 use crate::execute::{Outcome, Recorder, build, step_skip_reason};
 use crate::scenario::{Scenario, Target, Validator, WITHIN_DEFAULT};
+use crate::testing::runaway;
 use core::fmt;
 use core::marker::PhantomData;
 use core::ops::Range;
@@ -91,6 +92,7 @@ impl<M> Cluster<M> {
 
         let registration = Registration::new(Location::caller(), scenario.seed.0);
         let draws = RandomStream::new(scenario.seed.0, "test", 0);
+        let _watched = runaway::watch(&case, registration.source(), &scenario);
         let recorder = match Recorder::start(scenario) {
             Ok(recorder) => recorder,
             Err(error) => panic!("{error}"),
@@ -137,6 +139,7 @@ impl<M> Cluster<M> {
             self.refuse(format_args!("`{}` cannot run: {reason}", step.verb()));
         }
 
+        let _watched = self.watch();
         if self.recorder_mut().step(step).is_err() {
             self.conclude();
         }
@@ -208,6 +211,12 @@ impl<M> Cluster<M> {
         self.recorder.as_mut().expect(IS_OVER)
     }
 
+    /// Tells the watchdog how to replay this cluster, while the result lives.
+    #[track_caller]
+    fn watch(&self) -> impl Sized + use<M> {
+        runaway::watch(&self.case, self.registration.source(), self.recorder().scenario())
+    }
+
     #[track_caller]
     fn target(&mut self, nodes: impl IntoNodes) -> Target {
         self.accept(nodes.into_target())
@@ -247,6 +256,7 @@ impl<M> Cluster<M> {
         }
 
         let Some(recorder) = self.recorder.take() else { return };
+        let _watched = runaway::watch(&self.case, self.registration.source(), recorder.scenario());
         let has_ended = recorder.has_ended();
         let (scenario, outcome) = recorder.try_finish();
         let run = self.ended(scenario);

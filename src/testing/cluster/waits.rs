@@ -114,6 +114,7 @@ impl<M> Cluster<M> {
             self.accept(validated);
         }
 
+        let _watched = self.watch();
         match self.recorder_mut().advance_until(within, &mut |cluster| holds(&View::new(*cluster))) {
             Ok(has_held) => has_held,
             Err(_) => {

@@ -19,13 +19,42 @@ pub(super) struct Selection {
     pub(super) has_harness: bool,
 }
 
+/// What a thread shows about its test.
+#[derive(Debug)]
+pub(in crate::testing) struct TestThread {
+    path: Option<String>,
+    is_main: bool,
+    /// Only printing it takes time.
+    frames: Backtrace,
+}
+
+impl TestThread {
+    pub(super) fn current() -> Self {
+        let frames = Backtrace::force_capture();
+        Self { path: environment::test_path(), is_main: environment::is_main_thread(), frames }
+    }
+
+    /// Returns whether the harness has not started this thread, so that its name is not that of a test.
+    /// Returns false if the program has no symbols to show that.
+    fn is_started_by_test(&self) -> bool {
+        let frames = self.frames.to_string();
+        // The standard library and the harness both begin a thread with a function of this name.
+        frames.contains("::__rust_begin_short_backtrace")
+            && !frames.contains(" test::__rust_begin_short_backtrace")
+    }
+}
+
 impl Selection {
     pub(super) fn of_this_test() -> Self {
+        Self::of_thread(&TestThread::current())
+    }
+
+    pub(super) fn of_thread(thread: &TestThread) -> Self {
         let mut selection = Self::of_arguments(arguments());
-        if selection.test.is_none() && !is_started_by_test() {
-            selection.test = environment::test_path();
+        if selection.test.is_none() && !thread.is_started_by_test() {
+            selection.test.clone_from(&thread.path);
         }
-        selection.has_harness = !environment::is_main_thread();
+        selection.has_harness = !thread.is_main;
         selection
     }
 
@@ -60,15 +89,6 @@ fn arguments() -> impl Iterator<Item = String> {
 /// Returns whether the user has asked for exactly one test. nextest and proptest's `fork` always do that.
 pub(in crate::testing) fn is_only_test() -> bool {
     Selection::of_arguments(arguments()).test.is_some() && !environment::may_time_out()
-}
-
-/// Returns whether the harness has not started this thread, so that its name is not that of a test.
-/// Returns false if the program has no symbols to show that.
-fn is_started_by_test() -> bool {
-    let frames = Backtrace::force_capture().to_string();
-    // The standard library and the harness both begin a thread with a function of this name.
-    frames.contains("::__rust_begin_short_backtrace")
-        && !frames.contains(" test::__rust_begin_short_backtrace")
 }
 
 #[cfg(test)]

@@ -8,25 +8,36 @@ mod harness;
 mod manifest;
 mod usual_features;
 
-pub(super) use harness::is_only_test;
+pub(super) use harness::{TestThread, is_only_test};
 
+use super::RunningTest;
 use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
 use crate::report::{Shell, Tool, Variables, argument, quoted};
 use crate::scenario::Seed;
 use build::Build;
 use harness::Selection;
 use std::path::Path;
+use std::sync::Arc;
 
 /// The command that runs the current test again.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestCommand {
     /// The variables that the test depends on.
     variables: Variables,
+    /// The thread of the test, if another one may write the line.
+    thread: Option<Arc<TestThread>>,
 }
 
 impl TestCommand {
     pub(super) fn set(&mut self, name: &str, value: &str) {
         self.variables.append(name, value);
+    }
+
+    /// Lets another thread write the line of the current test.
+    pub(super) fn for_any_thread(self) -> Self {
+        let thread =
+            RunningTest::with(|test| Arc::clone(test.thread.get_or_init(|| TestThread::current().into())));
+        Self { thread: Some(thread), ..self }
     }
 
     /// Adds the run that the line must give.
@@ -59,7 +70,7 @@ impl TestCommand {
     /// Returns the line that runs the whole test.
     pub(super) fn line(&self) -> String {
         let build = Build::of_this_program();
-        let selection = Selection::of_this_test();
+        let selection = self.thread.as_deref().map_or_else(Selection::of_this_test, Selection::of_thread);
         if let Some(test) = &selection.test
             && environment::is_under_nextest()
         {

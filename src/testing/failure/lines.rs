@@ -5,6 +5,7 @@ use crate::capsule::{Capsule, RustTest};
 use crate::execute::Outcome;
 use crate::report::{Replay, Tool, argument};
 use crate::scenario::Seed;
+use crate::testing::case::TestCase;
 use crate::testing::command::{TestCommand, arguments_for};
 use crate::testing::environment::{self, FILE, NamedRun, TRIAL};
 use crate::testing::replay::Source;
@@ -56,17 +57,7 @@ impl Failure<'_> {
     }
 
     fn command(&self) -> TestCommand {
-        let mut command = self.case.command.clone();
-        if let Some(trial) = &self.case.trial {
-            command.set(TRIAL, &trial.to_string());
-        }
-        // A search skips the copies of a replayed case. Only proptest can skip those of other tests.
-        if self.seed_outside_search().is_some() && used_seeds::is_drawn() {
-            command.set("PROPTEST_CASES", "1");
-            // By default, proptest takes four steps of shrinking for each case, and runs 256 cases.
-            command.set("PROPTEST_MAX_SHRINK_ITERS", "1024");
-        }
-        command
+        command_for(self.case, self.source)
     }
 
     /// Returns the lines that explain and debug the run in a file.
@@ -114,6 +105,21 @@ impl Failure<'_> {
     const fn seed_outside_search(&self) -> Option<u64> {
         if self.case.search_scope.is_some() { None } else { self.seed() }
     }
+}
+
+/// Returns the command for a run of a case, without its seed or its file.
+pub(in crate::testing) fn command_for(case: &TestCase, source: Source) -> TestCommand {
+    let mut command = case.command.clone();
+    if let Some(trial) = &case.trial {
+        command.set(TRIAL, &trial.to_string());
+    }
+    // A search skips the copies of a replayed case. Only proptest can skip those of other tests.
+    if matches!(source, Source::Seed(_)) && case.search_scope.is_none() && used_seeds::is_drawn() {
+        command.set("PROPTEST_CASES", "1");
+        // By default, proptest takes four steps of shrinking for each case, and runs 256 cases.
+        command.set("PROPTEST_MAX_SHRINK_ITERS", "1024");
+    }
+    command
 }
 
 pub(super) fn program() -> Replay {

@@ -22,6 +22,7 @@ use crate::violation::{Facts, Property, RuleId, Violation};
 use core::cell::OnceCell;
 use core::fmt::Display;
 use core::panic::Location;
+pub(super) use lines::command_for;
 use lines::program;
 use seaworthy_failure::determinism::needs_replay;
 use seaworthy_failure::recordings::Recordings;

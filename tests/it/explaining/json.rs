@@ -3,7 +3,7 @@
 use crate::support::{printed, root};
 use serde_json::Value;
 
-const CAPSULE: &str = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
+const CAPSULE: &str = "tests/capsules/durable_vote-79a2c07a84f66631.json";
 
 fn document(arguments: &str) -> Value {
     let json = printed(root(), &format!("{arguments} --format json"), 0);

@@ -25,7 +25,9 @@ fn each_node_is_checked_by_its_own_declaration() {
     assert_eq!(outcome.verdict, Verdict::Passed, "{:?}", outcome.violations);
     assert_eq!(outcome, run().run().unwrap());
     let Some(Directive::Rules(nodes)) = Directive::of(&records[0].1) else { panic!("{:?}", records[0]) };
-    let rules = nodes.iter().map(|node| (node.differences.late_sends, node.send_limits.is_some()));
+    let rules = nodes
+        .iter()
+        .map(|node| (node.differences.late_sends, node.send_limits.is_some_and(|it| it.overdue.nanos() > 0)));
     assert_eq!(rules.collect::<Vec<_>>(), [(false, true), (true, false), (false, true)]);
 }
 

@@ -13,13 +13,16 @@ mod invalid_actions;
 mod legal;
 mod mixed;
 mod own;
+mod postconditions;
 mod promises;
 #[path = "../../../examples/small-raft/src/raft.rs"]
 mod raft;
+mod repetition;
 mod reports;
 mod search;
 mod service;
 mod slow_start;
+mod stalls;
 mod upgrades;
 mod wrapped;
 

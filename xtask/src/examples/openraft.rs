@@ -16,9 +16,10 @@ pub(super) fn program<'a>(job: &'a Job) -> Result<Program<'a>> {
 pub(crate) fn check(job: &Job) -> Result<()> {
     let program = program(job)?;
     let findings = program.shows_findings("openraft")?;
-    // Unequal election timeouts have no guard, and one scenario needs a leader that is restored.
+    // Unequal election timeouts and early confirmations of reads have no guard, and one scenario needs a
+    // leader that is restored.
     let prevented = program.with_node("openraft").prevented_findings("openraft")?;
-    ensure!(prevented + 2 == findings, "a guard does not prevent its finding");
+    ensure!(prevented + 3 == findings, "a guard does not prevent its finding");
 
     // Any step can violate `expectation`. These findings must get as far as their last one.
     for (finding, text) in [

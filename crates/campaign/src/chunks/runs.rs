@@ -13,6 +13,7 @@ use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
+use seaworthy_node::watchdog;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario, Seed};
 
@@ -163,9 +164,15 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Makes the run with this number, unless the front end rejects its scenario.
     pub(super) fn make_run(&self, number: u64, unwanted: &Unwanted) -> Result<MadeRun, Unavailable> {
         let Search { plan, clock, abilities, .. } = self.search;
-        let _watching = clock.abandon_if_unwanted(unwanted);
+        // The time limit lets the run of a library end, because its chunk may have no other.
+        let _watching = if abilities.is_opaque {
+            clock.abandon_if_unwanted(unwanted)
+        } else {
+            clock.abandon_when(Clock::is_over)
+        };
         let watch = Watch::start();
         let seed = plan.seed_of(number);
+        let _seed = watchdog::Context::with_seed(seed);
         let (drawn, limits) = self.front_end.draw(seed);
         let scenario = self.front_end.prepare(seed, drawn)?;
         let recordings = Recordings::default();
@@ -202,7 +209,8 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
 
     fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {
         let MadeRun { scenario, limits, outcome, recordings, states, points, .. } = run;
-        let _watching = self.search.clock.abandon_when(Clock::abandons_runs);
+        let is_due = if self.search.abilities.is_opaque { Clock::abandons_runs } else { Clock::is_over };
+        let _watching = self.search.clock.abandon_when(is_due);
         let seed = self.search.plan.seed_of(number);
         let note_error =
             |error: &_| self.note_error(DrawnRun { seed, trial: None, scenario: &scenario }, error);

@@ -3,6 +3,7 @@
 use seaworthy_failure::campaign_results::Campaign;
 use seaworthy_failure::replay::Overrides;
 use seaworthy_fuzz::{LIMITS, Strategy, draw_by, draw_for, limits_for};
+use seaworthy_node::watchdog;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
 
@@ -26,6 +27,8 @@ pub fn scenario_of(campaign: &Campaign, strategy: Strategy, seed: u64) -> (Scena
         strict: campaign.strict,
     };
     if campaign.scenario.is_none() {
+        // A strategy may run the nodes to complete its scenario.
+        let _seed = watchdog::Context::with_seed(seed);
         return (overrides.complete(scenario, strategy, seed), limits);
     }
     overrides.apply(&mut scenario);

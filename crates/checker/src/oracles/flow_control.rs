@@ -15,7 +15,7 @@ use super::{MessageLimits, SendLimits, Violations};
 use crate::cluster_state::ClusterState;
 use crate::record::MessageFacts;
 use crate::violation::{Data, Facts, Limit, Property};
-use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
+use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
 use std::collections::VecDeque;
 
 /// How often in a term a leader may repeat data to a follower without a reason.
@@ -168,6 +168,10 @@ impl FlowControl {
                 limit,
                 max,
             });
+        }
+
+        if limits.overdue == Span::ZERO {
+            return violations.count_check(Property::InFlightLimit);
         }
 
         let Some(stream) = self.stream(to, facts.term()) else { return };

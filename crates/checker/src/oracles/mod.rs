@@ -5,6 +5,8 @@
 //! all oracles and shows each record only to those that it concerns. Tests compare each safety oracle with a
 //! slow, obvious version in `reference`.
 //!
+//! `specification/` checks each step of a node against Raft's rules, whether or not harm follows.
+//!
 //! **Before or after the change.** What a record removes is visible only before the cluster state takes it
 //! in; what a node became is visible only afterwards. Each oracle names its [`Moment`]s. The committed log is
 //! extended last.
@@ -79,6 +81,7 @@ mod random_history;
 mod read_safety;
 mod service_calls;
 mod snapshot_consistency;
+mod specification;
 mod state_machine_safety;
 mod state_order;
 #[doc(hidden)]
@@ -89,7 +92,7 @@ pub use committed_log::{Applied, Committed, CommittedLog};
 pub(crate) use judge::Converter;
 pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
-pub use seaworthy_record::raft::{MessageLimits, SendLimits};
+pub use seaworthy_record::raft::{MessageLimits, Protocol, SendLimits, Shown, WithoutQuorum};
 pub use seaworthy_record::{Lack, Needs, Reports};
 pub use violations::Violations;
 

@@ -8,6 +8,8 @@
 //!   waived, notes are dropped.
 //! - To the tolerated violations, if the property is waived. These fail no run.
 //! - To the violations, otherwise.
+//!
+//! The first broken rule of a step is kept apart: see [`Violations::defer`].
 
 use crate::violation::{Facts, Necessity, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};
@@ -20,6 +22,8 @@ pub(super) type Check = Result<(), Box<Facts>>;
 #[derive(Clone, Debug)]
 pub struct Violations {
     violations: Vec<Violation>,
+    /// The first broken rule of a step.
+    deferred: Option<Box<Violation>>,
     /// The first violation of each property after its waiver.
     tolerated: Vec<Violation>,
     /// The first harmless breach of each rule by a lenient node.
@@ -46,6 +50,7 @@ impl Default for Violations {
         let checks = [0; Property::ALL.len()];
         Self {
             violations,
+            deferred: None,
             tolerated,
             notes,
             lenient,
@@ -64,6 +69,7 @@ impl Hash for Violations {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let Self {
             violations: _,
+            deferred: _,
             tolerated: _,
             notes: _,
             lenient: _,
@@ -242,6 +248,22 @@ impl Violations {
         } else if self.wants_note(facts.rule_id()) {
             self.notes.push(Violation::of(facts, stamp, node));
         }
+    }
+
+    /// Reports that a node has broken a rule of its step. That fails the run, but does not end it: harm that
+    /// follows tells more, and a stored failure must keep its signature. After a waiver, the breach may come
+    /// from the fault, and is dropped.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn defer(&mut self, stamp: Stamp, node: ProcessId, facts: Facts) {
+        if self.deferred.is_none() && !self.is_waived(facts.rule_id().property()) {
+            self.deferred = Some(Box::new(Violation::of(facts, stamp, Some(node))));
+        }
+    }
+
+    /// Returns the first broken rule of a step.
+    pub(super) fn deferred(&self) -> Option<&Violation> {
+        self.deferred.as_deref()
     }
 
     /// Keeps a note that the runner has made.

@@ -33,7 +33,8 @@ pub(crate) struct NodeArgs {
     #[arg(long, value_name = "FILE", help_heading = "Raft implementation")]
     #[arg(conflicts_with_all = ["node_command", "go", "lab", "node_timeout"])]
     pub(crate) use_files: Option<PathBuf>,
-    /// Time limit for each answer of a node's command [default: 1s]
+    /// Time limit for each event of a node [default: 1s for a command; 10s of processor time for a Rust
+    /// adapter]
     #[arg(long, value_name = "DURATION", help_heading = "Raft implementation")]
     #[arg(value_parser = timeout)]
     pub(crate) node_timeout: Option<Span>,

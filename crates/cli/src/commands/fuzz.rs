@@ -4,7 +4,7 @@ use crate::args::{Fuzz, SeedRange};
 use crate::code_coverage::{CodeCoverage, Profile};
 use crate::conclusion::Warning;
 use crate::conclusion::campaign::{self, CampaignConclusion, Extent, Measured, Searched, find_canary};
-use crate::context::Context;
+use crate::context::{Context, replay_by_repeating, replay_by_seed};
 use crate::failures::kind::Examination;
 use crate::failures::provisional::{Announcer, Saving};
 use crate::input::files;
@@ -75,6 +75,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
 
     let mut campaign = define(args, seed, range.as_ref(), scenario, &nodes)?;
     let usual_time = set_pace(&mut campaign, args)?;
+    let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
+    let searching = replay_by_seed(replay.clone());
     check_first_run(&campaign, args.strategy, seed)?;
     if let Some(baseline) = &baseline {
         baseline.check(&campaign)?;
@@ -134,13 +136,18 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let mut on_progress =
         |Count { runs, trials, failed }| line.at(runs, campaign.has_trials.then_some(trials), failed);
     on_progress(Count { runs: earlier_runs, trials: results.trials(), failed: 0 });
-    let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
     let saving = Saving { args: &args.report, replay: replay.clone() };
     let announcer = Announcer::new(progress.line(), Some(saving), output);
     let announce = &|failure: NewFailure<'_>| announcer.announce(failure);
     let ended =
         sim_core::catch(|| Ok(threaded.run(&mut results, file, stray, watch, &mut on_progress, announce)?));
     drop(progress);
+    drop(searching);
+    // No seed gives the runs that examine a failure.
+    let lacks_seed = args.seed.is_none() && !matches!(plan.seeds, Seeds::CountedFrom(_));
+    let further = if lacks_seed { vec!["--seed".to_string(), Seed(seed).to_string()] } else { Vec::new() };
+    let _examining = replay_by_repeating(further);
+
     // No error drops the failures before it, not even a bug of ours.
     let has_failed = || results.failed().any(|run| !plan.accepted.accepts(run));
     let (SavedSummary { summary, write_error, set_aside }, error) =

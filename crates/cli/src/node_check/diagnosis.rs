@@ -88,7 +88,9 @@ impl Suspect<'_> {
             Facts::CommitBeyondLog { .. } if self.written() == 0 => Mistake::NotPersisted,
             Facts::CommitWithoutQuorum { .. } | Facts::CommitWithoutLeader { .. } => Mistake::EarlyCommit,
             Facts::AnnouncedUncommitted { index, .. } if index > self.written() => Mistake::Described,
-            Facts::AnnouncedUncommitted { commit, .. } => self.skipped(commit + 1),
+            Facts::AnnouncedUncommitted { commit, .. } | Facts::CommitNotFollowed { commit, .. } => {
+                self.skipped(commit + 1)
+            }
             Facts::AppliedOutOfOrder { index, next } if index > next => self.skipped(next),
             Facts::AppliedOutOfOrder { index: 1.., .. } | Facts::AppliedUncommitted { .. } => {
                 Mistake::NotApplied
@@ -100,6 +102,7 @@ impl Suspect<'_> {
             _ => match violation.property {
                 Property::ConfigSafety => Mistake::Configuration,
                 Property::SnapshotConsistency => Mistake::Snapshot,
+                Property::Conformance => Mistake::Unsafe,
                 _ if self.life.start.durable.hard.term.0 > 0 => Mistake::NotRestored,
                 _ => Mistake::Unsafe,
             },

@@ -188,10 +188,22 @@ impl<'a> Nodes<'a> {
             nodes.add_previous(args, previous, output)?;
         }
 
-        if timeout.is_some() && context.node_program().is_none() {
-            let message =
-                "--node-timeout needs --node-command, or a --node that has a command in the project file";
-            return Err(Failure::new(Exit::Usage, message));
+        if let Some(timeout) = timeout
+            && context.node_program().is_none()
+        {
+            let node = nodes.chosen.as_ref().map(Implementation::declaration);
+            if node.is_none_or(|node| {
+                node.name() == BUILTIN || node.abilities().is_costly || node.abilities().is_opaque
+            }) {
+                let message = "--node-timeout needs --node-command, a --node that has a command in the \
+                               project file, or a Rust adapter";
+                return Err(Failure::new(Exit::Usage, message));
+            }
+            context.limit_events(timeout);
+            if args.node.is_none() && args.previous.is_none() {
+                // A file may still name its own node.
+                nodes.chosen = None;
+            }
         }
         Ok(nodes)
     }

@@ -8,6 +8,7 @@ pub(crate) mod junit;
 pub(crate) mod output_paths;
 pub(crate) mod pages;
 pub(crate) mod play;
+pub(crate) mod runaway;
 pub(crate) mod seeds;
 pub(crate) mod strace;
 pub(crate) mod suite;

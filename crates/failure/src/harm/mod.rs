@@ -15,7 +15,7 @@ mod search;
 use crate::capsule::Capsule;
 use crate::cost::Meter;
 use search::Search;
-use seaworthy_checker::violation::{Property, RuleId, Violation};
+use seaworthy_checker::violation::{Necessity, Property, RuleId, Violation};
 use seaworthy_runner::{Outcome, Unavailable};
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
@@ -96,7 +96,9 @@ pub fn is_worth_a_search(capsule: &Capsule) -> bool {
                     | RuleId::ExecutedTwice
             )
         );
-    is_about_safety(property) && !is_impact && capsule.scenario.check_only.is_empty()
+    let costs_only_service = property == Property::Conformance
+        && capsule.violation.rule_id().is_some_and(|rule| rule.necessity() != Necessity::Safety);
+    is_about_safety(property) && !costs_only_service && !is_impact && capsule.scenario.check_only.is_empty()
 }
 
 fn is_about_safety(property: Property) -> bool {

@@ -10,6 +10,7 @@ pub use queue::{Ending, Queue, Report, Task};
 pub use series::{Next, Series, Unwanted, complete};
 
 use core::convert::Infallible;
+use seaworthy_node::watchdog;
 use seaworthy_runner::Watcher;
 use std::collections::BTreeMap;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError, mpsc};
@@ -59,8 +60,10 @@ where
         for _ in 0..jobs {
             let sender = sender.clone();
             let watcher = Watcher::current();
+            let context = watchdog::Context::current();
             scope.spawn(move || {
                 let _watching = watcher.install();
+                let _context = context.install();
                 let _stops = StopsWhenDropped(shared);
                 shared.work(series, &sender);
             });

@@ -2,7 +2,7 @@
 //! in it is random, so each branch releases all messages and timers after one of the steps.
 
 use super::{BRANCHES, BRANCHES_PROOF, Budget, Moment, PointOfNoReturn, Stop};
-use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record};
+use seaworthy_checker::record::{BEGINNINGS, Directive, MessageFacts, Note, Record};
 use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Reseed, Run, Unavailable};
@@ -36,7 +36,9 @@ struct FirstAfter {
 
 impl Observer<MessageFacts, Note> for FirstAfter {
     fn observe(&mut self, stamp: Stamp, record: &Record) {
-        if stamp.number > self.records {
+        // Such a record comes before what its step causes.
+        let announces = matches!(Directive::of(record), Some(Directive::Intervention { .. }));
+        if stamp.number > self.records && !announces {
             self.any.get_or_insert(stamp);
             if BEGINNINGS.contains(&record.kind()) {
                 self.event.get_or_insert(stamp);

@@ -46,12 +46,17 @@ use plan::Plan;
 use recorded::Recorded;
 use reducer::{Cause, Reducer};
 use seaworthy_checker::violation::Property;
+use seaworthy_node::watchdog;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Expect, Origin, Scenario, Seed};
+use seaworthy_text::escaped;
 use serde::{Deserialize, Serialize};
 use sim_core::{Span, VirtualTime};
 use std::sync::Arc;
+
+/// The fewest election timeouts that a candidate gets for its liveness check.
+const LIVENESS_ROUNDS_MIN: u64 = 20;
 
 /// The lowest number of events after which a candidate first counts as a livelock. With fewer, an ordinary
 /// run could be mistaken for one.
@@ -163,6 +168,7 @@ pub(crate) fn shrink_within(
     let mut scenario = Scenario { seed: Seed(seed), expect: Expect::Pass, ..scenario.clone() };
     let run = Recorded::read(&scenario, seed, limits, recordings)?;
     let Some(violation) = run.outcome.violation() else { return Ok(None) };
+    let _shrinking = watchdog::Context::shrinking(&escaped(&violation.first_line()));
 
     // A busy server may need its own limit, or its candidates would end as floods.
     let events_max = if abilities(&scenario).is_opaque { Limits::chosen_by(&scenario) } else { None };
@@ -201,9 +207,10 @@ pub(crate) fn shrink_within(
         && let Some(ending) = run.outcome.ending
     {
         // Stuck clusters are the costly candidates. An eighth of the time limit still allows about fifty
-        // election rounds.
-        reducer.liveness_limit =
-            Some(Span::from_nanos(run.outcome.at.nanos().saturating_sub(ending.at.nanos()) / 8));
+        // election rounds. A check that a repetition has ended is that short already.
+        let waited = run.outcome.at.nanos().saturating_sub(ending.at.nanos());
+        let least = scenario.raft.election_timeout.1.times(LIVENESS_ROUNDS_MIN).nanos().min(waited);
+        reducer.liveness_limit = Some(Span::from_nanos(least.max(waited / 8)));
     }
 
     original.shortest(&mut reducer, Scenario { events_max, ..scenario }, run)

@@ -212,6 +212,7 @@ pub(crate) const fn of_strategy(strategy: Strategy) -> &'static [FaultKind] {
         | Strategy::Reactive
         | Strategy::Sizes
         | Strategy::Operations
-        | Strategy::Dense => &[],
+        | Strategy::Dense
+        | Strategy::Backlog => &[],
     }
 }

@@ -12,7 +12,7 @@ use crate::shares::Percent;
 use crate::swarm::work::if_led;
 use crate::timing::{self, Scale};
 use crate::walk::{for_each_step, retain_steps};
-use crate::{FaultKind, duration, fault_kinds, random_node, stream_for};
+use crate::{FaultKind, Strategy, backlog, duration, fault_kinds, random_node, stream_for};
 use seaworthy_node::{Declaration, Feature, Program, Storage};
 use seaworthy_scenario::{
     Administer, Connectivity, Core, Crash, CrashAt, Cut, Drill, End, Ends, Held, Hold, InitialMembers,
@@ -55,6 +55,9 @@ pub(crate) fn restrict(scenario: &mut Scenario, node: &Declaration) {
     }
     if node.has_course_faults() {
         retain_course_faults(scenario);
+    }
+    if Strategy::of_scenario(scenario) == Some(Strategy::Backlog) {
+        backlog::restrict(scenario, node);
     }
 }
 

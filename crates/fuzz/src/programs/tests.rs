@@ -114,10 +114,10 @@ fn a_program_gets_every_strategy_that_suits_it() {
     let usual = "swarm priority race aimed splice";
     assert_eq!(
         drawn(declaration(None, Feature::ALL)),
-        format!("{usual} reactive sizes operations crashes dense")
+        format!("{usual} reactive sizes operations crashes dense backlog")
     );
-    assert_eq!(drawn(declaration(None, &[])), format!("{usual} reactive crashes dense"));
-    assert_eq!(drawn(Declaration::new("lab", "1").with_program(lab)), format!("{usual} dense"));
+    assert_eq!(drawn(declaration(None, &[])), format!("{usual} reactive crashes dense backlog"));
+    assert_eq!(drawn(Declaration::new("lab", "1").with_program(lab)), format!("{usual} dense backlog"));
 }
 
 #[test]

@@ -205,7 +205,9 @@ impl Tally {
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
-        if !self.is_seen_inside() {
+        if self.is_seen_inside() {
+            add_to(&mut self.judged, Property::Conformance.name(), happened.steps_judged, is_first);
+        } else {
             for (property, count) in Property::OUTSIDE.into_iter().zip(outcome.outside_checks) {
                 add_to(&mut self.judged, property.name(), count, is_first);
             }

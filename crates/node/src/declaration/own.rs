@@ -24,7 +24,8 @@ impl Declaration {
     }
 
     /// Adds operations that an application may call at any time. The node gets each call as an
-    /// [`Event::Administer`]. A name has lower-case letters, digits and `_`.
+    /// [`Event::Administer`]. A name has lower-case letters, digits and `_`. State what must hold afterwards
+    /// with [`ensure`](crate::ensure) or [`Deadlines`](crate::Deadlines).
     #[must_use]
     pub fn with_operations(mut self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
         self.operations.extend(names.into_iter().map(Into::into));

@@ -46,6 +46,8 @@ pub struct Program {
     pub ends_heartbeats: bool,
     /// Whether each of its voters starts an election when it hears from no node.
     pub starts_elections: bool,
+    /// Whether it shows its term and its role after each step.
+    pub shows_status: bool,
     /// Whether it [may diverge](Abilities::may_diverge).
     pub may_diverge: bool,
     /// Whether its runs [share starts](Abilities::shares_starts).
@@ -125,6 +127,13 @@ impl Declaration {
     #[must_use]
     pub fn ends_heartbeats(&self) -> bool {
         self.program.as_ref().is_some_and(|program| program.ends_heartbeats)
+    }
+
+    /// Returns whether it is a program that [shows its status](Program::shows_status).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shows_status(&self) -> bool {
+        self.program.as_ref().is_some_and(|program| program.shows_status)
     }
 
     /// Returns whether [its voters start elections](Program::starts_elections) in time.

@@ -1,5 +1,6 @@
 //! Calls of a host as data.
 
+use crate::watchdog;
 use crate::{
     Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report, Snapshot, Term,
     TimeoutRange, Timer, Write,
@@ -98,86 +99,93 @@ impl<M> Actions<M> {
     pub(crate) const fn fork(&self) -> Self {
         Self { now: self.now, list: Vec::new(), last_write: self.last_write }
     }
+
+    #[inline]
+    fn record(&mut self, action: Action<M>) {
+        watchdog::count_host_call();
+        self.list.push(action);
+    }
 }
 
 /// Implements all of [`Host`] except `send` by recording in the [`Actions`] that `$actions` names.
 macro_rules! record_calls {
     ($this:ident => $actions:expr) => {
         fn now(&$this) -> LocalTime {
+            watchdog::count_clock_reading();
             $actions.now
         }
 
         fn persist(&mut $this, write: &Write) -> PersistId {
-            $actions.list.push(Action::Persist(write.clone()));
+            $actions.record(Action::Persist(write.clone()));
             $actions.last_write = $actions.last_write.next();
             $actions.last_write
         }
 
         fn set_metadata(&mut $this, bytes: &[u8]) {
-            $actions.list.push(Action::SetMetadata(Payload::new(bytes)));
+            $actions.record(Action::SetMetadata(Payload::new(bytes)));
         }
 
         fn set_entry_fields(&mut $this, index: LogIndex, bytes: &[u8]) {
-            $actions.list.push(Action::SetEntryFields(index, Payload::new(bytes)));
+            $actions.record(Action::SetEntryFields(index, Payload::new(bytes)));
         }
 
         fn set_timer(&mut $this, timer: Timer, range: TimeoutRange) {
-            $actions.list.push(Action::SetTimer(timer, range));
+            $actions.record(Action::SetTimer(timer, range));
         }
 
         fn rearm_timer(&mut $this, timer: Timer) {
-            $actions.list.push(Action::RearmTimer(timer));
+            $actions.record(Action::RearmTimer(timer));
         }
 
         fn cancel_timer(&mut $this, timer: Timer) {
-            $actions.list.push(Action::CancelTimer(timer));
+            $actions.record(Action::CancelTimer(timer));
         }
 
         fn apply(&mut $this, index: LogIndex, entry: &Entry) {
-            $actions.list.push(Action::Apply(index, entry.clone()));
+            $actions.record(Action::Apply(index, entry.clone()));
         }
 
         fn install(&mut $this, snapshot: &Arc<Snapshot>) {
-            $actions.list.push(Action::Install(Arc::clone(snapshot)));
+            $actions.record(Action::Install(Arc::clone(snapshot)));
         }
 
         fn request_snapshot(&mut $this) {
-            $actions.list.push(Action::RequestSnapshot);
+            $actions.record(Action::RequestSnapshot);
         }
 
         fn accept(&mut $this, index: LogIndex, term: Term) {
-            $actions.list.push(Action::Accept(index, term));
+            $actions.record(Action::Accept(index, term));
         }
 
         fn refuse(&mut $this, reason: Refusal) {
-            $actions.list.push(Action::Refuse(reason));
+            $actions.record(Action::Refuse(reason));
         }
 
         fn refuse_proposal(&mut $this, command: &Payload, reason: Refusal) {
-            $actions.list.push(Action::RefuseProposal(command.clone(), reason));
+            $actions.record(Action::RefuseProposal(command.clone(), reason));
         }
 
         fn forward(&mut $this, to: NodeId) {
-            $actions.list.push(Action::Forward(to));
+            $actions.record(Action::Forward(to));
         }
 
         fn serve_read(&mut $this, id: ReadId, index: LogIndex) {
-            $actions.list.push(Action::ServeRead(id, index));
+            $actions.record(Action::ServeRead(id, index));
         }
 
         fn refuse_read(&mut $this, id: ReadId) {
-            $actions.list.push(Action::RefuseRead(id));
+            $actions.record(Action::RefuseRead(id));
         }
 
         fn report(&mut $this, report: &Report) {
-            $actions.list.push(Action::Report(report.clone()));
+            $actions.record(Action::Report(report.clone()));
         }
     };
 }
 
 impl<M> Host<M> for Actions<M> {
     fn send(&mut self, to: NodeId, message: M) {
-        self.list.push(Action::Send(to, message));
+        self.record(Action::Send(to, message));
     }
 
     record_calls!(self => self);

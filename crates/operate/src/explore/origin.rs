@@ -66,6 +66,8 @@ impl Origin {
         let played = played.and_then(|()| hold_everything(&mut executor, &mut steps));
         let violation = verdict(&mut executor, played, true).err();
 
+        // The deadlines of these rules need time, which the search leaves out.
+        executor.driver.sim.observer_mut().judge.disable(Property::Conformance);
         let point = BranchPoint::of(&executor);
         drop(executor);
         scenario.steps.extend(steps);

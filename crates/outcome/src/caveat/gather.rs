@@ -55,6 +55,13 @@ pub fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator<Item =
     })
 }
 
+/// Returns which rules of a step are off, if any are.
+#[must_use]
+pub fn of_conformance(judge: &Judge) -> Option<Caveat> {
+    let because = judge.conformance_gap()?.to_string();
+    Some(Caveat::new(CaveatFacts::NotChecked { because }, &[]))
+}
+
 /// Returns the idle steps, and the `stop` that has ended the run.
 ///
 /// If a step follows that `stop`, the warning of this step stands for both.

@@ -59,6 +59,8 @@ pub struct RunStats {
     pub answers: u64,
     /// How often each property was checked, in the order of [`Judge::SAFETY`].
     pub judged: [u64; Judge::SAFETY.len()],
+    /// The number of messages that the rules of each step have checked.
+    pub steps_judged: u64,
     /// The number of client operations in the linearizability check.
     pub operations_judged: u64,
     /// The highest committed index at the end of the run, after the liveness check.

@@ -11,7 +11,7 @@ pub struct SendLimits {
     /// The number of unacknowledged bytes of commands at which it must stop.
     #[serde(with = "limit")]
     pub bytes: u64,
-    /// After how long it may repeat data without another reason.
+    /// After how long it may repeat data without another reason. With 0, it always may.
     pub overdue: Span,
     /// The limits of one message, if they are checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]

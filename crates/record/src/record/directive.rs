@@ -1,7 +1,7 @@
 //! What the runner tells the oracles. It does so only through records, so that a trace alone gives the
 //! verdict.
 
-use crate::raft::{Differences, DiskState, EventKind, Hash64, LogState, SendLimits, SnapshotFacts};
+use crate::raft::{Differences, DiskState, EventKind, Hash64, LogState, Protocol, SendLimits, SnapshotFacts};
 use crate::record::{Bytes, Recognition, StepResult};
 use crate::violation::{Facts, Property, Remarks, RuleId, Violation};
 use serde::{Deserialize, Serialize};
@@ -97,6 +97,20 @@ pub enum Directive {
         /// The follower.
         follower: ProcessId,
     },
+    /// A step does something to a node that no other record shows, and that changes what the node may do.
+    Intervention {
+        /// The node.
+        node: ProcessId,
+        /// What the step does.
+        kind: Intervention,
+    },
+    /// A step is about to propose a command, in a cluster that limits its uncommitted bytes.
+    CommandSize {
+        /// The hash of the command.
+        command: Hash64,
+        /// Its size.
+        bytes: u64,
+    },
     /// A step of the scenario is not done. Other steps have no such record.
     StepEnded {
         /// The path of the step: `steps[3].then[0]`.
@@ -121,6 +135,24 @@ pub enum Directive {
         #[serde(default, skip_serializing_if = "Remarks::is_empty")]
         remarks: Remarks,
     },
+}
+
+/// What a step does to a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Intervention {
+    /// It gives the node a reason to campaign or to step down: a request, an early timer or a report.
+    Prompt,
+    /// It asks the node to hand over its leadership.
+    Transfer,
+    /// It runs an operation of the implementation, which may do anything.
+    Operation,
+    /// It keeps the node's timers from firing.
+    HoldTimers,
+    /// It lets them run again.
+    ReleaseTimers,
+    /// It tells the node to stop.
+    Shutdown,
 }
 
 /// Why properties are waived.
@@ -206,6 +238,9 @@ pub struct NodeRules {
     pub differences: Differences,
     /// What it may send as the leader. `None` if its flow control is not checked.
     pub send_limits: Option<SendLimits>,
+    /// The variant of Raft that its steps must follow. `None` if they are not checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub protocol: Option<Protocol>,
     /// Whether it must keep only the rules that Raft [needs](crate::violation::Necessity). Other breaches are
     /// then notes.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
@@ -341,6 +376,8 @@ impl Encode for Directive {
                 digest.pair(3 | u64::from(node.0) << 8 | level << 24, waives);
             }
             Self::RepeatAllowed { follower } => digest.pair(4, follower.0.into()),
+            Self::Intervention { node, kind } => digest.pair(29 | (*kind as u64) << 8, node.0.into()),
+            Self::CommandSize { command: _, bytes } => digest.pair(30, *bytes),
             Self::StepEnded { step: _, result } => {
                 digest.word(15);
                 result.encode(digest);

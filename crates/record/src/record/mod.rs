@@ -25,7 +25,7 @@ pub mod wording;
 pub use crate::raft::{Effect, Hash64, Members, ReadKind, Refusal, Role, SnapshotFacts, Stream};
 pub use assertion::{Assertion, AssertionKind};
 pub use client::{Action, Bytes, Call, Outcome, Return};
-pub use directive::{Cause, Damage, Directive, InitialDisk, NodeRules};
+pub use directive::{Cause, Damage, Directive, InitialDisk, Intervention, NodeRules};
 pub use facts::{MESSAGE_KINDS, MessageFacts, Reply, STANDARD_KINDS};
 pub use kind_name::KindName;
 pub use log_line::{LogLine, Severity};

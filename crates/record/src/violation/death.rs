@@ -28,6 +28,9 @@ const fn death_words(kind: DeathKind) -> Option<(&'static str, [&'static str; 2]
         DeathKind::FailedTester => {
             ("panic: the tester ", ["fails the lab's tester, which ", "failed the lab's tester, which "])
         }
+        DeathKind::Postcondition => {
+            ("postcondition: ", ["breaks a postcondition: ", "broke a postcondition: "])
+        }
         _ => return None,
     })
 }
@@ -54,5 +57,11 @@ pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> Str
         // A logger panics with its message, and logs the error too.
         Some((before, line)) if line.contains(first_line(before)) => [verb, line].concat(),
         _ => [verb, detail].concat(),
+    }
+}
+
+impl From<&sim_core::PanicReport> for super::Facts {
+    fn from(report: &sim_core::PanicReport) -> Self {
+        Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
     }
 }

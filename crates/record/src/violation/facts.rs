@@ -4,18 +4,18 @@
 //!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
+use super::conformance::rules_with_conformance;
 use super::fields::Fields;
 use super::parts::Hindrance;
-use super::table::rules;
 use super::{
-    Anomaly, Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, Mark, Mismatch, Necessity, NodeAction,
-    Property, Quorum, RefusedWrite, Response, SecondLeader, Sighting, SnapshotSource,
+    Anomaly, Data, Detail, DiskVote, Goal, Kept, Limit, LogChange, LogEnd, Mark, Mismatch, Necessity,
+    NodeAction, Property, Quorum, RefusedWrite, Response, SecondLeader, Sighting, SnapshotSource,
 };
 use crate::raft::{Effect, Hash64, ReadKind, Stream};
 use serde::{Deserialize, Serialize};
-use sim_core::{DeathKind, PanicReport, ProcessId, Span, VirtualTime};
+use sim_core::{DeathKind, ProcessId, Span, VirtualTime};
 
-rules! {
+rules_with_conformance! {
     ElectionSafety {
         /// The node leads `term`, which `first` has led `since` that time.
         TwoLeaders "two_leaders" Safety {
@@ -378,11 +378,11 @@ rules! {
     LeaderStability {
         /// The node lost the leadership of `term`, although a quorum could reach it.
         LeaderDeposed "leader_deposed" Requested { term: u64 }
-        /// The program still leads `term`, although it has heard from no quorum of voters `within` this time.
+        /// The node still leads `term`, although it has heard from no quorum of voters `within` this time.
         LeadsWithoutQuorum "leads_without_quorum" Requested { term: u64, within: Span }
         /// The healed cluster elected `count` leaders until one stayed, more than `max`.
         TooManyElections "too_many_elections" Requested { count: u64, max: u64 }
-        /// The program is a voter that has heard from no node `within` this time, but starts no election.
+        /// The node is a voter that has heard from no leader `within` this time, but starts no election.
         VoterNeverCampaigns "voter_never_campaigns" Requested { within: Span }
     }
     CatchUp {
@@ -490,11 +490,5 @@ rules! {
         LeaseCameBack "lease_came_back" Safety { key: String, ended: Sighting, alive: Sighting }
         /// The healed cluster has not removed `key` `within` this time, although no client renews its lease.
         LeaseNeverEnds "lease_never_ends" Liveness { key: String, within: Span }
-    }
-}
-
-impl From<&PanicReport> for Facts {
-    fn from(report: &PanicReport) -> Self {
-        Self::Panicked { message: report.message.clone(), location: report.place.clone(), death: report.kind }
     }
 }

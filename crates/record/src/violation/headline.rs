@@ -1,5 +1,6 @@
 //! A violation for a first reader: a headline without numbers, and the one rule that the node broke.
 
+use super::conformance::{self, any_conformance_rule};
 use super::death::{Tense, death_phrase, is_panic};
 use super::kind::{Kind, word};
 use super::{Anomaly, Facts, Goal, Mark, RefusedWrite, RuleId, Violation, first_line};
@@ -169,6 +170,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Forward)) => ("No forwarded command is committed", ""),
         NoProgress if is(word(&Goal::Change)) => ("The leader does not change the members", ""),
         NoProgress if is(word(&Goal::Transfer)) => ("The leader carries out no transfer", ""),
+        NoProgress if is(word(&Goal::Agree)) => ("The cluster converges only after a new command", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         StaleConfig => ("keeps a configuration that differs from its log",
@@ -259,6 +261,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
             "A healed cluster serves each kind of read and write that its client offers."),
         OperationHangs => ("lets every call of an operation time out",
             "A healthy node serves a call or answers it with an error."),
+        any_conformance_rule!() => conformance::wording(*rule),
         SigtermIgnored => ("does not exit after SIGTERM", "A node of a healthy cluster exits after SIGTERM."),
         WatchSilent => ("A watch stays silent", "In a healed cluster, a watch reports new writes."),
         NeverDelivered => ("A watch never delivers an entry",

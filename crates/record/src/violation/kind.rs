@@ -100,6 +100,10 @@ fn words(facts: &Facts) -> Vec<String> {
             vec![operation.clone()]
         }
         Facts::NeedlessHeartbeats { is_removed, .. } => Vec::from_iter(flag(*is_removed, "removed")),
+        Facts::EarlyElection { has_voted, .. } => Vec::from_iter(flag(*has_voted, "voted")),
+        Facts::VoteForOlderLog { is_pre_vote, .. }
+        | Facts::VoteWithheld { is_pre_vote, .. }
+        | Facts::LeaderAbandoned { is_pre_vote, .. } => Vec::from_iter(flag(*is_pre_vote, "pre_vote")),
         Facts::ResentWithoutReason { data, .. } => vec![word(data)],
         Facts::TooMuchInFlight { limit, .. } | Facts::MessageTooLarge { limit, .. } => vec![word(limit)],
         Facts::MessageLost { delivery, .. } => Vec::from_iter(flag(delivery.is_some(), "unacknowledged")),

@@ -9,6 +9,7 @@
 //! | file | decides | may change |
 //! |---|---|---|
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
+//! | `conformance.rs` | the same for the rules of a step, and their words | only the words |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `kind.rs`, `anomaly.rs`, `quotes.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
@@ -26,6 +27,7 @@
 mod anomaly;
 mod as_value;
 mod cause;
+mod conformance;
 pub(crate) mod death;
 mod details;
 mod explanations;
@@ -59,8 +61,8 @@ pub use necessity::Necessity;
 pub use offsets::{CALLED_FROM, UNKNOWN_LOCATION};
 pub use parts::Hindrance;
 pub use parts::{
-    Anomaly, Data, Detail, DiskVote, EntryFacts, Goal, Kept, Limit, LogChange, Mark, Mismatch, NodeAction,
-    Quorum, RefusedWrite, Response, SecondLeader, Sighting, SnapshotSource,
+    Anomaly, Data, Detail, DiskVote, EntryFacts, Goal, Kept, Limit, LogChange, LogEnd, Mark, Mismatch,
+    NodeAction, Quorum, RefusedWrite, Response, SecondLeader, Sighting, SnapshotSource,
 };
 pub use phrases::{configuration, duration, node_list};
 pub use property::Property;

@@ -15,6 +15,15 @@ macro_rules! stored {
 }
 
 stored! {
+    /// The last entry of a log. Of two logs, the one with the greater end is more up to date (Raft §5.4.1).
+    #[derive(Copy, PartialOrd, Ord)]
+    pub struct LogEnd {
+        /// The term of the entry, or 0 for an empty log.
+        pub term: u64,
+        /// Its index, or 0 for an empty log.
+        pub index: u64,
+    }
+
     /// The voters that have done something, among all voters of a configuration.
     pub struct Quorum {
         /// The voters that have done it, in ascending order.
@@ -170,6 +179,8 @@ stored! {
         Change,
         /// A leadership transfer starts an election.
         Transfer,
+        /// All nodes apply the leader's log without a new command.
+        Agree,
     }
 
     /// What an idle node keeps.

@@ -21,7 +21,7 @@ impl Facts {
             Self::TooManyElections { count, max } =>
                 format!("the healed cluster elected a leader {count} times; {max} times are allowed"),
             Self::VoterNeverCampaigns { within } => format!(
-                "{node} is a voter and has heard from no node for {} on its clock, but starts no election",
+                "{node} is a voter and has heard from no leader or candidate for {}, but starts no election",
                 duration(*within)),
             Self::NeedlessHeartbeats { term, to, is_removed } => format!(
                 "{node} keeps sending heartbeats of term {term} to node {to}, although it {}",

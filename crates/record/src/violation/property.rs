@@ -116,6 +116,9 @@ properties! {
         "The replicas of a server are equal once the cluster is quiet.";
     LeaseConsistency, "lease_consistency",
         "A key with a lease stays for its lifetime, is removed after it, and never comes back.";
+    Conformance, "conformance",
+        "Given what it has received, a node does only what Raft's rules allow, and does in time what they \
+         demand (Raft Figure 2).";
 }
 
 impl Property {

@@ -343,6 +343,7 @@ impl Facts {
                     Goal::Elect => "the cluster had no leader that all nodes follow",
                     Goal::Accept => "the leader accepted no command",
                     Goal::Commit => "the cluster did not converge",
+                    Goal::Agree => "the cluster did not converge without a new command",
                     Goal::KeepLeader => "the cluster did not keep one leader",
                     Goal::Idle => "the cluster did not become idle",
                     Goal::Read => "the leader served no read",
@@ -478,6 +479,7 @@ impl Facts {
             NonVoterLeads { .. } | CommitWithoutVoters { .. } | RequestNeverEnds { .. }
             | LeadsWithoutQuorum { .. } | TooManyElections { .. } | NeedlessHeartbeats { .. }
             | VoterNeverCampaigns { .. } | ThreadOutlivesStop { .. } => self.promise_sentence(&node),
+            super::conformance::any_conformance_rule!({ .. }) => self.conformance_sentence(&node),
         }
     }
 }

@@ -63,7 +63,7 @@ pub fn cluster<'w>(
             let kind = &kinds[node];
             let options = scenario.options_of(node.0);
             let config = node_config(node, &initial_members, &options, kinds.bug);
-            (kind.process(config, purpose == Purpose::Inspection), rules(kind, &options, scenario.strict))
+            (kind.process(config, purpose == Purpose::Inspection), rules(scenario, node, kind, &options))
         })
         .unzip();
 

@@ -41,11 +41,11 @@ use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};
 /// - `durability`: this is the broken promise itself.
 /// - `message_sanity`: it compares messages with the data that the disk reported as durable.
 /// - `convergence`: a leader does not resend entries that were acknowledged, and may wait for them forever.
-/// - The properties about service: they presume convergence, and one leader a term.
+/// - `conformance` and the properties about service: they presume convergence, and one leader a term.
 ///
 /// `leader_append_only`, `commit_monotonic`, `candidate_is_voter` and `no_panic` are still checked: they hold
 /// between two restarts.
-const NEEDS_DISKS: [Property; 27] = [
+const NEEDS_DISKS: [Property; 28] = [
     Property::DurableVote,
     Property::ElectionSafety,
     Property::MonotonicDurableTerm,
@@ -73,6 +73,7 @@ const NEEDS_DISKS: [Property; 27] = [
     Property::StreamConsistency,
     Property::ReplicaConsistency,
     Property::LeaseConsistency,
+    Property::Conformance,
 ];
 
 /// The properties that depend on clocks within `clock_drift_max` if reads use leases (thesis §6.4.1): a

@@ -56,7 +56,7 @@ use log::Log;
 use open_calls::OpenCalls;
 use operated::Operated;
 use predicates::{Evaluator, Memo};
-use seaworthy_checker::record::{Directive, Hash64};
+use seaworthy_checker::record::{Directive, Hash64, Intervention};
 use seaworthy_checker::violation::{Facts, Violation};
 use seaworthy_node::{Declaration, Difference, Feature, Implementation};
 use seaworthy_scenario::{BoundNodes, Key, Name, Scenario, Step};
@@ -314,13 +314,47 @@ impl<'s> Driver<'s> {
 
     /// Sends a request to a process. Returns false if the process is down.
     pub fn request(&mut self, process: ProcessId, request: Request) -> bool {
+        match request {
+            Request::Campaign | Request::ForgetLeader | Request::Unreachable { .. } => {
+                self.intervene(process, Intervention::Prompt);
+            }
+            Request::Transfer { .. } | Request::HandOver { .. } => {
+                self.intervene(process, Intervention::Transfer)
+            }
+            Request::Administer(_) => self.intervene(process, Intervention::Operation),
+            Request::Terminate => self.intervene(process, Intervention::Shutdown),
+            Request::Propose { ref command, .. }
+                if self.options_of(process.0).uncommitted_bytes.is_some() =>
+            {
+                let bytes = command.as_slice();
+                self.direct(Directive::CommandSize {
+                    command: Hash64::of_command(bytes),
+                    bytes: bytes.len() as u64,
+                });
+            }
+            _ => {}
+        }
         self.sim.request(process, request)
+    }
+
+    /// Tells the rules of each step what is done to a node.
+    pub(crate) fn intervene(&mut self, node: ProcessId, kind: Intervention) {
+        if node.0 < self.scenario.nodes && !self.kinds[node].abilities().is_opaque {
+            self.operated.interventions += 1;
+            self.direct(Directive::Intervention { node, kind });
+        }
+    }
+
+    /// Returns the number of records without those of interventions, which show no effect of a step.
+    pub(crate) fn own_records(&self) -> u64 {
+        self.sim.records().saturating_sub(self.operated.interventions)
     }
 
     /// Keeps the timers of a node from firing.
     pub(crate) fn hold_timers(&mut self, node: ProcessId) {
         if !self.sim.timer(node, TIMERS[0]).is_held() {
             self.track_impairment(Impairment::HeldTimers(node), true);
+            self.intervene(node, Intervention::HoldTimers);
         }
         for timer in TIMERS {
             let mut timer = self.sim.timer(node, timer);
@@ -332,6 +366,9 @@ impl<'s> Driver<'s> {
     /// Lets the timers of a node run again.
     pub(crate) fn release_timers(&mut self, node: ProcessId) {
         self.track_impairment(Impairment::HeldTimers(node), false);
+        if self.sim.timer(node, TIMERS[0]).is_held() {
+            self.intervene(node, Intervention::ReleaseTimers);
+        }
         for timer in TIMERS {
             let mut timer = self.sim.timer(node, timer);
             self.result.add_effect(timer.is_held());
@@ -369,6 +406,10 @@ impl Kinds {
     /// Returns whether the nodes stop by themselves when they are shut down.
     pub(crate) fn stop_themselves(&self) -> bool {
         self.declarations().all(Declaration::stops_itself)
+    }
+
+    pub(crate) fn are_in_child_process(&self) -> bool {
+        self.implementation.as_ref().is_some_and(Implementation::is_in_child_process)
     }
 
     pub(crate) fn share_starts(&self) -> bool {

@@ -20,7 +20,7 @@ use crate::unavailable::Unavailable;
 use drills::Drills;
 use requests::Requests;
 use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::{Hindrance, Property, RuleId};
+use seaworthy_checker::violation::{Hindrance, Property, RuleId, Violation};
 use seaworthy_outcome::{Caveat, CaveatFacts, Outcome, ServerRun, WarningKind, gather};
 use seaworthy_scenario::{End, Live, Scenario};
 use seaworthy_text::escaped;
@@ -74,6 +74,8 @@ pub(crate) fn conclude(
             _ => MarkKind::Failure,
         };
         driver.annotate(kind, format_args!("{}: {}", violation.property, violation.what));
+    }
+    if failure.is_some() || driver.sim.observer().judge.violations().iter().any(is_broken_promise) {
         driver.show_threads();
     }
 
@@ -260,6 +262,7 @@ impl Ending {
         caveats.extend(program_caveats);
         caveats.append(&mut self.open_calls);
         caveats.extend(gather::of_recognition(recognition));
+        caveats.extend(gather::of_conformance(&judge));
         // A violation ends a run before the clients and the options have had their turn.
         if violations.is_empty() {
             caveats.extend(gather::of_clients(whole, &happened, &judge));
@@ -319,6 +322,14 @@ fn check_requests(executor: &mut Executor<'_>, live: &Live, core: &Core) -> Resu
     let skipped = Requests::new(executor, core, within).check()?;
     Liveness::new(&mut executor.driver, live).check_progress(core, &down, within)?;
     Ok(skipped)
+}
+
+/// Returns whether a node has not done in time what it declares. Its threads then show what it waits for.
+fn is_broken_promise(violation: &Violation) -> bool {
+    matches!(
+        violation.rule_id(),
+        Some(RuleId::LeadsWithoutQuorum | RuleId::VoterNeverCampaigns | RuleId::NeedlessHeartbeats)
+    )
 }
 
 /// Returns the name of a call that a node has begun by the time `end`, and that must still return.

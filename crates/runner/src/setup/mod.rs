@@ -11,16 +11,14 @@ pub(crate) mod clocks;
 pub mod disks;
 pub(crate) mod keys;
 mod past;
+mod rules;
+
+pub(crate) use rules::rules;
 
 use crate::adapter::{Config, Configuration, ELECTION, NodeConfig, NodeOptions, ServiceOptions, node_id};
-use crate::kind::NodeKind;
 use crate::observers::Cluster;
 use crate::observers::idle::Trigger;
-use seaworthy_checker::cluster_state::Differences;
-use seaworthy_checker::oracles::{MessageLimits, SendLimits};
-use seaworthy_checker::record::NodeRules;
 use seaworthy_kv as kv;
-use seaworthy_node::{BUILTIN, Declaration, Feature};
 use seaworthy_scenario::{Fate, Pin, RaftOptions, Scenario};
 use sim_core::ProcessId;
 
@@ -107,37 +105,6 @@ pub(crate) fn node_config(
         options: node_options(options, bug),
     };
     NodeConfig { raft, service: service_options(options, bug) }
-}
-
-/// Returns how a node is checked.
-pub(crate) fn rules(kind: &dyn NodeKind, raft: &RaftOptions, is_strict: bool) -> NodeRules {
-    let node = kind.declaration();
-    NodeRules {
-        is_lenient: (!is_strict && node.name() != BUILTIN) || node.abilities().has_inferred_records,
-        program: node.recognition().cloned(),
-        unreported: kind.unreported().to_vec(),
-        differences: Differences::of(|difference| node.differs(difference)),
-        send_limits: node.has(Feature::FlowControl).then(|| send_limits(node, raft)),
-    }
-}
-
-/// Returns how much a leader may send. An option limits only a node that has its feature.
-fn send_limits(node: &Declaration, raft: &RaftOptions) -> SendLimits {
-    let limit = |feature, option: Option<u64>| match option {
-        Some(most) if node.has(feature) => most,
-        _ => u64::MAX,
-    };
-
-    SendLimits {
-        messages: limit(Feature::InFlightMessages, Some(raft.in_flight_messages.into())),
-        bytes: limit(Feature::InFlightBytes, raft.in_flight_bytes),
-        overdue: raft.election_timeout.1,
-        message: node.has(Feature::Operations).then(|| MessageLimits {
-            entries: if node.has(Feature::EntriesPerAppend) { raft.entries_per_append } else { u32::MAX },
-            bytes: limit(Feature::BytesPerAppend, raft.bytes_per_append),
-            chunk: if node.has(Feature::SnapshotChunks) { raft.snapshot_chunk } else { u32::MAX },
-        }),
-    }
 }
 
 /// A link: sender and receiver.

@@ -5,14 +5,22 @@
 
 use crate::lock;
 use crate::random::Source;
+use seaworthy_node::watchdog::{self, Errand, Inside, Scope, Thread};
 use sim_core::{DeathKind, PanicReport};
+use std::cell::Cell;
 use std::panic::resume_unwind;
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::runtime::Builder;
 
-/// The real time after which a closure is taken to wait for a task, which cannot run meanwhile.
+/// The real time after which a sleeping closure is taken to wait for a task, which cannot run meanwhile. The
+/// watchdog limits one that computes.
 const PATIENCE: Duration = Duration::from_secs(10);
+
+thread_local! {
+    /// Shows the closures of this thread to the watchdog.
+    static WATCH: Cell<Option<(Option<Inside>, Scope)>> = const { Cell::new(None) };
+}
 
 #[derive(Default, PartialEq)]
 enum Phase {
@@ -29,6 +37,9 @@ enum Phase {
 pub(super) struct BlockingTasks {
     phase: Mutex<Phase>,
     changed: Condvar,
+    /// The event in which the thread was started.
+    errand: Mutex<Option<Errand>>,
+    thread: Mutex<Option<Thread>>,
 }
 
 impl BlockingTasks {
@@ -40,6 +51,7 @@ impl BlockingTasks {
         // tokio asks for the name inside `spawn_blocking`, before it starts the thread.
         let spawning = Arc::clone(&tasks);
         builder.thread_name_fn(move || {
+            *lock(&spawning.errand) = Some(Errand::current().without_limit_on_sleep());
             spawning.enter(Phase::Waiting);
             "blocking tasks of a node".into()
         });
@@ -49,11 +61,15 @@ impl BlockingTasks {
             random.install();
             sim_core::mute_panics(true);
             drop(starting.changed.wait_while(lock(&starting.phase), |phase| *phase == Phase::Waiting));
+            *lock(&starting.thread) = Some(Thread::current());
+            WATCH.set(lock(&starting.errand).take().as_ref().map(Errand::begin));
         });
 
         let stopping = Arc::clone(&tasks);
         builder.on_thread_stop(move || {
-            stopping.enter(sim_core::take_last_panic().map_or(Phase::NoThread, Phase::Panicked));
+            let panic = sim_core::catch(watchdog::check_host_calls).err().or_else(sim_core::take_last_panic);
+            WATCH.take();
+            stopping.enter(panic.map_or(Phase::NoThread, Phase::Panicked));
         });
         tasks
     }
@@ -77,19 +93,26 @@ impl BlockingTasks {
         }
 
         self.enter(Phase::Running);
-        let is_running = |phase: &mut Phase| *phase == Phase::Running;
-        let waited = self.changed.wait_timeout_while(lock(&self.phase), PATIENCE, is_running);
-        let (mut phase, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        let result = core::mem::take(&mut *phase);
-        drop(phase);
-
-        match result {
+        match self.await_thread() {
             Phase::Panicked(report) => resume_unwind(Box::new(report)),
             Phase::Running => DeathKind::Unsupported.raise(format!(
                 "a closure of `spawn_blocking` has not returned after {PATIENCE:?}: it must not wait for a \
                  task, because no task runs meanwhile"
             )),
             Phase::NoThread | Phase::Waiting | Phase::Closed => {}
+        }
+    }
+
+    /// Waits until the thread ends or sleeps for too long, and takes its phase.
+    fn await_thread(&self) -> Phase {
+        let _waiting = Errand::wait();
+        let is_running = |phase: &mut Phase| *phase == Phase::Running;
+        loop {
+            let waited = self.changed.wait_timeout_while(lock(&self.phase), PATIENCE, is_running);
+            let (mut phase, _) = waited.unwrap_or_else(PoisonError::into_inner);
+            if *phase != Phase::Running || !lock(&self.thread).as_ref().is_some_and(Thread::is_busy) {
+                return core::mem::take(&mut *phase);
+            }
         }
     }
 

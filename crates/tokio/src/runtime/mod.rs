@@ -7,6 +7,7 @@ mod blocking;
 use crate::clock::Elapsed;
 use crate::random::Source;
 use blocking::BlockingTasks;
+use seaworthy_node::watchdog::{self, Errand};
 use sim_core::DeathKind;
 use std::panic::resume_unwind;
 use std::sync::Arc;
@@ -56,6 +57,7 @@ impl Runtime {
         let counter = Arc::clone(&polls);
         let spawned = Arc::clone(&blocking);
         set_unstable_options(&mut builder, seed, move || {
+            watchdog::check_host_calls();
             spawned.finish();
             after_poll();
             if counter.fetch_add(1, Ordering::Relaxed) == POLLS_MAX {
@@ -97,6 +99,12 @@ impl Runtime {
         let run = || self.random.during(|| sim_core::catch_first(|| tokio.block_on(steps)));
         // A thread cannot drive two runtimes, and the caller may be an async test.
         let result = if Handle::try_current().is_ok() {
+            let errand = Errand::current();
+            let run = || {
+                let _inside = errand.begin();
+                run()
+            };
+            let _waiting = Errand::wait();
             thread::scope(|scope| scope.spawn(run).join().expect("the thread catches its panics"))
         } else {
             run()

@@ -2,7 +2,7 @@
 
 use super::{MS, Probe, Rig, append, millis, setup, start};
 use crate::{lock, random};
-use seaworthy_node::{Event, LocalTime, NodeId, Timer};
+use seaworthy_node::{Actions, Declaration, Event, Guest, GuestSettings, LocalTime, Node, NodeId, Timer};
 use sim_core::{DeathKind, catch};
 use std::sync::Arc;
 use tokio::task::{spawn_blocking, yield_now};
@@ -143,6 +143,72 @@ fn a_task_that_never_waits_is_a_hang() {
         }
     };
     assert_eq!(catch(|| drop(Rig::new(spin))).unwrap_err().kind, Some(DeathKind::Hang));
+}
+
+/// Starts a node as the simulator does, with the watchdog.
+fn start_as_guest<F: Future<Output = ()> + Send + 'static>(script: fn(Probe) -> F) {
+    let settings = GuestSettings {
+        implementation: crate::implementation::<Probe>(Declaration::new("probe", "1"), setup(script)),
+        nodes: 3,
+        chosen: Arc::default(),
+        tampering: None,
+        may_be_cloned: false,
+        life: 1,
+        is_repairing: false,
+    };
+    Guest::start(&settings, &start(0), &mut Actions::default());
+}
+
+fn call_without_end(probe: &Probe) {
+    loop {
+        probe.server.request_snapshot();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_task_or_a_closure_that_keeps_calling_its_server_is_a_hang() {
+    let in_task = catch(|| start_as_guest(|probe| async move { call_without_end(&probe) }));
+    let in_closure =
+        catch(|| start_as_guest(|probe| async { drop(spawn_blocking(move || call_without_end(&probe))) }));
+    for report in [in_task.unwrap_err(), in_closure.unwrap_err()] {
+        assert_eq!(
+            (report.kind, report.place.as_str()),
+            (Some(DeathKind::Hang), "on its start"),
+            "{report:?}"
+        );
+    }
+}
+
+fn spin() {
+    loop {
+        std::hint::spin_loop();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+#[cfg(target_os = "linux")]
+fn the_watchdog_ends_a_loop_on_each_thread_that_a_node_uses() {
+    const CASE: &str = "SEAWORTHY_TOKIO_LOOP";
+    if let Some(case) = std::env::var_os(CASE) {
+        seaworthy_node::watchdog::set_time_limit(millis(200));
+        let outer = tokio::runtime::Builder::new_current_thread().build().unwrap();
+        let _context = (case == "async_test").then(|| outer.enter());
+        return match case.to_str() {
+            Some("closure") => start_as_guest(|_| async { drop(spawn_blocking(spin)) }),
+            _ => start_as_guest(|_| async { spin() }),
+        };
+    }
+
+    for case in ["task", "closure", "async_test"] {
+        let mut command = std::process::Command::new(std::env::current_exe().unwrap());
+        command.args(["--include-ignored", "the_watchdog_ends_a_loop"]).env(CASE, case);
+        let output = command.output().unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(101), "{case}: {errors}");
+        assert!(errors.contains("node 0 ") && errors.contains("processor time"), "{case}: {errors}");
+    }
 }
 
 /// Uses the runtime when it is dropped, and then panics.

@@ -4,7 +4,7 @@ use crate::text::many;
 use crate::words::Words;
 use crate::words::phrase::Phrase;
 use seaworthy_checker::record::{
-    Damage, Directive, Effect, Note, ReadKind, Refusal, Role, StepRefusal, StepResult,
+    Damage, Directive, Effect, Intervention, Note, ReadKind, Refusal, Role, StepRefusal, StepResult,
 };
 pub use seaworthy_checker::violation::configuration;
 use seaworthy_text::inert;
@@ -229,6 +229,15 @@ fn describe(directive: &Directive) -> String {
         }
         Directive::Tolerated(violation) => format!("{} is broken, but waived", violation.property),
         Directive::RepeatAllowed { follower } => format!("data may be sent to node {follower} again"),
+        Directive::Intervention { node, kind } => match kind {
+            Intervention::Prompt => format!("node {node} may now campaign or step down"),
+            Intervention::Transfer => format!("node {node} may now hand over its leadership"),
+            Intervention::Operation => format!("an operation may change the options of node {node}"),
+            Intervention::HoldTimers => format!("the timers of node {node} are held"),
+            Intervention::ReleaseTimers => format!("the timers of node {node} run"),
+            Intervention::Shutdown => format!("node {node} is told to stop"),
+        },
+        Directive::CommandSize { bytes, .. } => format!("the next command has {bytes} bytes"),
         Directive::StepEnded { step, result } => format!("{step} {}", step_result(*result)),
         Directive::Checked(property) => format!("{property} is checked"),
         Directive::CompareReplicas(_) => "the replicas are compared".to_string(),

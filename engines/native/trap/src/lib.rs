@@ -39,6 +39,7 @@
 //! | `breakpoints` | the breakpoints of a debugger, and the probes that show which code runs |
 //! | `clock` | the code of the vDSO |
 //! | `affinity`, `turns`, `cpuid` | make a turn cheap: one core, a yield, and equal traps on both sides |
+//! | `fatal` | holds a thread of Seaworthy itself that aborts, for the watchdog of Rust nodes |
 //! | `shortcuts`, `transfers` | avoid the signal of a frequent call, and the system calls for its arguments |
 
 #![cfg(target_os = "linux")]
@@ -58,6 +59,7 @@ mod control;
 mod cpuid;
 #[cfg(target_arch = "x86_64")]
 mod error;
+pub mod fatal;
 #[cfg(target_arch = "x86_64")]
 mod filter;
 #[cfg(target_arch = "x86_64")]

@@ -1,6 +1,8 @@
 //! A `RawNode` behind Seaworthy's trait: its state, its start, and which call each event becomes.
 
+mod calls;
 mod deferred;
+mod groups;
 mod guards;
 mod operations;
 mod reads;
@@ -15,7 +17,7 @@ use crate::choices::{Applied, Choices};
 use crate::convert::{optional_node_id, raft_id};
 use crate::messages;
 use crate::store::Store;
-use crate::timers::{ELECTION_TICKS, HEARTBEAT_TICKS, Timers};
+use crate::timers::{self, Timers};
 use guards::Guards;
 use operations::Operations;
 use prost::Message as _;
@@ -23,7 +25,7 @@ use raft::eraftpb::Message;
 use raft::{Config, RawNode, ReadOnlyOption, StateRole};
 use reads::Reads;
 use seaworthy::node::{
-    Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
+    Deadlines, Event, HardState, Host, MessageFacts, Node, NodeId, Options, Start, Term, Timer, Write,
 };
 use std::collections::VecDeque;
 use transport::Transport;
@@ -44,6 +46,7 @@ pub struct RaftRs {
     pub options: Options,
     pub choices: Choices,
     pub operations: Operations,
+    pub deadlines: Deadlines<RawNode<Store>>,
     pub transport: Transport,
     pub timers: Timers,
     pub reads: Reads,
@@ -64,6 +67,8 @@ pub struct RaftRs {
     pub blocks: bool,
     /// Whether the application has `batch_append` on now.
     pub batches_appends: bool,
+    /// The `max_committed_size_per_ready` that the application has set.
+    pub committed_bytes_max: u64,
     /// Whether `Timer::Batch` is running.
     pub has_batch_timer: bool,
 }
@@ -76,10 +81,6 @@ fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &St
     Config {
         id: raft_id(*id),
         applied,
-        election_tick: ELECTION_TICKS,
-        heartbeat_tick: HEARTBEAT_TICKS,
-        // This leaves `thread_rng` one value to draw.
-        max_election_tick: ELECTION_TICKS + 1,
         pre_vote: options.pre_vote,
         check_quorum: options.check_quorum,
         priority: options.priority,
@@ -93,7 +94,7 @@ fn config(settings: &Settings, choices: &Choices, Start { id, options, .. }: &St
         batch_append: choices.batch_append,
         skip_bcast_commit: choices.skip_bcast_commit,
         max_committed_size_per_ready: choices.max_committed_size_per_ready,
-        ..Config::default()
+        ..timers::config(options, choices.counts_ticks)
     }
 }
 
@@ -106,16 +107,16 @@ impl RaftRs {
         match event {
             Event::Message { message, .. } => self.receive(message, host),
             Event::Timer(Timer::Election) => {
-                self.timers.expire(&mut self.raw.raft);
+                self.timers.expire(&mut self.raw);
                 if self.leads() || self.may_time_out(host.now()) {
-                    self.raw.tick();
+                    self.time_out();
                 }
             }
             Event::Timer(Timer::Heartbeat) => {
                 host.rearm_timer(Timer::Heartbeat);
                 self.report_late_snapshots();
-                if !self.renew_lease(host.now()) {
-                    self.tick_until_heartbeat();
+                if !self.renew_lease(host.now()) || self.choices.counts_ticks {
+                    self.timers.tick_until_heartbeat(&mut self.raw);
                 }
             }
             Event::Timer(Timer::Batch) => self.on_batch_timer(),
@@ -128,7 +129,7 @@ impl RaftRs {
             Event::Change(request) => self.change(&request, host),
             Event::Transfer { to } => self.transfer(to, host),
             Event::Read { id, mode } => self.read(id, mode, host),
-            Event::Unreachable(node) => self.raw.report_unreachable(raft_id(node)),
+            Event::Unreachable(node) => self.report_unreachable(raft_id(node)),
 
             // A deferred `Ready` may just have installed a later snapshot.
             Event::SnapshotTaken { index, data } if index.0 > self.raw.store().snapshot_index() => {
@@ -146,16 +147,9 @@ impl RaftRs {
         }
     }
 
-    fn tick_until_heartbeat(&mut self) {
-        for _ in self.raw.raft.heartbeat_elapsed()..HEARTBEAT_TICKS {
-            self.raw.tick();
-        }
-    }
-
     fn receive(&mut self, mut message: Message, host: &impl Host<Message>) {
         if self.admit(&mut message, host.now()) {
-            // The crate returns an error if it drops a proposal, or a response from a removed node.
-            _ = self.raw.step(message);
+            self.step(message);
         }
     }
 }
@@ -169,13 +163,11 @@ impl Node for RaftRs {
         let store = Store::recover(start, &choices);
         let applied = store.initially_applied;
         let handed_out = if choices.applied == Applied::Unset { 0 } else { applied };
-        let logger = slog::Logger::root(slog::Discard, slog::o!());
 
         let mut node = Self {
-            raw: RawNode::new(&config(settings, &choices, start, handed_out), store, &logger)
-                .expect("the options are valid"),
+            raw: calls::new_node(&config(settings, &choices, start, handed_out), store),
             options: start.options.clone(),
-            timers: Timers::start(start, host),
+            timers: Timers::start(start, choices.counts_ticks, host),
             reads: Reads::default(),
             guards: settings.is_guarded.then(|| Guards::new(host.now())),
             unsynced: VecDeque::new(),
@@ -186,9 +178,11 @@ impl Node for RaftRs {
             handed_out,
             blocks: settings.blocks,
             batches_appends: choices.batch_append,
+            committed_bytes_max: choices.max_committed_size_per_ready,
             has_batch_timer: false,
             choices,
             operations: Operations::new(start.seed),
+            deadlines: Deadlines::default(),
             transport: Transport::default(),
         };
         node.report_recovery(host);
@@ -198,7 +192,7 @@ impl Node for RaftRs {
     }
 
     fn handle(&mut self, event: Event<Message>, host: &mut impl Host<Message>) {
-        self.timers.before_event(&mut self.raw.raft, host.now());
+        self.timers.before_event(&mut self.raw, host.now());
         let shares_ready = self.may_share_ready(&event);
         if self.has_batch_timer && !shares_ready {
             self.process_ready(host);
@@ -214,6 +208,9 @@ impl Node for RaftRs {
         }
         self.schedule_deferred(host);
         self.timers.after_event(&self.raw.raft, host);
+
+        self.check_windows();
+        self.deadlines.check(&self.raw, self.timers.leader_ticks);
     }
 
     fn leader(&self) -> Option<NodeId> {

@@ -5,7 +5,7 @@ use crate::convert::{self, node_id};
 use crate::node::RaftRs;
 use raft::eraftpb::{ConfChange, ConfChangeV2, Entry, EntryType, Message};
 use raft::{Ready, StateRole};
-use seaworthy::node::{EntryKind, Host, LogIndex, Report, Role, Term};
+use seaworthy::node::{EntryKind, Host, LogIndex, Report, Role, Term, ensure};
 
 impl RaftRs {
     /// Reports the stored commit index, and brings the host's state machine to where the crate assumes it.
@@ -28,6 +28,7 @@ impl RaftRs {
     /// Carries out everything that the crate asks for.
     pub fn process_ready(&mut self, host: &mut impl Host<Message>) {
         while self.raw.has_ready() {
+            self.check_messages();
             let mut ready = self.raw.ready();
             self.report_role(&ready, host);
             self.persist(&mut ready, host);
@@ -78,6 +79,7 @@ impl RaftRs {
     }
 
     fn apply(&mut self, entries: Vec<Entry>, host: &mut impl Host<Message>) {
+        self.check_committed_size(&entries);
         let store = self.raw.store();
         for entry in entries {
             self.handed_out = entry.index;
@@ -130,6 +132,7 @@ impl RaftRs {
             );
             host.report(&Report::Membership { index: LogIndex(self.applied), membership });
             self.guard_new_configuration();
+            self.renew_limits();
             self.process_ready(host);
         }
         // A deferred `Ready` may just have installed a later snapshot.
@@ -146,6 +149,11 @@ impl RaftRs {
             } else {
                 self.raw.advance_apply_to(self.applied);
             }
+            ensure(
+                "advance_apply",
+                "record the applied index",
+                self.raw.raft.raft_log.applied == self.applied,
+            );
         }
     }
 }

@@ -4,15 +4,21 @@ use crate::convert::{self, raft_id};
 use crate::node::RaftRs;
 use prost::Message as _;
 use raft::eraftpb::{Entry, EntryType, Message, MessageType};
-use seaworthy::node::{BadChange, ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refusal, Term};
+use seaworthy::node::{
+    BadChange, ChangeRequest, Host, LogIndex, Node, NodeId, Payload, Refusal, Term, ensure,
+};
+
+/// The context of each proposal, if the setting asks for one.
+const CONTEXT: &[u8] = b"c";
 
 impl RaftRs {
     pub fn propose(&mut self, command: &Payload, host: &mut impl Host<Message>) {
         if (!self.leads() && !self.options.forward_proposals) || self.must_wait_for_term() {
             return host.refuse(self.not_leader());
         }
-        let result = self.raw.propose(convert::context(command), command.as_slice().to_vec());
-        self.answer(result.is_ok(), host);
+        let context = if self.choices.sets_context { CONTEXT.to_vec() } else { convert::context(command) };
+        let is_taken = self.propose_command(context, command.as_slice());
+        self.answer(is_taken, host);
     }
 
     pub fn change(&mut self, request: &ChangeRequest, host: &mut impl Host<Message>) {
@@ -31,12 +37,23 @@ impl RaftRs {
     fn propose_change(&mut self, request: &ChangeRequest) -> bool {
         let change = convert::raft_change(request);
         let first = if self.choices.prefers_v1 { convert::first_version(&change) } else { None };
+        let context = if self.choices.sets_context { CONTEXT } else { &[] };
         let result = match (first, self.choices.batches_changes) {
-            (Some(first), false) => self.raw.propose_conf_change(Vec::new(), first),
-            (None, false) => self.raw.propose_conf_change(Vec::new(), change),
+            (Some(first), false) => self.raw.propose_conf_change(context.to_vec(), first),
+            (None, false) => self.raw.propose_conf_change(context.to_vec(), change),
             (Some(first), true) => self.propose_second(EntryType::EntryConfChange, first.encode_to_vec()),
             (None, true) => self.propose_second(EntryType::EntryConfChangeV2, change.encode_to_vec()),
         };
+
+        // The crate replaces an invalid change by an empty entry.
+        let appended = self.last_proposal().filter(|entry| entry.entry_type() != EntryType::EntryNormal);
+        if result.is_ok() && !self.choices.batches_changes {
+            ensure(
+                "propose_conf_change",
+                "keep the context",
+                appended.is_none_or(|it| it.context == context),
+            );
+        }
         result.is_ok()
     }
 
@@ -96,7 +113,7 @@ impl RaftRs {
             self.give_up_lease();
         }
         if refusal.is_none() || self.choices.passes_invalid {
-            self.raw.transfer_leader(raft_id(to));
+            self.transfer_leader(raft_id(to));
         }
         if let Some(reason) = refusal {
             host.refuse(reason);

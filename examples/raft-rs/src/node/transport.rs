@@ -30,18 +30,18 @@ impl RaftRs {
     fn begin_snapshot(&mut self, to: u64) -> bool {
         match self.choices.snapshot_reports {
             SnapshotReports::Failing if self.transport.failed.insert(to) => {
-                self.raw.report_snapshot(to, SnapshotStatus::Failure);
+                self.report_snapshot(to, SnapshotStatus::Failure);
                 return false;
             }
             SnapshotReports::Late => _ = self.transport.unreported.insert(to),
-            _ => self.raw.report_snapshot(to, SnapshotStatus::Finish),
+            _ => self.report_snapshot(to, SnapshotStatus::Finish),
         }
         true
     }
 
     pub fn report_late_snapshots(&mut self) {
         while let Some(to) = self.transport.unreported.pop_first() {
-            self.raw.report_snapshot(to, SnapshotStatus::Finish);
+            self.report_snapshot(to, SnapshotStatus::Finish);
         }
     }
 }

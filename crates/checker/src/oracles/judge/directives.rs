@@ -8,6 +8,7 @@
 use super::Judge;
 use crate::cluster_state::DiskState;
 use crate::oracles::Reports;
+use crate::oracles::specification::Specification;
 use crate::record::{Cause, Damage, Directive, NodeRules};
 use crate::violation::{Hindrance, Property, Remarks, RuleId, Violation};
 use core::hash::{Hash, Hasher};
@@ -102,6 +103,8 @@ impl Judge {
             Directive::Noted(note) => self.violations.push_note(note),
             Directive::RepeatAllowed { follower } => self.allow_repeat(*follower),
             Directive::StepEnded { .. }
+            | Directive::Intervention { .. }
+            | Directive::CommandSize { .. }
             | Directive::CompareReplicas(_)
             | Directive::QueueDrained
             | Directive::Settled(_) => {}
@@ -123,6 +126,15 @@ impl Judge {
 
     fn set_rules(&mut self, nodes: &[NodeRules]) {
         self.flow_control.set_limits(nodes.iter().map(|rules| rules.send_limits).collect());
+        match self.specification.as_deref_mut() {
+            Some(specification) => specification.change_rules(nodes),
+            None if self.cluster.nodes.iter().all(|node| node.life == 0) => {
+                let is_whole = nodes.len() == self.cluster.nodes.len();
+                self.specification = if is_whole { Specification::new(nodes).map(Box::new) } else { None };
+            }
+            None => {}
+        }
+
         let lenient = (0..=u16::MAX).zip(nodes).filter(|(_, rules)| rules.is_lenient);
         self.violations.set_lenient(lenient.map(|(node, _)| ProcessId(node)).collect());
         for (node, rules) in self.cluster.nodes.iter_mut().zip(nodes) {
@@ -257,7 +269,8 @@ impl Judge {
     }
 
     /// Returns all violations of a run whose records the judge has seen to the end, in the order of their
-    /// records: [`Judge::violations`], and the failure in [`Directive::End`], with the remarks there.
+    /// records: [`Judge::violations`], and the failure in [`Directive::End`], with the remarks there. The
+    /// first broken rule of a step comes after those, because they show its harm.
     #[must_use]
     pub fn verdict(&self) -> Vec<Violation> {
         // What has left a run without a verdict may have caused all else. But a limit that stops a server
@@ -280,6 +293,8 @@ impl Judge {
             all.insert(position, violation.clone());
             self.findings.remarks.add_to(&mut all[position]);
         }
+
+        all.extend(self.violations.deferred().cloned());
 
         // Any other violation says more than a warning that counts as one.
         let warnings = Vec::from_iter(all.extract_if(.., |violation| is_warning(violation)));

@@ -7,6 +7,7 @@
 
 use super::config_safety::keeps_quorums;
 use super::flow_control::FlowControl;
+use super::specification::Specification;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
 use crate::oracles::outside::Outside;
@@ -32,6 +33,8 @@ pub struct Judge {
     committed: CommittedLog,
     violations: Violations,
     flow_control: FlowControl,
+    /// The rules of each step, if the run checks them.
+    specification: Option<Box<Specification>>,
     oracles: Oracles,
     linearizability: Linearizability,
     /// The server checks, if the nodes are opaque.
@@ -68,8 +71,10 @@ mod service;
 
 impl Judge {
     /// The kinds of record that the judge needs.
-    pub const INTEREST: Interest =
-        ClusterState::INTEREST.union(Oracles::INTEREST).union(Interest::of(&[RecordKind::Declared]));
+    pub const INTEREST: Interest = ClusterState::INTEREST
+        .union(Oracles::INTEREST)
+        .union(Specification::INTEREST)
+        .union(Interest::of(&[RecordKind::Declared]));
 
     /// The properties that are checked record by record, in the order of [`Property::ALL`].
     pub const SAFETY: [Property; Oracles::PROPERTIES.len()] = Oracles::PROPERTIES;
@@ -82,6 +87,7 @@ impl Judge {
             committed: CommittedLog::new(nodes),
             violations: Violations::default(),
             flow_control: FlowControl::default(),
+            specification: None,
             oracles: Oracles::new(nodes),
             linearizability: Linearizability::default(),
             outside: None,
@@ -188,6 +194,28 @@ impl Judge {
     /// Stops checking `property`, for good.
     pub fn disable(&mut self, property: Property) {
         self.violations.disable(property);
+        if property == Property::Conformance {
+            self.specification = None;
+        }
+    }
+
+    /// Returns how many messages the rules of each step have checked.
+    #[must_use]
+    pub const fn conformance_count(&self) -> u64 {
+        self.violations.count(Property::Conformance)
+    }
+
+    /// Returns which of those rules are off because the nodes show too little, in a sentence.
+    #[must_use]
+    pub fn conformance_gap(&self) -> Option<&'static str> {
+        self.specification.as_deref()?.gap(&self.cluster)
+    }
+
+    #[inline(always)]
+    fn check_step(&mut self, stamp: Stamp, process: ProcessId, note: &Note) {
+        if let Some(specification) = self.specification.as_deref_mut() {
+            specification.noted(stamp, process, note, &self.cluster, &mut self.violations);
+        }
     }
 
     // Frequent notes first, as `if`s: they predict better than a jump table.
@@ -197,7 +225,11 @@ impl Judge {
             if self.cluster.node(process).is_some_and(|node| *index > node.log.last_index()) {
                 // The append removes nothing, so there is nothing to check.
                 Oracles::pass::<{ Moment::BeforeOverwrite as u8 }>(&mut self.violations);
+                if self.specification.as_deref().is_some_and(Specification::watches_appends) {
+                    self.check_step(stamp, process, note);
+                }
             } else {
+                self.check_step(stamp, process, note);
                 show!(self, stamp, record, BeforeOverwrite);
                 let seen = Seen::new(&self.cluster, &self.committed);
                 self.oracles.durability.note_truncation(process, (*index).max(1), seen);
@@ -233,6 +265,7 @@ impl Judge {
             }
         }
 
+        self.check_step(stamp, process, note);
         match note {
             Note::StorageCorrupt { what } => {
                 show!(self, stamp, record, StorageCorrupt);
@@ -371,6 +404,7 @@ impl Judge {
 
     fn commit(&mut self, stamp: Stamp, record: &Record, process: ProcessId, note: &Note, index: u64) {
         show!(self, stamp, record, BeforeCommit);
+        self.check_step(stamp, process, note);
         // What a node has committed stays committed, even if it may lower its index.
         if self.cluster.node(process).is_some_and(|node| index < node.commit) && self.is_lenient(process) {
             return;

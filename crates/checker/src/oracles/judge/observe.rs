@@ -25,10 +25,22 @@ impl Observer<MessageFacts, Note> for Judge {
                 show!(self, stamp, record, VoteSent);
             }
             self.flow_control.observe(stamp, id, facts, *bytes, &self.cluster, &mut self.violations);
-        } else if let Record::WriteDurable { process, .. } = record {
-            self.durable(stamp, record, *process);
+            if let Some(specification) = self.specification.as_deref_mut() {
+                specification.sent(stamp, id, facts, &self.cluster, &mut self.violations);
+            }
+        } else if let Record::Delivered { id, facts } = record {
+            if let Some(specification) = self.specification.as_deref_mut() {
+                specification.delivered(stamp, id, facts, &self.cluster, &mut self.violations);
+            }
         } else {
-            self.observe_rare(stamp, record);
+            if let Some(specification) = self.specification.as_deref_mut() {
+                specification.observe(stamp, record, &self.cluster, &mut self.violations);
+            }
+            match record {
+                Record::WriteDurable { process, .. } => self.durable(stamp, record, *process),
+                Record::TimerSet { .. } | Record::TimerFired { .. } | Record::WriteIssued { .. } => {}
+                _ => self.observe_rare(stamp, record),
+            }
         }
     }
 }

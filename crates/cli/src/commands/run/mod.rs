@@ -7,7 +7,7 @@ mod totals;
 
 use crate::args::{Format, Run, View};
 use crate::conclusion::{Conclusion, Verdict};
-use crate::context::Context;
+use crate::context::{Context, replay_by_seed};
 use crate::input::file_kind::FileKind;
 use crate::input::files;
 use crate::input::subject::{self, seed_in};
@@ -78,6 +78,7 @@ fn run_files(
             continue;
         }
 
+        let _replay = file.is_some().then(|| replay_by_seed(subject.replay.clone()));
         let job = ScenarioJob { args, subject, is_list, context };
         let conclusion = job.run(&accepted, &mut totals, junit, output)?;
         sole = (!is_list).then_some(conclusion);

@@ -4,7 +4,7 @@ use super::reach;
 use crate::failures::impact::Impact;
 use crate::failures::kind::FailureKind;
 use core::fmt;
-use seaworthy_checker::violation::{Anomaly, Facts, Property, RuleId, Violation};
+use seaworthy_checker::violation::{Anomaly, Facts, Necessity, Property, RuleId, Violation};
 use seaworthy_failure::harm::Harm;
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::shown;
@@ -47,6 +47,7 @@ impl Severity {
             (_, Property::ReplicaConsistency) => Self::Divergence,
             (_, Property::Convergence | Property::Availability) => Self::Outage,
             (_, Property::NoPanic) => Self::Crash,
+            (_, Property::Conformance) if rule.necessity() != Necessity::Safety => Self::Other,
             (_, property) if property.is_inner() && !Property::SERVICE.contains(&property) => {
                 Self::BrokenRule
             }

@@ -95,6 +95,14 @@ pub(crate) fn abort(path: Option<&Path>, failure: &Failure, context: &Context, o
     }
 }
 
+/// Writes the report of a command that a failed test ends at once, in place of the one from [`begin`].
+pub(crate) fn cut_short(path: &Path, test: TestCase) -> Result<(), Failure> {
+    let begun = if path.is_file() { package_of(path) } else { None };
+    let mut report = Report::new(begun.unwrap_or(Package::Run));
+    report.add("node", None, vec![test], Duration::ZERO);
+    report.unfinished("a node has ended the process", None).save(path)
+}
+
 /// Runs a command that fills a report, and writes the report, also if the command ends with an error.
 pub(crate) fn reporting(
     path: Option<&Path>,

@@ -100,7 +100,15 @@ fn change_work(file: &mut Scenario, change: impl FnOnce(&mut seaworthy_kv::Workl
 
 /// Resets whole groups of settings.
 pub(crate) fn coarse(reducer: &mut Reducer, plan: &mut Plan) -> bool {
-    attempt(reducer, plan, without_requests) | several(reducer, plan, &COARSE)
+    attempt(reducer, plan, without_requests)
+        | attempt(reducer, plan, without_first_agreement)
+        | several(reducer, plan, &COARSE)
+}
+
+const fn without_first_agreement(file: &mut Scenario) {
+    if let End::Live(live) = &mut file.end {
+        live.agree_first = false;
+    }
 }
 
 const fn without_requests(file: &mut Scenario) {

@@ -78,7 +78,13 @@ impl AdaptedNode {
 
         let mut own = out.clone();
         let mut adapted = Self {
-            instance: Instance::start(implementation, &numbering.start(start), *may_be_cloned, &mut own),
+            instance: Instance::start(
+                implementation,
+                start.id,
+                &numbering.start(start),
+                *may_be_cloned,
+                &mut own,
+            ),
             is_plain: !is_hurried && !Convention::ALL.iter().any(|convention| node.follows(*convention)),
             blocks: node.follows(Convention::BlockingStorage),
             is_blocked: false,

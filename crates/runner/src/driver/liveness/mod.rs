@@ -3,6 +3,7 @@
 //!
 //! `core/` draws the core, `heal.rs` heals it, `converge/` checks its progress, `configurations.rs` compares
 //! its configurations, `pending.rs` says what is missing, and `budget.rs` computes the time limit.
+//! `repetition.rs` ends the wait for a cluster that repeats itself.
 //! `promises.rs` checks what a program declares about its recovery. A cluster that is seen through its
 //! clients has its own check, in `seaworthy-server`.
 
@@ -15,6 +16,7 @@ mod installs;
 mod pending;
 mod probe;
 mod promises;
+mod repetition;
 
 pub(crate) use budget::snapshot_parts;
 pub(crate) use converge::current_leader;
@@ -26,8 +28,9 @@ use crate::adapter;
 use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
 use crate::kind::{Recovered, RunningNode, running};
-use crate::observers::{all_nodes, state_of};
+use crate::observers::{Cluster, all_nodes, state_of};
 use core::{EVERY_NODE, NodeFacts, Survey};
+use repetition::Repetition;
 use seaworthy_checker::record::{Cause, Members, Role};
 use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{BUILTIN, Difference};
@@ -62,6 +65,12 @@ fn healed_instead(core: &Core, asked: Connectivity) -> Option<String> {
     is_asked.then(|| format!("every link was healed at the end instead of {}: {why}", shape(asked)))
 }
 
+/// Returns whether a client has more to do.
+fn waits(sim: &Cluster<'_>, process: ProcessId) -> bool {
+    let client = sim.process(process).and_then(|member| member.client());
+    client.is_some_and(|client| client.client().has_more_to_do())
+}
+
 /// How the liveness check differed from the requested one.
 #[derive(Default)]
 pub(crate) struct Deviations {
@@ -93,11 +102,12 @@ pub struct Liveness<'r, 's> {
     /// What the scenario asks of the check.
     pub live: &'r Live,
     pub(crate) deviations: Deviations,
+    repetition: Option<Repetition>,
 }
 
 impl<'r, 's> Liveness<'r, 's> {
     pub(crate) fn new(driver: &'r mut Driver<'s>, live: &'r Live) -> Self {
-        Self { driver, live, deviations: Deviations::default() }
+        Self { driver, live, deviations: Deviations::default(), repetition: None }
     }
 
     /// Runs the check. Returns the core that made progress, if drills can follow on it.
@@ -202,7 +212,10 @@ impl<'r, 's> Liveness<'r, 's> {
             .within
             .unwrap_or_else(|| Span::from_nanos(self.budget().nanos() / divisor).plus(stragglers));
 
-        match self.check_progress(core, &refused, budget) {
+        self.look_for_repetition(core);
+        let result = self.check_progress(core, &refused, budget);
+        self.repetition = None;
+        match result {
             // Input that waited at a paused node may have contained a configuration that needs a node whose
             // disk is corrupt. Nodes that stopped later are no excuse.
             Err(Halt::Failed(violation)) if violation.property == Property::Convergence => {
@@ -241,8 +254,13 @@ impl<'r, 's> Liveness<'r, 's> {
                 // Nodes that were paused have now processed their input, or are about to.
                 self.crash_after_disk_errors(&self.nodes_with_failed_disks())?;
 
-                // Shrinking can reset these two fields, and keep the core.
-                let shrunk = Live { each_request: false, queued_calls_max: None, ..self.live.clone() };
+                // Shrinking can reset these fields, and keep the core.
+                let shrunk = Live {
+                    agree_first: false,
+                    each_request: false,
+                    queued_calls_max: None,
+                    ..self.live.clone()
+                };
                 let mut draws = self.driver.draws_for(&shrunk);
                 let core = self.survey().draw(quorum.connectivity, &mut draws);
                 let shape = shape(core.connectivity);

@@ -1,4 +1,4 @@
-//! Finds a proposed command in the log of its leader, which may append it at once, later or never.
+//! Makes up a command, and finds it in the log of its leader, which may append it at once, later or never.
 
 use crate::observers::{Cluster, state_of};
 use seaworthy_checker::record::Hash64;
@@ -24,4 +24,19 @@ impl Probe {
         (self.after + 1..=log.last_index())
             .rfind(|index| log.get(*index).is_some_and(|cell| cell.command == self.command))
     }
+}
+
+/// Returns a command that no log contains.
+pub(super) fn new_command(sim: &Cluster<'_>, attempt: u32) -> String {
+    let seen = |command: &str| {
+        let hash = Hash64::of_command(command.as_bytes());
+        let nodes = &sim.observer().judge.cluster().nodes;
+        let mut logs = nodes.iter().flat_map(|node| node.log.cells().chain(node.durable.log.cells()));
+        logs.any(|cell| cell.command == hash)
+    };
+    let mut command = format!("seaworthy probe {attempt}");
+    while seen(&command) {
+        command.push('+');
+    }
+    command
 }

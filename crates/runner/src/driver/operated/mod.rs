@@ -25,6 +25,8 @@ pub struct Operated {
     settings: SmallMap<ProcessId, BTreeMap<String, String>>,
     /// The current version of each node that runs the previous one.
     current: SmallMap<ProcessId, Arc<dyn NodeKind>>,
+    /// The number of recorded interventions.
+    pub(crate) interventions: u64,
     /// The only initial member, after a new cluster was forced.
     pub(crate) sole_initial_member: Option<ProcessId>,
     /// The nodes whose requests were redirected. Records no longer show what they mean to send to each
@@ -120,7 +122,7 @@ impl Driver<'_> {
                 node,
                 kind.process(setup::node_config(node, &initial_members, &options, self.kinds.bug), true),
             );
-            let mut own = setup::rules(kind, &options, self.scenario.strict);
+            let mut own = setup::rules(&self.scenario, node, kind, &options);
             if self.operated.redirected.contains(&node) {
                 own.send_limits = None;
             }

@@ -241,7 +241,7 @@ impl<'s> Executor<'s> {
         request: impl Fn(ProcessId) -> Request,
     ) -> Result<(), Halt> {
         for node in self.annotate_step(step, target, rest)? {
-            let records = self.driver.sim.records();
+            let records = self.driver.own_records();
             let response = self.ask(node, request(node));
             if response == Response::Silent && self.is_ignored(step, node, records) {
                 self.driver.result.add_effect(false);
@@ -281,7 +281,7 @@ impl<'s> Executor<'s> {
             {
                 false
             }
-            _ => !may_act_later && self.driver.sim.records() == records,
+            _ => !may_act_later && self.driver.own_records() == records,
         }
     }
 

@@ -9,6 +9,7 @@ use crate::executor::Executor;
 use crate::observers::replies::NodeReply;
 use crate::observers::state_of;
 use crate::setup::{clocks, disks};
+use seaworthy_checker::record::Intervention;
 use seaworthy_scenario::{
     Answer, Crash, CrashAt, CrashPoint, FileSite, HandOver, Journal, Keep, KillAt, Nodes, OperationRef,
     SetClock, SetCrashMode, Step, Target, Tick, TimerKind,
@@ -268,6 +269,7 @@ impl Executor<'_> {
             TimerKind::Heartbeat => (HEARTBEAT, ", heartbeat timer"),
         };
         for node in self.annotate_step(step, &tick.nodes, name)? {
+            self.driver.intervene(node, Intervention::Prompt);
             let has_fired = self.driver.sim.timer(node, timer).fire();
             self.driver.result.add_effect(has_fired);
         }

@@ -10,6 +10,7 @@ mod disruptions;
 mod floods;
 mod lines;
 mod links;
+mod repeats;
 
 pub use calls::CallMeter;
 pub(crate) use disruptions::Disruptions;
@@ -18,6 +19,7 @@ pub(crate) use lines::PrintedLines;
 pub(crate) use links::{LinkTraffic, MessageGroup};
 
 use disks::Disks;
+use repeats::Repeats;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_checker::record::{
     ClientNote, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
@@ -67,9 +69,15 @@ pub struct StatsCollector {
     /// Whether the steps are done. From then on, injected changes heal the cluster and do not count as
     /// faults.
     steps_are_done: bool,
-    /// The nodes that should be quiet, and the number of messages between them since
-    /// [`listen`](Self::listen).
-    quiet: Option<(Vec<ProcessId>, u64)>,
+    listener: Option<Listener>,
+}
+
+/// What the liveness check wants to know about the messages.
+#[derive(Clone, Debug)]
+enum Listener {
+    /// The nodes that should be quiet, and the number of messages between them.
+    Noise(Vec<ProcessId>, u64),
+    Repeats(Box<Repeats>),
 }
 
 impl StatsCollector {
@@ -108,12 +116,30 @@ impl StatsCollector {
 
     /// Starts to count the messages among `nodes`, except heartbeats and their responses.
     pub(crate) fn listen(&mut self, nodes: Vec<ProcessId>) {
-        self.quiet = Some((nodes, 0));
+        self.listener = Some(Listener::Noise(nodes, 0));
     }
 
     /// Returns the number of messages since [`listen`](Self::listen), and stops counting.
     pub(crate) fn heard(&mut self) -> u64 {
-        self.quiet.take().map_or(0, |(_, heard)| heard)
+        if let Some(Listener::Noise(_, heard)) = self.listener.take() { heard } else { 0 }
+    }
+
+    /// Starts to compare the messages of `nodes` with their earlier ones, unless it already does.
+    pub(crate) fn listen_for_repeats(
+        &mut self,
+        nodes: &[ProcessId],
+        has_timeout_range: bool,
+        now: VirtualTime,
+    ) {
+        if self.repeats().is_none() {
+            let repeats = Repeats::new(nodes.to_vec(), has_timeout_range, now);
+            self.listener = Some(Listener::Repeats(Box::new(repeats)));
+        }
+    }
+
+    /// Returns the result of that comparison.
+    pub(crate) fn repeats(&self) -> Option<&Repeats> {
+        if let Some(Listener::Repeats(repeats)) = &self.listener { Some(repeats) } else { None }
     }
 
     /// Returns the statistics. `misdirected` is the number of misdirected writes that reached a disk.
@@ -123,6 +149,7 @@ impl StatsCollector {
         stats.situations = self.situations;
         stats.committed_at_end = self.committed;
         stats.disk_faults = self.disks.counts(misdirected);
+        stats.steps_judged = judge.conformance_count();
         for (total, (_, count)) in stats.judged.iter_mut().zip(judge.counts()) {
             *total = count;
         }
@@ -143,7 +170,17 @@ impl StatsCollector {
     fn note(&mut self, now: VirtualTime, process: ProcessId, note: &Note) {
         match note {
             Note::Role { role: Role::Leader, .. } => self.stats.elections += 1,
-            Note::Role { role: Role::Candidate, .. } => self.candidacies += 1,
+            Note::Role { role: Role::Candidate, .. } => {
+                self.candidacies += 1;
+                if let Some(Listener::Repeats(repeats)) = &mut self.listener {
+                    repeats.note_campaign(now, process);
+                }
+            }
+            Note::Vote { candidate, .. } if *candidate != process => {
+                if let Some(Listener::Repeats(repeats)) = &mut self.listener {
+                    repeats.note_vote(now, process);
+                }
+            }
             Note::Installed(_) => self.stats.installed += 1,
 
             Note::Members { index: 1, .. } if self.bootstraps && self.applied.is_none() => {}
@@ -257,7 +294,7 @@ impl Observer<MessageFacts, Note> for StatsCollector {
         };
         if self.disruptions.is_some() {
             own.union(Disruptions::INTEREST)
-        } else if self.quiet.is_some() || self.links.is_some() {
+        } else if self.listener.is_some() || self.links.is_some() {
             own.union(Interest::of(&[RecordKind::Sent]))
         } else {
             own
@@ -330,12 +367,13 @@ impl Observer<MessageFacts, Note> for StatsCollector {
                 if let Some(links) = &mut self.links {
                     links.count(id, facts, *bytes);
                 }
-                if let Some((nodes, heard)) = &mut self.quiet
-                    && nodes.contains(&id.from)
-                    && nodes.contains(&id.to)
-                    && !may_be_heartbeat(facts)
-                {
-                    *heard += 1;
+                match &mut self.listener {
+                    Some(Listener::Noise(nodes, heard)) => {
+                        let is_among = nodes.contains(&id.from) && nodes.contains(&id.to);
+                        *heard += u64::from(is_among && !may_be_heartbeat(facts));
+                    }
+                    Some(Listener::Repeats(repeats)) => repeats.note_message(stamp.at, id, facts),
+                    None => {}
                 }
             }
             _ => {}

@@ -15,6 +15,7 @@ pub use storage::Written;
 use crate::{Adapter, lock};
 use calls::Calls;
 use roles::Roles;
+use seaworthy_node::watchdog;
 use seaworthy_node::{
     Action, Entry, EntryKind, Host, LogIndex, MessageFacts, NodeId, Payload, ReadId, Refusal, Report,
     Snapshot, Start,
@@ -131,7 +132,7 @@ impl<A: Adapter> Server<A> {
     pub fn install(&self, snapshot: Arc<Snapshot>) -> Written {
         let mut state = self.state();
         state.applied = snapshot.index;
-        state.of_poll.push(Action::Install(Arc::clone(&snapshot)));
+        state.record(Action::Install(Arc::clone(&snapshot)));
         drop(state);
         self.persist(seaworthy_node::Write { snapshot: Some(snapshot), ..Default::default() })
     }
@@ -184,7 +185,7 @@ impl<A: Adapter> Server<A> {
     }
 
     fn push(&self, action: Action<Packet<A>>) {
-        self.state().of_poll.push(action);
+        self.state().record(action);
     }
 
     pub(crate) fn leader(&self) -> Option<NodeId> {
@@ -233,7 +234,12 @@ impl<A: Adapter> Server<A> {
 impl<A: Adapter> State<A> {
     fn apply(&mut self, index: LogIndex, entry: Entry) {
         self.applied = index;
-        self.of_poll.push(Action::Apply(index, entry));
+        self.record(Action::Apply(index, entry));
+    }
+
+    fn record(&mut self, action: Action<Packet<A>>) {
+        watchdog::count_host_call();
+        self.of_poll.push(action);
     }
 
     /// Returns an entry of the log if it is no command.

@@ -166,7 +166,7 @@ impl<A: Adapter> Server<A> {
     /// Begins any atomic write, such as a snapshot with a compaction.
     pub fn persist(&self, write: Write) -> Written {
         let mut state = self.state();
-        state.of_poll.push(Action::Persist(write.clone()));
+        state.record(Action::Persist(write.clone()));
         state.storage.begin(write)
     }
 

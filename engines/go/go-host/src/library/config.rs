@@ -9,7 +9,7 @@ use crate::value::Value;
 use core::fmt;
 use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::Members;
-use seaworthy_node::{Declaration, Difference, Feature};
+use seaworthy_node::Declaration;
 use seaworthy_program::Module;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx};
 use seaworthy_runner::adapter::{self, NodeConfig};
@@ -80,14 +80,6 @@ impl LibraryConfig {
     /// Returns what the program declares.
     pub(super) fn declared(&self) -> &Declaration {
         &self.choices.declaration
-    }
-
-    /// Returns whether the program declares that a leader without a quorum steps down, with these options.
-    pub(super) fn checks_quorum(&self) -> bool {
-        let node = self.declared();
-        let is_asked = node.has(Feature::CheckQuorum) && self.node.raft.options.check_quorum;
-        (is_asked || node.differs(Difference::AlwaysChecksQuorum))
-            && !node.differs(Difference::PausesWithoutQuorum)
     }
 
     /// Returns the initial configuration of the cluster.

@@ -71,6 +71,7 @@ fn program(description: &Description<'_>) -> Result<Program, ConnectError> {
     program.is_lab = description.is_lab;
     program.has_stop = description.has_stop;
     program.ends_requests = description.ends_requests;
+    program.shows_status = description.has_status;
     program.ends_heartbeats = description.ends_heartbeats;
     program.starts_elections = description.starts_elections;
 

@@ -14,7 +14,7 @@
 //! | `journal.rs` | the store of keys |
 //! | `requests.rs` | what clients and steps ask |
 //! | `applying.rs`, `machine.rs`, `states.rs` | the state machine, and the states of the program's own |
-//! | `promises.rs`, `watches.rs` | checks of what the program declares |
+//! | `stop.rs`, `watches.rs` | checks that its threads and its calls end |
 //! | `origins.rs` | the lines that cause each record |
 
 mod applying;
@@ -26,9 +26,9 @@ mod machine;
 mod methods;
 mod network;
 mod origins;
-mod promises;
 mod requests;
 mod states;
+mod stop;
 mod tcp;
 mod watches;
 
@@ -78,7 +78,8 @@ struct LibraryProcess {
     origins: origins::Origins,
 
     watches: Vec<watches::Watch>,
-    promises: promises::Promises,
+    /// The nanoseconds that it has taken without an excuse, since it was told to stop.
+    stopping_for: Option<u64>,
     /// The time of its last step, unless that has left a stall or a write in progress.
     undelayed_since: Option<u64>,
     /// The number of requests for votes that it may have sent.
@@ -131,7 +132,7 @@ impl LibraryProcess {
             requests: OpenRequests::default(),
             origins: origins::Origins::default(),
             watches: Vec::new(),
-            promises: promises::Promises::default(),
+            stopping_for: None,
             undelayed_since: None,
             campaigns: 0,
             is_to_campaign: false,
@@ -192,7 +193,7 @@ impl LibraryProcess {
         }
 
         self.machine.serve(known(fx).applied, fx);
-        self.check_promises(fx);
+        self.check_stop(fx);
         self.undelayed_since = (!self.is_delayed()).then_some(now);
 
         let deadline = self.calls.deadline().into_iter().chain(self.next_watch_check()).min();

@@ -77,7 +77,6 @@ impl LibraryProcess {
         } else if !is_stray {
             self.observe(fx, |node| node.calls(&observed));
         }
-        self.check_heartbeat(to, observed.facts, fx);
 
         PacketKind::Request { method, after, observed, shown }
     }
@@ -151,7 +150,6 @@ impl LibraryProcess {
 
     pub(super) fn on_packet(&mut self, from: ProcessId, packet: &Arc<Packet>, fx: Fx<'_, '_>) {
         self.receive(from, packet);
-        self.promises.hear(from);
         match packet.kind {
             // A process that stops has closed its port.
             PacketKind::Request { .. } if self.is_stopping() => return,

@@ -74,8 +74,6 @@ impl LibraryProcess {
         fx: Fx<'_, '_>,
     ) {
         let Event::Data { tag, .. } = event else { return };
-        self.promises.hear(peer);
-
         let Some(Message::Program(packet)) = tag else { return };
         let packet = Packet::of(packet.clone());
         self.receive(peer, &packet);

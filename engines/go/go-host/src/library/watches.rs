@@ -60,7 +60,7 @@ impl LibraryProcess {
 
     /// Returns when the calls are checked again, even if the program has no timer left.
     pub(super) fn next_watch_check(&self) -> Option<u64> {
-        if self.watches.is_empty() && !self.promises.is_waiting() {
+        if self.watches.is_empty() && !self.is_stopping() {
             return None;
         }
         Some(self.undelayed_since?.saturating_add(self.config.election_timeout_max()))
@@ -72,7 +72,7 @@ impl LibraryProcess {
         let due = since.saturating_add(self.config.election_timeout_max());
         // A node that wakes later than it asked for was paused, or its clock has jumped.
         let elapsed = now.min(due).min(self.program.timer().unwrap_or(due)).saturating_sub(since);
-        self.promises.pass(elapsed);
+        self.stopping_for = self.stopping_for.map(|taken| taken.saturating_add(elapsed));
         for watch in &mut self.watches {
             watch.taken = watch.taken.saturating_add(elapsed);
         }

@@ -1,16 +1,18 @@
 //! Checks that a healed core makes progress.
 
-use super::Liveness;
+mod agreement;
+
 use super::core::Core;
 use super::installs::snapshot_loop;
 use super::pending::Pending;
-use super::probe::Probe;
+use super::probe::{Probe, new_command};
+use super::{Liveness, waits};
 use crate::adapter::program::Installs;
 use crate::adapter::{Change, Request};
 use crate::driver::Halt;
 use crate::kind::{RunningNode, running};
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::{Directive, Hash64, Members, Role};
+use seaworthy_checker::record::{Directive, Members, Role};
 use seaworthy_checker::violation::{Facts, Goal, Property};
 use seaworthy_node::Feature;
 use seaworthy_scenario::{Propose, Step, Target};
@@ -167,11 +169,6 @@ impl<'a> Leadership<'a> {
     }
 }
 
-fn waits(sim: &Cluster<'_>, process: ProcessId) -> bool {
-    let client = sim.process(process).and_then(|member| member.client());
-    client.is_some_and(|client| client.client().has_more_to_do())
-}
-
 /// Whether every running client is done.
 fn are_answered(clients: &[ProcessId], sim: &Cluster<'_>) -> Result<(), Pending> {
     let waiting = clients.iter().find(|client| waits(sim, **client));
@@ -201,7 +198,7 @@ impl Liveness<'_, '_> {
         let mut stopped = Vec::new();
         loop {
             let mut seen = None;
-            self.driver.run_to(due.at, |sim| {
+            self.await_progress(due.at, |sim| {
                 changed(sim, &mut seen)
                     && (needed_again(sim, core, &stopped).is_some()
                         || Leadership::of(sim, core, refused, explicit).is_ok()
@@ -222,7 +219,7 @@ impl Liveness<'_, '_> {
 
             // Before the followers catch up, which may take long and must not be disrupted.
             self.stop_removed(core, &leadership, &mut stopped)?;
-            if !only_elects && !self.commit(&leadership, &clients, &stopped, &mut attempt, due)? {
+            if !only_elects && !self.converge(&leadership, &clients, &stopped, &mut attempt, due)? {
                 continue;
             }
             self.driver.note_recovery();
@@ -298,7 +295,7 @@ impl Liveness<'_, '_> {
                 // earlier entries to be committed, and will accept another command.
                 let retry = self.driver.sim.now().after(time_limit).min(due.at);
                 let mut seen = None;
-                self.driver.run_to(retry, |sim| {
+                self.await_progress(retry, |sim| {
                     changed(sim, &mut seen) && (is_over(sim) || command.index(sim).is_some())
                 })?;
             }
@@ -307,7 +304,7 @@ impl Liveness<'_, '_> {
                 if is_over(&self.driver.sim) {
                     return Ok(false);
                 }
-                if self.driver.sim.now() >= due.at {
+                if self.driver.sim.now() >= due.at || self.repeats_itself() {
                     let shows_log =
                         self.driver.kinds[leadership.leader].declaration().checks(Property::LogMatching);
                     return Err(self.no_progress(
@@ -325,7 +322,7 @@ impl Liveness<'_, '_> {
             let mut seen = None;
             // The client that waited last. Asking all of them at every event would take long.
             let mut waiting = clients.first().copied();
-            self.driver.run_to(due.at, |sim| {
+            self.await_progress(due.at, |sim| {
                 let has_changed = changed(sim, &mut seen);
                 if has_changed && (is_over(sim) || snapshot_loop(sim).is_some()) {
                     return true;
@@ -348,7 +345,7 @@ impl Liveness<'_, '_> {
 
     /// Proposes a command to the leader.
     fn probe(&mut self, leadership: &Leadership<'_>, attempt: &mut u32) -> Probe {
-        let command = self.new_command(*attempt);
+        let command = new_command(&self.driver.sim, *attempt);
         *attempt += 1;
         let asked = Propose { to: Target::Node(leadership.leader.0), ..Propose::to_leader(command.as_str()) };
         self.driver.log_action(Step::Propose(asked));
@@ -461,21 +458,6 @@ impl Liveness<'_, '_> {
         }
     }
 
-    /// Returns a command that no log contains.
-    fn new_command(&self, attempt: u32) -> String {
-        let seen = |command: &str| {
-            let hash = Hash64::of_command(command.as_bytes());
-            let nodes = &self.driver.sim.observer().judge.cluster().nodes;
-            let mut logs = nodes.iter().flat_map(|node| node.log.cells().chain(node.durable.log.cells()));
-            logs.any(|cell| cell.command == hash)
-        };
-        let mut command = format!("seaworthy probe {attempt}");
-        while seen(&command) {
-            command.push('+');
-        }
-        command
-    }
-
     fn no_progress(&self, goal: Goal, within: Span, core: &Core, pending: Pending) -> Halt {
         if let Some((node, Installs { index, count, had_conflict })) = snapshot_loop(&self.driver.sim) {
             let (goal, over) =
@@ -486,7 +468,7 @@ impl Liveness<'_, '_> {
             return self.driver.failed(Some(node), Facts::NoProgress { goal, within, obstacle });
         }
         let obstacle = self.obstacle(pending, core, current_leader(&self.driver.sim, core));
-        self.driver.failed(None, Facts::NoProgress { goal, within, obstacle })
+        self.driver.failed(None, self.with_repetition(goal, within, obstacle))
     }
 }
 

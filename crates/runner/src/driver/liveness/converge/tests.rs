@@ -10,7 +10,7 @@ use crate::limits::Limits;
 use crate::observers::caller::DynObserver;
 use seaworthy_checker::cluster_state::DiskState;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{Effect, Members, Note, Record};
+use seaworthy_checker::record::{Effect, Hash64, Members, Note, Record};
 use seaworthy_checker::violation::Property;
 use seaworthy_scenario::{Live, Scenario};
 use sim_core::{Observer, Stamp, VirtualTime};
