@@ -4,7 +4,7 @@
 //!
 //! A field that only explains is an `Option`, because older files lack it, and `without_prose` removes it.
 
-use super::conformance::rules_with_conformance;
+use super::conformance_rules::rules_with_conformance;
 use super::fields::Fields;
 use super::parts::Hindrance;
 use super::{

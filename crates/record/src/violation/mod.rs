@@ -9,7 +9,8 @@
 //! | file | decides | may change |
 //! |---|---|---|
 //! | `facts.rs`, `parts.rs` | ids, properties and fields | no: files store them |
-//! | `conformance.rs` | the same for the rules of a step, and their words | only the words |
+//! | `conformance_rules.rs` | the same for the rules of a step | no: files store them |
+//! | `conformance.rs` | the words for those | yes |
 //! | `necessity.rs` | the cases in which a correct Raft may break a rule | yes |
 //! | `explanations.rs` | which facts a replay ignores | yes |
 //! | `kind.rs`, `anomaly.rs`, `quotes.rs`, `signature.rs` | which facts separate failures | no: files store signatures |
@@ -28,6 +29,7 @@ mod anomaly;
 mod as_value;
 mod cause;
 mod conformance;
+mod conformance_rules;
 pub(crate) mod death;
 mod details;
 mod explanations;
