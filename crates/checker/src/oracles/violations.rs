@@ -9,7 +9,7 @@
 //! - To the tolerated violations, if the property is waived. These fail no run.
 //! - To the violations, otherwise.
 //!
-//! The first broken rule of a step is kept apart: see [`Violations::defer`].
+//! The broken rules of steps are kept apart: see [`Violations::defer`].
 
 use crate::violation::{Facts, Necessity, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};
@@ -22,8 +22,8 @@ pub(super) type Check = Result<(), Box<Facts>>;
 #[derive(Clone, Debug)]
 pub struct Violations {
     violations: Vec<Violation>,
-    /// The first broken rule of a step.
-    deferred: Option<Box<Violation>>,
+    /// The first breach of each rule of a step.
+    deferred: Vec<Violation>,
     /// The first violation of each property after its waiver.
     tolerated: Vec<Violation>,
     /// The first harmless breach of each rule by a lenient node.
@@ -50,7 +50,7 @@ impl Default for Violations {
         let checks = [0; Property::ALL.len()];
         Self {
             violations,
-            deferred: None,
+            deferred: Vec::new(),
             tolerated,
             notes,
             lenient,
@@ -256,14 +256,16 @@ impl Violations {
     #[cold]
     #[inline(never)]
     pub(super) fn defer(&mut self, stamp: Stamp, node: ProcessId, facts: Facts) {
-        if self.deferred.is_none() && !self.is_waived(facts.rule_id().property()) {
-            self.deferred = Some(Box::new(Violation::of(facts, stamp, Some(node))));
+        let rule = facts.rule_id();
+        let is_new = self.deferred.iter().all(|earlier| earlier.rule_id() != Some(rule));
+        if is_new && !self.is_waived(rule.property()) {
+            self.deferred.push(Violation::of(facts, stamp, Some(node)));
         }
     }
 
-    /// Returns the first broken rule of a step.
-    pub(super) fn deferred(&self) -> Option<&Violation> {
-        self.deferred.as_deref()
+    /// Returns the first breach of each rule of a step.
+    pub(super) fn deferred(&self) -> &[Violation] {
+        &self.deferred
     }
 
     /// Keeps a note that the runner has made.

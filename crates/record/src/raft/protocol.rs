@@ -31,7 +31,7 @@ pub struct Protocol {
     pub in_flight_messages: Option<u32>,
     /// Whether it starts an election as a silent voter, whatever timers it uses.
     pub starts_elections: bool,
-    /// The time within which its heartbeats end with their purpose, if it declares that.
+    /// The time within which it stops its heartbeats after a step-down or a removal, if it declares that.
     pub heartbeats_end: Option<Span>,
 }
 

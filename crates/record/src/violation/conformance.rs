@@ -38,15 +38,17 @@ pub(super) fn wording(rule: RuleId) -> (&'static str, &'static str) {
         VictoryIgnored => ("did not become leader after it had won",
             "A candidate that receives the votes of a quorum becomes leader (Raft §5.2)."),
         CandidateStays => ("stayed a candidate although its term has a leader",
-            "A candidate that hears from the leader of its term becomes a follower (Raft §5.2)."),
+            "A candidate that receives a request from the leader of its term becomes a follower \
+             (Raft §5.2)."),
         EarlyElection => ("started an election before its timeout",
-            "A follower restarts its election timer when it hears from its leader, and when it grants a vote \
+            "A follower restarts its election timer at each request of its leader, and when it grants a vote \
              (Raft §5.2)."),
         OldTermDelaysElection => ("let a deposed leader delay its election",
             "Only the leader of the current term, or a granted vote, restarts the election timer (Raft §5.2)."),
 
         LeaderUnanswered => ("did not answer a leader",
-            "A node answers entries, and tells a leader of an older term its own (Raft §5.1, thesis §9.6)."),
+            "A node answers entries, and answers a stale leader with its higher term (Raft §5.1, \
+             thesis §9.6)."),
         MatchingEntriesRefused => ("kept refusing entries that match its log",
             "A follower refuses entries only for an older term or a log that does not match (Raft §5.3)."),
         CommitNotFollowed => ("did not follow the commit index of its leader",
@@ -67,7 +69,7 @@ pub(super) fn wording(rule: RuleId) -> (&'static str, &'static str) {
             "With PreVote, a node raises its term only after a quorum has granted its pre-vote (thesis §9.6)."),
         TermFromPreVote => ("took its term from a pre-vote",
             "A pre-vote only asks about a term, and changes none (thesis §9.6)."),
-        LeaderAbandoned => ("voted although it had just heard from its leader",
+        LeaderAbandoned => ("voted just after a message of its leader",
             "With CheckQuorum, a follower grants no vote within the shortest election timeout after a \
              message of its leader (thesis §4.2.3)."),
         NeedlessStepDown => ("stepped down without a reason",
@@ -167,8 +169,8 @@ impl Facts {
                 "{node} led term {term} with a log up to index {last}, and node {to} had acknowledged only \
                  index {acknowledged}; it sent TimeoutNow, and node {to} campaigned without those entries"),
             Self::ReadWithoutRound { read, heard } => format!(
-                "{node} served read {read}, but had heard from {} since the read arrived, and no quorum had \
-                 confirmed the leader", only(heard)),
+                "{node} served read {read}, but had received messages from {} since the read arrived, and \
+                 no quorum had confirmed the leader", only(heard)),
             _ => unreachable!("`sentence` words the other rules"),
         }
     }

@@ -170,7 +170,7 @@ fn wording(Kind { rule, words, .. }: &Kind) -> (&'static str, &'static str) {
         NoProgress if is(word(&Goal::Forward)) => ("No forwarded command is committed", ""),
         NoProgress if is(word(&Goal::Change)) => ("The leader does not change the members", ""),
         NoProgress if is(word(&Goal::Transfer)) => ("The leader carries out no transfer", ""),
-        NoProgress if is(word(&Goal::Agree)) => ("The cluster converges only after a new command", ""),
+        NoProgress if is(word(&Goal::Agree)) => ("The cluster does not converge without a new command", ""),
         NoProgress if is(word(&Goal::Idle)) => ("The cluster never becomes idle", ""),
         NoProgress => ("The cluster does not converge after healing", ""),
         StaleConfig => ("keeps a configuration that differs from its log",

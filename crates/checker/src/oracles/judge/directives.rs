@@ -270,7 +270,7 @@ impl Judge {
 
     /// Returns all violations of a run whose records the judge has seen to the end, in the order of their
     /// records: [`Judge::violations`], and the failure in [`Directive::End`], with the remarks there. The
-    /// first broken rule of a step comes after those, because they show its harm.
+    /// broken rules of steps come after those, because they show its harm.
     #[must_use]
     pub fn verdict(&self) -> Vec<Violation> {
         // What has left a run without a verdict may have caused all else. But a limit that stops a server
@@ -294,7 +294,7 @@ impl Judge {
             self.findings.remarks.add_to(&mut all[position]);
         }
 
-        all.extend(self.violations.deferred().cloned());
+        all.extend_from_slice(self.violations.deferred());
 
         // Any other violation says more than a warning that counts as one.
         let warnings = Vec::from_iter(all.extract_if(.., |violation| is_warning(violation)));

@@ -5,7 +5,8 @@
 //! - An accepted AppendEntries or an installed snapshot confirms no more than the sender's disk holds.
 //! - Only the leader of the message's term sends AppendEntries, InstallSnapshot, TimeoutNow, or the index of
 //!   a read. The commit index, snapshot or read index in it is one that the leader has reached.
-//! - A candidate claims no longer log than it had when it became a candidate.
+//! - A candidate claims no longer log than it had when it became a candidate. The rules of a step demand
+//!   more, but they are off for event files and Go programs.
 //! - A node reports a command or read as done only up to the index that it has applied.
 //!
 //! Source: Raft Figure 2 and §5.1 to §5.3; the `appendEntriesVerifier` in the tests of hashicorp/raft.

@@ -80,7 +80,7 @@ impl Links {
     /// Returns whether a response that has just arrived ends a round trip of less than `limit`. A node that
     /// makes calls may never see a slower one.
     #[inline]
-    pub(crate) fn is_prompt(&self, response: &MessageId, at: VirtualTime, limit: Span) -> bool {
+    pub(crate) fn is_timely(&self, response: &MessageId, at: VirtualTime, limit: Span) -> bool {
         let back = &self.all[self.index(response.from, response.to)];
         let there = &self.all[self.index(response.to, response.from)];
         back.last == Some(*response) && at.since(there.departure) < limit

@@ -23,7 +23,7 @@
 //! - A **duty** says what a node must do. A node may queue or drop any single message, so it must have
 //!   ignored several, and a deadline must have passed on its [`Clock`](clock::Clock).
 //! - A quorum is counted only in a committed configuration. Before that, designs differ.
-//! - An operation of the implementation may change any option, so it ends the node's duties and the rules of
+//! - An operation of the implementation may change any option, so it ends the node's duties and most rules of
 //!   its features until it restarts.
 //! - A rule that needs exact logs or roles is off for a program whose records are inferred.
 //!
@@ -97,6 +97,8 @@ impl Specification {
     /// Returns which rules are off because the nodes show too little, in a sentence.
     pub(super) fn gap(&self, cluster: &ClusterState) -> Option<&'static str> {
         let has_won = cluster.winners_after(0).next().is_some();
+        let has_replicated =
+            self.shared.has_acknowledgements && cluster.those(|node| node.commit > 1).count() > 1;
         let shows = |shown| self.protocols.iter().any(|protocol| protocol.shown == shown);
         if shows(Shown::Messages) {
             Some(
@@ -106,6 +108,10 @@ impl Specification {
             Some("the rules of conformance that need exact logs are off: the program's records may be late")
         } else if self.shared.has_undescribed_messages && !self.shared.has_vote_requests && has_won {
             Some("the rules of conformance for elections are off: no message is described as RequestVote")
+        } else if self.shared.has_undescribed_messages {
+            Some("the rules of conformance are weaker: an undescribed message may explain any step")
+        } else if has_replicated && !self.shared.shows_match_index {
+            Some("the rules of conformance for commits are off: no response is described with a match index")
         } else {
             None
         }
@@ -231,6 +237,7 @@ impl Specification {
                     own.restart(self.protocols[process.index()], count, at);
                 }
             }
+            Record::Crashed { process, .. } => self.confirm_suspicion(stamp, process, cluster, violations),
             Record::Paused { process } => self.change(process, |own| own.clock.set_paused(at, true)),
             Record::Resumed { process } => self.change(process, |own| own.clock.set_paused(at, false)),
             Record::Injected { fault: Fault::SetDisk { process, ref quality } } => {
@@ -247,8 +254,26 @@ impl Specification {
             _ => match Directive::of(record) {
                 Some(&Directive::Intervention { node, kind }) => self.intervene(at, node, kind, cluster),
                 Some(&Directive::CommandSize { command, bytes }) => self.shared.commands.add(command, bytes),
+                Some(Directive::End { .. }) => {
+                    for id in cluster.those(|node| node.up) {
+                        self.confirm_suspicion(stamp, id, cluster, violations);
+                    }
+                }
                 _ => {}
             },
+        }
+    }
+
+    /// Reports a step that the node has had time to explain, before its records end.
+    fn confirm_suspicion(
+        &mut self,
+        stamp: Stamp,
+        id: ProcessId,
+        cluster: &ClusterState,
+        violations: &mut Violations,
+    ) {
+        if let Some(mut step) = self.step(stamp, id, cluster, violations) {
+            step.confirm_suspicion();
         }
     }
 
@@ -264,7 +289,10 @@ impl Specification {
             }
             Intervention::HoldTimers => own.clock.set_held(at, true),
             Intervention::ReleaseTimers => own.clock.set_held(at, false),
-            Intervention::Shutdown => own.clock.stop(at),
+            Intervention::Shutdown => {
+                own.is_administered = true;
+                own.clock.stop(at);
+            }
         }
     }
 

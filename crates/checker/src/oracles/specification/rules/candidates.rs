@@ -75,15 +75,15 @@ impl NodeStep<'_> {
     }
 
     pub(crate) fn receive_vote(&mut self, id: &MessageId, term: u64) {
-        let is_prompt = self.is_prompt(id);
+        let is_timely = self.is_timely(id);
         let peer = self.peer(id.from);
         peer.granted = peer.granted.max(term);
-        if is_prompt {
-            peer.granted_promptly = term;
+        if is_timely {
+            peer.granted_in_time = term;
         }
 
         let is_candidate = (self.node.role, self.node.term) == (Role::Candidate, term);
-        if is_candidate && self.is_settled() && self.is_quorum(|peer| peer.granted_promptly == term) {
+        if is_candidate && self.is_settled() && self.is_quorum(|peer| peer.granted_in_time == term) {
             self.own.candidacy.won.get_or_insert(self.now);
         }
     }
@@ -113,7 +113,9 @@ impl NodeStep<'_> {
     /// Permission: a node that answers the leader of its term is no candidate any more.
     #[cold]
     pub(crate) fn answer_as_candidate(&mut self, leader: ProcessId, term: u64) {
-        if self.shows_roles() && self.knows(leader) {
+        // A successor may ignore AppendEntries, so that its old leader cannot end the transfer.
+        let may_be_successor = self.shared.transfers.are_allowed_in(term.saturating_sub(1));
+        if self.shows_roles() && self.knows(leader) && !may_be_successor {
             self.suspect(Facts::CandidateStays { leader, term });
         }
     }

@@ -4,7 +4,7 @@
 //! - A leader keeps sending heartbeats to every member.
 //! - It names the term of its own entry before the ones that it sends.
 //! - It commits an entry of its term when a quorum has acknowledged it, and only then.
-//! - If it declares that, its heartbeats end with its leadership and with the removal of their receiver.
+//! - If it declares that, it stops its heartbeats after it has stepped down, or has removed their receiver.
 
 use super::{NodeStep, Peer};
 use crate::oracles::specification::clock::{Duty, Reading};
@@ -16,7 +16,8 @@ use sim_core::{MessageId, ProcessId};
 /// The longest election timeouts for which a leader may send nothing to a member that answers.
 const SILENT_TIMEOUTS: u64 = 3;
 
-/// The heartbeats that may leave after their time has ended. Each may come from a thread that has slept.
+/// The heartbeats that may leave after their time has ended. Each may come from a thread that has slept. Those
+/// of one instant count as one, because TCP retransmits all lost segments together.
 const LATE_HEARTBEATS_MAX: u32 = 10;
 
 /// What a leader has exchanged with a follower.
@@ -25,9 +26,9 @@ pub(crate) struct Progress {
     /// The latest term in which the follower has acknowledged entries, and the last of them.
     acknowledged: (u64, u64),
     sent: Reading,
-    /// Whether the last message still lacks a prompt response. The leader may then wait, or back off.
+    /// Whether the last message still lacks a timely response. The leader may then wait, or back off.
     is_waiting: bool,
-    /// The prompt responses that have acknowledged the entry which is due.
+    /// The timely responses that have acknowledged the entry which is due.
     commit: Duty,
     is_commit_overdue: bool,
 }
@@ -55,8 +56,16 @@ impl Progress {
 pub(crate) struct Leadership {
     /// The first entry of its term that a quorum has acknowledged, and that it has not committed.
     due: Option<u64>,
-    /// By receiver and term: since when its heartbeats have no purpose, and how many have left too late.
-    needless: SmallMap<(ProcessId, u64), (Reading, u32)>,
+    /// By receiver and term.
+    needless: SmallMap<(ProcessId, u64), NeedlessHeartbeats>,
+}
+
+/// The heartbeats of a deposed leader, or those to a removed node.
+#[derive(Clone, Copy, Debug)]
+struct NeedlessHeartbeats {
+    first: Reading,
+    last: Reading,
+    late: u32,
 }
 
 impl Leadership {
@@ -103,14 +112,14 @@ impl NodeStep<'_> {
     #[inline(always)]
     pub(crate) fn receive_acknowledgement(&mut self, id: &MessageId, term: u64, index: u64) {
         self.shared.links.acknowledge(id, self.stamp.at, self.own.protocol.election_timeout.0);
-        let is_prompt = self.is_prompt(id);
+        let is_timely = self.is_timely(id);
         let is_current = term == self.node.term;
         let progress = &mut self.peer(id.from).as_follower;
         if is_current {
             progress.acknowledged = progress.acknowledged.max((term, index));
         }
-        progress.is_waiting &= !is_prompt;
-        if is_prompt && is_current && self.own.leadership.due.is_some_and(|due| due <= index) {
+        progress.is_waiting &= !is_timely;
+        if is_timely && is_current && self.own.leadership.due.is_some_and(|due| due <= index) {
             self.demand_commit_of_leader(id.from);
         }
     }
@@ -190,7 +199,7 @@ impl NodeStep<'_> {
         }
     }
 
-    /// Duty, if declared: heartbeats end with their purpose.
+    /// Duty, if declared: a node stops its heartbeats after it has stepped down, or has removed their receiver.
     #[cold]
     fn check_purpose(&mut self, to: ProcessId, term: u64, entries: u32) {
         let leads = self.node.leads() && self.node.term == term;
@@ -206,9 +215,12 @@ impl NodeStep<'_> {
             return;
         }
 
-        let (since, late) = needless.get_or_insert((to, term), (self.now, 0));
-        *late += u32::from(self.own.protocol.heartbeats_end.is_some_and(|end| self.now.since(*since) > end));
-        if *late > LATE_HEARTBEATS_MAX {
+        let now = self.now;
+        let sent = needless.get_or_insert((to, term), NeedlessHeartbeats { first: now, last: now, late: 0 });
+        let is_late = self.own.protocol.heartbeats_end.is_some_and(|end| now.since(sent.first) > end);
+        sent.late += u32::from(is_late && now > sent.last);
+        sent.last = now;
+        if sent.late > LATE_HEARTBEATS_MAX {
             self.report(Facts::NeedlessHeartbeats { term, to, is_removed });
         }
     }

@@ -30,8 +30,8 @@ pub(crate) struct Peer {
     pub(crate) term: u64,
     /// The latest term in which it has granted its vote.
     pub(crate) granted: u64,
-    /// The same, for a response that came promptly.
-    pub(crate) granted_promptly: u64,
+    /// The same, for a response that came in time.
+    pub(crate) granted_in_time: u64,
     /// Whether it has granted a pre-vote since the node's last election.
     pub(crate) has_pre_voted: bool,
     pub(crate) vote_requests: votes::Requests,
@@ -88,6 +88,7 @@ pub(crate) struct Knowledge {
     pub(crate) changed: Reading,
     /// Until when it may start an election or step down because it was asked to.
     pub(crate) prompted_until: Option<Reading>,
+    /// Whether it has run an operation of its implementation, or is shutting down.
     pub(crate) is_administered: bool,
     pub(crate) suspicion: Option<Box<Suspicion>>,
 
@@ -126,7 +127,7 @@ impl Knowledge {
         }
     }
 
-    /// Forgets all that a crash takes.
+    /// Resets the state that a crash loses.
     pub(crate) fn restart(&mut self, protocol: Protocol, nodes: usize, at: VirtualTime) {
         let mut clock = self.clock.restarted(at);
         clock.allow_notice(protocol.write_notice);
@@ -155,6 +156,7 @@ pub(crate) struct Shared {
     pub(crate) reconfigured_in: u64,
     pub(crate) has_vote_requests: bool,
     pub(crate) has_undescribed_messages: bool,
+    pub(crate) has_acknowledgements: bool,
     /// Whether a response has shown a match index. A description may lack it.
     pub(crate) shows_match_index: bool,
     /// Whether a first election has begun in time, which shows that the nodes follow the timeouts.
@@ -174,6 +176,7 @@ impl Shared {
             reconfigured_in: 0,
             has_vote_requests: false,
             has_undescribed_messages: false,
+            has_acknowledgements: false,
             shows_match_index: false,
             follows_timeouts: false,
             has_priorities: false,
@@ -287,8 +290,8 @@ impl NodeStep<'_> {
     }
 
     #[inline]
-    pub(crate) fn is_prompt(&self, response: &MessageId) -> bool {
-        self.shared.links.is_prompt(response, self.stamp.at, self.moment())
+    pub(crate) fn is_timely(&self, response: &MessageId) -> bool {
+        self.shared.links.is_timely(response, self.stamp.at, self.moment())
     }
 
     /// Reminds the node of a duty. Returns the number of reminders and their time if it is overdue.
@@ -321,7 +324,7 @@ impl NodeStep<'_> {
     }
 
     #[inline(always)]
-    fn confirm_suspicion(&mut self) {
+    pub(crate) fn confirm_suspicion(&mut self) {
         if let Some(suspicion) = self.own.suspicion.take_if(|suspicion| suspicion.since < self.now) {
             self.violations.defer(suspicion.stamp, self.id, suspicion.facts);
         }

@@ -2,7 +2,7 @@
 //!
 //! - A node starts an election only after a quorum has granted its pre-vote.
 //! - A pre-vote changes no term.
-//! - A node tells a leader of an older term its own. Its pre-votes do not, so it might never rejoin.
+//! - A node answers a stale leader with its higher term. Its pre-votes do not, so it might never rejoin.
 
 use super::{Arrival, ArrivalKind, NodeStep, Peer};
 use crate::record::Role;

@@ -86,7 +86,7 @@ impl NodeStep<'_> {
         ArrivalKind::Other
     }
 
-    /// Takes a message for everything that it could be.
+    /// Treats an undescribed message as any message that would allow a step.
     fn receive_undescribed(&mut self, from: ProcessId) {
         let term = self.node.term;
         let peer = self.peer(from);
@@ -112,6 +112,7 @@ impl NodeStep<'_> {
         if let MessageFacts::AppendEntries { .. } = facts {
             self.send_entries(to, facts);
         } else if let MessageFacts::AppendEntriesAccepted { term, match_index } = *facts {
+            self.shared.has_acknowledgements = true;
             self.shared.shows_match_index |= match_index > 0;
             self.restart_timer_for_leader(to, term);
             self.answer_leader(to, term, true);
@@ -142,9 +143,16 @@ impl NodeStep<'_> {
             MessageFacts::AppendEntriesRefused { term, .. } => self.answer_leader(to, term, false),
             MessageFacts::InstallSnapshotResponse { term, .. } => self.answer_leader(to, term, true),
             MessageFacts::TimeoutNow { term } => self.send_timeout_now(to, term),
-            // It may be a request for a vote.
-            MessageFacts::Other { .. } | MessageFacts::Tcp(SegmentKind::Connect | SegmentKind::Data) => {
-                self.shared.has_undescribed_messages = true;
+            MessageFacts::Other { .. } => {
+                self.send_undescribed(to);
+                // A program that declares elections describes its requests for votes.
+                if !self.own.protocol.starts_elections {
+                    self.own.timers.break_silence(self.now);
+                }
+                return false;
+            }
+            MessageFacts::Tcp(SegmentKind::Connect | SegmentKind::Data) => {
+                self.send_undescribed(to);
                 self.own.timers.break_silence(self.now);
                 return false;
             }
@@ -160,6 +168,13 @@ impl NodeStep<'_> {
             | MessageFacts::ClientReply { .. } => {}
         }
         true
+    }
+
+    /// Treats an undescribed message as any response that the node owes.
+    fn send_undescribed(&mut self, to: ProcessId) {
+        self.shared.has_undescribed_messages = true;
+        self.peer(to).as_leader.answer.discharge();
+        self.own.ballot.forgive();
     }
 
     #[inline(always)]

@@ -23,7 +23,7 @@ impl NodeStep<'_> {
     pub(crate) fn receive_response(&mut self, id: &MessageId, term: u64) {
         if term > self.node.term
             && matches!(self.node.role, Role::Leader | Role::Candidate)
-            && self.is_prompt(id)
+            && self.is_timely(id)
         {
             self.receive_higher_term(id.from, term);
         }

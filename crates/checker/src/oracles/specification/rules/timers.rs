@@ -30,9 +30,6 @@ const PATIENT_TIMEOUTS: u64 = 6;
 const SILENT_SHORTEST: u64 = 3;
 const SILENT_LONGEST: u64 = 2;
 
-/// A timer that is set again for its remaining time moves by less than this.
-const ROUNDING: Span = Span::from_micros(1);
-
 /// A message that has restarted the timer, as the node's answer shows.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Restart {
@@ -175,7 +172,9 @@ impl NodeStep<'_> {
         self.own.timers.longest = self.own.timers.longest.max(delay);
         if timer == ELECTION {
             self.own.timers.shortest = self.own.timers.shortest.min(delay);
-            if self.own.timers.due.replace(due).is_some_and(|before| due > before.after(ROUNDING)) {
+            // A timer that is set again for its remaining time may be rounded to a tick.
+            let rounding = self.moment();
+            if self.own.timers.due.replace(due).is_some_and(|before| due > before.after(rounding)) {
                 self.postpone_election();
             }
         }
@@ -210,7 +209,8 @@ impl NodeStep<'_> {
     /// Returns whether the node must campaign when it hears from no leader.
     fn must_campaign(&self) -> bool {
         // Until a configuration is committed and applied, a node may go by the one before it.
-        self.node.members.is_voter(self.id) && self.is_settled() && !self.is_applying()
+        let may_wait = self.is_applying() && !self.own.protocol.starts_elections;
+        self.node.members.is_voter(self.id) && self.is_settled() && !may_wait
     }
 
     /// Duty: a follower that hears only a deposed leader campaigns, whatever timers it uses.

@@ -47,7 +47,9 @@ impl NodeStep<'_> {
         let last = self.node.log.last_index().min(self.node.durable.log.last_index());
         let acknowledged = self.peer(to).as_follower.acknowledged(term);
         let is_known = self.is_exact() && self.shared.shows_match_index && self.node.leader_of == Some(term);
-        if is_known && acknowledged < last {
+        // A leader that is removed or shut down cannot wait.
+        let can_wait = self.has_duties() && self.node.members.is_voter(self.id);
+        if is_known && can_wait && acknowledged < last {
             let request = EarlyRequest { leader: self.id, term, acknowledged, last, arrived: None };
             self.shared.transfers.early.insert(to, request);
         }
@@ -64,7 +66,8 @@ impl NodeStep<'_> {
     pub(crate) fn check_transfer(&mut self, election: u64) {
         let Some(request) = self.shared.transfers.early.remove(&self.id) else { return };
         let EarlyRequest { leader, term, acknowledged, last, arrived } = request;
-        if election == term + 1 && arrived == Some(self.stamp.at) && self.node.log.last_index() < last {
+        let is_next_term = term.checked_add(1) == Some(election);
+        if is_next_term && arrived == Some(self.stamp.at) && self.node.log.last_index() < last {
             let facts = Facts::TransferToLaggingNode { to: self.id, term, acknowledged, last };
             self.violations.defer(self.stamp, leader, facts);
         }

@@ -47,9 +47,16 @@ pub(crate) struct Ballot {
     committed_to_other: Reading,
 }
 
+impl Ballot {
+    pub(crate) const fn forgive(&mut self) {
+        self.owed = None;
+        self.misses.clear();
+    }
+}
+
 impl NodeStep<'_> {
-    /// Returns the shortest log that the node can take for its own. It may ignore what is not durable. And it
-    /// may have dropped all uncommitted entries for a later leader, and write that only with the next ones.
+    /// Returns the least up-to-date log that the node may be using. It may ignore what is not durable. It may
+    /// also have dropped all uncommitted entries for a later leader, and write that only with the next ones.
     pub(crate) fn least_log(&self) -> LogEnd {
         let log = &self.node.log;
         let least = end_of(log).min(end_of(&self.node.durable.log));

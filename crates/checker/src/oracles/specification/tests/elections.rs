@@ -94,6 +94,9 @@ fn a_candidate_follows_the_leader_of_its_term() {
     answered.breaks(RuleId::CandidateStays);
     answered.role(2, Role::Follower, 2).passes();
 
+    let successor = rival.clone().intervene(0, Intervention::Transfer);
+    successor.deliver(0, 2, append(2, 0, 0)).send(2, 0, refused(2)).passes();
+
     // The answer may be for the message of the older term.
     rival.deliver(0, 2, append(1, 0, 0)).deliver(0, 2, append(2, 0, 0)).send(2, 0, refused(2)).passes();
 }
@@ -138,6 +141,7 @@ fn a_message_of_an_older_term_does_not_restart_the_timer() {
     };
     heard(|_| 300).breaks(RuleId::OldTermDelaysElection);
     heard(|round| 250 - 50 * round).passes();
+    heard(|round| 251 - 49 * round).passes();
 }
 
 #[test]
@@ -162,4 +166,12 @@ fn a_voter_that_hears_nothing_campaigns_or_at_least_wakes_up() {
 
     started(PAPER).wait(2_000).passes();
     started(Protocol { starts_elections: true, ..PAPER }).wait(2_000).breaks(RuleId::VoterNeverCampaigns);
+}
+
+#[test]
+fn other_calls_do_not_replace_the_election_that_a_program_declares() {
+    let call = MessageFacts::other("Forward", 0);
+    let calling = started(Protocol { starts_elections: true, ..PAPER })
+        .repeat(20, |script, _| script.send(0, 1, call).send(1, 0, call).send(2, 0, call).wait(100));
+    calling.breaks(RuleId::VoterNeverCampaigns);
 }

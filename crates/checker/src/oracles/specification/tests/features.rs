@@ -81,6 +81,7 @@ fn a_successor_campaigns_only_with_the_whole_log() {
     let ahead = led(PAPER).does(|run| run.lead(0, "b"));
     hands_over(ahead.clone(), 0).breaks(RuleId::TransferToLaggingNode);
     hands_over(ahead.clone(), 200).passes();
+    hands_over(ahead.clone().intervene(0, Intervention::Shutdown), 0).passes();
     hands_over(ahead.does(|run| run.receive(0, 1, 2).settle(1)), 0).passes();
     hands_over(led(PAPER), 0).passes();
 }

@@ -214,4 +214,22 @@ fn a_rule_is_off_where_the_records_show_too_little_and_the_judge_says_so() {
     let undescribed = started(PAPER).pass(0, 1, MessageFacts::other("Ballot", 0)).role(0, Role::Leader, 1);
     assert!(undescribed.judge().conformance_gap().is_some());
     assert_eq!(undescribed.judge().conformance_count(), 0);
+
+    let partly_described = led(PAPER).pass(1, 0, MessageFacts::other("Stored", 0));
+    assert!(partly_described.judge().conformance_gap().is_some());
+}
+
+#[test]
+fn a_broken_rule_hides_no_other_one() {
+    let wrong = MessageFacts::AppendEntries { term: 2, prev_index: 1, prev_term: 1, entries: 0, commit: 1 };
+    let judge = with_wrong_vote(PAPER).send(0, 1, wrong).send(0, 2, wrong).judge();
+    let rules = Vec::from_iter(judge.verdict().iter().filter_map(|violation| violation.rule_id()));
+    assert_eq!(rules[judge.violations().len()..], [RuleId::VoteForOlderLog, RuleId::WrongPreviousTerm]);
+}
+
+#[test]
+fn a_crash_hides_a_wrong_step_only_if_the_node_had_no_time_to_explain_it() {
+    let leads = started(PAPER).does(|run| run.candidate(0, 2)).role(0, Role::Leader, 2);
+    leads.clone().wait(1).does(|run| run.crash(0)).breaks(RuleId::LeadsWithoutGrants);
+    leads.does(|run| run.crash(0)).passes();
 }

@@ -14,6 +14,7 @@ fn a_follower_answers_entries() {
     requests(led(PAPER), 5, append(2, 0, 1), |it| it).passes();
     requests(led(PAPER).block(1), 5, append(2, 1, 1), |it| it).passes();
     requests(led(PAPER), 5, append(2, 1, 1), |it| it.send(1, 0, accepted(2, 1))).passes();
+    requests(led(PAPER), 5, append(2, 1, 1), |it| it.send(1, 0, MessageFacts::other("Fetch", 0))).passes();
 }
 
 #[test]
@@ -105,4 +106,15 @@ fn a_leader_commits_what_a_quorum_keeps_acknowledging() {
 
     // The response only names the end of another log.
     acknowledged(led(PAPER).does(|run| run.lead(0, "b")), 2).passes();
+}
+
+#[test]
+fn a_deposed_leader_stops_its_heartbeats_but_tcp_may_retransmit_them() {
+    let sends = |interval| {
+        let deposed = led(Protocol { heartbeats_end: Some(MS(100)), ..PAPER }).does(|run| run.follows(0, 3));
+        let late = deposed.send(0, 1, append(2, 0, 1)).wait(200);
+        late.repeat(11, |script, _| script.send(0, 1, append(2, 0, 1)).wait(interval))
+    };
+    sends(10).breaks(RuleId::NeedlessHeartbeats);
+    sends(0).passes();
 }
