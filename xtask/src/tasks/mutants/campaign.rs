@@ -12,8 +12,8 @@ use std::process::{Command, Output};
 /// How many times the processor time of the unchanged library a mutant may use.
 const SLOWDOWN_MAX: u64 = 4;
 
-/// The processor seconds that a mutant may use besides.
-const SPARE_SECONDS: u64 = 5;
+/// The processor seconds that a mutant may use besides. Seaworthy's watchdog needs 10 of them.
+const SPARE_SECONDS: u64 = 12;
 
 const MEMORY_MAX_KIB: u64 = 2 << 20;
 
@@ -30,6 +30,8 @@ pub(super) enum Stage {
     SameRuns,
     /// It changes runs, and they pass.
     OtherRuns,
+    /// The campaign ends without a failure in its report, usually at our limit on time or memory.
+    Killed(String),
     /// The campaign fails, for this reason.
     Detected(String),
 }
@@ -66,7 +68,8 @@ impl<'a> Campaign<'a> {
         let output = campaign.command().env("MUTANT_LOG", &log).output()?;
         let time = processor_time::of_ended_children()? - start;
         let report = parse(&output);
-        ensure!(output.status.success(), "the library fails without a mutant: {}", reason(&output, &report));
+        let reason = failure(&report).unwrap_or_else(|| complaint(&output));
+        ensure!(output.status.success(), "the library fails without a mutant: {reason}");
         job.say(format!("the unchanged library passes {runs} runs in {time:.1?} of processor time"));
 
         campaign.seconds_max = (SLOWDOWN_MAX * time.as_secs() + SPARE_SECONDS).to_string();
@@ -75,7 +78,6 @@ impl<'a> Campaign<'a> {
         Ok(campaign)
     }
 
-    /// Tries one mutant. It counts as detected if it exhausts the processor time or the memory.
     pub(super) fn try_mutant(&self, number: usize) -> Result<Stage> {
         if !self.log.contains(&format!("{number} differs")) {
             let is_reached = self.log.contains(&format!("{number} reached"));
@@ -87,8 +89,8 @@ impl<'a> Campaign<'a> {
         Ok(match output.status.code() {
             Some(0) if report["tally"]["digest"] == self.digest => Stage::SameRuns,
             Some(0) => Stage::OtherRuns,
-            Some(USAGE_ERROR) if report.is_null() => bail!("mutant {number}: {}", reason(&output, &report)),
-            _ => Stage::Detected(reason(&output, &report)),
+            Some(USAGE_ERROR) if report.is_null() => bail!("mutant {number}: {}", complaint(&output)),
+            _ => failure(&report).map_or_else(|| Stage::Killed(complaint(&output)), Stage::Detected),
         })
     }
 
@@ -109,14 +111,19 @@ fn parse(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_default()
 }
 
-/// Says in one line why a campaign has not passed.
-fn reason(output: &Output, report: &Value) -> String {
-    let errors = String::from_utf8_lossy(&output.stderr);
-    let complaint = errors.lines().find(|line| !line.starts_with("campaign seed")).unwrap_or_default();
+/// Returns the failure in a report, in one line.
+fn failure(report: &Value) -> Option<String> {
     match report["failures"][0]["signature"].as_str() {
-        Some(signature) => format!("run {}: {}", report["runs_done"], signature.replace('\n', " ")),
-        None => format!("{} {complaint}", output.status),
+        Some(signature) => Some(format!("run {}: {}", report["runs_done"], signature.replace('\n', " "))),
+        None => report["runaway"]["message"].as_str().map(String::from),
     }
+}
+
+/// Says in one line how a campaign has ended without a failure.
+fn complaint(output: &Output) -> String {
+    let errors = String::from_utf8_lossy(&output.stderr);
+    let line = errors.lines().find(|line| !line.starts_with("campaign seed")).unwrap_or_default();
+    format!("{} {line}", output.status)
 }
 
 impl fmt::Display for Stage {
@@ -126,6 +133,7 @@ impl fmt::Display for Stage {
             Self::NeverDiffers => write!(out, "missed: never decides differently"),
             Self::SameRuns => write!(out, "missed: changes no run"),
             Self::OtherRuns => write!(out, "missed: changes runs"),
+            Self::Killed(reason) => write!(out, "missed: ends without a report, {reason}"),
             Self::Detected(reason) => write!(out, "detected: {reason}"),
         }
     }

@@ -108,11 +108,13 @@ fn each_result_of_a_campaign_has_its_stage_and_counts_in_its_class() {
     let job = Job::new(&options, Size::Gate, false, false).unwrap();
     let script = r#"#!/bin/sh
         case "$MUTANT" in
-            "") printf '1 reached\n2 differs\n3 differs\n4 differs\n5 differs\n6 differs\n' > "$MUTANT_LOG";;
+            "") printf '1 reached\n2 differs\n3 differs\n4 differs\n5 differs\n6 differs\n' > "$MUTANT_LOG"
+                echo '7 differs' >> "$MUTANT_LOG";;
             3) echo '{"tally": {"digest": "b"}}'; exit;;
             4) echo '{"runs_done": 9, "failures": [{"signature": "lost"}]}'; exit 1;;
             5) kill -KILL $$;;
             6) exit 2;;
+            7) echo '{"runaway": {"message": "endless loop"}}'; exit 1;;
         esac
         echo '{"tally": {"digest": "a"}}'"#;
     let program = job.temporary("search");
@@ -122,14 +124,16 @@ fn each_result_of_a_campaign_has_its_stage_and_counts_in_its_class() {
     std::fs::set_permissions(&program, PermissionsExt::from_mode(0o755)).unwrap();
 
     let campaign = Campaign::new(&job, &program, Path::new("project"), 10).unwrap();
-    let stages = try_all(&campaign, &[0, 1, 2, 3, 4, 5]).unwrap();
+    let stages = try_all(&campaign, &[0, 1, 2, 3, 4, 5, 7]).unwrap();
     let missed = [&Stage::NotReached, &Stage::NeverDiffers, &Stage::SameRuns, &Stage::OtherRuns];
     assert_eq!(Vec::from_iter(stages.values().take(4)), missed);
     assert_eq!(stages[&4], Stage::Detected("run 9: lost".into()));
+    assert!(matches!(stages[&5], Stage::Killed(_)));
+    assert_eq!(stages[&7], Stage::Detected("endless loop".into()));
     assert!(campaign.try_mutant(6).is_err());
 
     let classes = Classes::parse("# A comment\n0\tharmless\tNo effect.\n").unwrap();
-    assert_eq!(shares(&stages, &classes), "2 of 5 harmful (40 %), 0 of 0 slow, 0 of 1 harmless (0 %)");
+    assert_eq!(shares(&stages, &classes), "2 of 6 harmful (33 %), 0 of 0 slow, 0 of 1 harmless (0 %)");
 }
 
 #[test]
