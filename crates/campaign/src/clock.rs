@@ -202,18 +202,18 @@ impl Clock {
         self.stop.is_set() || self.is_done.load(Ordering::Relaxed)
     }
 
-    /// Returns whether the runs of a server are abandoned. That is never undone.
+    /// Returns whether the runs of a server or a child process are abandoned. That is never undone.
     pub(crate) fn abandons_runs(&self) -> bool {
         self.is_over() || self.is_urgent()
     }
 
-    /// Abandons the runs of a server on this thread once `is_due` holds.
+    /// Abandons those runs on this thread once `is_due` holds.
     pub(crate) fn abandon_when(self: &Arc<Self>, is_due: fn(&Self) -> bool) -> Watching {
         let clock = Arc::clone(self);
         Watcher::abandon_when(move || is_due(&clock))
     }
 
-    /// Abandons the runs of a server on this thread with all others, or once they are `unwanted`.
+    /// Abandons those runs on this thread with all others, or once they are `unwanted`.
     pub(crate) fn abandon_if_unwanted(self: &Arc<Self>, unwanted: &Unwanted) -> Watching {
         let clock = Arc::clone(self);
         let unwanted = unwanted.clone();

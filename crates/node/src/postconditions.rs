@@ -19,7 +19,7 @@ use std::sync::Arc;
 ///
 /// # Panics
 ///
-/// Unless it `holds`. The run then violates `no_panic`, and its report names the call and the duty.
+/// If `holds` is false. The run then violates `no_panic`, and its report names the call and the duty.
 #[inline]
 #[track_caller]
 pub fn ensure(call: &str, duty: &str, holds: bool) {
@@ -64,7 +64,7 @@ struct Deadline<L> {
 }
 
 impl<L> Deadlines<L> {
-    /// States what must hold once, at the latest after `ticks_max` ticks. The texts are as for [`ensure`].
+    /// Requires that `holds` becomes true within `ticks_max` ticks. The texts are as for [`ensure`].
     ///
     /// Faults may cut the node off for any time. So if the duty needs another node, let `holds` also accept
     /// that the library has given up.

@@ -164,7 +164,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Makes the run with this number, unless the front end rejects its scenario.
     pub(super) fn make_run(&self, number: u64, unwanted: &Unwanted) -> Result<MadeRun, Unavailable> {
         let Search { plan, clock, abilities, .. } = self.search;
-        // The time limit lets the run of a library end, because its chunk may have no other.
+        // A library's run may outlast the time limit. Otherwise its chunk could end without a result.
         let _watching = if abilities.is_opaque {
             clock.abandon_if_unwanted(unwanted)
         } else {

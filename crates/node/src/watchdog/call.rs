@@ -12,7 +12,7 @@ use sim_core::PanicReport;
 /// The host calls that any event may make.
 const CALLS_MAX: u64 = 100_000;
 
-/// The further calls for each entry that the node may hold. One event may apply or send its whole log.
+/// The further calls for each earlier event and received entry. One event may apply or send the whole log.
 const CALLS_PER_ENTRY: u64 = 16;
 
 /// Reading the clock takes no memory, so this many readings count as one call.
@@ -99,7 +99,7 @@ pub(crate) struct Call {
     pub(crate) entries: u64,
     /// False for a node in a child process, which has a time limit of its own.
     pub(crate) is_watched: bool,
-    /// Whether another thread limits how long it waits.
+    /// Whether it may sleep without limit, because its caller has a timeout.
     pub(crate) may_sleep: bool,
 }
 

@@ -1,10 +1,10 @@
 //! The watchdog's thread, and its limits for one event.
 //!
-//! No limit reads the wall clock. The watchdog counts its own rounds, and stands still with a process that is
-//! stopped. A busy machine adds neither processor time nor sleep to a thread that computes.
+//! The watchdog counts its own rounds, so it stands still with a process that is stopped. On Linux, a busy
+//! machine adds neither processor time nor sleep to a thread that computes.
 
 use super::post::{Context, Post};
-use super::probe::{self, Thread, Usage};
+use super::probe::{self, Memory, Thread, Usage};
 use super::runaway::{Runaway, Site};
 use core::num::NonZeroU64;
 use seaworthy_record::record::DeathKind;
@@ -23,8 +23,11 @@ const SLEEP_FACTOR: u32 = 3;
 /// The growth of the process during one event, in GiB.
 const GIB_MAX: u64 = 1;
 
-/// The fewest page faults with which a thread takes a fair part of that memory, in huge pages.
+/// The fewest page faults of a thread that is blamed for that memory: an eighth of it, in pages of 2 MiB.
 const FAULTS_MIN: u64 = 64;
+
+/// The bytes of the smallest page.
+const PAGE: u64 = 4_096;
 
 /// A thread that has run a node.
 struct Watched {
@@ -42,11 +45,19 @@ struct Watched {
 #[derive(Clone, Copy, Debug, Default)]
 struct LongCall {
     first: Usage,
-    resident_bytes: u64,
+    first_memory: Memory,
     processor_time: Duration,
     sleep: Duration,
     page_faults: u64,
-    growth: u64,
+    /// What the whole process has taken meanwhile.
+    growth: Memory,
+}
+
+/// The page faults of all long calls.
+#[derive(Clone, Copy, Debug)]
+struct Faults {
+    most: u64,
+    total: u64,
 }
 
 static THREADS: Mutex<Vec<Watched>> = Mutex::new(Vec::new());
@@ -71,6 +82,7 @@ pub(super) fn enlist(post: Arc<Post>, site_of: fn(NonZeroU64) -> Site) {
             probe::install();
         }
     });
+    probe::measure_stack();
     lock(&THREADS).push(Watched {
         post,
         thread: Thread::current(),
@@ -113,10 +125,11 @@ fn inspect(
     let counts_sleep = !threads.iter().any(|watched| watched.is_busy);
     threads.iter_mut().for_each(|watched| watched.measure(counts_sleep, site_of));
 
-    let most_faults = threads.iter().filter_map(|watched| Some(watched.long_call?.page_faults)).max()?;
+    let counts = threads.iter().filter_map(|watched| Some(watched.long_call?.page_faults));
+    let faults = Faults { most: counts.clone().max()?, total: counts.sum() };
     threads.iter_mut().find_map(|watched| {
         let call = watched.long_call?;
-        let (kind, message) = call.excess(limit, most_faults)?;
+        let (kind, message) = call.excess(limit, faults)?;
         let waits_for_reader = call.sleep > call.processor_time && probe::is_output_blocked();
         if watched.thread.is_traced() || waits_for_reader {
             watched.long_call = None;
@@ -138,27 +151,37 @@ impl Watched {
         let mut usage = self.thread.usage().unwrap_or_else(|| Usage { is_asleep: true, ..Usage::default() });
         self.is_busy = !usage.is_asleep;
         usage.is_asleep &= counts_sleep && word.is_some_and(|word| !site_of(word).may_sleep);
-        let resident_bytes = probe::resident_bytes().unwrap_or_default();
-        let first = LongCall { first: usage, resident_bytes, ..LongCall::default() };
-        self.long_call.get_or_insert(first).update(usage, resident_bytes);
+        let memory = probe::memory().unwrap_or_default();
+        let first = LongCall { first: usage, first_memory: memory, ..LongCall::default() };
+        self.long_call.get_or_insert(first).update(usage, memory);
     }
 }
 
 impl LongCall {
-    fn update(&mut self, usage: Usage, resident_bytes: u64) {
+    fn update(&mut self, usage: Usage, memory: Memory) {
         self.processor_time = usage.processor_time.saturating_sub(self.first.processor_time);
         self.page_faults = usage.page_faults.saturating_sub(self.first.page_faults);
-        self.growth = resident_bytes.saturating_sub(self.resident_bytes);
+        self.growth.resident_bytes = memory.resident_bytes.saturating_sub(self.first_memory.resident_bytes);
+        self.growth.page_faults = memory.page_faults.saturating_sub(self.first_memory.page_faults);
         if usage.is_asleep {
             self.sleep += ROUND;
         }
     }
 
-    /// Returns the death of a call beyond a limit. Linux counts memory only for the whole process, so the
-    /// call with the `most_faults` answers for it.
-    fn excess(&self, limit: Duration, most_faults: u64) -> Option<(DeathKind, String)> {
+    /// Returns whether the call has taken too much memory. Linux counts memory only for the whole process, so
+    /// the call with the most page faults is blamed, unless other code explains half of the growth.
+    fn takes_too_much(&self, faults: Faults) -> bool {
+        let Memory { resident_bytes, page_faults } = self.growth;
+        let taken_elsewhere = page_faults.saturating_sub(faults.total).saturating_mul(PAGE);
+        resident_bytes >= GIB_MAX << 30
+            && self.page_faults >= faults.most.max(FAULTS_MIN)
+            && taken_elsewhere < resident_bytes / 2
+    }
+
+    /// Returns the death of a call beyond a limit.
+    fn excess(&self, limit: Duration, faults: Faults) -> Option<(DeathKind, String)> {
         let sleep_max = limit.saturating_mul(SLEEP_FACTOR);
-        if self.growth >= GIB_MAX << 30 && self.page_faults >= most_faults.max(FAULTS_MIN) {
+        if self.takes_too_much(faults) {
             Some((DeathKind::OutOfMemory, format!("out of memory: it took {GIB_MAX} GiB without returning")))
         } else if self.processor_time >= limit {
             let what = format!("endless or busy loop: it used {limit:?} of processor time without returning");
@@ -176,33 +199,41 @@ impl LongCall {
 mod tests {
     use super::*;
 
-    /// Returns the death of a call that looks the same in all its rounds.
-    fn death_after(rounds: u32, usage: Usage, resident_bytes: u64, most_faults: u64) -> Option<DeathKind> {
+    /// Returns the death of a call that takes no memory, and looks the same in all its rounds.
+    fn death_after(rounds: u32, usage: Usage) -> Option<DeathKind> {
         let mut call = LongCall::default();
-        (0..rounds).for_each(|_| call.update(usage, resident_bytes));
-        call.excess(TIME_DEFAULT, most_faults).map(|(kind, _)| kind)
+        (0..rounds).for_each(|_| call.update(usage, Memory::default()));
+        call.excess(TIME_DEFAULT, Faults { most: 0, total: 0 }).map(|(kind, _)| kind)
     }
 
     #[test]
     fn a_thread_that_waits_for_a_processor_is_never_accused() {
         let after = |seconds| Usage { processor_time: Duration::from_secs(seconds), ..Usage::default() };
-        assert_eq!(death_after(100_000, after(9), 0, 0), None);
-        assert_eq!(death_after(1, after(10), 0, 0), Some(DeathKind::Hang));
+        assert_eq!(death_after(100_000, after(9)), None);
+        assert_eq!(death_after(1, after(10)), Some(DeathKind::Hang));
     }
 
     #[test]
     fn a_thread_may_sleep_three_times_as_long_as_it_may_compute() {
         let asleep = Usage { is_asleep: true, ..Usage::default() };
-        assert_eq!(death_after(599, asleep, 0, 0), None);
-        assert_eq!(death_after(600, asleep, 0, 0), Some(DeathKind::Fatal));
+        assert_eq!(death_after(599, asleep), None);
+        assert_eq!(death_after(600, asleep), Some(DeathKind::Fatal));
     }
 
     #[test]
-    fn only_the_call_that_touches_the_most_pages_answers_for_the_memory() {
-        let touching = |page_faults| Usage { page_faults, ..Usage::default() };
-        assert_eq!(death_after(1, touching(500), 1 << 30, 500), Some(DeathKind::OutOfMemory));
-        assert_eq!(death_after(1, touching(500), 1 << 29, 500), None);
-        assert_eq!(death_after(1, touching(500), 1 << 30, 900), None);
-        assert_eq!(death_after(1, touching(3), 1 << 30, 3), None);
+    fn only_the_call_that_touches_the_most_pages_is_blamed_for_the_memory() {
+        // The page faults are those of this call, of another long call, and of other code.
+        let is_blamed = |resident_bytes, [own, rival, elsewhere]: [u64; 3]| {
+            let mut call = LongCall::default();
+            let memory = Memory { resident_bytes, page_faults: own + rival + elsewhere };
+            call.update(Usage { page_faults: own, ..Usage::default() }, memory);
+            call.takes_too_much(Faults { most: own.max(rival), total: own + rival })
+        };
+        assert!(is_blamed(1 << 30, [500, 0, 2_000]));
+        assert!(is_blamed(1 << 30, [140_000, 135_000, 0]));
+        assert!(!is_blamed(1 << 29, [500, 0, 0]));
+        assert!(!is_blamed(1 << 30, [500, 900, 0]));
+        assert!(!is_blamed(1 << 30, [3, 0, 0]));
+        assert!(!is_blamed(1 << 30, [500, 0, 260_000]));
     }
 }

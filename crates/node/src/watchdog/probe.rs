@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-pub(super) use system::{exit, held, install, mark};
+pub(super) use system::{exit, held, install, mark, measure_stack};
 
 /// The unit of the times in `/proc`.
 const CLOCK_TICK: Duration = Duration::from_millis(10);
@@ -61,9 +61,17 @@ fn number_after(label: &str, status: &str) -> Option<u64> {
     status.lines().find_map(|line| line.strip_prefix(label))?.split_whitespace().next()?.parse().ok()
 }
 
-/// Returns the bytes of memory that this process uses.
-pub(super) fn resident_bytes() -> Option<u64> {
-    Some(number_after("VmRSS:", &fs::read_to_string("/proc/self/status").ok()?)? << 10)
+/// The memory of the whole process.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Memory {
+    pub(super) resident_bytes: u64,
+    pub(super) page_faults: u64,
+}
+
+pub(super) fn memory() -> Option<Memory> {
+    let resident_bytes = number_after("VmRSS:", &fs::read_to_string("/proc/self/status").ok()?)? << 10;
+    let page_faults = parse_usage(&fs::read_to_string("/proc/self/stat").ok()?)?.page_faults;
+    Some(Memory { resident_bytes, page_faults })
 }
 
 /// Returns whether a thread waits in a write, as it does if a pager reads no more of the output.
@@ -80,7 +88,7 @@ mod system {
     use seaworthy_record::record::DeathKind;
     use seaworthy_trap::fatal::{self, Cause};
 
-    pub(crate) use fatal::{exit, install, mark};
+    pub(crate) use fatal::{exit, install, mark, measure_stack};
 
     /// Returns the mark of a thread that is about to end the process, and the words for that.
     pub(crate) fn held() -> Option<(u32, DeathKind, &'static str)> {
@@ -106,6 +114,8 @@ mod system {
     pub(crate) const fn install() {}
 
     pub(crate) const fn mark(_: u32) {}
+
+    pub(crate) const fn measure_stack() {}
 
     pub(crate) const fn held() -> Option<(u32, DeathKind, &'static str)> {
         None

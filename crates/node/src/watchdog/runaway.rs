@@ -103,7 +103,14 @@ fn write_past_lock(stream: impl std::os::fd::AsFd, text: &str) {
     let _ = copy.and_then(|mut copy| copy.write_all(text.as_bytes()));
 }
 
-#[cfg(not(unix))]
+#[cfg(windows)]
+fn write_past_lock(stream: impl std::os::windows::io::AsHandle, text: &str) {
+    let copy = stream.as_handle().try_clone_to_owned().map(std::fs::File::from);
+    // The exit code remains if the stream is closed.
+    let _ = copy.and_then(|mut copy| copy.write_all(text.as_bytes()));
+}
+
+#[cfg(not(any(unix, windows)))]
 fn write_past_lock(mut stream: impl Write, text: &str) {
     // The exit code remains if the stream is closed.
     let _ = stream.write_all(text.as_bytes()).and_then(|()| stream.flush());

@@ -5,13 +5,14 @@
 
 use libc::{SIG_DFL, SIG_IGN, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, c_int, c_void, siginfo_t};
 use std::cell::Cell;
+use std::mem::MaybeUninit;
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 const SIGNALS: [c_int; 5] = [SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE];
 
-/// A fault this far below the frame that has marked the thread is taken for a stack overflow.
-const STACK_MAX: usize = 16 << 20;
+/// A fault this close to the end of the thread's stack is taken for a stack overflow.
+const GUARD: usize = 64 << 10;
 
 /// The seconds after which a held thread goes on, if no other thread has ended the process.
 const HOLD_SECONDS: u32 = 30;
@@ -32,9 +33,12 @@ pub enum Cause {
 const CAUSES: [Cause; 4] = [Cause::Abort, Cause::StackOverflow, Cause::Fault, Cause::Exit];
 
 thread_local! {
-    /// The mark of this thread and the address of its frame. A signal handler may read it, because it has
-    /// neither an initialiser nor a destructor.
-    static MARK: Cell<(u32, usize)> = const { Cell::new((0, 0)) };
+    /// The mark of this thread. A signal handler may read it, because it has neither an initialiser nor a
+    /// destructor.
+    static MARK: Cell<u32> = const { Cell::new(0) };
+
+    /// The lowest address of its stack, likewise.
+    static STACK_END: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
 /// The mark of the first thread that was held in the upper half, and its cause in the lower one.
@@ -46,7 +50,22 @@ static EARLIER: OnceLock<[libc::sigaction; 5]> = OnceLock::new();
 /// Marks this thread with a number that [`held`] returns. 0 removes the mark.
 #[inline]
 pub fn mark(number: u32) {
-    MARK.set((number, (&raw const number).addr()));
+    MARK.set(number);
+}
+
+/// Finds the end of this thread's stack, so that an overflow differs from other faults.
+pub fn measure_stack() {
+    let mut attributes = MaybeUninit::uninit();
+    let mut end = std::ptr::null_mut();
+    let mut size = 0;
+    // SAFETY: the first call initialises the attributes, and the others use them only if it has succeeded.
+    unsafe {
+        if libc::pthread_getattr_np(libc::pthread_self(), attributes.as_mut_ptr()) == 0 {
+            libc::pthread_attr_getstack(attributes.as_ptr(), &raw mut end, &raw mut size);
+            libc::pthread_attr_destroy(attributes.as_mut_ptr());
+            STACK_END.set(Some(end.addr()));
+        }
+    }
 }
 
 /// Returns the mark of the first thread that was held, and why it was.
@@ -87,7 +106,7 @@ fn action_of(signal: c_int) -> libc::sigaction {
 
 /// Holds this thread if it is marked.
 fn hold(cause: Cause) {
-    let (number, _) = MARK.get();
+    let number = MARK.get();
     if number == 0 {
         return;
     }
@@ -115,7 +134,7 @@ extern "C" fn on_signal(signal: c_int, info: *mut siginfo_t, context: *mut c_voi
     } else if is_own && signal == SIGSEGV {
         // SAFETY: the description of this signal has an address.
         let address = unsafe { description.si_addr() }.addr();
-        if MARK.get().1.wrapping_sub(address) < STACK_MAX {
+        if STACK_END.get().is_some_and(|end| end.abs_diff(address) < GUARD) {
             hold(Cause::StackOverflow);
         }
     }

@@ -152,7 +152,7 @@ impl Liveness<'_, '_> {
         let mut words =
             format!("the cluster has only repeated itself for {}", duration(now.since((*found)?)));
         if let Some(interval) = self.driver.sim.observer().stats.repeats()?.campaign_interval() {
-            words += &format!(", and every election timeout is {}, not random", duration(interval));
+            words += &format!(", and all nodes use the fixed election timeout {}", duration(interval));
         }
         Some((now.since(*began), words))
     }
