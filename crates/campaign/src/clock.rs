@@ -213,11 +213,15 @@ impl Clock {
         Watcher::abandon_when(move || is_due(&clock))
     }
 
-    /// Abandons those runs on this thread with all others, or once they are `unwanted`.
-    pub(crate) fn abandon_if_unwanted(self: &Arc<Self>, unwanted: &Unwanted) -> Watching {
+    /// Does the same, and also abandons them once they are `unwanted`.
+    pub(crate) fn abandon_if_unwanted(
+        self: &Arc<Self>,
+        unwanted: &Unwanted,
+        is_due: fn(&Self) -> bool,
+    ) -> Watching {
         let clock = Arc::clone(self);
         let unwanted = unwanted.clone();
-        Watcher::abandon_when(move || unwanted.is_set() || clock.abandons_runs())
+        Watcher::abandon_when(move || unwanted.is_set() || is_due(&clock))
     }
 
     /// Returns whether the chunks in progress must end now.

@@ -58,6 +58,12 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         if abilities.is_opaque { !clock.abandons_runs() } else { is_first || !clock.is_urgent() }
     }
 
+    /// Returns the condition under which a run in progress is abandoned. A library's run may outlast the time
+    /// limit, because its chunk could otherwise end without a result.
+    fn abandons_runs(&self) -> fn(&Clock) -> bool {
+        if self.search.abilities.is_opaque { Clock::abandons_runs } else { Clock::is_over }
+    }
+
     /// Returns the numbers of the runs that a chunk still needs.
     pub(crate) fn missing_runs(&self, work: &ChunkWork) -> Range<u64> {
         if work.has_last_run || work.error.is_some() {
@@ -67,17 +73,19 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         first + work.chunk.runs..first + self.search.earlier.length(work.chunk.number)
     }
 
-    /// Makes and confirms the run with this number, unless the clock prevents or abandons it.
+    /// Makes and confirms the run with this number, unless the clock prevents it, or it is abandoned.
     #[cfg(feature = "cli")]
     pub(crate) fn run_and_confirm(
         &self,
         number: u64,
         is_first: bool,
+        unwanted: &Unwanted,
     ) -> Option<Result<FinishedRun, Unavailable>> {
         if !self.has_time_for_run(is_first) {
             return None;
         }
-        self.confirm_run(number, self.make_run(number, &Unwanted::default()))
+        let made = self.make_run(number, unwanted);
+        if unwanted.is_set() { None } else { self.confirm_run(number, made) }
     }
 
     /// Replays the run with this number if it needs that. Returns `None` if either of them was abandoned.
@@ -164,12 +172,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Makes the run with this number, unless the front end rejects its scenario.
     pub(super) fn make_run(&self, number: u64, unwanted: &Unwanted) -> Result<MadeRun, Unavailable> {
         let Search { plan, clock, abilities, .. } = self.search;
-        // A library's run may outlast the time limit. Otherwise its chunk could end without a result.
-        let _watching = if abilities.is_opaque {
-            clock.abandon_if_unwanted(unwanted)
-        } else {
-            clock.abandon_when(Clock::is_over)
-        };
+        let _watching = clock.abandon_if_unwanted(unwanted, self.abandons_runs());
         let watch = Watch::start();
         let seed = plan.seed_of(number);
         let _seed = watchdog::Context::with_seed(seed);
@@ -209,8 +212,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
 
     fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {
         let MadeRun { scenario, limits, outcome, recordings, states, points, .. } = run;
-        let is_due = if self.search.abilities.is_opaque { Clock::abandons_runs } else { Clock::is_over };
-        let _watching = self.search.clock.abandon_when(is_due);
+        let _watching = self.search.clock.abandon_when(self.abandons_runs());
         let seed = self.search.plan.seed_of(number);
         let note_error =
             |error: &_| self.note_error(DrawnRun { seed, trial: None, scenario: &scenario }, error);

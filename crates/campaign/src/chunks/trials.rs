@@ -64,7 +64,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         runner: &mut TrialRunner,
         unwanted: &Unwanted,
     ) -> MadeTrial {
-        let _watching = self.search.clock.abandon_if_unwanted(unwanted);
+        let _watching = self.search.clock.abandon_if_unwanted(unwanted, Clock::abandons_runs);
         let watch = Watch::start();
         let limits = self.limits_of(scenario);
         let run = runner.run(scenario, limits, trial.shared_steps());

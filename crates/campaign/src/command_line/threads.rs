@@ -9,7 +9,7 @@ use seaworthy_checker::violation::Violation;
 use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
-use seaworthy_failure::parallel::{Flow, complete, in_order, in_series};
+use seaworthy_failure::parallel::{Flow, Unwanted, complete, in_order, in_series};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
@@ -160,11 +160,18 @@ impl Threaded<'_> {
     fn add_pipelined_runs(&self, worker: &Worker<'_, '_, CommandLine<'_>>, work: &mut ChunkWork) {
         let Some(pipeline) = self.program.and_then(|program| program.pipeline()) else { return };
         let missing = worker.missing_runs(work);
-        let make_run =
-            |index| pipeline.run(|| worker.run_and_confirm(missing.start + index, index == 0)).flatten();
+        let unwanted = Unwanted::default();
+        let make_run = |index| {
+            pipeline.run(|| worker.run_and_confirm(missing.start + index, index == 0, &unwanted)).flatten()
+        };
         in_order(missing.end - missing.start, Pipeline::RUNS, make_run, |_, run| {
             worker.add_run(work, run);
-            if worker.missing_runs(work).is_empty() { Flow::Stop } else { Flow::Continue }
+            if !worker.missing_runs(work).is_empty() {
+                return Flow::Continue;
+            }
+            // A bug that stalls one cluster may stall those of the later runs too.
+            unwanted.set();
+            Flow::Stop
         });
     }
 

@@ -58,7 +58,8 @@ impl Unwanted {
         self.0.load(Ordering::Relaxed)
     }
 
-    pub(super) fn set(&self) {
+    /// Allows that.
+    pub fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 }
