@@ -90,7 +90,10 @@ fn campaigns_can_be_resumed_after_a_failure() {
             ["--runs", "1500", "--seed", "9", "--mutation", "duplicate_votes_counted", "--no-capsule"];
         let output = fuzz(&[&campaign[..], &["--format", "json"], arguments].concat());
         assert_eq!(output.status.code(), Some(1), "{}", String::from_utf8_lossy(&output.stderr));
-        serde_json::from_slice::<Value>(&output.stdout).expect("one JSON document")
+        let mut report = serde_json::from_slice::<Value>(&output.stdout).expect("one JSON document");
+        // A thread that is ahead may announce another kind of failure, which a warning then takes back.
+        report["warnings"].take();
+        report
     };
     for most in ["2", "5"] {
         let path = new_file("failures.ndjson");

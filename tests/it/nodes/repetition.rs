@@ -95,8 +95,9 @@ fn run(habit: Habit, rest: &str) -> Outcome {
     Run::new(&scenario).seed(1).run().expect("the node is registered")
 }
 
-/// No request for a vote arrives before the next node times out.
-const NO_STEPS: &str = r#""network": { "latency": { "constant": "10ms" } }, "steps": []"#;
+/// No request for a vote arrives before the next node times out, and no latency is a matter of luck.
+const NO_STEPS: &str = r#""network": { "latency": { "constant": "10ms" } },
+    "storage": { "write": { "constant": "1ms" } }, "steps": []"#;
 
 #[track_caller]
 fn stuck_at(outcome: &Outcome) -> u64 {
