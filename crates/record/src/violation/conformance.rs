@@ -12,9 +12,9 @@ macro_rules! any_conformance_rule {
         | CandidateStays $($fields)? | EarlyElection $($fields)? | OldTermDelaysElection $($fields)?
         | LeaderUnanswered $($fields)? | MatchingEntriesRefused $($fields)? | CommitNotFollowed $($fields)?
         | SnapshotIgnored $($fields)? | HeartbeatsMissing $($fields)? | WrongPreviousTerm $($fields)?
-        | CommitWithoutResponses $($fields)? | CommitWithheld $($fields)? | ElectionWithoutPreVotes $($fields)?
-        | TermFromPreVote $($fields)? | LeaderAbandoned $($fields)? | NeedlessStepDown $($fields)?
-        | TransferToLaggingNode $($fields)? | ReadWithoutRound $($fields)?
+        | CommitWithoutResponses $($fields)? | CommitWithheld $($fields)?
+        | ElectionWithoutPreVotes $($fields)? | TermFromPreVote $($fields)? | LeaderAbandoned $($fields)?
+        | NeedlessStepDown $($fields)? | TransferToLaggingNode $($fields)? | ReadWithoutRound $($fields)?
     };
 }
 pub(super) use any_conformance_rule;
@@ -44,7 +44,8 @@ pub(super) fn wording(rule: RuleId) -> (&'static str, &'static str) {
             "A follower restarts its election timer at each request of its leader, and when it grants a vote \
              (Raft §5.2)."),
         OldTermDelaysElection => ("let a deposed leader delay its election",
-            "Only the leader of the current term, or a granted vote, restarts the election timer (Raft §5.2)."),
+            "Only the leader of the current term, or a granted vote, restarts the election timer \
+             (Raft §5.2)."),
 
         LeaderUnanswered => ("did not answer a leader",
             "A node answers entries, and answers a stale leader with its higher term (Raft §5.1, \
@@ -66,7 +67,8 @@ pub(super) fn wording(rule: RuleId) -> (&'static str, &'static str) {
             "A leader commits an entry of its term once a quorum of voters stores it (Raft §5.3)."),
 
         ElectionWithoutPreVotes => ("started an election without enough pre-votes",
-            "With PreVote, a node raises its term only after a quorum has granted its pre-vote (thesis §9.6)."),
+            "With PreVote, a node raises its term only after a quorum has granted its pre-vote \
+             (thesis §9.6)."),
         TermFromPreVote => ("took its term from a pre-vote",
             "A pre-vote only asks about a term, and changes none (thesis §9.6)."),
         LeaderAbandoned => ("voted just after a message of its leader",
@@ -112,7 +114,8 @@ impl Facts {
                  to date, but granted none; the last was for its {} in term {term}, from node {from}",
                 vote(*is_pre_vote)),
             Self::ClaimedOtherLog { to, claimed, own } => format!(
-                "{node} has a log up to {}, but told node {to} that it ends at {}", entry(own), entry(claimed)),
+                "{node} has a log up to {}, but told node {to} that it ends at {}",
+                entry(own), entry(claimed)),
             Self::LeadsWithoutGrants { term, granted } => format!(
                 "{node} had received a vote for term {term} from {}, and became leader", only(granted)),
             Self::VictoryIgnored { term, granted, count } => format!(
@@ -157,12 +160,14 @@ impl Facts {
                  not committed it", node_list(acknowledged), duration(*within)),
 
             Self::ElectionWithoutPreVotes { term, granted } => format!(
-                "{node} had received a pre-vote from {}, and started an election in term {term}", only(granted)),
+                "{node} had received a pre-vote from {}, and started an election in term {term}",
+                only(granted)),
             Self::TermFromPreVote { from, term } => format!(
-                "{node} received term {term} only in a pre-vote message from node {from}, and took that term"),
+                "{node} received term {term} only in a pre-vote message from node {from}, and took that \
+                 term"),
             Self::LeaderAbandoned { leader, to, after, is_pre_vote } => format!(
-                "{node} accepted a request of its leader, node {leader}, and granted its {} to node {to} only \
-                 {} later", vote(*is_pre_vote), duration(*after)),
+                "{node} accepted a request of its leader, node {leader}, and granted its {} to node {to} \
+                 only {} later", vote(*is_pre_vote), duration(*after)),
             Self::NeedlessStepDown { term } => format!(
                 "{node} led term {term} and had received no higher term, but stepped down"),
             Self::TransferToLaggingNode { to, term, acknowledged, last } => format!(

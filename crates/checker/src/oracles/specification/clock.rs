@@ -52,7 +52,7 @@ impl Clock {
         Reading(self.counted.saturating_add(passed >> u32::from(self.may_be_slow)))
     }
 
-    /// Returns whether the node was free to act before this instant already, so that nothing waits in a queue.
+    /// Returns whether the node could already act before this instant, so that nothing waits in a queue.
     #[inline]
     pub(crate) fn is_idle(&self, at: VirtualTime) -> bool {
         self.obstacles == 0 && self.runs_from < at

@@ -101,9 +101,7 @@ impl Specification {
             self.shared.has_acknowledgements && cluster.those(|node| node.commit > 1).count() > 1;
         let shows = |shown| self.protocols.iter().any(|protocol| protocol.shown == shown);
         if shows(Shown::Messages) {
-            Some(
-                "the rules of conformance that need roles or exact logs are off: the program shows only calls",
-            )
+            Some("the rules of conformance that need roles or exact logs are off: the program has no Status")
         } else if shows(Shown::Roles) {
             Some("the rules of conformance that need exact logs are off: the program's records may be late")
         } else if self.shared.has_undescribed_messages && !self.shared.has_vote_requests && has_won {

@@ -1,7 +1,8 @@
 //! The rules of CheckQuorum.
 //!
 //! - A leader that hears from no quorum steps down (thesis §6.2).
-//! - A follower that has just heard from a healthy leader grants no vote, except in a transfer (thesis §4.2.3).
+//! - A follower grants no vote just after a message of a healthy leader, except in a transfer
+//!   (thesis §4.2.3).
 //! - With the option off, a leader steps down only for a higher term.
 
 use super::NodeStep;

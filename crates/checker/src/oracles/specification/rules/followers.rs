@@ -5,8 +5,8 @@
 //! - It follows the leader's commit index.
 //! - It installs a snapshot that reaches beyond its log.
 //!
-//! A follower whose state machine is behind may refuse or ignore entries, and any follower may ignore a leader
-//! that is not in its configuration.
+//! A follower whose state machine is behind may refuse or ignore entries, and any follower may ignore a
+//! leader that is not in its configuration.
 
 use super::{NodeStep, end_of};
 use crate::oracles::specification::clock::{Duty, Misses, Reading};

@@ -16,8 +16,8 @@ use sim_core::{MessageId, ProcessId};
 /// The longest election timeouts for which a leader may send nothing to a member that answers.
 const SILENT_TIMEOUTS: u64 = 3;
 
-/// The heartbeats that may leave after their time has ended. Each may come from a thread that has slept. Those
-/// of one instant count as one, because TCP retransmits all lost segments together.
+/// The heartbeats that may leave after their time has ended. Each may come from a thread that has slept.
+/// Those of one instant count as one, because TCP retransmits all lost segments together.
 const LATE_HEARTBEATS_MAX: u32 = 10;
 
 /// What a leader has exchanged with a follower.
@@ -199,7 +199,7 @@ impl NodeStep<'_> {
         }
     }
 
-    /// Duty, if declared: a node stops its heartbeats after it has stepped down, or has removed their receiver.
+    /// Duty, if declared: a node stops its heartbeats after a step-down, or the removal of their receiver.
     #[cold]
     fn check_purpose(&mut self, to: ProcessId, term: u64, entries: u32) {
         let leads = self.node.leads() && self.node.term == term;

@@ -39,7 +39,7 @@ impl NodeStep<'_> {
         }
     }
 
-    /// Duty: a node without a leader answers one of an older term, if its other messages do not stop that one.
+    /// Duty: a pre-candidate answers a stale leader, if its other messages do not depose that leader.
     #[cold]
     pub(crate) fn receive_old_term(&mut self, leader: ProcessId, term: u64) {
         let record = self.stamp.number;

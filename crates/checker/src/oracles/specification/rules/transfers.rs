@@ -1,8 +1,8 @@
 //! The rule of leadership transfer: the leader brings its successor's log up to date before it sends
 //! TimeoutNow (thesis §3.10).
 //!
-//! Some designs send the request early, and let the successor wait for the entries. So the rule is broken only
-//! when the successor campaigns at once without them.
+//! Some designs send the request early, and let the successor wait for the entries. So the rule is broken
+//! only when the successor campaigns at once without them.
 
 use super::NodeStep;
 use crate::violation::Facts;
