@@ -9,7 +9,7 @@ use std::process::Stdio;
 const FROM_LEADER: &str = "its leader";
 
 const FIRST: &str = "scenarios/leader_disconnect_reconnect_5.json";
-const CAPSULE: &str = "tests/capsules/durable_vote-70ef8f8db88b6b62.json";
+const CAPSULE: &str = "tests/capsules/durable_vote-79a2c07a84f66631.json";
 const FILES: &str = "tests/released/files";
 
 /// Returns exit code, standard output and standard error of a command line.

@@ -45,7 +45,7 @@ impl Node for Greeter {
         }
 
         let delay = start.election_timeout();
-        host.set_timer(Timer::Election, delay);
+        host.set_timer(Timer::Heartbeat, delay);
         Self { flaw: *flaw, peers, rounds: Arc::default(), delay }
     }
 
@@ -56,7 +56,7 @@ impl Node for Greeter {
             for peer in &self.peers {
                 host.send(*peer, ());
             }
-            host.set_timer(Timer::Election, self.delay);
+            host.set_timer(Timer::Heartbeat, self.delay);
         }
     }
 

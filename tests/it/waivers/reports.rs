@@ -84,7 +84,7 @@ fn json_has_the_waivers_and_the_lost_entry_as_data() {
     let json: Value =
         serde_json::from_str(&printed(&directory("json"), "run lost.json --format json", 0)).unwrap();
     let run = &json["runs"][0];
-    assert_eq!(run["voided"].as_array().map(Vec::len), Some(24));
+    assert_eq!(run["voided"].as_array().map(Vec::len), Some(25));
     assert!(run["voided"][0]["because"].as_str().unwrap().ends_with("was wiped"));
     assert_eq!(run["lost_entry"]["acknowledged"], true);
     assert!(
