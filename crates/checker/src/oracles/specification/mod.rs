@@ -96,7 +96,6 @@ impl Specification {
 
     /// Returns which rules are off because the nodes show too little, in a sentence.
     pub(super) fn gap(&self, cluster: &ClusterState) -> Option<&'static str> {
-        let has_won = cluster.winners_after(0).next().is_some();
         let has_replicated =
             self.shared.has_acknowledgements && cluster.those(|node| node.commit > 1).count() > 1;
         let shows = |shown| self.protocols.iter().any(|protocol| protocol.shown == shown);
@@ -104,10 +103,8 @@ impl Specification {
             Some("the rules of conformance that need roles or exact logs are off: the program has no Status")
         } else if shows(Shown::Roles) {
             Some("the rules of conformance that need exact logs are off: the program's records may be late")
-        } else if self.shared.has_undescribed_messages && !self.shared.has_vote_requests && has_won {
-            Some("the rules of conformance for elections are off: no message is described as RequestVote")
         } else if self.shared.has_undescribed_messages {
-            Some("the rules of conformance are weaker: an undescribed message may explain any step")
+            Some("the rules of conformance are off wherever an undescribed message could explain a step")
         } else if has_replicated && !self.shared.shows_match_index {
             Some("the rules of conformance for commits are off: no response is described with a match index")
         } else {

@@ -24,7 +24,7 @@ pub(crate) struct Requests {
     term: u64,
     /// How many of the unanswered requests have a lower term.
     older: u32,
-    /// How many of them did not continue the log.
+    /// How many of them may not continue the log.
     unfitting: u32,
     /// The record of the latest request that was a reminder.
     pub(crate) reminded_in: u64,
@@ -81,7 +81,8 @@ impl NodeStep<'_> {
 
         // Some designs refuse entries that they hold already, so only the end of the log counts.
         let fits = LogEnd { term: prev_term, index: prev_index } == end_of(&self.node.log);
-        self.count_request(from, term, fits);
+        // A request that waits in a queue may find another log.
+        self.count_request(from, term, fits && self.own.clock.is_idle(self.stamp.at));
         self.meet_leader();
         if entries > 0 {
             self.demand_answer(from, term);
@@ -155,8 +156,8 @@ impl NodeStep<'_> {
         let is_of_term = requests.term == term && open > 0 && requests.older == 0;
         let is_fitting = is_of_term && requests.unfitting == 0;
         requests.unanswered = open.saturating_sub(1);
-        requests.older = requests.older.saturating_sub(u32::from(!accepts));
-        requests.unfitting = requests.unfitting.saturating_sub(u32::from(!accepts));
+        requests.older = requests.older.min(requests.unanswered);
+        requests.unfitting = requests.unfitting.min(requests.unanswered);
         requests.answer.discharge();
 
         if is_of_term && (self.node.role, self.node.term) == (Role::Candidate, term) {

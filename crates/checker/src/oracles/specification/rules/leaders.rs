@@ -148,7 +148,7 @@ impl NodeStep<'_> {
     /// Finds an entry that the leader could commit.
     pub(crate) fn look_for_due_commit(&mut self) {
         let node = self.node;
-        let is_plain = self.is_exact() && self.has_duties() && self.is_settled() && !self.is_applying();
+        let is_plain = self.is_exact() && self.has_duties() && self.is_settled();
         if !is_plain || !node.members.is_voter(self.id) {
             self.own.leadership.due = None;
         } else if self.own.leadership.due.is_none() && node.durable.log.last_term() == node.term {
@@ -176,12 +176,12 @@ impl NodeStep<'_> {
 
         self.peer(from).as_follower.is_commit_overdue = true;
         let is_overdue = |peer: &Peer| peer.as_follower.is_commit_overdue;
-        if self.is_quorum(is_overdue) && self.has_duties() && !self.is_applying() {
+        if self.is_quorum(is_overdue) && self.has_duties() {
             self.report(Facts::CommitWithheld { index, acknowledged: self.those(is_overdue), within });
         }
     }
 
-    /// Duty: a leader sends heartbeats to each member that has answered the last one, or has got none.
+    /// Duty: a leader with a quorum sends heartbeats to each member from which it awaits no response.
     pub(crate) fn check_heartbeats(&mut self) {
         let within = self.own.timers.longest.times(SILENT_TIMEOUTS);
         let is_neglected = |peer: &Peer| {
@@ -194,6 +194,8 @@ impl NodeStep<'_> {
         if is_plain
             && !hands_over
             && let Some(&to) = self.those(is_neglected).first()
+            // A leader without a quorum may fall silent too.
+            && self.has_steady_quorum(self.id, within)
         {
             self.report(Facts::HeartbeatsMissing { to, term: self.node.term, within });
         }

@@ -83,7 +83,7 @@ impl NodeStep<'_> {
     pub(crate) fn append_command(&mut self, index: u64, command: Hash64) {
         let Some(max) = self.own.protocol.uncommitted_bytes else { return };
         let Some(&size) = self.shared.commands.0.get(&command) else { return };
-        if !self.node.leads() || !self.is_exact() || !self.is_settled() || !self.has_duties() {
+        if !self.node.leads() || !self.is_exact() || !self.is_settled() || self.own.is_administered {
             return;
         }
 

@@ -84,7 +84,7 @@ pub(crate) struct Knowledge {
     pub(crate) sent_term: u64,
     /// A higher term that it must take.
     pub(crate) higher_term: (u64, Duty),
-    /// When its role or its configuration last changed.
+    /// When its role or its configuration last changed, or it was last seen to be blocked.
     pub(crate) changed: Reading,
     /// Until when it may start an election or step down because it was asked to.
     pub(crate) prompted_until: Option<Reading>,
@@ -154,7 +154,6 @@ pub(crate) struct Shared {
     pub(crate) commands: limits::CommandSizes,
     /// The record of the last change of any node's configuration.
     pub(crate) reconfigured_in: u64,
-    pub(crate) has_vote_requests: bool,
     pub(crate) has_undescribed_messages: bool,
     pub(crate) has_acknowledgements: bool,
     /// Whether a response has shown a match index. A description may lack it.
@@ -174,7 +173,6 @@ impl Shared {
             transfers: Default::default(),
             commands: Default::default(),
             reconfigured_in: 0,
-            has_vote_requests: false,
             has_undescribed_messages: false,
             has_acknowledgements: false,
             shows_match_index: false,
@@ -235,10 +233,16 @@ impl NodeStep<'_> {
         self.own.protocol.shown != Shown::Messages
     }
 
-    /// Returns whether the node still has the options that it has started with.
+    /// Returns whether the node still has the options that it has started with, and is not blocked.
     #[inline]
-    pub(crate) const fn has_duties(&self) -> bool {
-        !self.own.is_administered
+    pub(crate) fn has_duties(&self) -> bool {
+        !self.own.is_administered && !self.may_be_blocked()
+    }
+
+    /// Returns whether the node may wait for its state machine, and do nothing else meanwhile.
+    #[inline]
+    pub(crate) fn may_be_blocked(&self) -> bool {
+        self.is_applying() && self.is_exact()
     }
 
     /// Returns whether the node may have been asked to start an election or to step down.

@@ -131,7 +131,6 @@ impl NodeStep<'_> {
     fn send_rare(&mut self, to: ProcessId, facts: &MessageFacts) -> bool {
         match *facts {
             MessageFacts::RequestVote { term, last_index, last_term, .. } => {
-                self.shared.has_vote_requests = true;
                 self.ask_for_vote(to, term, LogEnd { term: last_term, index: last_index });
             }
             MessageFacts::PreVote { last_index, last_term, .. } => {
@@ -245,6 +244,10 @@ impl NodeStep<'_> {
     /// Checks the duties that no message reminds the node of.
     pub(crate) fn audit(&mut self) {
         self.confirm_suspicion();
+        if self.may_be_blocked() {
+            self.own.changed = self.now;
+        }
+
         if self.node.leads() {
             self.check_quorum();
             self.check_heartbeats();

@@ -130,17 +130,22 @@ impl NodeStep<'_> {
     /// Returns whether a leader was healthy when it sent its last message. A follower may give up on one that
     /// lacks a quorum, or is stuck.
     pub(crate) fn is_healthy(&self, leader: ProcessId) -> bool {
-        let at = self.stamp.at;
         let (shortest, longest) = self.own.protocol.election_timeout;
-        let links = &self.shared.links;
-        let is_steady = |voter| voter == leader || links.steady_for(voter, leader, at, shortest) >= longest;
-
         let state = &self.cluster.nodes[leader.index()];
         let is_behind = state.durable.log.last_index() < state.commit || state.applied < state.commit;
         let is_stuck = is_behind && self.is_exact();
-        at.since(links.departure(leader, self.id)) < shortest
-            && state.members.is_quorum(is_steady)
+        self.stamp.at.since(self.shared.links.departure(leader, self.id)) < shortest
+            && self.has_steady_quorum(leader, longest)
             && !is_stuck
+    }
+
+    /// Returns whether a quorum has acknowledged a leader's requests for this long, without a gap.
+    pub(crate) fn has_steady_quorum(&self, leader: ProcessId, span: Span) -> bool {
+        let gap = self.own.protocol.election_timeout.0;
+        let steady_for = |voter| self.shared.links.steady_for(voter, leader, self.stamp.at, gap);
+        self.cluster.nodes[leader.index()]
+            .members
+            .is_quorum(|voter| voter == leader || steady_for(voter) >= span)
     }
 
     /// Permission: a follower campaigns only when a timeout has passed since the last restart.

@@ -152,7 +152,7 @@ impl NodeStep<'_> {
 
         let are_voters = members.is_voter(self.id) && members.is_voter(from);
         let is_plain = self.is_exact() && !self.shared.is_administered && !self.shared.has_priorities;
-        is_new && is_fit && has_no_leader && are_voters && is_plain
+        is_new && is_fit && has_no_leader && are_voters && is_plain && self.has_duties()
     }
 
     /// Duty: a voter without a leader grants a request that it owes.

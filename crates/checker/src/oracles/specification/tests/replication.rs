@@ -31,6 +31,14 @@ fn a_follower_accepts_what_continues_its_log() {
     let overtaken =
         waiting.repeat(3, |script, _| script.deliver(0, 1, append(2, 0, 1)).send(1, 0, accepted(2, 1)));
     overtaken.repeat(3, |script, _| script.send(1, 0, refused(2))).passes();
+
+    // The first refusals may answer the requests that fitted when they arrived.
+    let fitting = led(PAPER).repeat(3, |script, _| script.deliver(0, 1, append(2, 0, 1)));
+    let queued = fitting.repeat(2, |script, _| script.deliver(0, 1, beyond));
+    queued.repeat(5, |script, _| script.send(1, 0, refused(2))).passes();
+
+    let blocked = led(PAPER).block(1).repeat(3, |script, _| script.deliver(0, 1, append(2, 0, 1)));
+    blocked.repeat(3, |script, _| script.send(1, 0, refused(2))).passes();
 }
 
 /// Node 0 has a second entry, and node 1 has stored it too.
@@ -74,10 +82,17 @@ fn a_follower_installs_a_snapshot_that_has_it_as_a_member() {
 
 #[test]
 fn a_leader_sends_heartbeats_unless_it_waits_for_a_response() {
-    let asked = led(PAPER).pass(0, 1, append(2, 0, 1)).send(0, 2, append(2, 0, 1));
-    asked.clone().pass(1, 0, accepted(2, 1)).wait(1_000).breaks(RuleId::HeartbeatsMissing);
-    asked.clone().wait(1_000).passes();
-    asked.wait(100).pass(1, 0, accepted(2, 1)).wait(1_000).passes();
+    let serves_node_2 = |script: Script| {
+        script.repeat(15, |it, _| it.pass(0, 2, append(2, 0, 1)).pass(2, 0, accepted(2, 1)).wait(100))
+    };
+    let asked = led(PAPER).pass(0, 1, append(2, 0, 1));
+    let answered = asked.clone().pass(1, 0, accepted(2, 1));
+    serves_node_2(answered.clone()).breaks(RuleId::HeartbeatsMissing);
+    serves_node_2(asked.clone()).passes();
+    serves_node_2(asked.wait(100).pass(1, 0, accepted(2, 1))).passes();
+
+    // A leader may pause without a quorum.
+    answered.send(0, 2, append(2, 0, 1)).wait(1_000).passes();
 }
 
 #[test]
@@ -117,4 +132,15 @@ fn a_deposed_leader_stops_its_heartbeats_but_tcp_may_retransmit_them() {
     };
     sends(10).breaks(RuleId::NeedlessHeartbeats);
     sends(0).passes();
+}
+
+#[test]
+fn a_node_that_waits_for_its_state_machine_owes_nothing() {
+    let committed = with_second_entry().pass(1, 0, accepted(2, 2)).commit(0, 2);
+    let asked = |script: Script| {
+        let request = |term| crate::oracles::testing::request_vote(term, 2, 2);
+        script.wait(700).repeat(5, |it, round| it.deliver(2, 1, request(round + 3)).wait(200))
+    };
+    asked(committed.clone().commit(1, 2)).breaks(RuleId::VoteWithheld);
+    asked(committed.does(|run| run.commit(1, 2))).passes();
 }
