@@ -115,7 +115,7 @@ impl NodeStep<'_> {
     pub(crate) fn answer_as_candidate(&mut self, leader: ProcessId, term: u64) {
         // A successor may ignore AppendEntries, so that its old leader cannot end the transfer.
         let may_be_successor = self.shared.transfers.are_allowed_in(term.saturating_sub(1));
-        if self.shows_roles() && self.knows(leader) && !may_be_successor {
+        if self.is_exact() && self.knows(leader) && !may_be_successor {
             self.suspect(Facts::CandidateStays { leader, term });
         }
     }

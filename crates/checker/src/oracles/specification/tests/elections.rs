@@ -94,6 +94,11 @@ fn a_candidate_follows_the_leader_of_its_term() {
     answered.breaks(RuleId::CandidateStays);
     answered.role(2, Role::Follower, 2).passes();
 
+    // The records of a program may not show that it follows.
+    let program =
+        started(Protocol { shown: Shown::Roles, ..PAPER }).does(|run| run.candidate(2, 2)).elect(0, 2);
+    program.deliver(0, 2, append(2, 0, 0)).send(2, 0, refused(2)).passes();
+
     let successor = rival.clone().intervene(0, Intervention::Transfer);
     successor.deliver(0, 2, append(2, 0, 0)).send(2, 0, refused(2)).passes();
 
