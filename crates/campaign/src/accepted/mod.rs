@@ -62,9 +62,14 @@ impl Finding {
 
     /// Returns whether it accepts its signatures whatever their cause.
     fn is_wide(&self) -> bool {
-        // A run without a verdict has no evidence: its signature names its cause.
-        let lacks_verdict = matches!(&self.pattern, Pattern::Signature(it) if it.lacks_verdict());
-        self.demands.are_trivial() && self.pattern != Pattern::Expectations && !lacks_verdict
+        let names_cause = match &self.pattern {
+            Pattern::Signature(signature) => {
+                signature.lacks_verdict()
+                    || signature.rule_id().map(RuleId::property) == Some(Property::Conformance)
+            }
+            Pattern::Rule(_) | Pattern::Expectations => false,
+        };
+        self.demands.are_trivial() && self.pattern != Pattern::Expectations && !names_cause
     }
 }
 
@@ -114,9 +119,31 @@ pub struct Accepted {
     too_frequent: BTreeMap<usize, Rate>,
 }
 
-/// Returns the signatures of all violations of a run, or `None` once if a demanded violation did not occur.
+/// Returns whether a signature names a wrong step, and not its harm.
+fn is_wrong_step(signature: &Signature) -> bool {
+    use RuleId::*;
+    signature.rule_id().is_some_and(|rule| {
+        rule.property() == Property::Conformance
+            || matches!(rule, LeadsWithoutQuorum | VoterNeverCampaigns | TooMuchUncommitted | TooMuchInFlight)
+    })
+}
+
+/// Returns the signatures that need an entry. `None` stands for a demanded violation that did not occur.
+///
+/// The entry for a harm also accepts the wrong steps of its run, which are its likely cause. Any other wrong
+/// step shows in a run without that harm.
+fn needing_entry<'a>(
+    first: Option<&'a Signature>,
+    others: &'a [Signature],
+) -> impl Iterator<Item = Option<&'a Signature>> {
+    let has_harm = first.is_some_and(|first| !is_wrong_step(first));
+    let others = others.iter().filter(move |other| !has_harm || !is_wrong_step(other));
+    [first].into_iter().chain(others.map(Some))
+}
+
+/// Does the same for a run.
 fn signatures(run: &FailedRun) -> impl Iterator<Item = Option<&Signature>> {
-    [run.signature.as_ref()].into_iter().chain(run.other_signatures.iter().map(Some))
+    needing_entry(run.signature.as_ref(), &run.other_signatures)
 }
 
 impl Accepted {
@@ -284,7 +311,7 @@ impl Accepted {
     pub(crate) fn may_accept(&self, outcome: &Outcome) -> bool {
         let has_entry = |signature| self.findings.iter().any(|finding| finding.pattern.covers(signature));
         let signatures = outcome.signatures();
-        has_entry(signatures.first()) && signatures.iter().map(Some).all(has_entry)
+        needing_entry(signatures.first(), signatures.get(1..).unwrap_or_default()).all(has_entry)
     }
 
     /// Returns whether every violation of a run is accepted.

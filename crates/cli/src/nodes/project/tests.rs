@@ -51,6 +51,19 @@ fn failure(signatures: &[&str]) -> FailedRun {
 }
 
 #[test]
+fn an_entry_for_a_harm_accepts_its_wrong_steps_but_one_for_a_step_accepts_no_other() {
+    let harm = "read_safety: stale_read";
+    let step = "conformance: read_without_round";
+    let accepts = |own: &str, signatures: &[&str]| {
+        accepted(&format!("signature = '{own}'"), None, false).accepts(&failure(signatures))
+    };
+    assert!(accepts(harm, &[harm, step]));
+    assert!(!accepts(harm, &[step]));
+    assert!(!accepts(step, &[harm, step]));
+    assert!(!accepts(step, &[step, "conformance: vote_for_older_log"]));
+}
+
+#[test]
 fn an_error_has_its_line_its_column_and_advice() {
     let many = format!("scenario = [{0}]\nrule = [{0}]", "'stale_read',".repeat(101));
 

@@ -247,7 +247,12 @@ fn the_search_finds_the_reported_bugs_and_nothing_unknown() {
         let report: Value = serde_json::from_str(&output.ends(0, &[]).stdout).unwrap();
         assert!(report["accepted_runs"].as_u64().unwrap() > 0);
         let accepted = report["accepted"].as_array().unwrap();
-        assert!(accepted.iter().all(|one| one["has_evidence"] == true && !one["rate"].is_null()));
+        let is_step = |one: &Value| one["signature"].as_str().unwrap().starts_with("conformance");
+        assert!(
+            accepted
+                .iter()
+                .all(|one| (one["has_evidence"] == true || is_step(one)) && !one["rate"].is_null())
+        );
         // The configuration with which a cluster begins is no change.
         let tally = |name: &str| report["tally"][name].as_u64().unwrap();
         assert!((1..tally("runs")).contains(&tally("changed_members")), "{}", report["tally"]);
