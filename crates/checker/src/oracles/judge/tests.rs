@@ -47,12 +47,10 @@ fn clones_are_independent() {
 }
 
 #[test]
-fn the_judge_needs_no_deliveries_and_timers() {
-    let wanted = [RecordKind::Sent, RecordKind::Noted, RecordKind::WriteDurable, RecordKind::Panicked];
+fn the_judge_needs_deliveries_but_no_drops() {
+    let wanted = [RecordKind::Sent, RecordKind::Delivered, RecordKind::Noted, RecordKind::Panicked];
     assert!(wanted.into_iter().all(|kind| Judge::INTEREST.has(kind)));
-    let unwanted =
-        [RecordKind::Delivered, RecordKind::Dropped, RecordKind::TimerSet, RecordKind::WriteIssued];
-    assert!(!unwanted.into_iter().any(|kind| Judge::INTEREST.has(kind)));
+    assert!(!Judge::INTEREST.has(RecordKind::Dropped));
 }
 
 /// Runs a cluster that compacts for `rounds` rounds.
