@@ -157,9 +157,21 @@ fn bare_numbers(sentence: &str) -> Vec<String> {
         "node", "nodes", "term", "index", "read", "client", "command", "hash", "process", "most", "position",
         "revision",
     ];
-    const AFTER: [&str; 12] = [
-        "messages", "bytes", "requests", "voter", "voters", "entries", "reads", "sessions", "times",
-        "events", "steps", "later",
+    const AFTER: [&str; 14] = [
+        "messages",
+        "bytes",
+        "requests",
+        "voter",
+        "voters",
+        "entries",
+        "reads",
+        "sessions",
+        "times",
+        "events",
+        "steps",
+        "later",
+        "elections",
+        "snapshots",
     ];
     let words: Vec<&str> =
         sentence.split([' ', ',', ':', ';', '(', ')', '\n']).filter(|word| !word.is_empty()).collect();
