@@ -205,7 +205,7 @@ impl Judge {
         self.violations.count(Property::Conformance)
     }
 
-    /// Returns which of those rules are off because the nodes show too little, in a sentence.
+    /// Returns why some of those rules are off, if the nodes show too little.
     #[must_use]
     pub fn conformance_gap(&self) -> Option<&'static str> {
         self.specification.as_deref()?.gap(&self.cluster)

@@ -94,19 +94,19 @@ impl Specification {
         self.shared.add_options(&self.protocols);
     }
 
-    /// Returns which rules are off because the nodes show too little, in a sentence.
+    /// Returns why some rules are off, if the nodes show too little.
     pub(super) fn gap(&self, cluster: &ClusterState) -> Option<&'static str> {
         let has_replicated =
             self.shared.has_acknowledgements && cluster.those(|node| node.commit > 1).count() > 1;
         let shows = |shown| self.protocols.iter().any(|protocol| protocol.shown == shown);
         if shows(Shown::Messages) {
-            Some("the rules of conformance that need roles or exact logs are off: the program has no Status")
+            Some("the program shows neither its role nor its exact log")
         } else if shows(Shown::Roles) {
-            Some("the rules of conformance that need exact logs are off: the program's records may be late")
+            Some("the program does not show its exact log")
         } else if self.shared.has_undescribed_messages {
-            Some("the rules of conformance are off wherever an undescribed message could explain a step")
+            Some("some messages are undescribed")
         } else if has_replicated && !self.shared.shows_match_index {
-            Some("the rules of conformance for commits are off: no response is described with a match index")
+            Some("no response is described with a match index")
         } else {
             None
         }

@@ -61,7 +61,10 @@ impl NodeStep<'_> {
         requests.unfitting = requests.unfitting.min(earlier) + u32::from(!fits);
         let older = if term > requests.term { earlier } else { requests.older.min(earlier) };
         requests.older = older + u32::from(term < requests.term);
-        requests.term = requests.term.max(term);
+        if term > requests.term {
+            requests.term = term;
+            requests.answer.discharge();
+        }
     }
 
     /// Returns whether the node has the duties of a follower of this leader.

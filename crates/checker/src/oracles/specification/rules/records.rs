@@ -199,7 +199,10 @@ impl NodeStep<'_> {
             Note::Append { .. } | Note::Truncate { .. } | Note::Installed(_) => self.replace_entries(),
             Note::Members { .. } => {
                 self.shared.reconfigured_in = self.stamp.number;
-                self.own.prompt(self.now);
+                // A node reports its stored configuration when it starts, and that is no change.
+                if self.stamp.at > self.own.started {
+                    self.own.prompt(self.now);
+                }
                 self.begin_anew();
             }
 

@@ -38,10 +38,13 @@ impl Requests {
     }
 }
 
+/// A candidate, its request, and the time of its arrival.
+type Owed = (ProcessId, Request, Reading);
+
 /// The vote that a node owes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ballot {
-    owed: Option<(ProcessId, Request, Reading)>,
+    owed: Option<Owed>,
     misses: Misses,
     /// When the node last heard of a leader, or granted a vote.
     committed_to_other: Reading,
@@ -91,7 +94,7 @@ impl NodeStep<'_> {
         let earlier = if now.since(requests.arrived) > patience { 0 } else { requests.unanswered };
         *requests = Requests { latest: Some(request), arrived: now, unanswered: earlier.saturating_add(1) };
 
-        self.count_missed_vote();
+        self.count_ignored_request();
         if self.own.ballot.owed.is_none() && self.owes_vote(from, &request) {
             self.own.ballot.owed = Some((from, request, now));
         }
@@ -104,7 +107,12 @@ impl NodeStep<'_> {
         requests.unanswered = requests.unanswered.saturating_sub(1);
         let latest = requests.latest;
         if !granted {
-            return;
+            // A refusal with a later term may follow another request that the node has handled first.
+            let is_owed = |(from, request, _): &mut Owed| {
+                *from == to && is_only && request.is_pre_vote == is_pre_vote && term <= request.term
+            };
+            let refused = self.own.ballot.owed.take_if(is_owed);
+            return self.count_missed_vote(refused);
         }
 
         self.own.ballot = Ballot { committed_to_other: self.now, ..Ballot::default() };
@@ -155,10 +163,15 @@ impl NodeStep<'_> {
         is_new && is_fit && has_no_leader && are_voters && is_plain && self.has_duties()
     }
 
+    /// Counts an owed request that has had no answer for a whole timeout. Until then it may wait in a queue.
+    fn count_ignored_request(&mut self) {
+        let patience = self.own.timers.longest;
+        let ignored = self.own.ballot.owed.take_if(|(.., since)| self.now.since(*since) > patience);
+        self.count_missed_vote(ignored);
+    }
+
     /// Duty: a voter without a leader grants a request that it owes.
-    fn count_missed_vote(&mut self) {
-        let patience = self.own.protocol.heartbeat.times(2);
-        let owed = self.own.ballot.owed.take_if(|(.., since)| self.now.since(*since) > patience);
+    fn count_missed_vote(&mut self, owed: Option<Owed>) {
         if let Some((from, Request { term, is_pre_vote, .. }, _)) = owed
             && self.own.ballot.misses.add()
         {
@@ -169,7 +182,7 @@ impl NodeStep<'_> {
     /// Follows a vote in memory. One that comes at once may have been decided before the request was read.
     pub(crate) fn vote(&mut self, candidate: ProcessId) {
         if candidate == self.id {
-            self.count_missed_vote();
+            self.count_ignored_request();
         }
         self.own.ballot.owed = None;
     }

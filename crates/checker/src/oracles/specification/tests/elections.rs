@@ -3,6 +3,7 @@
 use super::*;
 use crate::oracles::testing::{grant, request_vote};
 use crate::record::timers::{BATCH, ELECTION};
+use crate::record::{Members, Note};
 use sim_core::{ClockChange, TimerId};
 
 #[test]
@@ -48,14 +49,25 @@ fn a_node_votes_only_for_a_log_that_is_up_to_date() {
 
 #[test]
 fn a_voter_without_a_leader_grants_its_vote() {
-    let refusing = |protocol, count| {
+    let ignoring = |protocol, count| {
         started(protocol)
             .wait(600)
-            .repeat(count, |it, term| it.deliver(2, 1, request_vote(term + 1, 0, 0)).wait(200))
+            .repeat(count, |it, term| it.deliver(2, 1, request_vote(term + 1, 0, 0)).wait(400))
     };
-    refusing(PAPER, 4).breaks(RuleId::VoteWithheld);
-    refusing(PAPER, 3).passes();
-    refusing(Protocol { has_priority: true, ..PAPER }, 9).passes();
+    ignoring(PAPER, 4).breaks(RuleId::VoteWithheld);
+    ignoring(PAPER, 3).passes();
+    ignoring(Protocol { has_priority: true, ..PAPER }, 9).passes();
+
+    let asked = |then: fn(Script, u64) -> Script| {
+        started(PAPER)
+            .wait(600)
+            .repeat(4, |it, round| then(it.deliver(2, 1, request_vote(round + 1, 0, 0)), round + 1))
+    };
+    let refuses =
+        |it: Script, term| it.send(1, 2, MessageFacts::RequestVoteResponse { term, granted: false });
+    asked(refuses).breaks(RuleId::VoteWithheld);
+    // The requests may still wait in a queue.
+    asked(|it, _| it.wait(120)).passes();
 
     let loyal = led(PAPER).repeat(4, |script, round| {
         script.pass(0, 1, append(2, 0, 1)).deliver(2, 1, request_vote(round + 3, 1, 2)).wait(200)
@@ -114,6 +126,13 @@ fn a_vote_and_a_heartbeat_restart_the_election_timer() {
 
     // A follower may give up on a leader that has no quorum.
     campaigns(led(PAPER).wait(200).pass(0, 1, append(2, 0, 1)).send(1, 0, accepted(2, 1)), 20).passes();
+
+    // The configuration with which a node starts gives it no reason to campaign.
+    let members = Note::Members { index: 0, members: Box::new(Members::voters(3)) };
+    let configured =
+        Script { now: VirtualTime::ZERO, ..started(PAPER) }.does(|run| run.note(1, members)).wait(200);
+    let first_vote = configured.does(|run| run.candidate(0, 2)).vote(1, 2, 0);
+    campaigns(first_vote, 20).breaks(RuleId::EarlyElection);
 
     for script in [voted, answered] {
         campaigns(script.clone(), 20).breaks(RuleId::EarlyElection);

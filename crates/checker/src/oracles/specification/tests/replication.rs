@@ -15,6 +15,13 @@ fn a_follower_answers_entries() {
     requests(led(PAPER).block(1), 5, append(2, 1, 1), |it| it).passes();
     requests(led(PAPER), 5, append(2, 1, 1), |it| it.send(1, 0, accepted(2, 1))).passes();
     requests(led(PAPER), 5, append(2, 1, 1), |it| it.send(1, 0, MessageFacts::other("Fetch", 0))).passes();
+
+    // A node may drop the responses that wait when its term ends.
+    led(PAPER)
+        .repeat(4, |script, round| {
+            requests(script.does(|run| run.follows(1, round + 3)), 2, append(round + 3, 1, 1), |it| it)
+        })
+        .passes();
 }
 
 #[test]
@@ -139,7 +146,7 @@ fn a_node_that_waits_for_its_state_machine_owes_nothing() {
     let committed = with_second_entry().pass(1, 0, accepted(2, 2)).commit(0, 2);
     let asked = |script: Script| {
         let request = |term| crate::oracles::testing::request_vote(term, 2, 2);
-        script.wait(700).repeat(5, |it, round| it.deliver(2, 1, request(round + 3)).wait(200))
+        script.wait(700).repeat(5, |it, round| it.deliver(2, 1, request(round + 3)).wait(400))
     };
     asked(committed.clone().commit(1, 2)).breaks(RuleId::VoteWithheld);
     asked(committed.does(|run| run.commit(1, 2))).passes();
