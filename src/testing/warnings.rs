@@ -41,6 +41,7 @@ impl Subject {
             }
             CaveatFacts::SkippedDrill { .. }
             | CaveatFacts::UnusedOption { .. }
+            | CaveatFacts::RulesOff { .. }
             | CaveatFacts::NotChecked { .. } => Self::Text(caveat.to_string()),
             CaveatFacts::RefusedCall { call } => Self::Text(call.clone()),
             _ => Self::Kind(caveat.kind()),

@@ -87,6 +87,10 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
             (Source::Constructed(facts), "node 1 never reached its stall before Lock")
         }
         CaveatKind::OpaqueEntries => (Source::Constructed(CaveatFacts::OpaqueEntries), "log_matching and"),
+        CaveatKind::RulesOff => (
+            Source::Constructed(CaveatFacts::RulesOff { because: "it hides".into() }),
+            "not checked: it hides",
+        ),
         CaveatKind::ServerProblem => {
             (Source::Constructed(CaveatFacts::ServerProblem { what: "no Put succeeded".into() }), "no Put")
         }

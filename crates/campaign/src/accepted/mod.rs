@@ -62,14 +62,8 @@ impl Finding {
 
     /// Returns whether it accepts its signatures whatever their cause.
     fn is_wide(&self) -> bool {
-        let names_cause = match &self.pattern {
-            Pattern::Signature(signature) => {
-                signature.lacks_verdict()
-                    || signature.rule_id().map(RuleId::property) == Some(Property::Conformance)
-            }
-            Pattern::Rule(_) | Pattern::Expectations => false,
-        };
-        self.demands.are_trivial() && self.pattern != Pattern::Expectations && !names_cause
+        let is_precise = matches!(&self.pattern, Pattern::Signature(it) if names_cause(it));
+        self.demands.are_trivial() && self.pattern != Pattern::Expectations && !is_precise
     }
 }
 
@@ -121,11 +115,12 @@ pub struct Accepted {
 
 /// Returns whether a signature names a wrong step, and not its harm.
 fn is_wrong_step(signature: &Signature) -> bool {
-    use RuleId::*;
-    signature.rule_id().is_some_and(|rule| {
-        rule.property() == Property::Conformance
-            || matches!(rule, LeadsWithoutQuorum | VoterNeverCampaigns | TooMuchUncommitted | TooMuchInFlight)
-    })
+    signature.rule_id().is_some_and(RuleId::is_about_step)
+}
+
+/// Returns whether a signature names its own cause, so that its entry needs no evidence.
+fn names_cause(signature: &Signature) -> bool {
+    signature.lacks_verdict() || signature.rule_id().map(RuleId::property) == Some(Property::Conformance)
 }
 
 /// Returns the signatures that need an entry. `None` stands for a demanded violation that did not occur.
@@ -351,7 +346,11 @@ impl Accepted {
         let new = self.new_signatures(run);
         lines.extend(toml_line("signature", new.iter().map(|one| one.as_str())));
 
-        let demands = Demands::proposed(&run.evidence, minimal.map(|minimal| &minimal.evidence));
+        let demands = if !new.is_empty() && new.iter().all(|signature| names_cause(signature)) {
+            Demands::default()
+        } else {
+            Demands::proposed(&run.evidence, minimal.map(|minimal| &minimal.evidence))
+        };
         lines.extend(demands.lines());
         if let Some(results) = results.filter(|results| has_usual_rates(results)) {
             let is_alike = |other: &&FailedRun| {

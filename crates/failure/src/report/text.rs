@@ -8,7 +8,7 @@ use super::{on_node, role_counts, title};
 use crate::words::full_seed_of;
 use seaworthy_checker::record::DeathKind;
 use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::{Hindrance, Violation};
+use seaworthy_checker::violation::{Hindrance, RuleId, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Verdict};
 use seaworthy_scenario::{Origin, Scenario};
@@ -134,6 +134,7 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     let mut lines =
         vec![format!("{verdict}  {}  at {}, record {record}", escaped(&subject), time(at.nanos()))];
     lines.extend(finding(violation));
+    lines.extend(step_rule(violation).map(|rule| format!("  {rule}: {}", violation.rule())));
     lines.extend(gist(scenario, outcome, violation));
     // The finding about a replay may quote the excuse already.
     let excuse = violation.hindrance().map(Hindrance::excuse).filter(|it| !violation.what.contains(it));
@@ -152,15 +153,29 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     if outcome.happened.server.is_some() {
         // Each has a cause of its own, and may be the only one that no entry accepts.
         lines.extend(others.iter().map(|other| format!("  also: {}", clipped(other.signature().as_str()))));
-    } else if !others.is_empty() {
-        let names = Vec::from_iter(others.iter().take(4).map(|other| other.property.name()));
-        lines.push(format!("  also: {}", names.join(", ")));
+    } else {
+        lines.extend(other_violations(others));
     }
 
     lines.extend(log_lines(outcome, scenario.nodes).iter().map(|line| format!("  {}", clipped(line))));
     let conditions = Conditions::of(scenario, outcome).map(|it| it.lines()).unwrap_or_default();
     lines.extend(conditions.iter().map(|line| format!("  {}", clipped(line))));
     lines
+}
+
+fn step_rule(violation: &Violation) -> Option<RuleId> {
+    violation.rule_id().filter(|rule| rule.is_about_step())
+}
+
+/// Returns a line with the properties of the later violations, and one for each wrong step.
+fn other_violations(others: &[Violation]) -> Vec<String> {
+    let harms = others.iter().filter(|other| step_rule(other).is_none());
+    let names = Vec::from_iter(harms.take(4).map(|other| other.property.name()));
+    let harms = (!names.is_empty()).then(|| format!("  also: {}", names.join(", ")));
+
+    let line =
+        |other: &Violation| Some(format!("  also {}: {}", step_rule(other)?, clipped(&other.first_line())));
+    harms.into_iter().chain(others.iter().filter_map(line)).collect()
 }
 
 /// The most lines of a violation's text in a report.

@@ -81,6 +81,7 @@ impl CaveatKind {
             | Self::WrittenBack
             | Self::RefusedCall
             | Self::UnusedOption
+            | Self::RulesOff
             | Self::NotChecked => Class::Limit,
             // Only older results lack the `WarningKind`.
             Self::ServerProblem => Class::Limit,

@@ -55,11 +55,11 @@ pub fn of_recognition(recognition: Option<&Recognition>) -> impl Iterator<Item =
     })
 }
 
-/// Returns which rules of a step are off, if any are.
+/// Returns why some rules of a step are off, if any are.
 #[must_use]
 pub fn of_conformance(judge: &Judge) -> Option<Caveat> {
     let because = judge.conformance_gap()?.to_string();
-    Some(Caveat::new(CaveatFacts::NotChecked { because }, &[]))
+    Some(Caveat::new(CaveatFacts::RulesOff { because }, &[]))
 }
 
 /// Returns the idle steps, and the `stop` that has ended the run.

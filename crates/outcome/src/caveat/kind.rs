@@ -234,6 +234,10 @@ kinds! {
         /// What it does not show.
         because: String,
     },
+    RulesOff "some rules of conformance were not checked" {
+        /// What the node does not show.
+        because: String,
+    },
 }
 
 impl CaveatKind {
@@ -300,6 +304,7 @@ impl CaveatKind {
             | Self::WrittenBack
             | Self::RefusedCall
             | Self::UnusedOption
+            | Self::RulesOff
             | Self::NotChecked => false,
         }
     }

@@ -136,6 +136,7 @@ impl fmt::Display for Caveat {
                 write!(f, "a limit made unsynced changes in {path} durable, which can hide a missing sync")
             }
             CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
+            CaveatFacts::RulesOff { because } => write!(f, "{}: {because}", self.kind().summary()),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))
             }

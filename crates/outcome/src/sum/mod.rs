@@ -137,6 +137,7 @@ impl<'a> Key<'a> {
             | CaveatFacts::WrittenBack { path: text }
             | CaveatFacts::RefusedCall { call: text }
             | CaveatFacts::UnusedOption { what: text }
+            | CaveatFacts::RulesOff { because: text }
             | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),
             CaveatFacts::SkippedDrill { drill, why } => {
                 let drill = Drill::EACH.iter().position(|other| other == drill);

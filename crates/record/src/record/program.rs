@@ -151,9 +151,6 @@ impl Recognition {
     /// Returns the sentence about one group of [`Self::unchecked`].
     #[must_use]
     pub fn sentence(properties: &[Property], because: &str) -> String {
-        if properties.is_empty() {
-            return because.to_string();
-        }
         if properties.contains(&Property::ElectionSafety) {
             return Self::OPAQUE.to_string();
         }

@@ -19,6 +19,22 @@ macro_rules! any_conformance_rule {
 }
 pub(super) use any_conformance_rule;
 
+impl RuleId {
+    /// Returns whether the rule names a wrong step of a node, and not its harm.
+    #[must_use]
+    pub const fn is_about_step(self) -> bool {
+        use RuleId::*;
+        matches!(
+            self,
+            any_conformance_rule!()
+                | LeadsWithoutQuorum
+                | VoterNeverCampaigns
+                | TooMuchUncommitted
+                | TooMuchInFlight
+        )
+    }
+}
+
 /// Returns what the node did, and what the rule demands.
 #[rustfmt::skip]
 pub(super) fn wording(rule: RuleId) -> (&'static str, &'static str) {

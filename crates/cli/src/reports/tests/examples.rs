@@ -5,7 +5,7 @@ use seaworthy_runner::CaveatFacts;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 /// Returns a warning of each kind, and words that each of its sentences contains.
-pub(super) fn examples() -> [(CaveatFacts, &'static str); 8] {
+pub(super) fn examples() -> [(CaveatFacts, &'static str); 9] {
     let node = ProcessId(1);
     let facts = Facts::StepImpossible { reason: "harmless".into() };
     let violation = Box::new(Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, None));
@@ -13,6 +13,7 @@ pub(super) fn examples() -> [(CaveatFacts, &'static str); 8] {
     [
         (CaveatFacts::Note { violation }, "(legal"),
         (CaveatFacts::MissedStall { node, point: "before Lock".into() }, "its stall before Lock"),
+        (CaveatFacts::RulesOff { because: "it hides".into() }, "not checked: it hides"),
         (CaveatFacts::OpaqueEntries, "log_matching and"),
         (CaveatFacts::ServerProblem { what: "no Put succeeded".into() }, "no Put succeeded"),
         (CaveatFacts::OpenCall { node, call: "Apply".into() }, "Apply had not returned on node 1"),
