@@ -157,7 +157,7 @@ impl Facts {
                  continue its log, which ends at {}, and refused them all", entry(end)),
             Self::CommitNotFollowed { leader, announced, commit, count, within } => format!(
                 "{node} has received {count} requests in {} that match its log and commit more of it, last \
-                 from node {leader} up to index {announced}, but its commit index is still {commit}",
+                 from node {leader} up to index {announced}, but has committed only index {commit}",
                 duration(*within)),
             Self::SnapshotIgnored { leader, index, last, count, within } => format!(
                 "{node} has received {count} snapshots in {}, last from node {leader} up to index {index}, \

@@ -173,6 +173,7 @@ fn bare_numbers(sentence: &str) -> Vec<String> {
         "elections",
         "snapshots",
     ];
+
     let words: Vec<&str> =
         sentence.split([' ', ',', ':', ';', '(', ')', '\n']).filter(|word| !word.is_empty()).collect();
     let is_number = |word: &str| word.trim_end_matches("'s").bytes().all(|byte| byte.is_ascii_digit());
