@@ -56,16 +56,20 @@ pub fn mark(number: u32) {
 /// Finds the end of this thread's stack, so that an overflow differs from other faults.
 pub fn measure_stack() {
     let mut attributes = MaybeUninit::uninit();
+    // SAFETY: the call has no preconditions.
+    let thread = unsafe { libc::pthread_self() };
+    // SAFETY: the call only writes to the attributes.
+    if unsafe { libc::pthread_getattr_np(thread, attributes.as_mut_ptr()) } != 0 {
+        return;
+    }
+
     let mut end = std::ptr::null_mut();
     let mut size = 0;
-    // SAFETY: the first call initialises the attributes, and the others use them only if it has succeeded.
-    unsafe {
-        if libc::pthread_getattr_np(libc::pthread_self(), attributes.as_mut_ptr()) == 0 {
-            libc::pthread_attr_getstack(attributes.as_ptr(), &raw mut end, &raw mut size);
-            libc::pthread_attr_destroy(attributes.as_mut_ptr());
-            STACK_END.set(Some(end.addr()));
-        }
-    }
+    // SAFETY: the attributes are initialised.
+    unsafe { libc::pthread_attr_getstack(attributes.as_ptr(), &raw mut end, &raw mut size) };
+    // SAFETY: they are initialised, and not used again.
+    unsafe { libc::pthread_attr_destroy(attributes.as_mut_ptr()) };
+    STACK_END.set(Some(end.addr()));
 }
 
 /// Returns the mark of the first thread that was held, and why it was.
