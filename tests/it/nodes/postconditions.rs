@@ -60,7 +60,7 @@ fn flush(duration: u64, steps: &str) -> Outcome {
             {{ "administer": {{ "operation": "flush", "node": "old" }} }}, {steps} {{ "sleep": "1s" }}]"#
     ));
     let scenario = Scenario { implementation: Some(node.label()), ..scenario };
-    Run::new(&scenario).limits(LIMITS).run().unwrap()
+    Run::new(&scenario).limits(LIMITS).run().expect("the node is registered")
 }
 
 #[test]

@@ -144,7 +144,7 @@ fn a_run_depends_only_on_the_abilities_that_concern_it() {
     let can_explore = |scenario: &Scenario| build::abilities(scenario).can_be_explored();
     let is_inferred = |scenario: &Scenario| {
         let kinds = build::kinds(scenario, &BTreeMap::new()).unwrap();
-        setup::rules(&scenario, ProcessId(0), &kinds[ProcessId(0)], &scenario.raft).program.is_some()
+        setup::rules(scenario, ProcessId(0), &kinds[ProcessId(0)], &scenario.raft).program.is_some()
     };
 
     let costly = scenario_with("only-costly", |it| it.is_costly = true);
