@@ -112,8 +112,12 @@ fn a_stalled_request_changes_neither_role_nor_log() {
 
 #[test]
 fn a_leader_may_show_itself_after_its_term_is_over() {
-    let script =
-        Script::raft().vote((0, 1), 1, START).vote((1, 0), 2, START).append((1, 0), 2, START, &[(2, B)]);
+    let script = Script::raft().vote((0, 1), 1, START).wait(5).vote((1, 0), 2, START).append(
+        (1, 0),
+        2,
+        START,
+        &[(2, B)],
+    );
     let run = script.apply(1, 1, B).append((0, 2), 1, START, &[(1, A)]).apply(0, 1, B).passes();
     assert_eq!(roles(&run, 0)[2..], [(Role::Leader, 1), (Role::Follower, 2)]);
 }

@@ -19,6 +19,8 @@ pub(crate) struct Request {
     pub(crate) at: VirtualTime,
     /// Whether the node may grant it, by what it knew at the arrival.
     is_allowed: bool,
+    /// Whether the node had granted it before. Its timer may then run on.
+    is_repeated: bool,
     /// The message of its leader that the node had just answered, if that speaks against the request.
     pub(crate) against: Option<Restart>,
 }
@@ -86,7 +88,8 @@ impl NodeStep<'_> {
         let is_allowed =
             claimed >= self.least_log() || is_repeated || self.cluster.winner(term) == Some(from);
         let against = if is_transfer { None } else { self.leader_against(from, term) };
-        let request = Request { term, is_pre_vote, claimed, at: self.stamp.at, is_allowed, against };
+        let request =
+            Request { term, is_pre_vote, claimed, at: self.stamp.at, is_allowed, is_repeated, against };
 
         let now = self.now;
         let patience = self.own.timers.longest;
@@ -120,7 +123,7 @@ impl NodeStep<'_> {
         let Some(request) = latest.filter(|request| is_only && fits(request)) else { return };
         self.check_log_of_candidate(to, &request);
         self.check_loyalty(to, &request);
-        if !is_pre_vote {
+        if !is_pre_vote && !request.is_repeated {
             self.restart_timer_for_vote(to, term, request.at);
         }
     }

@@ -134,6 +134,10 @@ fn a_vote_and_a_heartbeat_restart_the_election_timer() {
     let first_vote = configured.does(|run| run.candidate(0, 2)).vote(1, 2, 0);
     campaigns(first_vote, 20).breaks(RuleId::EarlyElection);
 
+    // A vote that is only repeated need not restart the timer.
+    let repeated = voted.clone().wait(200).deliver(0, 1, request_vote(2, 0, 0)).send(1, 0, grant(2));
+    campaigns(repeated, 20).passes();
+
     for script in [voted, answered] {
         campaigns(script.clone(), 20).breaks(RuleId::EarlyElection);
         campaigns(script.clone(), 0).passes();
