@@ -16,12 +16,14 @@ impl VirtualTime {
     pub const MAX: Self = Self(u64::MAX >> 1);
 
     /// Creates the time `nanos` nanoseconds after the beginning, at most [`Self::MAX`].
+    #[inline]
     #[must_use]
     pub const fn from_nanos(nanos: u64) -> Self {
         if nanos > Self::MAX.0 { Self::MAX } else { Self(nanos) }
     }
 
     /// Returns the nanoseconds since the beginning.
+    #[inline]
     #[must_use]
     pub const fn nanos(self) -> u64 {
         self.0
@@ -35,6 +37,7 @@ impl VirtualTime {
     }
 
     /// Returns the span since `earlier`, or zero if `earlier` is later.
+    #[inline]
     #[must_use]
     pub const fn since(self, earlier: Self) -> Span {
         Span(self.0.saturating_sub(earlier.0))
@@ -78,6 +81,7 @@ impl Span {
     pub const MAX: Self = Self(u64::MAX >> 1);
 
     /// Creates a span of nanoseconds, at most [`Self::MAX`].
+    #[inline]
     #[must_use]
     pub const fn from_nanos(nanos: u64) -> Self {
         if nanos > Self::MAX.0 { Self::MAX } else { Self(nanos) }
@@ -102,6 +106,7 @@ impl Span {
     }
 
     /// Returns the nanoseconds in this span.
+    #[inline]
     #[must_use]
     pub const fn nanos(self) -> u64 {
         self.0
@@ -114,6 +119,7 @@ impl Span {
     }
 
     /// Returns this span multiplied by `count`, at most [`Self::MAX`].
+    #[inline]
     #[must_use]
     pub const fn times(self, count: u64) -> Self {
         Self::from_nanos(self.0.saturating_mul(count))

@@ -79,7 +79,7 @@ impl Links {
 
     /// Returns whether a response that has just arrived ends a round trip of less than `limit`. A node that
     /// makes calls may never see a slower one.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn is_timely(&self, response: &MessageId, at: VirtualTime, limit: Span) -> bool {
         let back = &self.all[self.index(response.from, response.to)];
         let there = &self.all[self.index(response.to, response.from)];

@@ -449,7 +449,9 @@ impl Observer<MessageFacts, Note> for IdleTracker {
 
     #[inline]
     fn observe(&mut self, _: Stamp, record: &Record) {
-        if self.is_on() {
+        let is_fault =
+            matches!(record, Record::Crashed { .. } | Record::Panicked { .. } | Record::Injected { .. });
+        if self.is_on() && (is_fault || !self.waiting.is_empty()) {
             self.follow(record);
         }
     }

@@ -293,7 +293,7 @@ impl NodeStep<'_> {
         Span::from_nanos(self.own.protocol.heartbeat.nanos() / 2)
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn is_timely(&self, response: &MessageId) -> bool {
         self.shared.links.is_timely(response, self.stamp.at, self.moment())
     }
