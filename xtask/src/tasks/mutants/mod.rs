@@ -128,7 +128,9 @@ fn select(job: &Job, all: &[usize]) -> Result<Vec<usize>> {
     let options = job.options;
     if options.mutant.is_empty() {
         let seed = options.seed.unwrap_or(TUNING_SEED);
-        return Ok(sample::draw(all, seed, options.sample.unwrap_or(TUNING_SIZE)));
+        let sample = sample::draw(all, seed, options.sample.unwrap_or(TUNING_SIZE));
+        ensure!(!sample.is_empty(), "the samples of lower seeds leave no mutant for the seed {seed}");
+        return Ok(sample);
     }
 
     for number in &options.mutant {

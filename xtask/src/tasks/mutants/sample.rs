@@ -10,13 +10,24 @@ pub(super) const TUNING_SEED: u64 = 1;
 /// The size of that sample.
 pub(super) const TUNING_SIZE: usize = 240;
 
-/// Returns a sorted sample. Other seeds draw no mutant of the tuning sample.
+/// The size of the samples of later seeds.
+const LATER_SIZE: usize = 120;
+
+/// Returns a sorted sample. It shares no mutant with the samples of lower seeds, which may have been used.
 pub(super) fn draw(numbers: &[usize], seed: u64, size: usize) -> Vec<usize> {
-    let mut numbers = numbers.to_vec();
-    if seed != TUNING_SEED {
-        let tuned = draw(&numbers, TUNING_SEED, TUNING_SIZE);
-        numbers.retain(|number| !tuned.contains(number));
+    let mut unused = numbers.to_vec();
+    for earlier in TUNING_SEED..seed {
+        let used = pick(&unused, earlier, if earlier == TUNING_SEED { TUNING_SIZE } else { LATER_SIZE });
+        if used.is_empty() {
+            break;
+        }
+        unused.retain(|number| !used.contains(number));
     }
+    pick(&unused, seed, size)
+}
+
+fn pick(numbers: &[usize], seed: u64, size: usize) -> Vec<usize> {
+    let mut numbers = numbers.to_vec();
     numbers.sort_by_cached_key(|number| Sha256::digest(format!("{seed}:{number}")).to_vec());
     numbers.truncate(size);
     numbers.sort_unstable();

@@ -92,14 +92,14 @@ fn a_compiler_error_drops_the_nearest_deletion_and_the_others_keep_their_numbers
 }
 
 #[test]
-fn a_new_sample_shares_no_mutant_with_the_tuning_sample() {
+fn a_new_sample_shares_no_mutant_with_an_earlier_one() {
     let all = Vec::from_iter(0..1_659);
     let tuned = sample::draw(&all, TUNING_SEED, TUNING_SIZE);
     assert_eq!(tuned[..6], [27, 29, 30, 35, 38, 39]);
 
-    let new = sample::draw(&all, 77, 120);
-    assert_eq!(new.len(), 120);
-    assert!(new.iter().all(|number| !tuned.contains(number)));
+    let later = [2, 3].into_iter().flat_map(|seed| sample::draw(&all, seed, 120));
+    assert_eq!(BTreeSet::from_iter(later.chain(tuned)).len(), TUNING_SIZE + 240);
+    assert!(sample::draw(&all, u64::MAX, 120).is_empty());
 }
 
 #[test]
