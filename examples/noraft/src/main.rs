@@ -3,6 +3,8 @@
 //! noraft asks its user to finish each write before the messages that follow it, so the node declares
 //! blocking storage.
 
+mod calls;
+
 use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition, Message::*};
 use seaworthy::node::{Convention::*, Difference::*, EntryKind::*, Feature::*, *};
 use std::{collections::BTreeMap, sync::Arc};
@@ -61,18 +63,18 @@ impl Node for Adapter {
 
         match event {
             Event::Message { message: Message(message, commands, snapshot), .. } => {
-                raft.handle_message(&message).expect("the leader's log agrees with the snapshot");
+                calls::handle_message(raft, &message);
                 self.commands.extend(commands);
                 let is_current = message.term() == raft.current_term();
                 new = snapshot.filter(|new| is_current && new.index.0 > raft.commit_index().get());
             }
-            Event::Timer(Timer::Heartbeat) => _ = raft.heartbeat(),
-            Event::Timer(Timer::Election) | Event::Campaign if !leads => raft.handle_election_timeout(),
-            Event::Propose(_) | Event::Change(_) if !leads => host.refuse(Refusal::NotLeader { leader }),
-            Event::Propose(command) => {
-                let position = raft.propose_command();
-                self.commands.insert(position, Command(command));
-            }
+            Event::Timer(Timer::Heartbeat) => calls::heartbeat(raft),
+            Event::Timer(Timer::Election) | Event::Campaign if !leads => calls::handle_election_timeout(raft),
+            Event::Propose(command) => match calls::propose_command(raft) {
+                Some(position) => _ = self.commands.insert(position, Command(command)),
+                None => host.refuse(Refusal::NotLeader { leader }),
+            },
+            Event::Change(_) if !leads => host.refuse(Refusal::NotLeader { leader }),
             Event::Change(request) => change(raft, &request).unwrap_or_else(|reason| host.refuse(reason)),
             Event::SnapshotTaken { index, data } => {
                 let (last, config) = raft.log().get_position_and_config(index.0.into()).expect("applied");
@@ -86,6 +88,7 @@ impl Node for Adapter {
         new = new.filter(|new| raft.handle_snapshot_installed(end(new), to_config(&new.membership)));
         self.snapshot = new.clone().or(self.snapshot.take());
         self.act(applied, new, host);
+        calls::check_queries(&self.raft);
     }
 
     /// noraft stores the leader as its vote, and has no other hint.
@@ -128,7 +131,7 @@ impl Node for Adapter {
 impl Adapter {
     /// Carries out noraft's actions, stores a new snapshot, and applies what is committed after `applied`.
     fn act(&mut self, applied: u64, snapshot: Option<Arc<Snapshot>>, host: &mut impl Host<Message>) {
-        let actions = std::mem::take(self.raft.actions_mut());
+        let actions = calls::take_actions(&mut self.raft);
         let raft = &self.raft;
 
         let (role, timer, timeout) = match raft.role() {

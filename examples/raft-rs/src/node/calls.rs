@@ -34,6 +34,7 @@ impl RaftRs {
         let is_answer = matches!(kind, MsgAppendResponse | MsgHeartbeatResponse) && message.term == raft.term;
         let requested = raft.pending_request_snapshot;
         let committed = raft.raft_log.committed;
+        let matched = raft.prs().get(from).map_or(0, |peer| peer.matched);
 
         // The crate returns an error if it drops a proposal, or a response from a removed node.
         _ = self.raw.step(message);
@@ -51,6 +52,7 @@ impl RaftRs {
             && let Some(peer) = raft.prs().get(from)
         {
             ensure("step", "record a follower's commit index", peer.committed_index >= commit);
+            ensure("step", "keep what a follower has acknowledged", peer.matched >= matched);
             if request_snapshot != INVALID_INDEX && index >= peer.matched {
                 ensure(
                     "step",
@@ -163,6 +165,25 @@ impl RaftRs {
             if matches!(message.msg_type(), MessageType::MsgRequestVote | MessageType::MsgRequestPreVote) {
                 ensure("set_priority", "apply to each vote request", message.priority == raft.priority);
             }
+        }
+    }
+
+    /// Checks the invariants that the crate documents for its log.
+    pub fn check_log(&self) {
+        let log = &self.raw.raft.raft_log;
+        let unstable = &log.unstable;
+        let is_ordered = log.applied <= log.committed && log.persisted < unstable.offset;
+        ensure("raft_log", "keep its indexes in order", is_ordered && log.committed <= log.last_index());
+        ensure("term", "know no entry after the last", log.term(log.last_index() + 1) == Ok(0));
+
+        let size: usize = unstable.entries.iter().map(raft::util::entry_approximate_size).sum();
+        ensure("unstable", "know the size of its entries", unstable.entries_size == size);
+        if let Some(snapshot) = &unstable.snapshot {
+            ensure(
+                "first_index",
+                "follow the snapshot",
+                log.first_index() == snapshot.get_metadata().index + 1,
+            );
         }
     }
 

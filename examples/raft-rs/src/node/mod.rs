@@ -210,6 +210,7 @@ impl Node for RaftRs {
         self.timers.after_event(&self.raw.raft, host);
 
         self.check_windows();
+        self.check_log();
         self.deadlines.check(&self.raw, self.timers.leader_ticks);
     }
 

@@ -29,6 +29,7 @@ impl RaftRs {
     pub fn process_ready(&mut self, host: &mut impl Host<Message>) {
         while self.raw.has_ready() {
             self.check_messages();
+            self.check_log();
             let mut ready = self.raw.ready();
             self.report_role(&ready, host);
             self.persist(&mut ready, host);
@@ -68,9 +69,12 @@ impl RaftRs {
         let mut messages = ready.take_messages();
         messages.append(&mut ready.take_persisted_messages());
         let is_applied = self.applied == self.handed_out;
+        let committed = self.raw.raft.raft_log.committed;
         let mut light = if is_applied { self.raw.advance(ready) } else { self.raw.advance_append(ready) };
         self.send(messages, host);
 
+        let commit = Some(self.raw.raft.raft_log.committed).filter(|commit| *commit > committed);
+        ensure("advance", "return the commit index only if it has grown", light.commit_index() == commit);
         if let Some(commit) = light.commit_index() {
             self.persist_commit(commit, number, host);
         }
