@@ -18,7 +18,7 @@ test("the report has the events of explain, and each line selects its event", { 
   const { capsule, page: path } = found("stale_term_votes_counted");
   const printed = [...seaworthy(["explain", capsule, "--quick"]).matchAll(/^ +(\d+)\. +(\S+ms) {2}(.*)$/gm)];
   const { page, seen } = await open(path, SCREEN);
-  assert.ok(printed.length > 8);
+  assert.ok(printed.length > 5);
   assert.deepEqual(
     await textsOf(page, "#events b"),
     printed.map((line) => line[1]),

@@ -144,6 +144,18 @@ fn shrink_text(text: &str) -> Shrunk {
 
 #[test]
 #[ignore = "slow"]
+fn a_wrong_step_that_a_later_record_could_explain_shrinks_to_plain_steps() {
+    let result = shrink_text(
+        r#"{ "name": "stale", "nodes": 3, "seed": "0x8ebea50f77789c58", "mutation": "stale_term_votes_counted",
+            "steps": [{ "provoke": { "length": 1, "on": ["two_leaders", "transfer", "old_message"],
+                "with": ["pause", "hold_writes"] } }], "end": { "stop": "it is cut off" } }"#,
+    );
+    let is_plain = |step: &Step| !matches!(step, Step::Provoke(_));
+    assert!(result.scenario.steps.iter().all(is_plain), "{}", result.scenario.to_text());
+}
+
+#[test]
+#[ignore = "slow"]
 fn proposals_to_one_node_are_merged() {
     let result = shrink_text(
         r#"{ "name": "many", "nodes": 1, "raft": { "snapshot_after": 10 }, "mutation": "compacted_beyond_snapshot",

@@ -102,7 +102,7 @@ impl Recorded {
     }
 
     pub(super) fn failed_run<'a>(&'a self, violation: &Violation) -> FailedRun<'a> {
-        let broke = Stamp { number: violation.record, at: violation.at };
+        let broke = plan::cut_after(violation);
         FailedRun {
             done: &self.done,
             recorder: &self.recorder,

@@ -9,7 +9,7 @@ mod stalls;
 pub(super) use stalls::RecordedStall;
 
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record};
-use seaworthy_checker::violation::Property;
+use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_fuzz::Timeline;
 use seaworthy_runner::adapter::{ELECTION, HEARTBEAT};
 use seaworthy_runner::build::abilities;
@@ -126,6 +126,16 @@ impl Plan {
             End::Stop(_) => since_begin(broke),
         }
     }
+}
+
+/// The time that a reproduction runs on after a wrong step. It allows for a write.
+const TIME_TO_EXPLAIN: Span = Span::from_millis(5);
+
+/// Returns the last record that a reproduction needs, and the time at which it may end.
+pub(super) fn cut_after(violation: &Violation) -> Stamp {
+    // A step counts as wrong only once the node has had time to explain it.
+    let rest = if violation.property == Property::Conformance { TIME_TO_EXPLAIN } else { Span::ZERO };
+    Stamp { number: violation.record, at: violation.at.after(rest) }
 }
 
 /// Returns whether a step only prepares a plan in which every delivery is a step.

@@ -10,7 +10,7 @@ pub(super) use cause::Cause;
 use super::budget::Budget;
 use super::floor::Floor;
 use super::lead_up::LeadUp;
-use super::plan::{Form, Plan, since_begin};
+use super::plan::{self, Form, Plan, since_begin};
 use super::{DiskTrial, Progress, Recorded, Size};
 use crate::determinism;
 use crate::recordings::Recordings;
@@ -20,7 +20,7 @@ use seaworthy_node::{Abilities, Declaration};
 use seaworthy_runner::build::{abilities, node_of};
 use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable, adapt_written};
 use seaworthy_scenario::{self as scenario, Expect, InitialMembers, RaftOptions, Scenario, Seed};
-use sim_core::{Digest, Observer, RandomStream, Span, Stamp};
+use sim_core::{Digest, Observer, RandomStream, Span};
 use std::collections::BTreeSet;
 
 /// Where removing events begins.
@@ -201,7 +201,7 @@ impl Reducer {
             return None;
         }
 
-        let broke = Stamp { number: violation.record, at: violation.at };
+        let broke = plan::cut_after(violation);
         let done = plan.as_done(done, broke, outcome.ending);
         self.budget.note_progress();
         self.progress.steps = self.progress.steps.into_iter().chain([done.actions()]).min();
