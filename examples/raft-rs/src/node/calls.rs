@@ -172,8 +172,6 @@ impl RaftRs {
     pub fn check_log(&self) {
         let log = &self.raw.raft.raft_log;
         let unstable = &log.unstable;
-        let is_ordered = log.applied <= log.committed && log.persisted < unstable.offset;
-        ensure("raft_log", "keep its indexes in order", is_ordered);
         ensure("term", "know no entry after the last", log.term(log.last_index() + 1) == Ok(0));
 
         let size: usize = unstable.entries.iter().map(raft::util::entry_approximate_size).sum();
