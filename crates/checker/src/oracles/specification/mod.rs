@@ -275,6 +275,7 @@ impl Specification {
     fn intervene(&mut self, at: VirtualTime, node: ProcessId, kind: Intervention, cluster: &ClusterState) {
         let Some((own, state)) = self.nodes.get_mut(node.index()).zip(cluster.node(node)) else { return };
         own.prompt(own.clock.read(at));
+        self.shared.transfers.excuse(node);
         match kind {
             Intervention::Prompt => {}
             Intervention::Transfer => self.shared.transfers.allow(state.term),

@@ -33,6 +33,11 @@ impl Transfers {
         self.term = self.term.max(Some(term));
     }
 
+    /// Notes that a node has a reason of its own to campaign, for which its leader is not to blame.
+    pub(crate) fn excuse(&mut self, successor: ProcessId) {
+        self.early.remove(&successor);
+    }
+
     /// Returns whether the leader of a term, or of a later one, may have handed over.
     pub(crate) fn are_allowed_in(&self, term: u64) -> bool {
         self.term >= Some(term)
@@ -67,7 +72,9 @@ impl NodeStep<'_> {
         let Some(request) = self.shared.transfers.early.remove(&self.id) else { return };
         let EarlyRequest { leader, term, acknowledged, last, arrived } = request;
         let is_next_term = term.checked_add(1) == Some(election);
-        if is_next_term && arrived == Some(self.stamp.at) && self.node.log.last_index() < last {
+        // A timer that fires in the same instant ends the arrival.
+        let is_caused = arrived == Some(self.stamp.at) && self.arrival().is_some();
+        if is_next_term && is_caused && self.node.log.last_index() < last {
             let facts = Facts::TransferToLaggingNode { to: self.id, term, acknowledged, last };
             self.violations.defer(self.stamp, leader, facts);
         }

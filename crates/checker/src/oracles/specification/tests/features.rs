@@ -81,6 +81,13 @@ fn a_successor_campaigns_only_with_the_whole_log() {
     let ahead = led(PAPER).does(|run| run.lead(0, "b"));
     hands_over(ahead.clone(), 0).breaks(RuleId::TransferToLaggingNode);
     hands_over(ahead.clone(), 200).passes();
+
+    // The successor may campaign for another reason in the same instant.
+    let asked = ahead.clone().pass(0, 1, MessageFacts::TimeoutNow { term: 2 });
+    let fired = Record::TimerFired { process: ProcessId(1), timer: crate::record::timers::ELECTION };
+    asked.clone().intervene(1, Intervention::Prompt).does(|run| run.candidate(1, 3)).passes();
+    asked.record(fired).does(|run| run.candidate(1, 3)).passes();
+
     hands_over(ahead.clone().intervene(0, Intervention::Shutdown), 0).passes();
     hands_over(ahead.does(|run| run.receive(0, 1, 2).settle(1)), 0).passes();
     hands_over(led(PAPER), 0).passes();
