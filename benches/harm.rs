@@ -14,13 +14,13 @@
     reason = "a benchmark measures wall time and prints it; nothing here decides a run"
 )]
 
-use seaworthy::adapter::Mutation;
-use seaworthy::capsule::Capsule;
-use seaworthy::fuzz::{LIMITS, Strategy, draw, explored, run_seed};
-use seaworthy::harm::{self, Harm};
-use seaworthy::scenario::Seed;
-use seaworthy::violation::Property;
 use seaworthy::{Run, Scenario};
+use seaworthy_failure::capsule::Capsule;
+use seaworthy_failure::harm::{self, Harm};
+use seaworthy_fuzz::{LIMITS, Strategy, draw, explored, run_seed};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::adapter::Mutation;
+use seaworthy_scenario::Seed;
 use std::time::{Duration, Instant};
 
 /// The properties about votes and commits. A bug is measured if its row in the catalogue names one of them.

@@ -1,11 +1,6 @@
 //! Starts the command line, and gives it the files of this package.
 
-pub use seaworthy_cli::{
-    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ServerError, ServerTable,
-    Template, limits,
-};
-
-use seaworthy_cli::{Bundle, Edition, Files, run};
+use seaworthy_cli::{Bundle, Edition, Files, Go, Loaders, run};
 use std::process::ExitCode;
 
 /// Lists files of `templates/` with their texts.
@@ -63,14 +58,14 @@ static BUNDLE: Bundle = include!(concat!(env!("OUT_DIR"), "/bundle.rs"));
 ///
 /// If two implementations have the same name.
 #[must_use]
-pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implementation>) -> ExitCode {
+pub fn main(implementations: impl IntoIterator<Item = seaworthy_node::Implementation>) -> ExitCode {
     let mut names = std::collections::BTreeSet::new();
     for implementation in implementations {
         let name = implementation.declaration().name();
         assert!(names.insert(name.to_string()), "two implementations are named `{name}`");
-        crate::node::register(implementation);
+        seaworthy_node::register(implementation);
     }
-    main()
+    run(Edition::Plain, &BUNDLE)
 }
 
 /// Runs the program `seaworthy-go`.
@@ -83,10 +78,4 @@ pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
 #[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
     run(Edition::Go(go, None), &BUNDLE)
-}
-
-/// Runs the program.
-#[must_use]
-pub fn main() -> ExitCode {
-    run(Edition::Plain, &BUNDLE)
 }

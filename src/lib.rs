@@ -19,23 +19,16 @@
 //! | drive a cluster from a test, with your state machine, Raft or invariants | [`prelude`], [`testing`] |
 //! | run your own server, unchanged, in a test | `testing::Server` and `client`, with the feature `servers` |
 //! | search for failures with proptest | [`strategy`] |
-//! | run a scenario, and observe its records | [`Scenario`], [`Run`], [`Outcome`] |
-//! | see what a passing run has not checked | [`Outcome::caveats`], [`Caveat`], [`CaveatKind`] |
+//! | run a scenario, and observe its records | [`Scenario`], [`Run`], [`Outcome`], [`record`] |
 //! | connect your own Raft implementation | [`node`], then `main` for the command line |
-//! | repeat a run of `seaworthy fuzz`, shrink it, and keep it | [`fuzz`], [`shrink`], [`capsule`] |
-//! | check the notes of a node on `sim-core` | [`oracles`] |
-//! | check a history of client calls | [`linear`] |
-//! | check what another Raft implementation did | [`external`] |
-//! | simulate a protocol without Raft | the crate [`sim-core`](sim_core) |
+//! | simulate another protocol | the crate [`sim-core`](sim_core), and [`oracles`] for Raft's properties |
 //!
-//! The command `seaworthy` does all of this without a program; `cargo run -- --help` lists its
-//! commands.
+//! This is the whole API. The crates that it comes from are internal, and change in any version. The program
+//! `seaworthy` has commands for campaigns, shrinking, capsules and histories.
 
 #[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod cli;
-mod compat;
-mod listed;
 pub mod prelude;
 #[cfg(feature = "strategy")]
 pub mod strategy;
@@ -43,38 +36,67 @@ pub mod testing;
 
 #[cfg(feature = "cli")]
 #[doc(inline)]
-pub use cli::main_with as main;
-#[cfg(feature = "servers")]
-pub use listed::client;
-pub use listed::{fuzz, kv, node, scenario};
-pub use seaworthy_checker::{external, linear, oracles, record, violation};
-#[doc(inline)]
-pub use seaworthy_failure::{SIM_VERSION, capsule, shrink};
-pub use seaworthy_runner::{
-    Caveat, CaveatFacts, CaveatKind, IdleReason, IdleStep, Limits, Outcome, Run, ServerWarning, Unavailable,
-    Verdict, WarningKind, adapt, skip_reason,
-};
+pub use cli::main;
+pub use seaworthy_failure::SIM_VERSION;
+pub use seaworthy_outcome::{Caveat, CaveatKind, Outcome, Verdict, WarningKind};
+pub use seaworthy_runner::{Limits, Run, Unavailable};
 pub use seaworthy_scenario::Scenario;
 pub use sim_core;
 
-// For the program, and for programs that build their own simulation or views.
-#[doc(hidden)]
-pub use listed::{debug, execute, score, text, view};
-#[doc(hidden)]
-pub use seaworthy_checker::cluster_state;
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub use seaworthy_failure::parallel;
-#[doc(hidden)]
-pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
-#[doc(hidden)]
-pub use seaworthy_runner::adapter;
+/// Tells Seaworthy how to use a server, through the server's own client library.
+///
+/// Start with [`Client`](client::Client). The crate [`seaworthy_client`] has an example, and the rules for
+/// errors.
+#[cfg(feature = "servers")]
+pub mod client {
+    pub use seaworthy_client::{
+        Blocking, Client, Found, NoEffect, Node, Result, Transaction, Watcher, block_on, expect, founders,
+        output, revision, setting, time_left, users, write_id,
+    };
+}
 
-#[cfg(feature = "cli")]
-#[doc(hidden)]
-pub use compat::campaign;
-#[doc(hidden)]
-pub use compat::{chain, foreign, inevitable, ledger, mirror};
+/// Connects any Raft implementation to the simulator.
+///
+/// Implement [`Node`](node::Node). `seaworthy init --adapter rust` writes an example.
+pub mod node {
+    pub use seaworthy_node::{
+        Action, Actions, BUILTIN, BadChange, Change, ChangeRequest, Configuration, Convention, Deadlines,
+        Declaration, Difference, Durable, Entries, Entry, EntryKind, Event, FaultTolerance, Feature,
+        FileStore, HardState, Host, Implementation, LocalTime, LogIndex, LogWrite, MessageFacts, Node,
+        NodeId, Options, Payload, PersistId, ReadId, ReadMode, Refusal, Report, Role, Setting, Snapshot,
+        Start, Tampering, Term, Ticks, TimeoutRange, Timer, Transition, Write, ensure, find, register,
+    };
+}
+
+/// Checks Raft's safety properties on processes that you write with [`sim_core`].
+pub mod oracles {
+    pub use seaworthy_checker::oracles::Judge;
+}
+
+/// What happens in a run, as an observer receives it.
+pub mod record {
+    pub use seaworthy_record::record::{
+        Action, Call, ClientNote, Directive, Effect, Hash64, Members, MessageFacts, Note, Outcome, ReadKind,
+        Record, Refusal, Reply, Return, Role, SnapshotFacts,
+    };
+}
+
+/// A scenario, and the types of its fields. Write its steps as JSON.
+pub mod scenario {
+    pub use seaworthy_kv::{Mix, ReadMix, Workload};
+    pub use seaworthy_record::text::diagnostics::FileError;
+    pub use seaworthy_scenario::{
+        ClockOptions, Connectivity, Core, DiskOptions, Drift, Drill, End, Expect, InitialEntry,
+        InitialMembers, InitialSnapshot, InitialState, InvalidScenario, Journal, Keep, LinkRule, Live, Name,
+        NetworkOptions, NodeKey, Past, Pin, ProgramOptions, Quorum, RaftChange, RaftOptions, Scenario, Seed,
+        Step, StorageOptions, Target, Verb,
+    };
+}
+
+/// What a failed run has violated.
+pub mod violation {
+    pub use seaworthy_record::violation::{Property, RuleId, Signature, Violation};
+}
 
 /// The example scenarios, as `build.rs` has listed them.
-static EXAMPLES: stored::Examples<'_> = include!(concat!(env!("OUT_DIR"), "/examples.rs"));
+static EXAMPLES: seaworthy_failure::stored::Examples<'_> = include!(concat!(env!("OUT_DIR"), "/examples.rs"));

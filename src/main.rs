@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    seaworthy::cli::main()
+    seaworthy::main([])
 }

@@ -6,32 +6,6 @@
 pub use crate::WarningKind;
 /// ```
 /// # use seaworthy::prelude::*;
-/// let mut cluster = Cluster::new(3);
-/// let leader = cluster.wait_for_leader();
-/// assert_eq!(cluster.node(leader).role(), Role::Leader);
-/// ```
-#[doc(inline)]
-pub use crate::record::Role;
-/// ```
-/// # use seaworthy::prelude::*;
-/// let builder = Cluster::builder().options(|raft| {
-///     *raft = RaftOptions::production();
-///     raft.heartbeat = millis(20);
-/// });
-/// builder.start().wait_for_leader();
-/// ```
-#[doc(inline)]
-pub use crate::scenario::RaftOptions;
-/// ```
-/// # use seaworthy::prelude::*;
-/// let text = r#"{ "name": "election", "nodes": 3, "steps": [{ "until": "single_leader" }] }"#;
-/// let scenario = Scenario::parse("election.json", text).unwrap();
-/// assert!(seaworthy::Run::new(&scenario).run().unwrap().verdict.as_expected());
-/// ```
-#[doc(inline)]
-pub use crate::scenario::Scenario;
-/// ```
-/// # use seaworthy::prelude::*;
 /// proptest!(cases(5), |(scenario in search().faults([FaultKind::Crashes, FaultKind::Partitions]))| {
 ///     check(&scenario)?;
 /// });
@@ -58,5 +32,31 @@ pub use crate::testing::{
 #[cfg(feature = "strategy")]
 #[doc(no_inline)]
 pub use proptest::prelude::*;
+/// ```
+/// # use seaworthy::prelude::*;
+/// let mut cluster = Cluster::new(3);
+/// let leader = cluster.wait_for_leader();
+/// assert_eq!(cluster.node(leader).role(), Role::Leader);
+/// ```
+#[doc(inline)]
+pub use seaworthy_record::record::Role;
+/// ```
+/// # use seaworthy::prelude::*;
+/// let builder = Cluster::builder().options(|raft| {
+///     *raft = RaftOptions::production();
+///     raft.heartbeat = millis(20);
+/// });
+/// builder.start().wait_for_leader();
+/// ```
+#[doc(inline)]
+pub use seaworthy_scenario::RaftOptions;
+/// ```
+/// # use seaworthy::prelude::*;
+/// let text = r#"{ "name": "election", "nodes": 3, "steps": [{ "until": "single_leader" }] }"#;
+/// let scenario = Scenario::parse("election.json", text).unwrap();
+/// assert!(seaworthy::Run::new(&scenario).run().unwrap().verdict.as_expected());
+/// ```
+#[doc(inline)]
+pub use seaworthy_scenario::Scenario;
 #[doc(no_inline)]
 pub use serde_json::json;

@@ -2,7 +2,7 @@
 
 use crate::inputs::Inputs;
 use crate::measure::{self, Cost, ONE};
-use seaworthy::cli::limits::{grouped, rows};
+use seaworthy_cli::limits::{grouped, rows};
 use std::io;
 use std::process::ExitCode;
 

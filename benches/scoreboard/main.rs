@@ -54,12 +54,12 @@ mod scoreboard {
     )]
 
     use crate::search::{Field, Found, percentile, row, shown};
-    use seaworthy::adapter::Mutation;
-    use seaworthy::fuzz::{LIMITS, Strategy};
-    use seaworthy::parallel::{Flow, in_order};
-    use seaworthy::scenario::{Scenario, Step};
-    use seaworthy::shrink::{Shrunk, shrink};
-    use seaworthy::violation::Property;
+    use seaworthy_failure::parallel::{Flow, in_order};
+    use seaworthy_failure::shrink::{Shrunk, shrink};
+    use seaworthy_fuzz::{LIMITS, Strategy};
+    use seaworthy_record::violation::Property;
+    use seaworthy_runner::adapter::Mutation;
+    use seaworthy_scenario::{Scenario, Step};
     use std::collections::BTreeMap;
     use std::path::Path;
     use std::process::ExitCode;

@@ -1,10 +1,10 @@
 //! Searches for an injected bug in campaigns. The results are the same on every machine, so tests compare
 //! them with `known_bugs.txt`.
 
-use seaworthy::adapter::Mutation;
-use seaworthy::execute::Run;
-use seaworthy::fuzz::{Coverage, LIMITS, States, Strategy, draw_by, explored, run_seed, splice};
-use seaworthy::scenario::{Scenario, Seed};
+use seaworthy_fuzz::{Coverage, LIMITS, States, Strategy, draw_by, explored, run_seed, splice};
+use seaworthy_runner::Run;
+use seaworthy_runner::adapter::Mutation;
+use seaworthy_scenario::{Scenario, Seed};
 use sim_core::RandomStream;
 
 /// What a campaign searches.

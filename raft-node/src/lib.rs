@@ -130,7 +130,6 @@
 mod mutations;
 
 mod catalogue;
-mod compat;
 mod config;
 mod durability;
 mod entry;
@@ -160,9 +159,6 @@ pub use payload::Payload;
 pub use step::{Event, Input, Output, Outputs, ReadMode, ReadRefusal, Refusal, TimeoutRange, Timer};
 pub use storage::{Durable, HardState, LogWrite, Snapshot, SnapshotMeta, Write};
 pub use types::{LocalTime, LogIndex, NodeId, PersistId, ReadId, RoleKind, Term};
-
-#[doc(hidden)]
-pub use compat::{BadMembership, Membership, ROUND_OVER};
 
 #[cfg(doctest)]
 #[doc = include_str!("../README.md")]

@@ -34,7 +34,6 @@ mod bandwidth;
 mod bits;
 mod chance;
 pub mod clock;
-mod compat;
 mod digest;
 pub mod disk;
 mod fault;
@@ -46,6 +45,9 @@ pub mod order;
 mod ordinals;
 mod panics;
 mod plan;
+#[cfg(feature = "serde")]
+#[doc(hidden)]
+pub mod program;
 mod queue;
 mod ratio;
 pub mod record;
@@ -93,8 +95,6 @@ pub use {
 
 // These are rarely needed.
 #[cfg(feature = "serde")]
-#[doc(hidden)]
-pub use compat::{Coming, Honesty, Kept, Planned, Stream, What, When};
 #[doc(hidden)]
 pub use trace::old_marks;
 #[doc(hidden)]

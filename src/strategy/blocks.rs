@@ -4,9 +4,9 @@
 //! A regression file of proptest repeats a case from its random numbers alone. So the cases of a test with
 //! such a file must not depend on each other, and each bootstraps its own cluster.
 
-use crate::node::Declaration;
 use crate::testing::{RunningTest, environment};
 use proptest::test_runner::{Config, RngSeed, TestRunner};
+use seaworthy_node::Declaration;
 use sim_core::RandomStream;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -56,7 +56,7 @@ impl Blocks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::node::Program;
+    use seaworthy_node::Program;
 
     /// Returns the seeds of 66 cases, for which proptest draws 1,000, 2,000 and so on.
     fn seeds(shares_starts: bool, has_file: bool) -> Vec<u64> {

@@ -1,14 +1,13 @@
 //! Adds calls of a user's state machine or server to a drawn scenario.
 
-use crate::fuzz::{Scope, replace_workload, spread};
-use crate::node::{ClientOperation, Declaration, Feature, ServerOffer};
-use crate::scenario::{Call, End, Name, Operation, ReadKind, Scenario, Step};
 use crate::testing::drawn_calls::DrawnCalls;
 use crate::testing::{RunningTest, environment};
 use core::ops::RangeInclusive;
 use proptest::prelude::*;
 use proptest::test_runner::{Reason, TestRunner};
-use seaworthy_fuzz::{prepend_calls, prepend_stranded_calls};
+use seaworthy_fuzz::{Scope, prepend_calls, prepend_stranded_calls, replace_workload, spread};
+use seaworthy_node::{ClientOperation, Declaration, Feature, ServerOffer};
+use seaworthy_scenario::{Call, End, Name, Operation, ReadKind, Scenario, Step};
 use sim_core::RandomStream;
 
 const CALLS_MAX: u64 = 10_000;

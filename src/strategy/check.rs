@@ -1,12 +1,6 @@
 //! The check at the end of a property test of a cluster.
 
 use super::speed;
-use crate::capsule::Capsule;
-use crate::execute::{CaveatKind, Limits, Outcome, Run, Unavailable, Verdict};
-use crate::fuzz::{FaultKind, Scope};
-use crate::report;
-use crate::scenario::{Expect, Scenario, Validator};
-use crate::stored::{Fitted, Stored};
 use crate::testing::case::{Summary, TestCase};
 use crate::testing::environment::NamedRun;
 use crate::testing::failure::{Failure, needs_test};
@@ -16,7 +10,14 @@ use core::fmt::Display;
 use core::panic::Location;
 use proptest::test_runner::TestCaseError;
 use seaworthy_campaign::IdleFinding;
+use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report;
+use seaworthy_failure::stored::{Fitted, Stored};
+use seaworthy_fuzz::{FaultKind, Scope};
+use seaworthy_outcome::{CaveatKind, Outcome, Verdict};
+use seaworthy_runner::{Limits, Run, Unavailable};
+use seaworthy_scenario::{Expect, Scenario, Validator};
 use std::path::Path;
 
 /// Runs `scenario` with its own seed. All safety properties must hold, and the cluster must converge after

@@ -25,22 +25,16 @@
 mod blocks;
 mod calls;
 mod check;
-mod compat;
 mod faults;
 mod search;
 mod seeds;
 mod speed;
 
-#[doc(inline)]
-pub use crate::fuzz::FaultKind;
 pub use crate::testing::FOLDER;
 pub use blocks::cases;
 pub use check::{check, check_in};
-#[doc(hidden)]
-pub use compat::{
-    Proposal, StateMachine, check_machine, drawn, proposals, proposals_of, raft_options, scenario,
-    scenario_of, shrinking_scenario, workload,
-};
 pub use faults::{Disturbance, HORIZON, LASTING_MIN, disturbance, fault_plan, play};
 pub use search::{Search, search};
+#[doc(inline)]
+pub use seaworthy_fuzz::FaultKind;
 pub use seeds::seeds;

@@ -1,7 +1,7 @@
 //! Tells a long search in an unoptimised build how to become fast.
 
-use crate::execute::Outcome;
 use crate::testing::{RunningTest, environment};
+use seaworthy_outcome::Outcome;
 use seaworthy_runner::IS_OPTIMISED;
 use std::sync::Once;
 

@@ -1,8 +1,8 @@
 //! The forms in which a test gives durations, nodes and steps.
 
-use crate::scenario::{Step, Target};
 use core::fmt;
 use core::ops::{Range, RangeInclusive};
+use seaworthy_scenario::{Step, Target};
 use sim_core::Span;
 
 /// Returns a span of virtual time in milliseconds.

@@ -7,13 +7,15 @@ use super::replicas::{ClockCheck, ReplicasOf};
 use super::view::View;
 use super::warnings::HeldWarnings;
 use super::{environment, folder, inspection, replay, used_seeds};
-use crate::execute::{Invariant, Recorder, assign_roles, fit};
-use crate::fuzz::OptionsChange;
-use crate::node::{Implementation, ServerOffer};
-use crate::scenario::{RaftOptions, Scenario, Seed, Validator};
 use core::fmt;
 use core::marker::PhantomData;
 use seaworthy_failure::fingerprint::FURTHER_SEEDS;
+use seaworthy_fuzz::OptionsChange;
+use seaworthy_fuzz::stepwise::Recorder;
+use seaworthy_node::{Implementation, ServerOffer};
+use seaworthy_runner::{Invariant, fit};
+use seaworthy_scenario::adapt::assign_roles;
+use seaworthy_scenario::{RaftOptions, Scenario, Seed, Validator};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -163,7 +165,7 @@ impl<M> Builder<M> {
         self
     }
 
-    /// Runs your Raft on every node, in place of the built-in one. See [`node`](crate::node).
+    /// Runs your Raft on every node, in place of the built-in one. See [`node`](seaworthy_node).
     pub fn raft(mut self, implementation: Implementation) -> Self {
         self.settings.case.code.node = Some(implementation);
         self
@@ -288,7 +290,7 @@ impl<M> Builder<M> {
         }
         self.settings.complete(&mut scenario, case.clone());
         if let Some(node) = &case.code.node {
-            assign_roles(&mut scenario, node.declaration(), &crate::node::NodeRole::usual_count);
+            assign_roles(&mut scenario, node.declaration(), &seaworthy_node::NodeRole::usual_count);
         }
         scenario.seed = Seed(seed);
         inspection::open_file(&scenario, case);

@@ -5,13 +5,14 @@
 
 use super::RunningTest;
 use super::case::TestCase;
-use crate::execute::{Limits, Outcome, Run, UserCode, build};
-use crate::record::{Note, Record};
-use crate::report::clipped;
-use crate::scenario::{Scenario, Seed};
-use crate::text::time;
-use crate::view::diff::{self, Row, Side};
 use seaworthy_failure::determinism::failure_of;
+use seaworthy_failure::report::clipped;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::text::time;
+use seaworthy_runner::{Limits, Run, UserCode, build};
+use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_view::diff::{self, Row, Side};
 use sim_core::Stamp;
 
 /// The first cases of a test run twice, and then one in [`PERIOD`].

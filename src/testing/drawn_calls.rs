@@ -4,10 +4,10 @@
 //! calls of its last scenario.
 
 use super::RunningTest;
-use crate::scenario::Operation;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, Reason, TestRng, TestRunner};
+use seaworthy_scenario::Operation;
 
 /// The most candidates for one call. A number of 64 bits needs up to 64.
 const CANDIDATES_MAX: usize = 512;

@@ -3,11 +3,11 @@
 //! They choose a seed or a file, name the run that failed, open it in a tool, or bound a search. No other
 //! module reads them, and neither does a run.
 
-use crate::fingerprint::Fingerprint;
-use crate::report::Tool;
-use crate::scenario::Seed;
-use crate::text::{escaped, short};
 use core::fmt;
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::report::Tool;
+use seaworthy_record::text::{escaped, short};
+use seaworthy_scenario::Seed;
 use sim_core::Span;
 use std::io::Write;
 use std::path::PathBuf;
@@ -51,7 +51,7 @@ pub(crate) fn seed() -> Option<u64> {
 /// If the variable holds no trial, or its seed is missing.
 #[cfg(feature = "strategy")]
 #[track_caller]
-pub(crate) fn trial() -> Option<crate::fuzz::trials::Trial> {
+pub(crate) fn trial() -> Option<seaworthy_fuzz::trials::Trial> {
     let text = variable(TRIAL)?;
     assert!(seed().is_some(), "{TRIAL} needs the {SEED} of its replay line");
     match text.parse() {

@@ -4,14 +4,15 @@
 
 use super::determinism::ADVICE;
 use super::replicas::Journal;
-use crate::capsule::KeepError;
-use crate::execute::{Limits, Outcome, Unavailable};
-use crate::report::{self, Conditions, clipped, milder_disk, page};
-use crate::scenario::{Scenario, Step};
-use crate::shrink::DiskTrial;
-use crate::view::{About, Kept};
-use crate::violation::{RuleId, Violation};
+use seaworthy_failure::capsule::KeepError;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::{self, Conditions, clipped, milder_disk, page};
+use seaworthy_failure::shrink::DiskTrial;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{RuleId, Violation};
+use seaworthy_runner::{Limits, Unavailable};
+use seaworthy_scenario::{Scenario, Step};
+use seaworthy_view::{About, Kept};
 use std::path::PathBuf;
 
 /// The most events in a message. With the longest finding, the message then has less than 40 lines.

@@ -5,14 +5,15 @@
 
 use super::case::TestCase;
 use super::environment;
-use crate::capsule::{Capsule, KeepError, stored_files};
-use crate::execute::{Outcome, Unavailable, build};
-use crate::node::Builtin;
-use crate::report::{argument, quoted};
-use crate::scenario::{Scenario, Seed};
-use crate::stored::{self, Fitted, Stored};
-use crate::text::{escaped, literal};
 use core::error::Error;
+use seaworthy_failure::capsule::{Capsule, KeepError, stored_files};
+use seaworthy_failure::report::{argument, quoted};
+use seaworthy_failure::stored::{self, Fitted, Stored};
+use seaworthy_node::Builtin;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::{escaped, literal};
+use seaworthy_runner::{Unavailable, build};
+use seaworthy_scenario::{Scenario, Seed};
 use std::path::Path;
 
 /// Reads a scenario or a capsule, and checks that it still fits the code of a test.

@@ -8,17 +8,18 @@ use super::failure::{FOLDER, Failure, PROGRESS_EVERY, file_line};
 use super::files::{attach, load, prepare};
 use super::replay::Source;
 use super::{determinism, environment, idle, inspection, replay, runaway, used_seeds, warnings};
-use crate::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
-use crate::execute::{Limits, Outcome, Run, Unavailable, build};
-use crate::report::{self, Tool, page};
-use crate::scenario::{Scenario, Seed};
-use crate::stored::{self, Fitted, Stored};
-use crate::text::escaped;
 use core::error::Error;
 use core::panic::Location;
 use seaworthy_campaign::{Accepted, CheckedRegression, IdleFinding, NearbyRuns, RegressionCheck};
+use seaworthy_failure::capsule::{Answer, Capsule, NearbySearch, Regression, Standing};
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::{self, Tool, page};
+use seaworthy_failure::stored::{self, Fitted, Stored};
 use seaworthy_failure::words::counted;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::escaped;
+use seaworthy_runner::{Limits, Run, Unavailable, build};
+use seaworthy_scenario::{Scenario, Seed};
 use std::path::Path;
 
 /// The most files that a message lists after the first, which it explains.

@@ -1,9 +1,10 @@
 //! Fails a test whose scenario file has a step that does nothing in every run.
 
 use crate::EXAMPLES;
-use crate::execute::{Limits, Outcome, StepEffects, Unavailable};
-use crate::scenario::Scenario;
 use seaworthy_campaign::{Accepted, IdleCheck, IdleFinding};
+use seaworthy_outcome::{Outcome, StepEffects};
+use seaworthy_runner::{Limits, Unavailable};
+use seaworthy_scenario::Scenario;
 
 /// Checks a scenario after a run that has passed, with further seeds if a step did nothing in it.
 pub(crate) fn finding(scenario: &Scenario, outcome: &Outcome) -> Result<Option<IdleFinding>, Unavailable> {

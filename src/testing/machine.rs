@@ -1,8 +1,8 @@
 //! The traits for a state machine of the user, and for its model.
 
-use crate::text::{escaped, short};
 use core::error::Error;
 use core::fmt::Debug;
+use seaworthy_record::text::{escaped, short};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

@@ -3,9 +3,9 @@
 #![expect(clippy::disallowed_types, reason = "the wall clock decides only when a line is printed")]
 
 use super::environment;
-use crate::execute::build;
-use crate::scenario::Scenario;
 use core::time::Duration;
+use seaworthy_runner::build;
+use seaworthy_scenario::Scenario;
 use std::time::Instant;
 
 /// A shorter shrink needs no notice, because the report follows at once.

@@ -8,10 +8,11 @@
 
 use super::environment::{self, NamedRun};
 use super::{RunningTest, edit};
-use crate::execute::{Limits, Outcome, build};
-use crate::scenario::Scenario;
 use seaworthy_campaign::{FurtherRun, FurtherSeeds, TriedSeeds};
 use seaworthy_failure::fingerprint::FURTHER_SEEDS;
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, build};
+use seaworthy_scenario::Scenario;
 use std::collections::BTreeMap;
 
 /// What replays a failure.

@@ -5,9 +5,9 @@ use super::command::TestCommand;
 use super::environment::{self, NODE_TIMEOUT, SHRINK};
 use super::failure::{FOLDER, command_for};
 use super::replay::Source;
-use crate::capsule;
-use crate::scenario::Scenario;
+use seaworthy_failure::capsule;
 use seaworthy_node::watchdog::{self, Context, Scope};
+use seaworthy_scenario::Scenario;
 use std::path::Path;
 use std::time::Duration;
 

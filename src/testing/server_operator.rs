@@ -1,8 +1,8 @@
 //! Describes a server's hooks for a test: the key `operator` of its configuration.
 
 use super::server::{Server, list, strings, table};
-use crate::text::toml_string;
 use core::convert::identity;
+use seaworthy_record::text::toml_string;
 use sim_core::Span;
 use std::collections::BTreeMap;
 

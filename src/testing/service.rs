@@ -1,11 +1,11 @@
 //! The model of a server with commands of its own, and the check of a run against it.
 
-use crate::linear::{ServiceCall, ServiceVerdict, Specification, check_service};
-use crate::text::{escaped, short};
-use crate::violation::Facts;
 use core::any::type_name;
 use core::fmt::Debug;
 use core::marker::PhantomData;
+use seaworthy_checker::linear::{ServiceCall, ServiceVerdict, Specification, check_service};
+use seaworthy_record::text::{escaped, short};
+use seaworthy_record::violation::Facts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::collections::BTreeMap;

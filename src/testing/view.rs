@@ -2,14 +2,14 @@
 
 use super::machine::{Machine, Store};
 use super::replicas::ReplicasOf;
-use crate::adapter::EntryKind;
-use crate::cluster_state::NodeState;
-use crate::execute::Evaluator;
-use crate::kv::Command;
-use crate::record::Role;
-use crate::scenario::Target;
 use core::fmt;
 use core::marker::PhantomData;
+use seaworthy_checker::cluster_state::NodeState;
+use seaworthy_kv::Command;
+use seaworthy_record::record::Role;
+use seaworthy_runner::Evaluator;
+use seaworthy_runner::adapter::EntryKind;
+use seaworthy_scenario::Target;
 use sim_core::{LinkStatus, ProcessId, Span};
 
 /// A cluster between two events. Invariants and conditions get it as their argument.

@@ -5,13 +5,13 @@
 //! it has passed, so that a failure stands alone.
 
 use super::{RunningTest, edit, environment};
-use crate::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
-use crate::record::Cause;
-use crate::scenario::Scenario;
-use crate::text::escaped;
-use crate::violation::RuleId;
-use crate::{ServerWarning, WarningKind};
+use crate::WarningKind;
 use core::fmt::Display;
+use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome, ServerWarning};
+use seaworthy_record::record::Cause;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::RuleId;
+use seaworthy_scenario::Scenario;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -219,12 +219,12 @@ mod examples;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::execute::Run;
-    use crate::violation::Property;
+    use seaworthy_record::violation::Property;
+    use seaworthy_runner::Run;
 
     #[test]
     fn a_problem_of_a_server_is_news_in_a_search_too_but_only_once() {
-        let drawn = crate::fuzz::draw(1);
+        let drawn = seaworthy_fuzz::draw(1);
         let passed = Run::new(&Scenario::new("story", 3)).run().unwrap();
         let news = |what: &str| {
             let caveats = vec![Caveat::of_server(WarningKind::SupervisedExit, None, what)];

@@ -185,7 +185,7 @@ fn only_an_entry_that_names_a_hanging_thread_accepts_its_run() {
 #[cfg(feature = "mutations")]
 fn the_entry_from_a_capsule_names_the_cause_and_accepts_its_run() {
     use crate::support::root;
-    use seaworthy::scenario::{Expect, Scenario};
+    use seaworthy_scenario::{Expect, Scenario};
 
     let directory = project("proposal");
     let mut scenario =

@@ -172,7 +172,7 @@ fn the_saved_scenario_of_a_seed_may_have_idle_steps() {
         printed(&directory, &format!("replay {seed} --view none --output drawn{seed}.json"), 0);
         printed(&directory, &format!("validate drawn{seed}.json"), 0);
         let report = Document::of(&directory, &format!("run drawn{seed}.json --seed {seed}"), 0);
-        with_idle_step += report.at::<Vec<seaworthy::IdleStep>>("/runs/0/idle_steps").len().min(1);
+        with_idle_step += report.at::<Vec<seaworthy_outcome::IdleStep>>("/runs/0/idle_steps").len().min(1);
     }
     assert!(with_idle_step > 0);
 }

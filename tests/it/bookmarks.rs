@@ -1,7 +1,7 @@
 //! A run that begins at a bookmark has all the state that the steps before it left.
 
 use crate::support::scenario;
-use seaworthy::execute::{Bookmark, Run};
+use seaworthy_runner::{Bookmark, Run};
 
 const PUT: &str = r#"{ "call": { "put": { "key": "k", "value": "1" } } }"#;
 

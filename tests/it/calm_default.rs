@@ -2,8 +2,9 @@
 
 use crate::facts::Document;
 use crate::support::{directory_with, printed};
-use seaworthy::fuzz::{LIMITS, Strategy, Tally, Warnings, draw, draw_by, run_seed, within_model};
 use seaworthy::{CaveatKind, Run};
+use seaworthy_fuzz::{LIMITS, Strategy, Tally, draw, draw_by, run_seed, within_model};
+use seaworthy_outcome::Warnings;
 use test_host::{assert_omits, bulk};
 
 #[test]
@@ -94,7 +95,7 @@ fn fuzz_prints_the_finding_of_its_capsule() {
     let output = printed(&directory, fuzz, 1);
     let read = |name| std::fs::read_to_string(directory.join(name)).unwrap();
     let path = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
-    let capsule = seaworthy::capsule::Capsule::parse(&read(path)).unwrap();
+    let capsule = seaworthy_failure::capsule::Capsule::parse(&read(path)).unwrap();
 
     let shrunk = capsule.story.unwrap().violation.details();
     for report in [&output, &read("r.xml")] {

@@ -197,7 +197,7 @@ fn shards_without_a_chunk_have_nothing_to_run() {
 #[test]
 #[ignore = "slow"]
 fn merged_failures_of_a_scenario_are_replayed_with_its_file() {
-    use seaworthy::scenario::{Expect, Scenario};
+    use seaworthy_scenario::{Expect, Scenario};
     let example = "scenarios/mutations/vote_not_persisted.json";
     let failing = new_file("failing.json");
     let text = std::fs::read_to_string(crate::support::root().join(example)).expect("the file exists");

@@ -2,7 +2,7 @@
 
 use crate::support::{program, text};
 #[cfg(feature = "mutations")]
-use seaworthy::capsule::Capsule;
+use seaworthy_failure::capsule::Capsule;
 #[cfg(feature = "mutations")]
 use serde_json::Value;
 use std::path::{Path, PathBuf};
@@ -169,7 +169,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
 #[test]
 #[ignore = "slow"]
 fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
-    use seaworthy::capsule::{Answer, Capsule};
+    use seaworthy_failure::capsule::{Answer, Capsule};
     let suite = crate::support::root().join("tests/capsules");
     expect(&["replay", "tests/capsules"], 0, " capsules passed");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(suite)

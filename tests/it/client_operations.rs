@@ -1,9 +1,9 @@
 //! Generates the reference of a client's operations from their table, and compares the libraries with it.
 
 use crate::support::{assert_current, root};
-use seaworthy::node::ClientOperation;
-use seaworthy::node::operations::{Group, Returns, Row};
 use seaworthy_kv::ServerWork;
+use seaworthy_node::ClientOperation;
+use seaworthy_node::operations::{Group, Returns, Row};
 
 const INTRODUCTION: &str = "# Client operations
 

@@ -1,10 +1,10 @@
 //! What the checker derives from records is the state that the nodes really have.
 
 use crate::support::root;
-use seaworthy::execute::{Cluster, Inspector, Run};
-use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
-use seaworthy::scenario::{End, Scenario};
-use seaworthy::violation::Property;
+use seaworthy_fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::{Cluster, Inspector, Run};
+use seaworthy_scenario::{End, Scenario};
 use sim_core::ProcessId;
 
 /// Compares each running node with the checker's state of it. Returns how many of them have restarted and

@@ -2,7 +2,7 @@
 
 use crate::support::{program, root, text};
 use crate::tidy::texts;
-use seaworthy::scenario::{Predicate, Scenario, Step, shortest};
+use seaworthy_scenario::{Predicate, Scenario, Step, shortest};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -252,7 +252,7 @@ fn every_command_in_the_documentation_is_valid() {
 #[test]
 fn the_table_of_limits_is_current() {
     let page = read("docs/performance.md");
-    for (command, limit) in seaworthy::cli::limits::rows() {
+    for (command, limit) in seaworthy_cli::limits::rows() {
         assert!(
             page.contains(&format!("| {command} | {limit} |")),
             "`cargo bench --bench limits` writes: {limit}"

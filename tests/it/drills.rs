@@ -1,7 +1,7 @@
 //! The drills: each property about service passes, fails, and almost fails.
 
 use crate::support::{always_passes, directory_with, passes, play, printed, scenario};
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 use test_host::assert_omits;
 
 /// Returns the fields of a scenario with the production preset, more `options`, more `fields` and one drill.
@@ -112,7 +112,7 @@ fn each_bug_passes_without_its_drill_and_where_it_does_no_harm() {
         let found: Vec<Property> =
             play(&failing).violations.iter().map(|violation| violation.property).collect();
         assert_eq!(found, [property], "{bug}");
-        failing.end = seaworthy::scenario::End::default();
+        failing.end = seaworthy_scenario::End::default();
         assert_eq!(play(&failing).violations, [], "{bug} without a drill");
         assert_eq!(passes(&with_bug(hides)).skipped_drills, [""; 0], "{bug}");
     }
@@ -125,7 +125,7 @@ fn a_short_pinned_timeout_does_not_depose_the_leader_of_a_drill() {
         "steps": [{ "campaign": 0 }, { "sleep": "100ms" }], "end": { "live": { "drills": ["slow_disks"] } }"#,
     );
     for seed in 0..50 {
-        let (outcome, ()) = seaworthy::execute::run(&scenario, seed, Default::default(), ()).unwrap();
+        let (outcome, ()) = seaworthy_runner::run(&scenario, seed, Default::default(), ()).unwrap();
         assert_eq!(outcome.violations, [], "seed {seed}");
     }
 }

@@ -2,9 +2,9 @@
 //! current.
 
 use crate::support::{assert_current, can_run, example_scenarios, root};
-use seaworthy::execute::{Limits, run};
-use seaworthy::fingerprint::Fingerprint;
-use seaworthy::scenario::Expect;
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Expect;
 use test_host::bulk;
 
 /// The number of seeds whose digests are committed.
@@ -18,7 +18,7 @@ fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
     let mut lines = String::new();
     for (path, scenario) in example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario)) {
         let path = path.to_string_lossy().replace('\\', "/");
-        let scenario = seaworthy::scenario::Scenario { check_steps: true, ..scenario };
+        let scenario = seaworthy_scenario::Scenario { check_steps: true, ..scenario };
         let digest = |seed| {
             let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("the build has the bug");
             assert!(outcome.verdict.as_expected(), "{path} with seed {seed}: {:?}", outcome.violations);

@@ -1,9 +1,10 @@
 //! `seaworthy explore`, and the small search that campaigns use.
 
 use crate::support::{program, rest_after, root, scenario, text};
-use seaworthy::execute::explore::{Bounds, Course, Ending, Variation, one_by_one, probe, search};
-use seaworthy::violation::Property;
-use seaworthy::{Run, Scenario, fuzz};
+use seaworthy::{Run, Scenario};
+use seaworthy_fuzz as fuzz;
+use seaworthy_fuzz::stepwise::explore::{Bounds, Course, Ending, Variation, one_by_one, probe, search};
+use seaworthy_record::violation::Property;
 use serde_json::Value;
 use std::path::{Path, PathBuf};
 
@@ -178,7 +179,7 @@ fn an_invalid_snapshot_is_found_although_its_node_only_stops() {
     for step in
         [r#"{ "sleep": "1ms" }"#, r#"{ "campaign": 1 }"#, r#"{ "sleep": "1s" }"#, r#"{ "mark": "late" }"#]
     {
-        found.steps.push(seaworthy::scenario::document(step).unwrap());
+        found.steps.push(seaworthy_scenario::document(step).unwrap());
     }
     let course = Course::of(&found, 0, fuzz::LIMITS).unwrap();
     assert_eq!(course.violation.as_ref().map(|found| found.property), Some(Property::SnapshotConsistency));

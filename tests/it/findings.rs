@@ -1,12 +1,12 @@
 //! The report of a failure points at its cause: the decisive events, and the smallest numbers that fail.
 
 use crate::support::scenario;
-use seaworthy::execute::{Limits, Run};
-use seaworthy::record::{Note, Outcome, Record};
-use seaworthy::scenario::{Scenario, Sleep, Step};
-use seaworthy::shrink::shrink;
-use seaworthy::view::{Keeper, Kept};
-use seaworthy::violation::Violation;
+use seaworthy_failure::shrink::shrink;
+use seaworthy_record::record::{Note, Outcome, Record};
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::{Limits, Run};
+use seaworthy_scenario::{Scenario, Sleep, Step};
+use seaworthy_view::{Keeper, Kept};
 use sim_core::Span;
 use test_host::assert_omits;
 

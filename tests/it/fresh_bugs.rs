@@ -2,10 +2,11 @@
 //! it.
 
 use crate::support::root;
-use seaworthy::adapter::Mutation;
-use seaworthy::execute::{Limits, Outcome, Verdict, run};
-use seaworthy::scenario::{Expect, Scenario};
-use seaworthy::violation::Property;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::adapter::Mutation;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::{Expect, Scenario};
 use test_host::bulk;
 
 /// The bugs whose impact shows only after a fault that waives properties. Their witnesses fail by an

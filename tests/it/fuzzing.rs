@@ -1,7 +1,7 @@
 //! The search finds every injected bug, and no violation of the correct node.
 
-use seaworthy::execute::run;
-use seaworthy::fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use seaworthy_fuzz::{LIMITS, Strategy, draw_by, run_seed};
+use seaworthy_runner::run;
 use test_host::bulk;
 
 /// Runs a campaign and returns the number of the first run that fails.
@@ -20,7 +20,7 @@ fn first_failure(mutation: &str, campaign: u64, runs: u64) -> Option<u64> {
 #[test]
 #[ignore = "slow"]
 fn every_injected_bug_is_found() {
-    for name in seaworthy::adapter::Mutation::ALL.map(|bug| bug.name()) {
+    for name in seaworthy_runner::adapter::Mutation::ALL.map(|bug| bug.name()) {
         // benches/scoreboard/known_bugs.txt lists the longest searches.
         assert!(first_failure(name, 0, 20_000).is_some(), "{name} is not found in 20,000 runs");
     }
@@ -31,11 +31,11 @@ fn every_injected_bug_is_found() {
 #[ignore = "slow"]
 fn every_injected_bug_has_an_example_that_passes_without_it() {
     use crate::support::example_scenarios;
-    use seaworthy::execute::Limits;
-    use seaworthy::scenario::Expect;
+    use seaworthy_runner::Limits;
+    use seaworthy_scenario::Expect;
 
     let examples = example_scenarios();
-    for mutation in seaworthy::adapter::Mutation::ALL {
+    for mutation in seaworthy_runner::adapter::Mutation::ALL {
         let name = mutation.name();
         let example = examples.iter().find(|(_, scenario)| scenario.mutation.as_deref() == Some(name));
         let (path, example) = example.unwrap_or_else(|| panic!("{name} has no example scenario"));
@@ -86,8 +86,8 @@ fn builds_without_injected_bugs_name_the_missing_feature() {
 #[cfg(feature = "mutations")]
 #[test]
 fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
-    use seaworthy::scenario::{End, Expect, Scenario, document};
-    use seaworthy::violation::Property;
+    use seaworthy_record::violation::Property;
+    use seaworthy_scenario::{End, Expect, Scenario, document};
 
     let path = crate::support::root().join("scenarios/mutations/parts_in_any_order.json");
     let mut scenario = Scenario::read(path).expect("it is valid");
@@ -124,7 +124,7 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
 
     let late = wiped_at(scenario.steps.len());
     assert_eq!(late.violation(), Some(violation));
-    let report = seaworthy::report::text(&scenario, &late, "");
+    let report = seaworthy_failure::report::text(&scenario, &late, "");
     assert!(
         report.contains("was wiped: durability, linearizability and 22 more"),
         "the violated one is left out: {report}"

@@ -4,9 +4,9 @@
 //! in the commit.
 
 use crate::support::root;
-use seaworthy::execute::{Limits, run};
-use seaworthy::fuzz::{LIMITS, draw};
-use seaworthy::scenario::Scenario;
+use seaworthy_fuzz::{LIMITS, draw};
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 
 fn run_file(name: &str, seed: u64) -> (u64, u64) {
     let scenario = Scenario::read(root().join("scenarios").join(name)).expect("the scenario is valid");

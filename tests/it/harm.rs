@@ -1,13 +1,13 @@
 //! The search from a broken rule to its impact, and the scenario field `check_only` on which it rests.
 
 use crate::support::{directory_with, printed, root, scenario};
-use seaworthy::capsule::Capsule;
-use seaworthy::execute::{Manner, Nearest};
-use seaworthy::harm::{self, Harm, Searched};
-use seaworthy::scenario::{Expect, Seed};
-use seaworthy::shrink::shrink;
-use seaworthy::violation::{Property, RuleId};
 use seaworthy::{Limits, Outcome, Run, Scenario, Verdict};
+use seaworthy_failure::capsule::Capsule;
+use seaworthy_failure::harm::{self, Harm, Searched};
+use seaworthy_failure::shrink::shrink;
+use seaworthy_record::violation::{Property, RuleId};
+use seaworthy_runner::{Manner, Nearest};
+use seaworthy_scenario::{Expect, Seed};
 use serde_json::Value;
 use test_host::assert_omits;
 
@@ -50,7 +50,7 @@ fn with_check_only_a_run_goes_on_after_a_broken_rule() {
     assert_eq!((outcome.tolerated[0].signature(), outcome.tolerated[0].at), (rule.signature(), rule.at));
     let [violation] = &outcome.violations[..] else { panic!("{:?}", outcome.violations) };
     assert_eq!(Harm::of(violation, &outcome), Some(Harm::LostWrite));
-    let text = seaworthy::report::text(&with_check_only(STALE_LEADER), &outcome, "");
+    let text = seaworthy_failure::report::text(&with_check_only(STALE_LEADER), &outcome, "");
     assert!(text.contains("leader_completeness was broken, in a run with `check_only`"), "{text}");
     assert_omits(&text, &["a fault that Raft need not survive"]);
 }

@@ -3,7 +3,7 @@
 
 use crate::support::{directory_with, play, printed, scenario};
 use seaworthy::Run;
-use seaworthy::execute::IdleSteps;
+use seaworthy_outcome::IdleSteps;
 
 /// Returns the idle steps of a passing run, in which node 0 leads before these steps. Two runs must agree.
 #[track_caller]

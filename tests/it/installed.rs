@@ -75,7 +75,7 @@ fn init_writes_a_scenario_that_passes_with_its_schema_and_replaces_nothing() {
     let read = |name: &str| fs::read_to_string(directory.join("scenarios").join(name)).unwrap();
     assert_eq!(
         serde_json::from_str::<Value>(&read("scenario.schema.json")).unwrap(),
-        seaworthy::scenario::schema()
+        seaworthy_scenario::schema()
     );
     assert!(
         ["first.jsonc", "wiped.jsonc"]

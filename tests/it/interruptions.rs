@@ -105,7 +105,7 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     let seed = variable("SEAWORTHY_KILL_SEED", 1);
     for kill in 0..kills {
         let signal = ["INT", "TERM", "HUP", "KILL"][usize::try_from(kill % 4).expect("it is small")];
-        let moment = seaworthy::fuzz::run_seed(seed, kill) % 400;
+        let moment = seaworthy_fuzz::run_seed(seed, kill) % 400;
         let child = start(resumable(&directory, SHORT));
         sleep(Duration::from_millis(moment));
         send(signal, &child);
@@ -132,7 +132,7 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     wait_for_more_than(before, &directory);
     send("KILL", &child);
     child.wait_with_output().expect("it ends");
-    let runs = seaworthy::campaign_results::CHUNK * lines(&directory) as u64 + 100;
+    let runs = seaworthy_failure::campaign_results::CHUNK * lines(&directory) as u64 + 100;
     let mut rest = report(resumable(&directory, runs));
     // The results remember how many runs were planned.
     assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));

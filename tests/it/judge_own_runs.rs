@@ -1,12 +1,12 @@
 //! Writes our own runs as event files, and checks that `judge` finds the same violations as the simulator.
 
 use crate::support::{can_run, example_scenarios};
-use seaworthy::execute::{Limits, run};
-use seaworthy::external::{Covered, Event, EventKind, Events, FoundOnDisk, Header, What, judge};
-use seaworthy::oracles::Judge;
-use seaworthy::record::{Hash64, Note, Record, SnapshotFacts};
-use seaworthy::scenario::Scenario;
-use seaworthy::violation::Property;
+use seaworthy_checker::external::{Covered, Event, EventKind, Events, FoundOnDisk, Header, What, judge};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_record::record::{Hash64, Note, Record, SnapshotFacts};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 

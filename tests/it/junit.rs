@@ -1,7 +1,7 @@
 //! The JUnit reports of `run`, `fuzz`, `merge` and `regress`.
 
 use crate::support::{program, text};
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};

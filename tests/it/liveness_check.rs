@@ -1,8 +1,9 @@
 //! The liveness check at the end of a run: which nodes take part, and when it is skipped.
 
-use seaworthy::execute::{Limits, Outcome, Verdict, run};
-use seaworthy::record::Record;
-use seaworthy::scenario::Scenario;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::record::Record;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 use sim_core::{Fault, Stamp};
 
 fn play(nodes: u16, members: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>) {
@@ -211,7 +212,9 @@ fn removed_nodes_are_ignored_and_implicit_joint_configurations_end() {
     for seed in 0..10 {
         let (outcome, records) = play(5, steps, seed);
         let last = records.iter().rev().find_map(|(_, record)| match record {
-            Record::Noted { note: seaworthy::record::Note::Members { members, .. }, .. } => Some(members),
+            Record::Noted { note: seaworthy_record::record::Note::Members { members, .. }, .. } => {
+                Some(members)
+            }
             _ => None,
         });
         let members = last.expect("a configuration is recorded");

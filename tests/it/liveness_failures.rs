@@ -2,7 +2,7 @@
 //! has a variant that passes. The check is skipped if the disks no longer hold what the cluster needs.
 
 use crate::support::{fails, passes};
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 
 /// Runs a scenario in which only the liveness check fails, with a message that contains `missing`.
 #[track_caller]

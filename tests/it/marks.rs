@@ -1,13 +1,13 @@
 //! Views and verdicts depend on the kind of a mark or a death, never on its text.
 
 use crate::support::{assert_current, can_run, directory_with, example_scenarios, printed, root, scenario};
-use seaworthy::adapter::AnyProcess;
-use seaworthy::oracles::Judge;
-use seaworthy::record::{MessageFacts, Note, Record};
-use seaworthy::scenario::Expect;
-use seaworthy::view::{About, Detail, ExplainOptions, Heading, Records, TableOptions, record_to_mark};
-use seaworthy::violation::{Property, Violation};
 use seaworthy::{Limits, Run};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::violation::{Property, Violation};
+use seaworthy_runner::adapter::AnyProcess;
+use seaworthy_scenario::Expect;
+use seaworthy_view::{About, Detail, ExplainOptions, Heading, Records, TableOptions, record_to_mark};
 use serde_json::json;
 use sim_core::record::MarkKind;
 use sim_core::trace::{Header, Trace};
@@ -100,7 +100,7 @@ fn examples(stride: usize) -> impl Iterator<Item = Example> {
         let mut records = Vec::new();
         let run = Run::new(&scenario).limits(Limits { events_max: 1_500 });
         let outcome = run.observer(&mut records).run().expect("this build can run it");
-        let about = seaworthy::report::about(&scenario, &outcome, String::new(), None);
+        let about = seaworthy_failure::report::about(&scenario, &outcome, String::new(), None);
         Example { nodes: scenario.nodes, records, about }
     })
 }
@@ -292,7 +292,7 @@ fn a_program_that_parses_an_old_trace_gets_the_view_that_show_prints() {
     let trace = Trace::<MessageFacts, Note>::parse(&text).unwrap();
     assert!(trace.lines.iter().any(|(_, record)| record.mark_kind() == Some(MarkKind::Waiver)));
 
-    let view = seaworthy::view::mermaid(trace.header.processes, &trace.lines, None, None);
+    let view = seaworthy_view::mermaid(trace.header.processes, &trace.lines, None, None);
     assert_eq!(view, printed(root(), &format!("show {path} --format mermaid"), 0));
 }
 

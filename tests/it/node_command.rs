@@ -190,7 +190,7 @@ fn the_time_limit_keeps_a_failure_that_follows_an_unfinished_chunk() {
     let mock = Mock::new("overdue", "sleep 0.5", rarely_fails);
     let scenario = seaworthy::Scenario::parse("scenario.json", &mock.read("scenario.json")).unwrap();
     let passes = |seed, run| {
-        let outcome = seaworthy::Run::new(&scenario).seed(seaworthy::fuzz::run_seed(seed, run)).run();
+        let outcome = seaworthy::Run::new(&scenario).seed(seaworthy_fuzz::run_seed(seed, run)).run();
         outcome.unwrap().verdict.as_expected()
     };
     // The first chunk has time for at most 17 runs. The second one fails at once.
@@ -442,7 +442,7 @@ fn fuzz_refuses_a_node_that_is_not_deterministic() {
 
 #[test]
 fn the_protocol_page_names_every_feature_difference_and_field_of_a_start() {
-    use seaworthy::node::{Difference, Feature};
+    use seaworthy_node::{Difference, Feature};
     let page = fs::read_to_string(root().join("docs/node-protocol.md")).unwrap();
     let mock = Mock::new("page", ":", CAMPAIGN);
     mock.run("run scenario.json", 0);
@@ -468,7 +468,7 @@ fn regress_replays_each_capsule_on_its_own_node() {
     alone(
         &format!(
             "fuzz --seed 1 --runs 20000 --no-shrink --capsules kept --mutation {}",
-            seaworthy::fuzz::CANARY
+            seaworthy_fuzz::CANARY
         ),
         1,
     );

@@ -1,9 +1,9 @@
 //! The point of no return: the moment after which every branch of a run fails.
 
-use seaworthy::execute::{Limits, Reseed, Run, run};
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::point_of_no_return::{point_of_no_return, point_of_no_return_by_hand};
-use seaworthy::scenario::Scenario;
+use seaworthy_failure::point_of_no_return::{point_of_no_return, point_of_no_return_by_hand};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_runner::{Limits, Reseed, Run, run};
+use seaworthy_scenario::Scenario;
 
 /// The leader crashes, and the scenario expects a new one before any election timeout can expire.
 const DOOMED: &str = r#"{ "name": "doomed", "nodes": 3, "raft": { "election_timeout": ["400ms", "500ms"] },
@@ -114,7 +114,8 @@ fn runs_can_branch_after_a_timer_that_a_step_fires() {
         "end": { "stop": "that is all" } }"#,
     );
     let (_, records) = run(&scenario, 1, Limits::default(), Vec::new()).expect("no bug is named");
-    let fired = |record: &seaworthy::record::Record| matches!(record, sim_core::Record::TimerFired { .. });
+    let fired =
+        |record: &seaworthy_record::record::Record| matches!(record, sim_core::Record::TimerFired { .. });
     let (tick, _) = records.iter().find(|(_, record)| fired(record)).expect("the step fires the timer");
     // The latency of the only message in flight is 1 to 5 ms, and is drawn again.
     let arrives = |next: &u64| {

@@ -1,7 +1,7 @@
 //! The project file: short names for commands, and accepted failures.
 
 use crate::support::{directory_with, printed, program, shell, text};
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

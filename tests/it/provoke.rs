@@ -1,9 +1,9 @@
 //! Faults that react to the protocol, and what a campaign says about the situations that it reached.
 
 use crate::support::{passes, program, scenario};
-use seaworthy::execute::Done;
-use seaworthy::scenario::{Reaction, Trigger};
 use seaworthy::{Run, Scenario};
+use seaworthy_runner::Done;
+use seaworthy_scenario::{Reaction, Trigger};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -114,7 +114,7 @@ fn a_campaign_names_what_it_never_reached_and_estimates_what_is_left() {
 #[test]
 #[ignore = "slow"]
 fn a_failure_that_only_the_exhaustive_strategy_finds_replays_from_its_seed() {
-    use seaworthy::fuzz::{Strategy, draw_by, explored};
+    use seaworthy_fuzz::{Strategy, draw_by, explored};
     let bug = "vote_forgotten_on_step_down";
     let drawn = |seed| Scenario { mutation: Some(bug.into()), ..draw_by(Strategy::Explore, seed) };
     let seed =

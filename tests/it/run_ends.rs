@@ -1,8 +1,9 @@
 //! The end of a run: its verdict and its statistics.
 
 use crate::support::{passes, play, scenario};
-use seaworthy::violation::Property;
-use seaworthy::{CaveatFacts, Verdict};
+use seaworthy::Verdict;
+use seaworthy_outcome::CaveatFacts;
+use seaworthy_record::violation::Property;
 
 #[test]
 fn only_a_violation_of_the_expected_property_is_expected() {

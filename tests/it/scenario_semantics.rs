@@ -1,8 +1,9 @@
 //! Details of steps, predicates and the liveness check that are easy to get wrong.
 
 use crate::support::{fails, passes, play, scenario};
-use seaworthy::execute::{Limits, Verdict, run};
-use seaworthy::record::{Note, Record};
+use seaworthy_outcome::Verdict;
+use seaworthy_record::record::{Note, Record};
+use seaworthy_runner::{Limits, run};
 
 #[test]
 fn link_rules_apply_to_the_links_that_they_name() {

@@ -1,8 +1,8 @@
 //! `seaworthy score`, and the service figures of `run`.
 
 use crate::support::{program, root, text};
-use seaworthy::node::Declaration;
-use seaworthy::score::{Figures, Score, Scorecard, Situation, Trial, Variant};
+use seaworthy_node::Declaration;
+use seaworthy_score::{Figures, Score, Scorecard, Situation, Trial, Variant};
 use serde_json::Value;
 
 const MILLI: u64 = 1_000_000;
@@ -137,7 +137,7 @@ fn text_from_a_file_stays_text_and_fits_80_columns() {
     let saved = file("hostile", &serde_json::to_string(&card).unwrap());
     let svg = file("hostile.svg", "");
     let table = score(&["--load", &saved, "--no-run", "--svg", &svg], 0);
-    assert!(table.lines().all(|line| seaworthy::text::width(line) <= 80), "{table}");
+    assert!(table.lines().all(|line| seaworthy_record::text::width(line) <= 80), "{table}");
     let chart = std::fs::read_to_string(svg).unwrap();
     assert!(chart.contains("&lt;script&gt;&amp;") && !chart.contains("<script"), "{chart}");
     for output in [table, chart, score(&["--load", &saved, "--no-run", "--format", "json"], 0)] {

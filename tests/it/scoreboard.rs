@@ -5,8 +5,8 @@ mod search;
 
 use crate::support::{assert_current, root};
 use search::{Field, row};
-use seaworthy::adapter::Mutation;
-use seaworthy::fuzz::Strategy;
+use seaworthy_fuzz::Strategy;
+use seaworthy_runner::adapter::Mutation;
 use std::fs;
 use test_host::skips_until_night;
 

@@ -2,7 +2,7 @@
 
 use crate::support::{directory_with, printed, scenario};
 use seaworthy::Run;
-use seaworthy::record::{Directive, Refusal, StepRefusal, StepResult};
+use seaworthy_record::record::{Directive, Refusal, StepRefusal, StepResult};
 use sim_core::ProcessId;
 
 /// Returns the fields of a scenario in which node 0 leads before these steps.

@@ -1,12 +1,12 @@
 //! Crashes at every storage operation, and bit flips in every byte of every file.
 
-use seaworthy::adapter::{
+use seaworthy_checker::oracles::Judge;
+use seaworthy_kv::{Asked, Key, Operation, ReadKind, Script, ScriptOptions, Value};
+use seaworthy_record::record::{Action, Call, MessageFacts, Note, Outcome, Record, Return};
+use seaworthy_runner::adapter::{
     Change, ChangeRequest, ClientConfig, Config, LOG, Member, MemberConfig, Membership, NodeConfig,
     NodeOptions, Request, SNAPSHOT, ServiceOptions, TAIL, node_id,
 };
-use seaworthy::kv::{Asked, Key, Operation, ReadKind, Script, ScriptOptions, Value};
-use seaworthy::oracles::Judge;
-use seaworthy::record::{Action, Call, MessageFacts, Note, Outcome, Record, Return};
 use sim_core::{
     CrashPoint, Fault, FileId, Interest, Observer, ProcessId, RecordKind, Settings, Simulation, Span, Stamp,
     VirtualTime,
@@ -93,7 +93,7 @@ fn inject(sim: &mut Cluster, fault: &Fault) {
 
 fn leader(sim: &Cluster) -> Option<ProcessId> {
     let leads = |node: &ProcessId| {
-        sim.process(*node).and_then(Member::node).is_some_and(seaworthy::adapter::RaftProcess::leads)
+        sim.process(*node).and_then(Member::node).is_some_and(seaworthy_runner::adapter::RaftProcess::leads)
     };
     ProcessId::all(NODES).find(leads)
 }

@@ -1,7 +1,7 @@
 //! The library reads a folder as the commands do, and gives their answers.
 
 use crate::support::{directory_with, printed};
-use seaworthy::stored::{LoadError, Stored, files_in};
+use seaworthy_failure::stored::{LoadError, Stored, files_in};
 
 const SCENARIO: &str = r#"{ "name": "plain", "nodes": 3, "steps": [] }"#;
 
@@ -38,7 +38,7 @@ fn an_error_begins_with_its_file() {
 #[cfg(feature = "mutations")]
 #[test]
 fn a_capsule_gets_the_answer_of_regress() {
-    use seaworthy::capsule::Standing;
+    use seaworthy_failure::capsule::Standing;
 
     let folder = crate::support::root().join("tests/released/second/files");
     let cases = [

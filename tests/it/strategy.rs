@@ -2,15 +2,15 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed, TestRunner};
-#[cfg(feature = "mutations")]
-use seaworthy::capsule::Capsule;
-use seaworthy::execute::{Limits, run};
-use seaworthy::fuzz::Strategy as Drawing;
-use seaworthy::record::Note;
-use seaworthy::scenario::{Scenario, Sleep, Step};
 use seaworthy::strategy::{
     LASTING_MIN, check_in, drawn, fault_plan, proposals, scenario, scenario_of, shrinking_scenario, workload,
 };
+#[cfg(feature = "mutations")]
+use seaworthy_failure::capsule::Capsule;
+use seaworthy_fuzz::Strategy as Drawing;
+use seaworthy_record::record::Note;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::{Scenario, Sleep, Step};
 use sim_core::Span;
 use std::path::Path;
 
@@ -134,7 +134,7 @@ fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
     let capsule = Capsule::parse(&std::fs::read_to_string(path).expect("it was written")).expect("a capsule");
     assert_eq!(
         capsule.replay().expect("the build has the bug").answer,
-        seaworthy::capsule::Answer::Reproduced
+        seaworthy_failure::capsule::Answer::Reproduced
     );
     let reproduction = capsule.story.expect("it was shrunk");
     assert!(reproduction.one_minimal && reproduction.size.events() <= 20, "{:?}", reproduction.size);
@@ -144,7 +144,8 @@ fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
 #[ignore = "slow"]
 fn missing_violations_print_a_replay_line() {
     let mut scenario = Scenario::new("should_break", 3);
-    scenario.expect = seaworthy::scenario::Expect::Violation(seaworthy::violation::Property::LogMatching);
+    scenario.expect =
+        seaworthy_scenario::Expect::Violation(seaworthy_record::violation::Property::LogMatching);
     let error = check_in(&scenario, directory()).expect_err("no property is violated").to_string();
     let line = error.lines().find(|line| line.starts_with("replay: ")).expect("a replay line");
     let words: Vec<&str> = line.split_whitespace().collect();
@@ -152,7 +153,7 @@ fn missing_violations_print_a_replay_line() {
         panic!("unexpected form: {line}");
     };
     let scenario = Scenario::read(Path::new(path)).expect("the scenario was written");
-    let seed: seaworthy::scenario::Seed = seed.parse().expect("a seed");
+    let seed: seaworthy_scenario::Seed = seed.parse().expect("a seed");
     let (outcome, ()) = run(&scenario, seed.0, Limits::default(), ()).expect("no bug is named");
-    assert_eq!(seaworthy::fingerprint::Fingerprint::of(&outcome).to_string(), digest);
+    assert_eq!(seaworthy_failure::fingerprint::Fingerprint::of(&outcome).to_string(), digest);
 }

@@ -1,7 +1,8 @@
 //! Helpers for several tests.
 
-use seaworthy::execute::{Limits, Outcome, Verdict, run};
-use seaworthy::scenario::Scenario;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::LazyLock;

@@ -3,7 +3,7 @@
 #![cfg(feature = "mutations")]
 
 use crate::support::{program, root, text};
-use seaworthy::view::{Keeper, Mark, Standing, style_of};
+use seaworthy_view::{Keeper, Mark, Standing, style_of};
 use std::process::Stdio;
 
 const FROM_LEADER: &str = "its leader";
@@ -182,7 +182,7 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
         let scenario =
             seaworthy::Scenario::read(root().join(format!("scenarios/mutations/{bug}.json"))).unwrap();
         let keeper = Keeper::new(scenario.nodes, &[], 1_000_000);
-        let (outcome, keeper) = seaworthy::execute::run(&scenario, 0, Default::default(), keeper).unwrap();
+        let (outcome, keeper) = seaworthy_runner::run(&scenario, 0, Default::default(), keeper).unwrap();
         let text = keeper.finish().records().narrative(outcome.violation());
         assert!(text.contains(cause) && !text.contains(FROM_LEADER), "{text}");
     }
@@ -228,10 +228,9 @@ fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
             if bug == "rejections_ignored" { r#""1": { "log": [1] }"# } else { "" }
         ));
         let explain = || {
-            let disks: Vec<_> = seaworthy::execute::build::disks::beginnings(&scenario).collect();
+            let disks: Vec<_> = seaworthy_runner::build::disks::beginnings(&scenario).collect();
             let keeper = Keeper::new(2, &disks, 1_000_000);
-            let (outcome, keeper) =
-                seaworthy::execute::run(&scenario, 1, Default::default(), keeper).unwrap();
+            let (outcome, keeper) = seaworthy_runner::run(&scenario, 1, Default::default(), keeper).unwrap();
             keeper.finish().records().narrative(outcome.violation())
         };
         let text = explain();

@@ -1,10 +1,10 @@
 //! A trace alone gives the verdict: a new judge that reads only the file agrees with the run.
 
 use crate::support::{can_run, example_scenarios};
-use seaworthy::adapter::AnyProcess;
-use seaworthy::oracles::Judge;
-use seaworthy::record::{Directive, MessageFacts, Note, Record};
 use seaworthy::{Limits, Run};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_record::record::{Directive, MessageFacts, Note, Record};
+use seaworthy_runner::adapter::AnyProcess;
 use sim_core::trace::{End, Header, Trace, TraceWriter};
 use sim_core::{Observer, Stamp};
 use std::collections::BTreeSet;

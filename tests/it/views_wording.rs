@@ -2,13 +2,14 @@
 //! keys.
 
 use crate::support::{can_run, example_scenarios, program, scenario, text};
-use seaworthy::debug::{Debugger, Renderer, Reply};
-use seaworthy::execute::{Limits, Outcome, Run};
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::record::Record;
-use seaworthy::scenario::Scenario;
-use seaworthy::text::width;
-use seaworthy::view::{About, Detail, Heading, Records, TableOptions, record_to_mark};
+use seaworthy_debug::{Debugger, Renderer, Reply};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::width;
+use seaworthy_runner::{Limits, Run};
+use seaworthy_scenario::Scenario;
+use seaworthy_view::{About, Detail, Heading, Records, TableOptions, record_to_mark};
 use sim_core::Stamp;
 use std::collections::BTreeMap;
 use std::path::Path;

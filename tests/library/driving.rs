@@ -2,10 +2,10 @@
 
 use crate::support::{assert_has, capsule, failure, line};
 use seaworthy::Run;
-use seaworthy::capsule::Answer;
 use seaworthy::prelude::*;
 use seaworthy::testing::Finished;
 use seaworthy::violation::{Property, RuleId};
+use seaworthy_failure::capsule::Answer;
 
 fn eventful(seed: u64) -> Finished {
     let mut cluster = Cluster::builder().nodes(5).seed(seed).start();

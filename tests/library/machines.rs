@@ -198,7 +198,7 @@ fn a_bug_in_raft_is_not_blamed_on_the_machine() {
 #[test]
 #[ignore = "slow"]
 fn the_strategies_that_try_branches_run_the_machine() {
-    for strategy in [seaworthy::fuzz::Strategy::Explore, seaworthy::fuzz::Strategy::Crashes] {
+    for strategy in [seaworthy_fuzz::Strategy::Explore, seaworthy_fuzz::Strategy::Crashes] {
         let search =
             search_of(queue::<CORRECT>().invariant("true", |_| true)).strategy(strategy).calls(5..=20);
         runner(5).run(&search, |scenario| check(&scenario)).unwrap();

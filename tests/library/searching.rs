@@ -3,9 +3,9 @@
 use crate::support::{assert_has, capsule_path, folder, found, line, paste, runner};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{FileFailurePersistence, RngAlgorithm, TestRng, TestRunner};
-use seaworthy::fuzz::{LIMITS, draw, within_model};
 use seaworthy::prelude::*;
 use seaworthy::strategy::{HORIZON, check_in, fault_plan, proposals, scenario_of};
+use seaworthy_fuzz::{LIMITS, draw, within_model};
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
@@ -103,7 +103,7 @@ fn a_registered_raft_is_replayed_by_its_test() {
     let node = crate::raft::implementation("registered", "1", true);
     seaworthy::node::register(node.clone());
     let message = found(seaworthy::strategy::drawn(Default::default()).prop_map(|mut scenario| {
-        seaworthy::adapt(&mut scenario, node.declaration());
+        seaworthy_runner::adapt(&mut scenario, node.declaration());
         scenario
     }));
     assert_has(

@@ -1,8 +1,8 @@
 //! What the tests of failures share.
 
 use proptest::test_runner::{RngSeed, TestError, TestRunner};
-use seaworthy::capsule::Capsule;
 use seaworthy::prelude::*;
+use seaworthy_failure::capsule::Capsule;
 use std::path::{Path, PathBuf};
 
 /// The label of the line that names a capsule.

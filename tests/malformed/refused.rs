@@ -1,7 +1,7 @@
 //! Assertions for malformed scenarios: one error, at the marked position, with a caret and the expected
 //! words.
 
-use seaworthy::scenario::{Scenario, ScenarioError};
+use seaworthy::scenario::{FileError, Scenario};
 
 /// Returns the line and column of the mark, counted in characters from 1, and the text without the mark.
 fn place_of_mark(marked: &str) -> (usize, usize, String) {
@@ -13,7 +13,7 @@ fn place_of_mark(marked: &str) -> (usize, usize, String) {
 
 /// Asserts that the error is at this position, and that its text has a caret, what was expected, and these
 /// words.
-pub(crate) fn assert_reported(error: &ScenarioError, file: &str, line: usize, column: usize, words: &[&str]) {
+pub(crate) fn assert_reported(error: &FileError, file: &str, line: usize, column: usize, words: &[&str]) {
     let shown = error.render(false, 120);
     let place = format!("▸ {file}:{line}:{column}\n");
     assert!(shown.contains(&place), "expected {place} in\n{shown}");

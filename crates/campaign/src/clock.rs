@@ -5,8 +5,9 @@
 use core::time::Duration;
 use seaworthy_failure::parallel::Unwanted;
 use seaworthy_fuzz::run_seed;
+use seaworthy_outcome::Outcome;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable, Watcher, Watching};
+use seaworthy_runner::{Unavailable, Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, OnceLock};

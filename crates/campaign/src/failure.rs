@@ -5,8 +5,9 @@ use seaworthy_failure::campaign_results::{Evidence, FailedRun};
 use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_outcome::{IdleSteps, Outcome};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{IdleSteps, Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 
 /// A failure that a search has just found, and that is not accepted.

@@ -4,7 +4,8 @@ use crate::NewFailure;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// Supplies the scenarios of a campaign, and follows its runs.

@@ -5,11 +5,12 @@
 
 use crate::failure::confirmed_run;
 use crate::{NewFailure, OnFailure};
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::fingerprint::further_seeds;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 
 /// The search with the seeds after that of a scenario. It ends at its first failure.

@@ -8,8 +8,9 @@ use crate::further_seeds::FurtherRun;
 use crate::{Accepted, NewFailure, OnFailure};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::stored::{Examples, is_by_user};
+use seaworthy_outcome::{AlwaysIdle, StepEffects};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{AlwaysIdle, Limits, StepEffects, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Expect, Scenario, Seed};
 
 /// The number of runs that needs no further seeds.

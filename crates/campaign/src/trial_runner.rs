@@ -1,10 +1,11 @@
 //! Makes the runs from which the targeted search learns. If possible, a trial begins where the previous trial
 //! of its thread left their common parent.
 
-use seaworthy_checker::record::Record;
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::ObservedRun;
-use seaworthy_runner::{Bookmark, Limits, Outcome, Run, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::Record;
+use seaworthy_runner::{Bookmark, Limits, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::Stamp;
 

@@ -52,16 +52,6 @@
 //! and `seaworthy-import` reads files. Both are re-exported here.
 
 pub mod cluster_state;
-mod compat;
 pub mod external;
 pub mod linear;
 pub mod oracles;
-pub mod violation;
-
-#[doc(inline)]
-pub use seaworthy_record::{inference, record};
-
-#[doc(hidden)]
-pub use compat::root::{diagnostics, foreign, mirror, text};
-#[doc(hidden)]
-pub use seaworthy_record::named_enum;

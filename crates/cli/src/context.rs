@@ -7,7 +7,7 @@ use seaworthy_failure::report::{Replay, Shell, quoted};
 use seaworthy_failure::words::counted;
 use seaworthy_node::{Implementation, watchdog};
 use seaworthy_process::Program;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use serde_json::{Value, json};
 use sim_core::Span;
 use std::collections::BTreeMap;

@@ -3,8 +3,9 @@
 use seaworthy_failure::capsule::Standing;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_failure::words::shown;
-use seaworthy_runner::{Unavailable, Verdict};
-use seaworthy_text::escaped;
+use seaworthy_outcome::Verdict;
+use seaworthy_record::text::escaped;
+use seaworthy_runner::Unavailable;
 use sim_core::PanicReport;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;

@@ -49,6 +49,7 @@ mod context;
 mod edition;
 mod exit;
 mod failures;
+pub mod go_build;
 mod input;
 pub mod limits;
 mod node_check;

@@ -6,8 +6,8 @@
 
 use super::edit;
 use super::recording::{ActiveStep, Part, RECORDS_MAX, Recording};
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::build::clients::Clients;
 use seaworthy_scenario::{Expect, Family, Fate, MessageKind, MessagePin, Pin, Scenario, Seed, Step};
 use sim_core::{Fault, MessageId, Span, VirtualTime};

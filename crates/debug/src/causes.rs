@@ -2,7 +2,7 @@
 
 use super::branch::message_of;
 use super::recording::{Recording, is_order};
-use seaworthy_checker::record::{Note, ProgramNote, Record};
+use seaworthy_record::record::{Note, ProgramNote, Record};
 use sim_core::{ProcessId, WriteId};
 
 /// Returns the write that stores what this note reports.

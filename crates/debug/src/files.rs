@@ -3,7 +3,7 @@
 //! A server chooses its names, so each byte that could mean something to a terminal or a file system becomes
 //! `%` and its number. `disk` and `export` use the same names, and different names stay different.
 
-use seaworthy_text::inert;
+use seaworthy_record::text::inert;
 use sim_core::disk::tree::{Bytes, Contents, Inode, Tree};
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
 //! Finds the nearest event of a kind, forwards or backwards.
 
 use super::recording::Recording;
-use seaworthy_checker::record::{Note, ProgramNote, Record};
+use seaworthy_record::record::{Note, ProgramNote, Record};
 use seaworthy_runner::{Inspection, Inspector, Run};
 use seaworthy_scenario::{Predicate, PredicateError};
 use sim_core::{Fault, ProcessId, Stamp};

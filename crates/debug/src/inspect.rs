@@ -7,11 +7,11 @@ use super::perspective::{self, Listing};
 use super::recording::Recording;
 use super::render::Renderer;
 use super::snapshots::World;
-use seaworthy_checker::record::{MessageFacts, Record};
-use seaworthy_checker::violation::node_list;
 use seaworthy_failure::words::counted;
+use seaworthy_record::record::{MessageFacts, Record};
+use seaworthy_record::text::time;
+use seaworthy_record::violation::node_list;
 use seaworthy_runner::adapter::AnyProcess;
-use seaworthy_text::time;
 use seaworthy_view::timer_name;
 use sim_core::{Due, EventKind, LinkQuality, MessageId, PendingEvent, ProcessId};
 use std::collections::BTreeMap;
@@ -232,7 +232,7 @@ impl Inspector<'_> {
 
         match what {
             EventKind::Message { id, facts } => {
-                let message = seaworthy_text::escaped(&self.recording.narrator.message(facts));
+                let message = seaworthy_record::text::escaped(&self.recording.narrator.message(facts));
                 let before = &self.recording.lines()[..self.recording.end(self.event)];
                 let sent = before.iter().rev().find(
                     |(_, record)| matches!(record, Record::Sent { id: sent, .. } if *sent == id.original()),

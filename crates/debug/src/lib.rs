@@ -13,7 +13,6 @@ mod branch;
 mod causes;
 mod cell;
 mod commands;
-mod compat;
 mod edit;
 #[cfg(feature = "export")]
 mod export;
@@ -35,17 +34,15 @@ mod snapshots;
 mod tests;
 mod what_if;
 
-#[doc(hidden)]
-pub use crate::compat::root::{Paper, Parting, Picture, Tape, Way};
 pub use branch::{Branch, FirstDifference};
 pub use find::{Direction, Goal};
 pub use help::{COMMANDS, STEPS};
 pub use recording::{NodeStates, RECORDS_MAX, Recording};
 pub use render::Renderer;
 
+use seaworthy_record::text::escaped;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Predicate, Scenario};
-use seaworthy_text::escaped;
 use snapshots::Snapshots;
 use std::collections::BTreeMap;
 

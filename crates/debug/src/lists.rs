@@ -2,8 +2,8 @@
 
 use super::cell::{BOLD, Cell, DIM, PLAIN, WRONG};
 use super::inspect::Inspector;
+use seaworthy_record::text::{escaped, time};
 use seaworthy_scenario::Seed;
-use seaworthy_text::{escaped, time};
 use seaworthy_view::diff::{Difference, diff, text, words};
 use seaworthy_view::{Detail, Heading, TableOptions};
 

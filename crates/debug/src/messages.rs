@@ -1,7 +1,7 @@
 //! Finds the contents of the messages of an event.
 
 use super::recording::Recording;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::MessageId;
 
 /// How much is shown of the messages of an event.

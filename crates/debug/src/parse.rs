@@ -2,8 +2,8 @@
 
 use super::recording::Recording;
 use core::str::FromStr;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::{Assert, Family, Predicate, Scenario, Step, document};
-use seaworthy_text::escaped;
 use serde_json::json;
 use sim_core::{ProcessId, Span, VirtualTime};
 

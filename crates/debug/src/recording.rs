@@ -2,15 +2,16 @@
 
 use core::ops::RangeInclusive;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::wording::named_processes;
-use seaworthy_checker::violation::Violation;
 use seaworthy_node::Abilities;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::Record;
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::wording::named_processes;
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_runner::internals::require_verdict;
-use seaworthy_runner::{Inspection, Inspector, Limits, Outcome, Run, Unavailable};
+use seaworthy_runner::{Inspection, Inspector, Limits, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use seaworthy_view::diff::Side;
 use seaworthy_view::{Cluster, Keeper, Kept, Narrator, Payloads, Records};

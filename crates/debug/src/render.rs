@@ -6,7 +6,7 @@ use super::perspective;
 use super::recording::{NodeStates, Recording};
 use anstyle::Style;
 use seaworthy_failure::words::counted;
-use seaworthy_text::{escaped, inert, pad, time, width, wrap};
+use seaworthy_record::text::{escaped, inert, pad, time, width, wrap};
 use seaworthy_view::{Mark, Reach, Standing, dump, style_of};
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;

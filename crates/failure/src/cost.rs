@@ -3,9 +3,10 @@
 //! A costly node and a node in a child process are slower, and may hang. Fixed weights keep the results of
 //! their searches repeatable. The wall clock counts only if a child process is far slower than they assume.
 
-use seaworthy_checker::violation::Violation;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::adapter::program::has_run_away;
-use seaworthy_runner::{Outcome, build};
+use seaworthy_runner::build;
 use seaworthy_scenario::Scenario;
 
 /// The cost of a run besides its events: building and checking the scenario and the cluster takes as long as
@@ -101,8 +102,8 @@ fn breaches(outcome: &Outcome) -> impl Iterator<Item = &Violation> {
 #[cfg(feature = "campaigns")]
 #[expect(clippy::disallowed_types, reason = "only the wall clock can tell that a process is slow")]
 mod child {
+    use seaworthy_outcome::Outcome;
     use seaworthy_process::Loss;
-    use seaworthy_runner::Outcome;
     use std::time::{Duration, Instant};
 
     /// The cost of an event, which includes a round trip to the child process.

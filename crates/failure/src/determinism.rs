@@ -12,11 +12,12 @@
 use crate::fingerprint::{Divergence, Fingerprint};
 use crate::words::full_seed_of;
 use core::fmt;
-use seaworthy_checker::violation::{Facts, Hindrance, Violation};
+use seaworthy_outcome::{CallLog, Outcome, Verdict};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Facts, Hindrance, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{CallLog, Limits, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_text::escaped;
 use sim_core::{RandomStream, Stamp};
 
 /// One in this many runs is replayed although no report needs that. The sample adds about 5% to the runs. A

@@ -6,14 +6,11 @@
 //! A run without a verdict need not repeat to the last record: memory and computation are measured on the
 //! real machine. So its fingerprint covers only its seed and its signature.
 
-#[doc(hidden)]
-pub use crate::compat::in_fingerprint::Chain;
-
 use core::fmt;
 use core::ops::Range;
 use core::str::FromStr;
-use seaworthy_runner::Outcome;
-use seaworthy_text::time;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::time;
 use sim_core::{Checkpoints, Digest, VirtualTime};
 
 /// The number of seeds that are tried in place of that of a replay line, if its digest has changed. More

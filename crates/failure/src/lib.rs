@@ -28,7 +28,6 @@
 #[doc(hidden)]
 pub mod campaign_results;
 pub mod capsule;
-mod compat;
 mod cost;
 #[doc(hidden)]
 pub mod determinism;

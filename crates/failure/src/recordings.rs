@@ -10,11 +10,12 @@
 //! Recordings last only for the work on one failure, because a binary may change between two commands.
 
 use crate::determinism;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_checker::violation::Property;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::violation::Property;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::internals::require_verdict;
-use seaworthy_runner::{Done, Limits, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{Done, Limits, Run, Unavailable};
 use seaworthy_scenario::{Expect, Scenario, Seed};
 use seaworthy_view::Payloads;
 use sim_core::{Interest, Observer, Stamp};

@@ -8,7 +8,8 @@ use crate::capsule::{self, Capsule, KeepError};
 use crate::fingerprint::Fingerprint;
 use crate::recordings::Recordings;
 use crate::report::page::{self, Heading};
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 

@@ -2,7 +2,7 @@
 //! only counted.
 
 use crate::words::counted;
-use seaworthy_runner::CaveatKind;
+use seaworthy_outcome::CaveatKind;
 
 /// Says why a search is undecided, if a check has given up in too many of its runs.
 #[must_use]

@@ -8,7 +8,7 @@
 use crate::swarm::{self, Features, MS, faults, interventions, leads_again, work};
 use crate::timeline::Timeline;
 use crate::{random_node, stream_for};
-use seaworthy_checker::record::STANDARD_KINDS;
+use seaworthy_record::record::STANDARD_KINDS;
 use seaworthy_scenario::{Fate, MessageKind, MessagePin, Pin, Scenario, Target};
 use sim_core::{Latency, RandomStream, Ratio};
 

@@ -7,7 +7,7 @@
 //! option `--guided` measures that.
 
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::{Digest, Interest, MessageId, Observer, RecordKind, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 

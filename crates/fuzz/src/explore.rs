@@ -3,8 +3,8 @@
 //! The run is the first chain of faults of `reactive`, without clients. [`explored`] then tries every order
 //! of the next few events, up to a number of states. A branch that fails replaces the drawn scenario.
 
+use crate::stepwise::explore::probe;
 use crate::{LIMITS, Strategy, crashes, reactive, stream_for};
-use seaworthy_operate::explore::probe;
 use seaworthy_scenario::Scenario;
 
 /// The states of a search in the portfolio. Seven cost about as much as a run. More would take time from

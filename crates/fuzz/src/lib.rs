@@ -45,7 +45,6 @@ mod backlog;
 mod canary;
 #[cfg(test)]
 mod checksums;
-mod compat;
 mod coverage;
 mod crashes;
 mod dense;
@@ -67,6 +66,7 @@ mod shares;
 mod sizes;
 mod splice;
 mod spread;
+pub mod stepwise;
 mod strategy;
 mod swarm;
 mod tally;
@@ -83,7 +83,6 @@ pub use fault_kinds::{FaultKind, within_model};
 pub use plan::step_of;
 pub use portfolio::{draw, draw_by, draw_for};
 pub use scope::{OptionsChange, Scope, ScopeError};
-pub use seaworthy_runner::{Runs, Warnings, some_names};
 #[doc(hidden)]
 pub use servers::{prepend_calls, prepend_stranded_calls, replace_workload};
 pub use splice::splice;

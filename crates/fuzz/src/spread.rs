@@ -56,7 +56,7 @@ fn nanos_of(step: &Step, raft: &RaftOptions) -> u64 {
 mod tests {
     use super::*;
     use crate::{LIMITS, Strategy, draw, draw_by};
-    use seaworthy_checker::record::{Note, Record};
+    use seaworthy_record::record::{Note, Record};
     use seaworthy_runner::Run;
     use seaworthy_scenario::{Call, KeyValue, Operation};
     use sim_core::Stamp;

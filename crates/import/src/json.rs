@@ -5,7 +5,7 @@
 //! allowed only in ignored fields.
 
 use core::ops::Range;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use serde::de::IgnoredAny;
 use std::borrow::Cow;
 

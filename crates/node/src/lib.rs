@@ -78,7 +78,6 @@
 
 mod abilities;
 mod builtin;
-mod compat;
 mod declaration;
 mod event;
 mod guest;

@@ -2,7 +2,7 @@
 
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstObject, CstRootNode};
-use seaworthy::adapter::Mutation;
+use seaworthy_runner::adapter::Mutation;
 use serde_json::{Value, json};
 
 const BUG: &str = "mutation";

@@ -8,10 +8,10 @@ mod panic;
 mod play;
 mod take_over;
 
-use seaworthy::capsule::{Answer, Capsule, Replayed};
-use seaworthy::execute::{Limits, Run};
-use seaworthy::fuzz;
-use seaworthy::scenario::Scenario;
+use seaworthy_failure::capsule::{Answer, Capsule, Replayed};
+use seaworthy_fuzz as fuzz;
+use seaworthy_runner::{Limits, Run};
+use seaworthy_scenario::Scenario;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 static QUESTION: Mutex<Vec<u8>> = Mutex::new(Vec::new());

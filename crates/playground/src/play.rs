@@ -1,13 +1,14 @@
 //! Runs a scenario for the playground: returns the verdict as JSON, followed by the HTML report.
 
 use crate::locked;
-use seaworthy::execute::{Limits, Run, Unavailable, unknown_name};
-use seaworthy::fingerprint::Fingerprint;
-use seaworthy::record::{MessageFacts, Note, Record};
-use seaworthy::report::{Likelihood, Replay, about_scenario};
-use seaworthy::scenario::{Expect, Scenario, ScenarioError, Seed};
-use seaworthy::view::{About, page};
-use seaworthy::violation::{Property, Violation};
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::report::{Likelihood, Replay, about_scenario};
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::text::diagnostics::FileError;
+use seaworthy_record::violation::{Property, Violation};
+use seaworthy_runner::{Limits, Run, Unavailable, unknown_name};
+use seaworthy_scenario::{Expect, Scenario, Seed};
+use seaworthy_view::{About, page};
 use serde_json::{Value, json};
 use sim_core::{Observer, Stamp};
 use std::io::Write;
@@ -103,7 +104,10 @@ pub(crate) fn after_panic(question: &str, message: &str) -> String {
     let expected = scenario.expect == Expect::Violation(Property::NoPanic);
     let message = message.split_whitespace().collect::<Vec<_>>().join(" ");
     let about = About {
-        verdict: seaworthy::report::verdict(if expected { "PASS" } else { "FAIL" }, Some(Property::NoPanic)),
+        verdict: seaworthy_failure::report::verdict(
+            if expected { "PASS" } else { "FAIL" },
+            Some(Property::NoPanic),
+        ),
         failed: !expected,
         seed: Seed(seed).to_string(),
         replay: format!("seaworthy run {} --seed {}", input.file, Seed(seed)),
@@ -169,8 +173,8 @@ fn answer(scenario: &Scenario, about: &About, records: u64, kept: &[(Stamp, Reco
     }
 }
 
-fn problems(error: &ScenarioError) -> Value {
-    let problem = |problem: &seaworthy::scenario::Problem| {
+fn problems(error: &FileError) -> Value {
+    let problem = |problem: &seaworthy_record::text::diagnostics::Problem| {
         json!({
             "line": problem.line(),
             "column": problem.column(),

@@ -4,9 +4,10 @@
 //! The result is an ordinary scenario, so it can be edited, shared, and run on the command line.
 
 use crate::play::Question;
-use seaworthy::execute::{Outcome, Run};
-use seaworthy::record::{MessageFacts, Note, Record};
-use seaworthy::scenario::{End, Expect, Scenario, Seed, Step};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_runner::Run;
+use seaworthy_scenario::{End, Expect, Scenario, Seed, Step};
 use serde_json::{Value, json};
 use sim_core::{Observer, RecordKind, Span, Stamp, VirtualTime};
 

@@ -43,9 +43,9 @@ macro_rules! named_enum {
             fn from_str(name: &str) -> Result<Self, String> {
                 Self::ALL.iter().copied().find(|one| one.name() == name).ok_or_else(|| {
                     let names = [$($name),+];
-                    let hint = seaworthy_text::diagnostics::did_you_mean(name, names);
+                    let hint = $crate::text::diagnostics::did_you_mean(name, names);
                     let all = names.join(", ");
-                    let name = seaworthy_text::escaped(name);
+                    let name = $crate::text::escaped(name);
                     format!("there is no {} `{name}`: expected one of {all}{hint}", $noun)
                 })
             }

@@ -62,7 +62,6 @@ pub mod adapter;
 mod branch;
 #[doc(hidden)]
 pub mod build;
-mod compat;
 mod driver;
 mod ending;
 mod executor;
@@ -83,15 +82,6 @@ pub use driver::log::{Done, How, Manner, Nearest};
 pub use fit::{adapt, adapt_written, fit, skip_reason};
 pub use limits::Limits;
 pub use run::Run;
-#[doc(inline)]
-pub use seaworthy_outcome::{
-    Activity, AlwaysIdle, CallCounts, Caveat, CaveatFacts, CaveatKind, CaveatLine, Caveats, DISK_FAULTS,
-    Estimate, IdleReason, IdleStep, IdleSteps, Latencies, LogExcerpt, Outcome, PowerLosses, RunStats, Runs,
-    ServerRun, ServerWarning, ServiceFigures, Situations, StepEffects, Verdict, WarningKind, Warnings,
-    some_names,
-};
-#[doc(inline)]
-pub use seaworthy_scenario::resolved;
 pub use unavailable::Unavailable;
 
 // For the other crates of the workspace.
@@ -107,18 +97,7 @@ pub use {
     observers::requests::RequestTracker,
     observers::stats::{CallMeter, StatsCollector},
     observers::{Cluster, Observers},
-    seaworthy_fit::{assign_roles, misdeclared},
-    seaworthy_outcome::{
-        CallDifference, CallLog, Class, ExampleRun, LoadedFile, LoadedFiles, SystemCall, Tolerance,
-        add_counts,
-    },
     watcher::{Position, Watcher, Watching},
-};
-
-#[doc(hidden)]
-pub use compat::root::{
-    Happened, KeptStart, Looking, Sight, Turn, UnknownMutation, run, run_logged, run_looked_at, run_redrawn,
-    unknown_mutation,
 };
 
 /// Whether this crate was compiled with optimisation. Without it, runs are many times slower.

@@ -1,7 +1,7 @@
 //! The error of a scenario that cannot run.
 
 use core::fmt;
-use seaworthy_checker::violation::Hindrance;
+use seaworthy_record::violation::Hindrance;
 
 /// A scenario cannot run: it is invalid, or it needs a node, an injected bug or code of a test that this
 /// program does not have.

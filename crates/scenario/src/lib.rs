@@ -38,10 +38,10 @@
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
 
+pub mod adapt;
 mod answer;
 mod bounds;
 mod clocks;
-mod compat;
 mod defaults;
 mod document;
 mod drill;
@@ -96,7 +96,6 @@ pub use read::{
 pub use reference::{LibraryFile, reference};
 pub use resolved::resolved;
 pub use schema::schema;
-pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
 #[doc(hidden)]
 pub use steps::checker::Finding;
 pub use steps::checker::SPAN_MAX;
@@ -110,8 +109,6 @@ pub use steps::predicate::{
 pub use steps::predicate::{BoundNodes, PredicateWords};
 pub use steps::round::InRounds;
 
-#[doc(hidden)]
-pub use compat::Also;
 pub use seed::Seed;
 #[doc(hidden)]
 pub use shortest::shortest;

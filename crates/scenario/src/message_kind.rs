@@ -3,7 +3,7 @@
 use crate::form::{read_forms, schema};
 use core::str::FromStr;
 use seaworthy_record::record::MESSAGE_KINDS;
-use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::did_you_mean;
 use serde::de::Error;
 use serde::{Serialize, Serializer};
 

@@ -2,8 +2,8 @@
 //!
 //! The synonyms include the names that other tools use (Jepsen, turmoil, madsim, TigerBeetle, etcd).
 
-use seaworthy_text::diagnostics::{is_within_one_typo, nearest};
-use seaworthy_text::short;
+use seaworthy_record::text::diagnostics::{is_within_one_typo, nearest};
+use seaworthy_record::text::short;
 
 /// Our words, each with others for it. They are compared without case and punctuation.
 const OTHERS: &[(&str, &str)] = &[

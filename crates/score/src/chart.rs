@@ -3,7 +3,7 @@
 use super::Scorecard;
 use super::figures::{Cell, HEADINGS};
 use core::ops::Range;
-use seaworthy_text::{escaped, wrap};
+use seaworthy_record::text::{escaped, wrap};
 
 /// The palette of Okabe and Ito, which readers with colour blindness can tell apart.
 const COLOURS: [&str; 8] =

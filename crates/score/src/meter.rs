@@ -4,8 +4,9 @@
 //! `score: catch up` it notes the commit index. A running node has caught up when it applies a later entry,
 //! and the slowest node gives the figure.
 
-use seaworthy_checker::record::{Members, MessageFacts, Note, ProgramNote, Record, Role};
-use seaworthy_runner::{CallMeter, ServiceFigures};
+use seaworthy_outcome::ServiceFigures;
+use seaworthy_record::record::{Members, MessageFacts, Note, ProgramNote, Record, Role};
+use seaworthy_runner::CallMeter;
 use seaworthy_scenario::Step;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,8 +2,8 @@
 
 use super::figures::{Cell, Figures, HEADINGS};
 use super::{Contender, Scorecard};
-use seaworthy_runner::ServiceFigures;
-use seaworthy_text::{inert, width, wrap};
+use seaworthy_outcome::ServiceFigures;
+use seaworthy_record::text::{inert, width, wrap};
 
 const WIDTH: usize = 80;
 const CELL: usize = 7;

@@ -9,7 +9,7 @@
 use crate::node_roles::NodeRoles;
 use crate::program::{observed_in, recognition_in};
 use crate::reader::{self, Reader};
-use seaworthy_checker::record::{Answer, ClientNote, Note, Observation, ProgramNote, Record, Request, Role};
+use seaworthy_record::record::{Answer, ClientNote, Note, Observation, ProgramNote, Record, Request, Role};
 use sim_core::{Fault, ProcessId};
 use std::collections::BTreeSet;
 

@@ -1,6 +1,6 @@
 //! Finds out what the commands in logs are. Logs hold only their hashes.
 
-use seaworthy_checker::record::{Call, Hash64, MessageFacts, Note, Record};
+use seaworthy_record::record::{Call, Hash64, MessageFacts, Note, Record};
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;

@@ -1,7 +1,7 @@
 //! JSON that is safe to print: characters that could change a terminal, or turn text around, are written as
 //! numbers.
 
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use std::borrow::Cow;
 use std::fmt::Write as _;
 

@@ -7,7 +7,7 @@ use crate::payloads::Payloads;
 use crate::records::Records;
 use core::ops::RangeInclusive;
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::record::Capture;
 use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::VecDeque;

@@ -1,6 +1,6 @@
 //! Tells kills and exits from crashes. All end with the same record, and differ in those before it.
 
-use seaworthy_checker::record::{Note, ProgramNote, Record, Site, StallKind};
+use seaworthy_record::record::{Note, ProgramNote, Record, Site, StallKind};
 use sim_core::{Fault, ProcessId, Stamp};
 use std::collections::BTreeSet;
 

@@ -3,7 +3,7 @@
 use crate::TableOptions;
 use crate::cluster::cuts;
 use crate::records::Records;
-use seaworthy_checker::record::{Note, Record};
+use seaworthy_record::record::{Note, Record};
 use sim_core::VirtualTime;
 
 /// The narrowest text in a node's own lane. With less, most phrases would wrap, so nodes share a lane.
@@ -58,7 +58,7 @@ impl Layout {
         let mark = 1 + decimal_digits(term_max) + usize::from(reach);
         let (end, last) = lines.last().map_or((VirtualTime::ZERO, 0), |(stamp, _)| (stamp.at, stamp.number));
         let pointer = if options.violation.is_some() { 4 } else { 0 };
-        let bare = pointer + seaworthy_text::time(end.nanos()).len();
+        let bare = pointer + seaworthy_record::text::time(end.nanos()).len();
         let number = decimal_digits(last) + 1;
         let width = options.width.max(WIDTH_MIN);
 
@@ -101,7 +101,7 @@ impl Layout {
     }
 }
 
-/// Wraps phrases like [`seaworthy_text::wrap`], but keeps each number in the line of the word before it:
+/// Wraps phrases like [`seaworthy_record::text::wrap`], but keeps each number in the line of the word before it:
 /// "node 1", "term 2".
 pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
     const NO_BREAK: char = '\u{a0}';
@@ -112,7 +112,7 @@ pub(super) fn wrap(phrases: &[String], width: usize) -> Vec<String> {
         };
         phrase.char_indices().map(|(at, c)| if c == ' ' && is_glued(at) { NO_BREAK } else { c }).collect()
     };
-    let lines = seaworthy_text::wrap(&phrases.iter().map(glued).collect::<Vec<_>>(), width);
+    let lines = seaworthy_record::text::wrap(&phrases.iter().map(glued).collect::<Vec<_>>(), width);
     lines.into_iter().map(|line| line.replace(NO_BREAK, " ")).collect()
 }
 

@@ -37,7 +37,6 @@
 mod chrome;
 mod cluster;
 mod commands;
-mod compat;
 mod cuts;
 pub mod diff;
 mod document;
@@ -74,8 +73,6 @@ mod tests;
 
 pub use chrome::{ChromeWriter, chrome};
 pub use cluster::{Cluster, Mark, Reach, Standing};
-#[doc(hidden)]
-pub use compat::{Inevitable, Teller, needs_no_caption, story, tells_itself};
 pub use document::{Content, Document};
 pub use json::printable;
 pub use keeper::{Keeper, Kept};
@@ -96,7 +93,7 @@ pub use words::notes::configuration;
 pub use words::timer_name;
 
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::{Stamp, VirtualTime};
 
 /// The most lines of [`Detail::Essentials`], without the heading.

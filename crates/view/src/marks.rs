@@ -1,6 +1,6 @@
 //! Recognizes the marks that the steps of a scenario leave in the records.
 
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::old_marks::is_note;
 use sim_core::record::MarkKind;
 

@@ -7,8 +7,8 @@ use crate::selection::diagram::{DiagramEvent, last_of};
 use crate::selection::is_stall;
 use crate::words::Words;
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::Record;
-use seaworthy_text::escaped;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::escaped;
 use sim_core::order::set_of;
 use sim_core::{ProcessId, Stamp};
 

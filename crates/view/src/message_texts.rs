@@ -3,8 +3,8 @@
 //! No record has it, so it is in no digest and in no trace. Only an observer that wants captures formats it.
 
 use core::fmt::{self, Debug, Write as _};
-use seaworthy_checker::record::Record;
-use seaworthy_text::inert;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::inert;
 use sim_core::{Stamp, catch_panic};
 use std::collections::{BTreeMap, VecDeque};
 

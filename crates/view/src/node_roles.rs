@@ -1,7 +1,7 @@
 //! The roles that a scenario gives to the nodes of a server, such as `volume`. No record has them.
 
-use seaworthy_checker::record::wording::named_processes;
-use seaworthy_text::inert;
+use seaworthy_record::record::wording::named_processes;
+use seaworthy_record::text::inert;
 use sim_core::ProcessId;
 use std::sync::Arc;
 

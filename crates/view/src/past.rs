@@ -5,7 +5,7 @@ use crate::commands::{Command, CommandReader};
 use crate::cuts::Cut;
 use crate::program::recognition_in;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Hash64, Recognition, Record};
+use seaworthy_record::record::{Hash64, Recognition, Record};
 use sim_core::order::set_of;
 use sim_core::{Fault, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;

@@ -1,8 +1,8 @@
 //! The contents of messages, which no record has, and how views show bytes.
 
 use crate::message_texts::MessageTexts;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_text::inert;
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::text::inert;
 use sim_core::record::{Capture, Packet};
 use sim_core::{Interest, Observer, Stamp};
 use std::collections::VecDeque;

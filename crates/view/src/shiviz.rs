@@ -6,8 +6,8 @@
 use crate::records::Records;
 use crate::selection::{Class, is_timer_of_node};
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::Record;
-use seaworthy_text::{inert, time};
+use seaworthy_record::record::Record;
+use seaworthy_record::text::{inert, time};
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::BTreeMap;
 

@@ -6,8 +6,8 @@ use crate::records::Records;
 use crate::selection::is_stall;
 use crate::text::many;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Note, Record, Role};
-use seaworthy_text::time;
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::text::time;
 use sim_core::{ProcessId, VirtualTime};
 
 /// The most leaders that are named: the first, and the last ones.

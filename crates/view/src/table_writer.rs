@@ -6,7 +6,7 @@ use crate::node_roles::NodeRoles;
 use crate::records::Records;
 use crate::{Heading, TableOptions};
 use anstyle::{Ansi256Color, AnsiColor, Color, Style};
-use seaworthy_text::{inert, pad, time, width};
+use seaworthy_record::text::{inert, pad, time, width};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;

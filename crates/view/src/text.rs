@@ -1,6 +1,6 @@
 //! Counts, durations and times as text.
 
-use seaworthy_text::time;
+use seaworthy_record::text::time;
 use sim_core::{Span, VirtualTime};
 
 /// Returns "1 write" or "2 writes".

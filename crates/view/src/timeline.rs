@@ -6,8 +6,8 @@
 
 use crate::records::Records;
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::{Effect, Hash64, Note, Record};
-use seaworthy_text::{columns as columns_of, pad, time, width};
+use seaworthy_record::record::{Effect, Hash64, Note, Record};
+use seaworthy_record::text::{columns as columns_of, pad, time, width};
 use sim_core::order::sort_by_key;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp, VirtualTime};

@@ -3,7 +3,7 @@
 use crate::losses::Losses;
 use crate::memory::MemoryFiles;
 use crate::pending::PendingOperations;
-use seaworthy_program::{FileOperation, UnsyncedOperation};
+use sim_core::program::{FileOperation, UnsyncedOperation};
 use sim_core::small_map::SmallMap;
 use sim_core::{Effects, Process, ProcessId};
 

@@ -41,13 +41,16 @@
 //! and a test in `tests/`. Each engine decodes the call and encodes its answer.
 
 mod clock;
+pub mod coverage;
 mod datagrams;
 mod errno;
 mod file_options;
 mod files;
+pub mod go_names;
 mod host;
 mod losses;
 mod memory;
+pub mod pclntab;
 mod pending;
 mod sockets;
 #[cfg(test)]

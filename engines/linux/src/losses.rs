@@ -3,8 +3,8 @@
 //! Many losses are harmless, because nothing reads the file again. So reports name the files that the program
 //! has read or looked for. Nothing here changes a run.
 
-use seaworthy_program::{FileAction, Lookup, UnsyncedOperation, WantedFile};
 use sim_core::disk::tree::{Inode, Survival};
+use sim_core::program::{FileAction, Lookup, UnsyncedOperation, WantedFile};
 use sim_core::small_map::{SmallMap, SmallSet};
 
 /// The most damaged files that are remembered, the most missing ones, and the most leftovers.

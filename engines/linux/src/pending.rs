@@ -13,9 +13,9 @@
 //!
 //! It also finds the losses that a [`Safeguard`] of ext4 would have prevented. Nothing here changes a run.
 
-use seaworthy_program::{FileAction, FileOperation, Safeguard, Unsynced, UnsyncedOperation};
 use sim_core::Span;
 use sim_core::disk::tree::{Change, Contents, Fate, Inode, Survival, Tree};
+use sim_core::program::{FileAction, FileOperation, Safeguard, Unsynced, UnsyncedOperation};
 use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 

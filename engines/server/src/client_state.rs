@@ -5,8 +5,8 @@ use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::Reply;
 use seaworthy_kv::Workload;
-use seaworthy_runner::Caveat;
-use seaworthy_text::escaped;
+use seaworthy_outcome::Caveat;
+use seaworthy_record::text::escaped;
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
 

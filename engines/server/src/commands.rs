@@ -7,8 +7,8 @@
 
 use crate::task::{Job, Reply};
 use core::fmt;
-use seaworthy_runner::{Caveat, WarningKind};
-use seaworthy_text::escaped;
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::text::escaped;
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::BTreeMap;

@@ -13,7 +13,7 @@ use seaworthy_node::{
     BUILTIN, ClientOperation, Declaration, Difference, IdleChoice, Implementation, Program, Recognition,
     ServerOffer,
 };
-use seaworthy_program::Death;
+use seaworthy_record::text::{escaped, short};
 use seaworthy_runner::adapter::program::ForeignConfig;
 use seaworthy_runner::adapter::{self, NodeConfig};
 use seaworthy_runner::build::clients::Clients;
@@ -21,7 +21,7 @@ use seaworthy_runner::internals::{
     Choices, ClusterKind, ForeignProgram, InvalidTiming, implementation_of, key_numbers, own_timing,
 };
 use seaworthy_scenario::{Name, Scenario, UnusedKeys};
-use seaworthy_text::{escaped, short};
+use sim_core::program::Death;
 use sim_core::small_map::SmallSet;
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ use crate::node::{ServerNode, blame_table};
 use crate::state::{command_log, own_state, state};
 use crate::task::{Reply, Served, bytes, line};
 use core::mem::take;
-use seaworthy_checker::record::Observation;
+use seaworthy_record::record::Observation;
 use seaworthy_runner::adapter::program::Fx;
 
 /// The first and the longest pause before an attempt.

@@ -4,8 +4,8 @@ use crate::client::Caller;
 use crate::description::ClientDescription;
 use crate::node::ServerNode;
 use core::fmt;
-use seaworthy_program::Death;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, KeptStarts};
+use sim_core::program::Death;
 use sim_core::{DiskView, Span};
 use std::sync::Arc;
 

@@ -4,8 +4,8 @@
 
 use crate::table::{Folder, ServerTable};
 use core::ops::ControlFlow;
-use seaworthy_program::{Death, Thread};
 use sim_core::Span;
+use sim_core::program::{Death, Thread};
 use std::path::PathBuf;
 
 /// A command and its machine. Real paths begin at the current directory.

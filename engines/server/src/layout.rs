@@ -9,8 +9,8 @@
 use core::ops::Index;
 use minijinja::{Environment, UndefinedBehavior, context};
 use seaworthy_node::NodeRole;
+use seaworthy_record::text::short;
 use seaworthy_scenario::Name;
-use seaworthy_text::short;
 use sim_core::ProcessId;
 use std::sync::Arc;
 

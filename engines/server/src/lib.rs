@@ -133,13 +133,11 @@ pub use machine::{Machine, MachineHost, stalls};
 pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 #[doc(hidden)]
-pub use seaworthy_checker::{
-    external::{EventKind, Header},
-    record::DeclaredEvents,
-};
+pub use seaworthy_checker::external::{EventKind, Header};
 #[doc(hidden)]
-pub use seaworthy_program::coverage;
-pub use seaworthy_runner::WarningKind;
+pub use seaworthy_linux::coverage;
+pub use seaworthy_outcome::WarningKind;
+pub use seaworthy_record::record::DeclaredEvents;
 pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{
     BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand, ServerError, ServerTable,

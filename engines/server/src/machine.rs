@@ -8,13 +8,13 @@
 
 use crate::state::{Phase, state};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{FileOperation, Note, ProgramNote};
 use seaworthy_linux::{Clock, FileRecord, Files, Host, Notebook, Sockets};
-use seaworthy_program::{Death, DeathKind, Stalls};
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{FileOperation, Note, ProgramNote};
 use seaworthy_runner::adapter::program::{self, Fx, die, page};
 use seaworthy_runner::adapter::{AnyProcess, LOG};
-use sim_core::{Span, VirtualTime};
+use sim_core::program::{Death, Stalls};
+use sim_core::{DeathKind, Span, VirtualTime};
 
 /// The purpose of the draw for a step.
 const RANDOM: u32 = 19;

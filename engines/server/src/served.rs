@@ -95,7 +95,7 @@ impl ServedCalls {
 mod tests {
     use super::*;
     use crate::fixtures::{call, put};
-    use seaworthy_checker::record::Action;
+    use seaworthy_record::record::Action;
 
     #[test]
     fn only_a_call_that_certainly_writes_shows_that_a_node_can_write() {

@@ -3,11 +3,11 @@
 use crate::commands::{CommandRule, NamedTexts, Occasion};
 use crate::layout::{Identity, Layout, Roster};
 use core::fmt;
-use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_node::{FaultTolerance, IdleChoice, ServerOffer, Setting, TimeoutRange};
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
+use seaworthy_record::record::DeclaredEvents;
+use seaworthy_record::text::short;
 use seaworthy_scenario::Name;
-use seaworthy_text::short;
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 use std::sync::Arc;

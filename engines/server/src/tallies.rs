@@ -3,8 +3,8 @@
 use crate::task::Job;
 use seaworthy_node::operations::Counted;
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_runner::{Activity, CallCounts, Caveat, WarningKind};
-use seaworthy_text::escaped;
+use seaworthy_outcome::{Activity, CallCounts, Caveat, WarningKind};
+use seaworthy_record::text::escaped;
 use sim_core::small_map::SmallMap;
 
 /// How often an operation must fail, without any success, to get its own warning.
@@ -134,7 +134,7 @@ pub(crate) fn last_error(error: &str) -> String {
 mod tests {
     use super::*;
     use crate::fixtures::{call, put};
-    use seaworthy_checker::record::Action;
+    use seaworthy_record::record::Action;
 
     #[test]
     fn an_operation_without_a_success_gets_a_warning_after_ten_failures_or_if_nothing_succeeds() {

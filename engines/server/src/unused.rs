@@ -2,8 +2,8 @@
 
 use crate::server::{ConnectedServer, Placement, tree};
 use crate::workload::large_values::SIZE_MIN;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::{Scenario, Step, UnusedKeys};
-use seaworthy_text::escaped;
 
 const SAME_START: &str = "here: each node gets the same arguments, environment and files without it";
 

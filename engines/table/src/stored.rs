@@ -2,8 +2,8 @@
 
 use crate::load::Loaded;
 use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
+use seaworthy_record::text::{escaped, file};
 use seaworthy_server::ServerError;
-use seaworthy_text::{escaped, file};
 use std::path::Path;
 
 /// Loads the server that a `.files` file describes, with its previous version if the run had one. This runs

@@ -1,8 +1,8 @@
 //! Reads TOML values of an expected type, and keeps their positions for errors.
 
 use core::ops::Range;
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue, Error};
 

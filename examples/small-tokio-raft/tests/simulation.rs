@@ -5,12 +5,12 @@ mod adapter;
 #[path = "../../../templates/tokio/raft.rs"]
 mod raft;
 
-use seaworthy::capsule::{Answer, Capsule};
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
 use seaworthy::node::{Implementation, register};
 use seaworthy::prelude::*;
 use seaworthy::scenario::Seed;
 use seaworthy::{Outcome, Run};
+use seaworthy_failure::capsule::{Answer, Capsule};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
 
 fn node(name: &str, votes_for_any_log: bool) -> Implementation {
     adapter::implementation(name, "1", raft::Options { votes_for_any_log })
@@ -18,7 +18,7 @@ fn node(name: &str, votes_for_any_log: bool) -> Implementation {
 
 fn on(node: &Implementation, mut scenario: Scenario) -> Scenario {
     register(node.clone());
-    seaworthy::adapt(&mut scenario, node.declaration());
+    seaworthy_runner::adapt(&mut scenario, node.declaration());
     scenario
 }
 

@@ -3,11 +3,6 @@
 //! The clock decides only where the search ends. A replay needs only a seed, and perhaps a trial.
 
 use super::Search;
-use crate::execute::internals::require_verdict;
-use crate::execute::{Limits, Outcome, Unavailable, Verdict};
-use crate::fuzz::trials::Trial;
-use crate::node::Declaration;
-use crate::scenario::{Expect, Scenario, Seed};
 use crate::strategy::blocks::{cases, without_file};
 use crate::strategy::check::{PlannedRun, check, conclude_confirmed, explored, failed};
 use crate::strategy::seeds::rng_of;
@@ -27,6 +22,12 @@ use seaworthy_campaign::{
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, OverlongRun};
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_node::Declaration;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_runner::internals::require_verdict;
+use seaworthy_runner::{Limits, Unavailable};
+use seaworthy_scenario::{Expect, Scenario, Seed};
 use std::path::Path;
 
 impl<M> Search<M> {

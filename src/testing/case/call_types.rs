@@ -1,7 +1,7 @@
 //! Checks that the calls in a file still fit the command and query types of a test.
 
-use crate::scenario::{Operation, Step};
 use crate::testing::machine::try_from_json;
+use seaworthy_scenario::{Operation, Step};
 use serde::de::DeserializeOwned;
 
 /// Says why a call does not fit the types of a test, if it does not.

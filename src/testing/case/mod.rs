@@ -19,12 +19,11 @@ pub(crate) use {repeats::Repeats, summary::Summary};
 use super::command::TestCommand;
 use super::environment;
 use super::replicas::ClockCheck;
-use crate::execute::UserCode;
-use crate::fuzz::Scope;
-use crate::fuzz::trials::Trial;
-use crate::scenario::{Attachments, Scenario, Seed};
 use core::any::Any;
-use seaworthy_scenario::{AttachedTest, SimplerCalls};
+use seaworthy_fuzz::Scope;
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_runner::UserCode;
+use seaworthy_scenario::{AttachedTest, Attachments, Scenario, Seed, SimplerCalls};
 use std::sync::Arc;
 
 /// The code and the settings of a test, and how it has drawn one scenario.

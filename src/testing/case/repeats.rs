@@ -3,8 +3,8 @@
 //! proptest makes all its cases, also if `SEAWORTHY_SEED` or `SEAWORTHY_FILE` gives each the same scenario.
 //! Equal scenarios of two searches can run different code, so each search remembers its own.
 
-use crate::scenario::Scenario;
 use crate::testing::environment;
+use seaworthy_scenario::Scenario;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// The replayed scenarios of one search that have passed, as JSON. Each of its cases has a clone.

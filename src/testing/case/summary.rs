@@ -9,14 +9,14 @@
 
 use super::TestCase;
 use crate::WarningKind;
-use crate::execute::{Activity, Caveat, Caveats, Outcome};
-use crate::fuzz::trials::Reach;
-use crate::report;
-use crate::scenario::Scenario;
 use crate::testing::environment;
-use crate::text::escaped;
+use seaworthy_failure::report;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::{counted, runs_and_trials};
+use seaworthy_fuzz::trials::Reach;
+use seaworthy_outcome::{Activity, Caveat, Caveats, Outcome};
+use seaworthy_record::text::escaped;
+use seaworthy_scenario::Scenario;
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 

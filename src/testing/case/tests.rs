@@ -1,12 +1,12 @@
 //! Tests how a case travels with its scenario.
 
 use super::TestCase;
-use crate::execute::Run;
-use crate::fuzz::trials::Trial;
-use crate::scenario::{Scenario, Seed};
 use crate::testing::Cluster;
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
+use seaworthy_fuzz::trials::Trial;
+use seaworthy_runner::Run;
+use seaworthy_scenario::{Scenario, Seed};
 
 fn draw(search: &impl Strategy<Value = Scenario>) -> Scenario {
     search.new_tree(&mut TestRunner::deterministic()).expect("the search is valid").current()

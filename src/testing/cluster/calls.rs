@@ -1,14 +1,14 @@
 //! Proposes commands to nodes, and makes calls through a client.
 
 use super::Cluster;
-use crate::execute::build;
-use crate::node::Feature;
-use crate::record::Outcome;
-use crate::scenario::{Answer, Call, KeyValue, Keyed, Operation, Propose, ReadKind, Step};
 use crate::testing::machine::to_json;
 use crate::testing::replicas::ReplicasOf;
 use crate::testing::{IntoNodes, Machine};
 use core::fmt;
+use seaworthy_node::Feature;
+use seaworthy_record::record::Outcome;
+use seaworthy_runner::build;
+use seaworthy_scenario::{Answer, Call, KeyValue, Keyed, Operation, Propose, ReadKind, Step};
 use serde_json::json;
 
 /// A call that has no answer after the [timeout](Cluster::set_timeout).

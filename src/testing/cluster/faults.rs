@@ -1,8 +1,8 @@
 //! The usual faults. Each is the scenario step of the same name, and takes no virtual time.
 
 use super::Cluster;
-use crate::scenario::{Crash, Isolate, LinkRule, Nodes, Partition, Step};
 use crate::testing::IntoNodes;
+use seaworthy_scenario::{Crash, Isolate, LinkRule, Nodes, Partition, Step};
 use sim_core::{InFlight, Latency, Span};
 
 impl<M> Cluster<M> {

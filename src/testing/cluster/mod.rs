@@ -19,8 +19,6 @@ use super::machine::Store;
 use super::used_seeds::Registration;
 use super::view::{NodeView, View};
 use super::warnings;
-use crate::execute::{Outcome, Recorder, build, step_skip_reason};
-use crate::scenario::{Scenario, Target, Validator, WITHIN_DEFAULT};
 use crate::testing::runaway;
 use core::fmt;
 use core::marker::PhantomData;
@@ -28,6 +26,10 @@ use core::ops::Range;
 use core::panic::Location;
 use report::{Cause, DrivenRun, fail_with};
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_fuzz::stepwise::Recorder;
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{build, step_skip_reason};
+use seaworthy_scenario::{Scenario, Target, Validator, WITHIN_DEFAULT};
 use sim_core::{RandomStream, Span};
 
 /// A simulated cluster that a test drives. Virtual time passes only while the test waits for something.
@@ -284,7 +286,7 @@ impl<M> Cluster<M> {
         let scenario = run.scenario;
         // The test has seen the results of its calls.
         warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
-            caveat.idle_step().is_some_and(|idle| idle.reason == crate::execute::IdleReason::NotServed)
+            caveat.idle_step().is_some_and(|idle| idle.reason == seaworthy_outcome::IdleReason::NotServed)
         });
         self.finished = Some(Finished { scenario, outcome });
     }

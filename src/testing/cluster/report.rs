@@ -8,17 +8,18 @@
 
 #![expect(clippy::print_stderr, reason = "the harness shows this only if the test fails")]
 
-use crate::execute::{Limits, Outcome};
-use crate::report::clipped;
-use crate::scenario::Scenario;
 use crate::testing::RunningTest;
 use crate::testing::case::TestCase;
 use crate::testing::failure::{FOLDER, Failure};
 use crate::testing::notice::Notice;
 use crate::testing::replay::{RunNumber, Source};
-use crate::violation::Property;
 use core::panic::Location;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::clipped;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Property;
+use seaworthy_runner::Limits;
+use seaworthy_scenario::Scenario;
 use std::path::Path;
 
 /// The run of a driven cluster that is over.

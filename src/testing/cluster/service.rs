@@ -1,10 +1,10 @@
 //! Sends the commands and queries of a server through its client.
 
 use super::{CallError, Cluster};
-use crate::record::Outcome;
-use crate::scenario::Operation;
 use crate::testing::machine::{from_json, to_json};
 use crate::testing::{Service, ServiceModel};
+use seaworthy_record::record::Outcome;
+use seaworthy_scenario::Operation;
 
 impl<S: ServiceModel> Cluster<Service<S>> {
     /// Executes a command on your server. The client tries each node until it may have had an effect.

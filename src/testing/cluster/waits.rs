@@ -1,9 +1,9 @@
 //! Lets virtual time pass.
 
 use super::Cluster;
-use crate::execute::Recorder;
-use crate::scenario::{Sleep, Step};
 use crate::testing::View;
+use seaworthy_fuzz::stepwise::Recorder;
+use seaworthy_scenario::{Sleep, Step};
 use sim_core::Span;
 
 /// How often a wait asks servers whether they lead, in their shortest election timeout.

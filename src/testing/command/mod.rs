@@ -12,10 +12,10 @@ pub(super) use harness::{TestThread, is_only_test};
 
 use super::RunningTest;
 use super::environment::{self, DIGEST, FILE, FIRST_FAILURE, NamedRun, SEED, variable};
-use crate::report::{Shell, Tool, Variables, argument, quoted};
-use crate::scenario::Seed;
 use build::Build;
 use harness::Selection;
+use seaworthy_failure::report::{Shell, Tool, Variables, argument, quoted};
+use seaworthy_scenario::Seed;
 use std::path::Path;
 use std::sync::Arc;
 

@@ -1,15 +1,15 @@
 //! The lines that replay, explain and debug the failure of a test.
 
 use super::{Failure, absolute, needs_test};
-use crate::capsule::{Capsule, RustTest};
-use crate::execute::Outcome;
-use crate::report::{Replay, Tool, argument};
-use crate::scenario::Seed;
 use crate::testing::case::TestCase;
 use crate::testing::command::{TestCommand, arguments_for};
 use crate::testing::environment::{self, FILE, NamedRun, TRIAL};
 use crate::testing::replay::Source;
 use crate::testing::used_seeds;
+use seaworthy_failure::capsule::{Capsule, RustTest};
+use seaworthy_failure::report::{Replay, Tool, argument};
+use seaworthy_outcome::Outcome;
+use seaworthy_scenario::Seed;
 use std::path::{Path, PathBuf};
 
 impl Failure<'_> {

@@ -11,27 +11,28 @@ use super::explanation::{ExplainedRun, conditions};
 use super::files::stored_files_line;
 use super::replay::{self, RunNumber, Source};
 use super::{RunningTest, determinism, environment, inspection};
-use crate::capsule::{self, Capsule};
-use crate::execute::{Limits, Outcome, Run, Unavailable, Verdict};
-use crate::fingerprint::Fingerprint;
-use crate::report::page::Heading;
-use crate::report::{self, Replay, Tool, page};
-use crate::scenario::{Scenario, Seed};
-use crate::text::escaped;
-use crate::violation::{Facts, Property, RuleId, Violation};
 use core::cell::OnceCell;
 use core::fmt::Display;
 use core::panic::Location;
 pub(super) use lines::command_for;
 use lines::program;
+use seaworthy_failure::capsule::{self, Capsule};
 use seaworthy_failure::determinism::needs_replay;
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
+use seaworthy_failure::report::page::{self, Heading};
+use seaworthy_failure::report::{self, Replay, Tool};
 use seaworthy_failure::save::{Destination, Saved, save};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Facts, Property, RuleId, Violation};
+use seaworthy_runner::{Limits, Run, Unavailable};
+use seaworthy_scenario::{Scenario, Seed};
 use shrinking::Findings;
 use std::path::{Path, PathBuf};
 
 #[doc(inline)]
-pub use crate::stored::FOLDER;
+pub use seaworthy_failure::stored::FOLDER;
 
 /// The number of server runs between two lines of progress.
 pub(super) const PROGRESS_EVERY: u32 = 10;

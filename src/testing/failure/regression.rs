@@ -7,14 +7,14 @@
 //! whole programs.
 
 use super::Failure;
-use crate::capsule::{self, Capsule, KeepError};
-use crate::execute::{Run, build};
-use crate::point_of_no_return::is_by_hand;
-use crate::report::page;
-use crate::scenario::{End, Scenario};
 use crate::testing::environment;
+use seaworthy_failure::capsule::{self, Capsule, KeepError};
 use seaworthy_failure::fingerprint::further_seeds;
+use seaworthy_failure::point_of_no_return::is_by_hand;
+use seaworthy_failure::report::page;
 use seaworthy_failure::stored::MINIMAL_DIGITS;
+use seaworthy_runner::{Run, build};
+use seaworthy_scenario::{End, Scenario};
 use std::path::PathBuf;
 
 /// The number of other seeds with which a scenario must fail.

@@ -3,15 +3,16 @@
 #![expect(clippy::disallowed_types, reason = "the wall clock bounds only a shrink that no seed can repeat")]
 
 use super::{Failure, PROGRESS_EVERY};
-use crate::capsule::{self, Capsule};
-use crate::execute::{Outcome, Unavailable};
-use crate::report::{self, page};
-use crate::shrink::{EVENTS_MAX, Progress};
 use crate::testing::environment;
 use crate::testing::explanation::{ExplainedRun, is_between_replicas};
 use crate::testing::notice::Notice;
 use core::cell::RefCell;
 use core::time::Duration;
+use seaworthy_failure::capsule::{self, Capsule};
+use seaworthy_failure::report::{self, page};
+use seaworthy_failure::shrink::{EVENTS_MAX, Progress};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::Unavailable;
 use std::rc::Rc;
 use std::time::Instant;
 

@@ -6,10 +6,10 @@
 #![expect(clippy::disallowed_types, clippy::disallowed_methods, reason = "this waits between two runs")]
 
 use super::texts::contrasted;
-use crate::scenario::{Call, Operation, Scenario, Step};
 use crate::testing::RunningTest;
 use crate::testing::machine::{ApplyContext, Machine, from_json};
 use core::time::Duration;
+use seaworthy_scenario::{Call, Operation, Scenario, Step};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// The longest wait for the next second.

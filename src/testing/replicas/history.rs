@@ -1,7 +1,7 @@
 //! The identity of a sequence of entries.
 
-use crate::adapter::ClientCommand;
 use crate::testing::machine::ApplyContext;
+use seaworthy_runner::adapter::ClientCommand;
 use sim_core::Digest;
 use std::collections::BTreeMap;
 use std::sync::Arc;

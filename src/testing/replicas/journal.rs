@@ -6,11 +6,11 @@
 use super::fields::differences;
 use super::history::{Entry, History, Log};
 use super::texts::shown;
-use crate::adapter::AppliedAt;
 use crate::testing::RunningTest;
 use crate::testing::machine::{ApplyContext, Machine};
-use crate::text::short;
 use core::fmt::Debug;
+use seaworthy_record::text::short;
+use seaworthy_runner::adapter::AppliedAt;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 

@@ -16,14 +16,14 @@ pub(super) use clock::ClockCheck;
 pub(super) use journal::Journal;
 
 use super::machine::{ApplyContext, Machine, from_json, sorted_json};
-use crate::adapter::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
-use crate::execute::Evaluator;
-use crate::record::Outcome;
-use crate::violation::Facts;
 use core::any::Any;
 use history::{Entry, History, Log};
 use model::{AnyModel, Models, NewModel};
 use replica::{Answered, FirstAnswer, Reference, Replica, checked_snapshot};
+use seaworthy_record::record::Outcome;
+use seaworthy_record::violation::Facts;
+use seaworthy_runner::Evaluator;
+use seaworthy_runner::adapter::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
 use sharing::Bystander;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;

@@ -4,11 +4,11 @@ use super::history::History;
 use super::journal;
 use super::model::AnyModel;
 use super::texts::{contrasted, excerpt, shown};
-use crate::adapter::AppliedAt;
 use crate::testing::machine::Machine;
-use crate::violation::Facts;
 use core::error::Error;
 use core::fmt::Debug;
+use seaworthy_record::violation::Facts;
+use seaworthy_runner::adapter::AppliedAt;
 use sim_core::ProcessId;
 use std::sync::Arc;
 

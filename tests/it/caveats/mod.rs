@@ -6,8 +6,8 @@ mod unused;
 
 use crate::support::{directory_with, passes, printed, scenario};
 use seaworthy::Run;
-use seaworthy::capsule::Capsule;
-use seaworthy::execute::Limits;
+use seaworthy_failure::capsule::Capsule;
+use seaworthy_runner::Limits;
 use std::fs;
 use test_host::assert_omits;
 

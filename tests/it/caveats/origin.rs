@@ -1,11 +1,12 @@
 //! The origin of a scenario decides what a report leaves out, and its name does not.
 
 use crate::support::{directory_with, printed, root, scenario};
-use seaworthy::capsule::{Answer, Capsule};
-use seaworthy::execute::Limits;
-use seaworthy::fuzz::{Strategy, draw_by};
-use seaworthy::scenario::{Origin, Scenario};
-use seaworthy::{Run, report};
+use seaworthy::Run;
+use seaworthy_failure::capsule::{Answer, Capsule};
+use seaworthy_failure::report;
+use seaworthy_fuzz::{Strategy, draw_by};
+use seaworthy_runner::Limits;
+use seaworthy_scenario::{Origin, Scenario};
 
 const IDLE: &str = "`restart` had no effect";
 

@@ -1,8 +1,9 @@
 //! Keys of a scenario that have no effect on the built-in node. `servers/settings.rs` has those of servers.
 
-use seaworthy::execute::{CaveatKind, fit};
-use seaworthy::node::Builtin;
 use seaworthy::{Run, Scenario};
+use seaworthy_node::Builtin;
+use seaworthy_outcome::CaveatKind;
+use seaworthy_runner::fit;
 
 /// On each line: a key, the fields in which it has no effect, and perhaps further ones that give it one.
 const CASES: &str = r#"

@@ -1,7 +1,7 @@
 //! Reads the sentences of an explanation back, and compares what they claim with the records. It uses none of
 //! the code that words them. An event that it cannot read counts as wrong.
 
-use seaworthy::record::{BEGINNINGS, Effect, Members, MessageFacts, Note, Record, Reply, Role};
+use seaworthy_record::record::{BEGINNINGS, Effect, Members, MessageFacts, Note, Record, Reply, Role};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 type Line = (Stamp, Record);
@@ -236,7 +236,7 @@ impl Truth<'_> {
     fn is_event(&self, sentence: &str, start: usize) -> Option<bool> {
         let (Stamp { at, .. }, ref record) = self.lines[start];
         if let Some((_, text)) = record.mark() {
-            let rest = sentence.strip_prefix(&seaworthy::text::escaped(text))?;
+            let rest = sentence.strip_prefix(&seaworthy_record::text::escaped(text))?;
             let Some(rest) = rest.strip_prefix(": ") else { return Some(rest.is_empty()) };
             let (kind, rest) = rest.split_once(' ')?;
             let (number, phrases) = rest.split_once(' ')?;
@@ -258,7 +258,8 @@ impl Truth<'_> {
                 let (name, process) = head.strip_suffix(" fires")?.split_once(" of ")?;
                 let kind =
                     ["the election", "the heartbeat"].into_iter().position(|kind| name.starts_with(kind));
-                let timers = [seaworthy::record::timers::ELECTION, seaworthy::record::timers::HEARTBEAT];
+                let timers =
+                    [seaworthy_record::record::timers::ELECTION, seaworthy_record::record::timers::HEARTBEAT];
                 self.is(process, actor) && kind.is_none_or(|kind| timers[kind] == *timer)
             }
             Record::WriteDurable { write, .. } => {

@@ -6,14 +6,14 @@ mod json;
 
 use crate::support::{example_scenarios, program, text};
 use claims::{Truth, event, unquoted};
-use seaworthy::execute::Run;
-use seaworthy::execute::build::disks::beginnings;
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::record::{Note, Record, Role};
-use seaworthy::scenario::{Scenario, Seed};
-use seaworthy::shrink::shrink;
-use seaworthy::view::{ExplainOptions, Keeper, Kept};
-use seaworthy::violation::Violation;
+use seaworthy_failure::shrink::shrink;
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::Run;
+use seaworthy_runner::build::disks::beginnings;
+use seaworthy_scenario::{Scenario, Seed};
+use seaworthy_view::{ExplainOptions, Keeper, Kept};
 use std::path::Path;
 use test_host::bulk;
 

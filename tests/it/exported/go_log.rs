@@ -1,7 +1,7 @@
 //! Writes a simulated run as the log of a Raft test in Go.
 
-use seaworthy::record::{Hash64, Note, Record, Role};
-use seaworthy::scenario::Scenario;
+use seaworthy_record::record::{Hash64, Note, Record, Role};
+use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 #[derive(Clone, Default)]

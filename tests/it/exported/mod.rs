@@ -7,10 +7,10 @@ mod false_line;
 mod go_log;
 
 use crate::judge_own_runs::events_of;
-use seaworthy::execute::{Limits, run};
 use seaworthy::foreign::{Event, EventReader, Events, Header, Judged, import, judge_while_reading};
-use seaworthy::record::Record;
-use seaworthy::scenario::Scenario;
+use seaworthy_record::record::Record;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 use sim_core::{Stamp, Stream};
 
 fn runs() -> u64 {

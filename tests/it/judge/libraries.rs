@@ -2,8 +2,8 @@
 
 use crate::facts::Document;
 use crate::support::{program, root, text};
-use seaworthy::external::{Events, Header};
-use seaworthy::node::Difference;
+use seaworthy_checker::external::{Events, Header};
+use seaworthy_node::Difference;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::Stdio;

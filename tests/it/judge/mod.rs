@@ -4,7 +4,7 @@ mod libraries;
 mod zero_values;
 
 use crate::support::{program, root, text};
-use seaworthy::oracles::Judge;
+use seaworthy_checker::oracles::Judge;
 use serde_json::Value;
 use std::path::PathBuf;
 use std::process::Output;

@@ -3,7 +3,7 @@
 use super::brute_force;
 use super::history_file::read_back;
 use super::random::{DrawnHistory, Shape, draw};
-use seaworthy::linear::{
+use seaworthy_checker::linear::{
     Action, History, OperationId, Outcome, Verdict, certify, check, check_by_search, check_by_zones,
 };
 use sim_core::Stream;

@@ -1,7 +1,7 @@
 //! Jepsen's values are equal exactly when Clojure's `=` says so, however they are spelled.
 
 use super::cli::{reports, run};
-use seaworthy::linear::{Action, History, Model, Value};
+use seaworthy_checker::linear::{Action, History, Model, Value};
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
 use test_host::bulk;

@@ -4,7 +4,7 @@ use super::brute_force;
 use super::cli::{reports, run};
 use super::random::{DrawnHistory, Shape, draw};
 use crate::support::root;
-use seaworthy::linear::{Model, Verdict, check, check_by_search, check_by_zones};
+use seaworthy_checker::linear::{Model, Verdict, check, check_by_search, check_by_zones};
 use sim_core::Stream;
 use test_host::bulk;
 

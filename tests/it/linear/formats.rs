@@ -1,7 +1,7 @@
 //! Writes random histories in every supported format, and reads them back.
 
 use super::random::{DrawnHistory, Shape, draw};
-use seaworthy::linear::{Action, History, Model, Operation, Outcome, Value};
+use seaworthy_checker::linear::{Action, History, Model, Operation, Outcome, Value};
 use serde_json::{Value as Json, json};
 use sim_core::Stream;
 

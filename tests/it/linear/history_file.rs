@@ -1,6 +1,6 @@
 //! Writes a history as a file, and reads it like the program does.
 
-use seaworthy::linear::{Action, History, Model, Operation, Outcome, Value};
+use seaworthy_checker::linear::{Action, History, Model, Operation, Outcome, Value};
 use serde_json::{Value as Json, json};
 
 /// Writes the history as a file and returns what the program reads from it, which must be the same.

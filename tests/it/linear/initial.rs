@@ -4,7 +4,7 @@
 use super::brute_force::is_linearizable;
 use super::formats::{Format, written};
 use super::random::{Shape, draw};
-use seaworthy::linear::{
+use seaworthy_checker::linear::{
     Action, BUDGET_DEFAULT, History, Model, Outcome, Value, Verdict, check, other_initial,
 };
 use sim_core::Stream;

@@ -3,7 +3,7 @@
 use super::brute_force::is_linearizable;
 use super::compare::draw_small;
 use super::random::DrawnHistory;
-use seaworthy::linear::{History, Operation, Order, OrderEnd, Outcome, check, orders};
+use seaworthy_checker::linear::{History, Operation, Order, OrderEnd, Outcome, check, orders};
 use sim_core::Stream;
 use test_host::bulk;
 

@@ -2,8 +2,8 @@
 
 use super::wrapped::{Quirk, with};
 use crate::support::{play, scenario};
-use seaworthy::violation::{Facts, RuleId, Violation};
 use seaworthy::{Run, Scenario};
+use seaworthy_record::violation::{Facts, RuleId, Violation};
 use sim_core::ProcessId;
 
 /// Node 0 appends a change that a later leader replaces. `then` are further steps.
@@ -102,7 +102,7 @@ fn the_built_in_node_fails_with_a_truncated_configuration_and_explains_it() {
     assert_eq!(play(&buggy).violations, []);
 
     buggy.mutation = Some("members_not_taken_back".to_string());
-    let (outcome, kept) = seaworthy::report::page::record(&buggy, 1, Default::default()).unwrap();
+    let (outcome, kept) = seaworthy_failure::report::page::record(&buggy, 1, Default::default()).unwrap();
     assert_eq!(outcome.violations[0].signature().as_str(), "convergence: stale_config in end");
     let explanation = kept.records().explanation(outcome.violation(), Default::default());
     let is_truncation =

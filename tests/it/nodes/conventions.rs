@@ -3,7 +3,7 @@
 use super::on;
 use crate::support::{play, scenario};
 use seaworthy::Run;
-use seaworthy::node::{
+use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Change, Convention, Declaration, Event, Feature, Host,
     Implementation, MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };

@@ -5,11 +5,12 @@
 mod raft;
 
 use crate::support::{example_scenarios, scenario};
-use seaworthy::execute::Limits;
-use seaworthy::node::{Declaration, Feature, register};
-use seaworthy::violation::Property;
-use seaworthy::{Outcome, Run, Scenario, report};
-use seaworthy_operate::explore::Course;
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_failure::report;
+use seaworthy_fuzz::stepwise::explore::Course;
+use seaworthy_node::{Declaration, Feature, register};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::Limits;
 use std::path::Path;
 
 const SECOND_ELECTION: &str = r#""steps": [{ "elect": 0 }, { "sleep": "100ms" }, { "crash": 0 },
@@ -86,7 +87,7 @@ fn a_scenario_that_a_design_cannot_pass_is_skipped_with_the_reason() {
 fn a_clock_does_not_run_ahead_for_an_election_if_reads_rest_on_it() {
     let node = declaration("own_timers").with_features([Feature::CheckQuorum, Feature::LeaseReads]);
     let leases = r#""raft": { "check_quorum": true, "lease_reads": true }, "steps": [{ "campaign": 0 }]"#;
-    assert!(seaworthy::skip_reason(&scenario(leases), &node).unwrap().ends_with("with lease reads"));
+    assert!(seaworthy_runner::skip_reason(&scenario(leases), &node).unwrap().ends_with("with lease reads"));
 }
 
 #[test]

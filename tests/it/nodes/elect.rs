@@ -2,7 +2,7 @@
 
 use super::on;
 use crate::support::{play, scenario};
-use seaworthy::node::{
+use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Difference, Event, Host, Implementation, MessageFacts, Node,
     NodeId, Start, register,
 };

@@ -2,9 +2,9 @@
 
 use super::{node, on};
 use crate::support::{example_scenarios, play, scenario};
-use seaworthy::execute::adapt_written;
-use seaworthy::node::{Convention, Declaration, Difference};
-use seaworthy::{Outcome, Run, Scenario, skip_reason};
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_node::{Convention, Declaration, Difference};
+use seaworthy_runner::{adapt_written, skip_reason};
 
 #[test]
 fn a_scenario_that_needs_a_missing_feature_is_skipped_with_the_reason() {

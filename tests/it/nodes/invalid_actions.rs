@@ -2,7 +2,7 @@
 
 use super::on;
 use crate::support::{play, scenario};
-use seaworthy::node::{
+use seaworthy_node::{
     Declaration, Event, Feature, Host, Implementation, LogIndex, MessageFacts, Node, NodeId, Refusal,
     Snapshot, Start, Term, register,
 };

@@ -3,15 +3,17 @@
 
 use super::on;
 use crate::support::{assert_current, directory_with, play, printed, root, scenario};
-use seaworthy::capsule::{Answer, Capsule};
-use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
-use seaworthy::node::{
+use seaworthy::{Run, Scenario};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_failure::capsule::{Answer, Capsule};
+use seaworthy_failure::report;
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, LogIndex,
     MessageFacts, Node, NodeId, Options, Refusal, Report, Start, Timer, register,
 };
-use seaworthy::oracles::Judge;
-use seaworthy::violation::{Necessity, RuleId, Violation};
-use seaworthy::{Run, Scenario, report};
+use seaworthy_outcome::Warnings;
+use seaworthy_record::violation::{Necessity, RuleId, Violation};
 use sim_core::Observer;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -296,9 +298,9 @@ fn the_search_and_the_shrinker_use_no_undeclared_feature() {
         failures.extend(drawn(Habit::Plain).map(bug).filter(fails).take(2));
     }
     for (seed, scenario) in failures {
-        let shrunk = seaworthy::shrink::shrink(&scenario, seed, LIMITS).unwrap().unwrap().scenario;
+        let shrunk = seaworthy_failure::shrink::shrink(&scenario, seed, LIMITS).unwrap().unwrap().scenario;
         let node = super::node(shrunk.implementation.as_deref().unwrap());
-        assert_eq!(seaworthy::skip_reason(&shrunk, &node), None);
+        assert_eq!(seaworthy_runner::skip_reason(&shrunk, &node), None);
     }
     assert_eq!(UNDECLARED.load(Ordering::Relaxed), 0);
 }

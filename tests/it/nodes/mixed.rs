@@ -2,10 +2,10 @@
 
 use super::{on, raft};
 use crate::support::scenario;
-use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Difference, Feature, Implementation};
-use seaworthy::record::Directive;
-use seaworthy::violation::Property;
 use seaworthy::{Run, Verdict};
+use seaworthy_node::{Builtin, BuiltinSettings, Declaration, Difference, Feature, Implementation};
+use seaworthy_record::record::Directive;
+use seaworthy_record::violation::Property;
 use sim_core::ProcessId;
 
 /// Returns the built-in node with a declaration of its own.

@@ -27,7 +27,7 @@ mod upgrades;
 mod wrapped;
 
 use seaworthy::Scenario;
-use seaworthy::node::{Builtin, BuiltinSettings, Declaration, Feature, Implementation, find, register};
+use seaworthy_node::{Builtin, BuiltinSettings, Declaration, Feature, Implementation, find, register};
 
 /// Returns the declaration of a node. `guest` is the built-in node, run like any other.
 fn node(name: &str) -> Declaration {
@@ -40,6 +40,6 @@ fn node(name: &str) -> Declaration {
 }
 
 fn on(name: &str, mut scenario: Scenario) -> Scenario {
-    seaworthy::adapt(&mut scenario, &node(name));
+    seaworthy_runner::adapt(&mut scenario, &node(name));
     scenario
 }

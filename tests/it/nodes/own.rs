@@ -1,14 +1,14 @@
 //! Settings, operations and drills that a node names itself.
 
 use crate::support::scenario;
-use seaworthy::fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for};
-use seaworthy::node::{
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_campaign::evidence;
+use seaworthy_fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for};
+use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Event, Host, Implementation, MessageFacts, Node, NodeId, Start,
     register,
 };
-use seaworthy::scenario::{Drill, End, Step};
-use seaworthy::{Outcome, Run, Scenario};
-use seaworthy_campaign::evidence;
+use seaworthy_scenario::{Drill, End, Step};
 
 /// The built-in node with a cache, which it cannot flush while that is off.
 #[derive(Clone)]
@@ -94,7 +94,8 @@ fn the_search_draws_settings_and_operations_and_shrinking_keeps_those_that_matte
     let failing = drawn(&node).filter(|scenario| scenario.program.settings.len() == 2).find(fails).unwrap();
     assert_eq!(run(&node, &failing), run(&node, &failing));
 
-    let minimal = seaworthy::shrink::shrink(&failing, failing.seed.0, LIMITS).unwrap().unwrap().scenario;
+    let minimal =
+        seaworthy_failure::shrink::shrink(&failing, failing.seed.0, LIMITS).unwrap().unwrap().scenario;
     assert!(fails(&minimal));
     assert_eq!(minimal.program.settings, [("cache".into(), "off".into())].into());
     assert_eq!(minimal.steps.iter().filter(|step| matches!(step, Step::Administer(_))).count(), 1);
@@ -125,7 +126,7 @@ fn chains_call_no_operation_outside_the_scope() {
 fn an_adapted_chain_loses_only_the_operations_that_the_node_lacks() {
     let chain = |names| scenario(&format!(r#""steps": [{{ "provoke": {{ "administer": [{names}] }} }}]"#));
     let mut adapted = chain(r#""trim", "flush""#);
-    seaworthy::adapt(&mut adapted, &cached("adapted"));
+    seaworthy_runner::adapt(&mut adapted, &cached("adapted"));
     assert_eq!(adapted.steps, chain(r#""flush""#).steps);
 }
 

@@ -1,13 +1,13 @@
 //! An operation states what must hold afterwards.
 
 use crate::support::scenario;
-use seaworthy::fuzz::LIMITS;
-use seaworthy::node::{
+use seaworthy::sim_core::{DeathKind, catch};
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_fuzz::LIMITS;
+use seaworthy_node::{
     Builtin, BuiltinSettings, Deadlines, Declaration, Event, Host, Implementation, MessageFacts, Node,
     NodeId, Start, Timer, ensure, register,
 };
-use seaworthy::sim_core::{DeathKind, catch};
-use seaworthy::{Outcome, Run, Scenario};
 
 /// The heartbeats within which a flush must end.
 const DEADLINE: u64 = 3;

@@ -1,13 +1,13 @@
 //! What any node must do: serve each kind of request that it declares. It need not be quick to campaign.
 
 use crate::support::{example_scenarios, play, scenario};
-use seaworthy::fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for, run_seed};
-use seaworthy::node::{
+use seaworthy::{Run, Scenario};
+use seaworthy_fuzz::{FaultKind, LIMITS, Scope, Strategy, draw_for, run_seed};
+use seaworthy_node::{
     Builtin, BuiltinSettings, Change, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node,
     NodeId, ReadMode, Start, TimeoutRange, Timer, register,
 };
-use seaworthy::scenario::{End, Expect};
-use seaworthy::{Run, Scenario};
+use seaworthy_scenario::{End, Expect};
 use test_host::bulk;
 
 type Message = <Builtin as Node>::Message;
@@ -226,7 +226,7 @@ fn the_search_asks_for_each_request_and_accuses_no_correct_node() {
 fn shrinking_keeps_the_requests_only_if_the_failure_needs_them() {
     for (kind, is_needed) in [("transfer", true), ("timeout", false)] {
         let failing = requests(&deaf(kind, u32::MAX), true);
-        let minimal = seaworthy::shrink::shrink(&failing, 1, LIMITS).unwrap().unwrap().scenario;
+        let minimal = seaworthy_failure::shrink::shrink(&failing, 1, LIMITS).unwrap().unwrap().scenario;
         assert_eq!(asks_for_requests(&minimal), is_needed, "{kind}");
     }
 }

@@ -1,11 +1,11 @@
 //! A cluster in a child process fails the liveness check early if it only repeats itself.
 
-use seaworthy::node::{
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Declaration, Event, Host, Implementation, MessageFacts, Node,
     NodeId, Start, TimeoutRange, Timer, register,
 };
-use seaworthy::violation::RuleId;
-use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_record::violation::RuleId;
 use std::sync::Arc;
 
 type Message = <Builtin as Node>::Message;

@@ -2,13 +2,13 @@
 
 use super::wrapped::{FORMATTED, HOSTILE, Quirk, with};
 use crate::support::{play, scenario};
-use seaworthy::debug::{Debugger, Renderer, Reply};
-use seaworthy::execute::Limits;
-use seaworthy::oracles::Judge;
-use seaworthy::report::page::record;
-use seaworthy::view::{About, Detail, ExplainOptions, Heading, Kept, TableOptions};
-use seaworthy::violation::RuleId;
 use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_debug::{Debugger, Renderer, Reply};
+use seaworthy_failure::report::page::record;
+use seaworthy_record::violation::RuleId;
+use seaworthy_runner::Limits;
+use seaworthy_view::{About, Detail, ExplainOptions, Heading, Kept, TableOptions};
 use serde_json::Value;
 use sim_core::Observer;
 
@@ -190,7 +190,7 @@ fn a_failed_step_shows_the_entries_and_an_inferred_commit_index() {
 fn example(bug: &str) -> Scenario {
     let path = crate::support::root().join(format!("scenarios/mutations/{bug}.json"));
     Scenario {
-        expect: seaworthy::scenario::Expect::Pass,
+        expect: seaworthy_scenario::Expect::Pass,
         ..Scenario::read(path).expect("the scenario is valid")
     }
 }

@@ -1,12 +1,12 @@
 //! The search, capsules and property tests with other nodes.
 
 use super::{on, raft};
-use seaworthy::capsule::{Answer, Capsule};
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::node::register;
 use seaworthy::prelude::*;
-use seaworthy::violation::Property;
 use seaworthy::{Outcome, Run};
+use seaworthy_failure::capsule::{Answer, Capsule};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_node::register;
+use seaworthy_record::violation::Property;
 
 fn run(scenario: &Scenario) -> Outcome {
     Run::new(scenario).limits(LIMITS).run().expect("the node is registered")
@@ -15,10 +15,10 @@ fn run(scenario: &Scenario) -> Outcome {
 fn drawn(node: &str, runs: u64) -> impl Iterator<Item = Scenario> {
     (0..runs)
         .map(|index| run_seed(1, index))
-        .map(|seed| on(node, draw(seed).seeded(seaworthy::scenario::Seed(seed))))
+        .map(|seed| on(node, draw(seed).seeded(seaworthy_scenario::Seed(seed))))
 }
 
-fn my_raft() -> seaworthy::node::Implementation {
+fn my_raft() -> seaworthy_node::Implementation {
     raft::implementation("mine", "1", false)
 }
 
@@ -45,7 +45,7 @@ fn correct_nodes_pass_drawn_scenarios_with_the_same_result_twice() {
             assert_eq!(outcome.violations, [], "{node}, seed {}", scenario.seed);
             assert_eq!(run(&scenario), outcome);
             assert!(scenario.check().is_ok(), "{node}, seed {}", scenario.seed);
-            assert_eq!(seaworthy::skip_reason(&scenario, &super::node(node)), None);
+            assert_eq!(seaworthy_runner::skip_reason(&scenario, &super::node(node)), None);
         }
     }
 }
@@ -54,7 +54,7 @@ fn correct_nodes_pass_drawn_scenarios_with_the_same_result_twice() {
 #[test]
 #[ignore = "slow"]
 fn every_bug_around_a_node_is_found() {
-    for bug in seaworthy::node::Tampering::ALL {
+    for bug in seaworthy_node::Tampering::ALL {
         let node = if bug.needs().iter().all(|feature| super::node("small").has(*feature)) {
             "small"
         } else {

@@ -1,12 +1,12 @@
 //! The checks of service on other nodes: which of them run, and what they find.
 
 use crate::support::{play, scenario};
-use seaworthy::execute::{adapt, adapt_written};
-use seaworthy::node::{
+use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId,
     Start, register,
 };
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
+use seaworthy_runner::{adapt, adapt_written};
 
 /// The built-in node, with other options than those that it is given.
 struct OverLimitNode(Builtin);

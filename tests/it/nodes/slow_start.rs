@@ -4,7 +4,7 @@
 use super::on;
 use crate::support::scenario;
 use seaworthy::Run;
-use seaworthy::node::{
+use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Difference, Event, Feature, Host, Implementation, MessageFacts,
     Node, NodeId, Refusal, Start, register,
 };

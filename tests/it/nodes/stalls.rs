@@ -1,13 +1,13 @@
 //! Leaders that stall: until the next command, or after a long fault.
 
 use crate::support::{passes, play, scenario};
-use seaworthy::fuzz::{LIMITS, Strategy, draw_for, run_seed, within_model};
-use seaworthy::node::{
+use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_fuzz::{LIMITS, Strategy, draw_for, run_seed, within_model};
+use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, LocalTime, MessageFacts,
     Node, NodeId, Start, register,
 };
-use seaworthy::scenario::End;
-use seaworthy::{Outcome, Run, Scenario};
+use seaworthy_scenario::End;
 use std::collections::BTreeMap;
 
 type Message = <Builtin as Node>::Message;
@@ -153,7 +153,7 @@ fn a_leader_without_an_entry_of_its_term_need_not_commit_first() {
 fn shrinking_keeps_the_demand_only_if_the_failure_needs_it() {
     for (flaw, count, is_needed) in [(Flaw::Lazy, 1, true), (Flaw::FullWindow, 64, false)] {
         let failing = missed_commands(flaw, count, true);
-        let minimal = seaworthy::shrink::shrink(&failing, 1, LIMITS).unwrap().unwrap().scenario;
+        let minimal = seaworthy_failure::shrink::shrink(&failing, 1, LIMITS).unwrap().unwrap().scenario;
         assert_eq!(matches!(minimal.end, End::Live(live) if live.agree_first), is_needed, "{flaw:?}");
     }
 }

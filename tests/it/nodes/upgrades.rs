@@ -2,14 +2,14 @@
 
 use super::node;
 use crate::support::scenario;
-use seaworthy::execute::skip_reason;
-use seaworthy::fuzz::{LIMITS, Strategy, draw_for, run_seed};
-use seaworthy::node::{
+use seaworthy::{Outcome, Run};
+use seaworthy_fuzz::{LIMITS, Strategy, draw_for, run_seed};
+use seaworthy_node::{
     Builtin, BuiltinSettings, Convention, Declaration, Event, Host, Implementation, MessageFacts, Node,
     NodeId, Start, register,
 };
-use seaworthy::violation::Property;
-use seaworthy::{Outcome, Run};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::skip_reason;
 
 /// The built-in node, which stores the number of its format with every write.
 #[derive(Clone)]
@@ -93,7 +93,7 @@ fn versions_with_other_conventions_are_refused() {
 
 #[test]
 fn two_versions_have_only_their_common_features() {
-    use seaworthy::node::Feature::{PreVote, Snapshots, Transfer};
+    use seaworthy_node::Feature::{PreVote, Snapshots, Transfer};
     let with = |name, features: [_; 2]| {
         Implementation::new::<Versioned>(Declaration::new(name, "1").with_features(features), (1, true))
     };

@@ -4,7 +4,7 @@ use super::on;
 use core::cell::Cell;
 use core::fmt;
 use seaworthy::Scenario;
-use seaworthy::node::{
+use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Configuration, Declaration, EntryKind, Event, Feature, Host,
     Implementation, LogIndex, MessageFacts, Node, NodeId, Payload, ReadId, Report, Role, Start, Term,
     register,

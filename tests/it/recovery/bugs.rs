@@ -3,8 +3,8 @@
 use super::by_the_book::join;
 use super::{FORCE_BACKUP, PRODUCTION, RESTORE_ALL, SYNCED, WIPE, judged, outdated_backup, put, recorded};
 use seaworthy::Verdict;
-use seaworthy::record::Record;
-use seaworthy::violation::Property;
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Property;
 use test_host::bulk;
 
 const STALE_READ: &str = r#"{ "hold_applies": "f" },

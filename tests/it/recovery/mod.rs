@@ -6,11 +6,11 @@ mod by_the_book;
 mod replacements;
 
 use crate::support::{directory_with, fails, printed, scenario};
-use seaworthy::fuzz::Warnings;
-use seaworthy::oracles::Judge;
-use seaworthy::record::{Cause, Directive, Record};
-use seaworthy::violation::Property;
 use seaworthy::{Outcome, Run, Verdict};
+use seaworthy_checker::oracles::Judge;
+use seaworthy_outcome::Warnings;
+use seaworthy_record::record::{Cause, Directive, Record};
+use seaworthy_record::violation::Property;
 use sim_core::{Observer, Stamp};
 use test_host::bulk;
 

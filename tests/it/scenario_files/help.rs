@@ -1,7 +1,7 @@
 //! A line that an error says to write never changes a value.
 
 use super::{Site, sites};
-use seaworthy::scenario::Scenario;
+use seaworthy_scenario::Scenario;
 use serde_json::Value;
 
 /// Returns the line that the first error says to write.

@@ -5,7 +5,7 @@ mod schema;
 mod short_forms;
 
 use crate::support::example_scenarios;
-use seaworthy::scenario::Scenario;
+use seaworthy_scenario::Scenario;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -3,7 +3,7 @@
 use super::sites;
 use crate::support::{assert_current, program, text};
 use regex::Regex;
-use seaworthy::scenario::{Scenario, Spelling, document, schema};
+use seaworthy_scenario::{Scenario, Spelling, document, schema};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Mutex;

@@ -3,8 +3,8 @@
 use super::schema::matches_schema;
 use crate::support::{assert_current, directory_with, printed};
 use crate::tidy::texts;
-use seaworthy::fuzz::{Strategy, draw_by};
-use seaworthy::scenario::{Scenario, Step, schema, shortest};
+use seaworthy_fuzz::{Strategy, draw_by};
+use seaworthy_scenario::{Scenario, Step, schema, shortest};
 use serde_json::{Value, json};
 
 /// In each line, a step in its shortest form, and then in full.

@@ -2,7 +2,7 @@
 
 use super::Project;
 use seaworthy::WarningKind;
-use seaworthy::violation::Violation;
+use seaworthy_record::violation::Violation;
 use test_host::{assert_omits, needs};
 
 /// Asserts that a scenario fails twice in the same way, and passes with an entry for its signature.

@@ -3,7 +3,7 @@
 use super::Project;
 use crate::conclusions::Reports;
 use crate::support::{program, text};
-use seaworthy_checker::violation::Hindrance;
+use seaworthy_record::violation::Hindrance;
 use sim_core::ProcessId;
 use std::fs;
 use std::process::Stdio;

@@ -3,7 +3,7 @@
 use super::Project;
 use crate::facts::Document;
 use seaworthy::{Caveat, CaveatKind, WarningKind};
-use seaworthy_runner::Caveats;
+use seaworthy_outcome::Caveats;
 
 impl Project {
     /// Runs a command, which must end with `code`. Returns its JSON document.

@@ -161,8 +161,8 @@ fn a_flood_of_events_ends_the_run_in_one_step_or_in_many() {
 
 #[test]
 fn only_a_users_own_event_limit_replaces_that_for_floods() {
-    use seaworthy::scenario::Origin;
     use seaworthy::{Limits, Scenario};
+    use seaworthy_scenario::Origin;
 
     let chosen = |origin: Origin| {
         let mut scenario = Scenario::new("limited", 3);

@@ -3,7 +3,7 @@
 use super::Project;
 use crate::support::root;
 use seaworthy::WarningKind;
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 use test_host::needs;
 
 /// Keeps two messages across a restart, and ends while a connection holds one of them.

@@ -2,7 +2,7 @@
 
 use super::Project;
 use super::crashes::violations;
-use seaworthy::violation::Signature;
+use seaworthy_record::violation::Signature;
 use std::collections::BTreeSet;
 use test_host::needs;
 

@@ -2,8 +2,8 @@
 
 use super::Project;
 use crate::support::root;
-use seaworthy::fuzz::trials::InjectionPoints;
 use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_fuzz::trials::InjectionPoints;
 use test_host::{bulk, needs};
 
 /// Makes the store hold a lock file for a moment of each start, and assert that none is left. That comes

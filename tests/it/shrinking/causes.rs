@@ -2,11 +2,11 @@
 
 use super::{first_failure, shrunk};
 use crate::support::{example_scenarios, program, scenario, text};
-use seaworthy::execute::Run;
-use seaworthy::fuzz::LIMITS;
-use seaworthy::scenario::{Scenario, Step};
-use seaworthy::shrink::{Progress, shrink_with_progress};
-use seaworthy::violation::Violation;
+use seaworthy_failure::shrink::{Progress, shrink_with_progress};
+use seaworthy_fuzz::LIMITS;
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::Run;
+use seaworthy_scenario::{Scenario, Step};
 use std::sync::mpsc;
 use test_host::{assert_omits, bulk};
 

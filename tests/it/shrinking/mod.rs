@@ -4,12 +4,13 @@ mod causes;
 mod livelocks;
 
 use crate::support::example_scenarios;
-use seaworthy::capsule::{Answer, Capsule};
-use seaworthy::execute::{Limits, Manner, Nearest, Outcome, run, run_logged};
-use seaworthy::fuzz::{LIMITS, draw, run_seed};
-use seaworthy::scenario::{End, Expect, Live, Scenario, Step};
-use seaworthy::shrink::{REPLAYS_MAX, Shrunk, shrink};
-use seaworthy::violation::Property;
+use seaworthy_failure::capsule::{Answer, Capsule};
+use seaworthy_failure::shrink::{REPLAYS_MAX, Shrunk, shrink};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Property;
+use seaworthy_runner::{Limits, Manner, Nearest, run, run_logged};
+use seaworthy_scenario::{End, Expect, Live, Scenario, Step};
 use sim_core::Span;
 use std::ops::RangeBounds;
 
@@ -68,7 +69,7 @@ fn fails_like(scenario: &Scenario, result: &Shrunk) -> bool {
     manners.into_iter().any(|manner| {
         let (outcome, (), _) =
             run_logged(&scenario, scenario.seed.0, LIMITS, (), manner).expect("the build has the bug");
-        let same = |found: &seaworthy::violation::Violation| {
+        let same = |found: &seaworthy_record::violation::Violation| {
             found.property == expected.property && found.signature() == expected.signature()
         };
         outcome.violation().is_some_and(same)

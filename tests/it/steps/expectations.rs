@@ -1,8 +1,8 @@
 //! What a scenario expects of its calls and of its run, and which faults waive a part of that.
 
 use super::{passes, play, scenario};
-use seaworthy::execute::Verdict;
-use seaworthy::violation::Property;
+use seaworthy_outcome::Verdict;
+use seaworthy_record::violation::Property;
 
 const STOP: &str = r#""end": { "stop": "checked" }"#;
 

@@ -25,8 +25,8 @@ mod truth_table;
 mod waits;
 
 use crate::support::{fails, passes, play, scenario};
-use seaworthy::execute::Verdict;
-use seaworthy::scenario::Step;
+use seaworthy_outcome::Verdict;
+use seaworthy_scenario::Step;
 
 /// The verb of a step, and the fields of a scenario that fails without it.
 type Example = (&'static str, &'static str);

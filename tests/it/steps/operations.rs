@@ -3,7 +3,7 @@
 use super::{Example, assert_effects, fails, passes};
 use crate::support::always_passes;
 use seaworthy::Outcome;
-use seaworthy::violation::Property;
+use seaworthy_record::violation::Property;
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (

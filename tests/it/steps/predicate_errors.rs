@@ -2,10 +2,11 @@
 
 use crate::support::{directory_with, fails, passes, play, printed, scenario};
 use seaworthy::Run;
-use seaworthy::debug::{Debugger, Renderer, Reply};
-use seaworthy::execute::{IdleStep, Limits, Verdict};
-use seaworthy::scenario::{Predicate, Scenario, Step};
-use seaworthy::violation::RuleId;
+use seaworthy_debug::{Debugger, Renderer, Reply};
+use seaworthy_outcome::{IdleStep, Verdict};
+use seaworthy_record::violation::RuleId;
+use seaworthy_runner::Limits;
+use seaworthy_scenario::{Predicate, Scenario, Step};
 use sim_core::VirtualTime;
 
 const ON_MAJORITY: &str = r#"{ "committed": { "command": "x", "nodes": "majority" } }"#;
@@ -208,7 +209,8 @@ fn the_debugger_refuses_a_breakpoint_that_it_can_never_evaluate() {
 
 #[test]
 fn a_test_that_drives_a_cluster_gets_the_same_error() {
-    let mut recorder = seaworthy::execute::Recorder::start(Scenario::new("driven", 3)).expect("a cluster");
+    let mut recorder =
+        seaworthy_fuzz::stepwise::Recorder::start(Scenario::new("driven", 3)).expect("a cluster");
     let predicate = Predicate::from_json(ON_MAJORITY).expect("a predicate");
     for predicate in [predicate.clone(), predicate.negated()] {
         assert!(recorder.evaluator().evaluate(&predicate).is_err());

@@ -1,8 +1,8 @@
 //! Draws predicates and clusters: a predicate is true, false or an error, and the same in every step.
 
 use crate::support::{play, scenario};
-use seaworthy::scenario::Predicate;
-use seaworthy::violation::RuleId;
+use seaworthy_record::violation::RuleId;
+use seaworthy_scenario::Predicate;
 use sim_core::RandomStream;
 use std::collections::{BTreeMap, BTreeSet};
 use test_host::bulk;

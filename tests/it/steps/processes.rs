@@ -1,7 +1,7 @@
 //! Steps for processes, clocks and timers.
 
 use super::{Example, assert_effects, fails, passes, play, scenario};
-use seaworthy::execute::Verdict;
+use seaworthy_outcome::Verdict;
 
 pub(crate) const EXAMPLES: &[Example] = &[
     (
@@ -122,8 +122,7 @@ fn the_keep_option_of_a_crash_applies_only_to_that_crash() {
         let scenario = scenario(&crash_with(keep));
         (0..8)
             .filter(|seed| {
-                let run =
-                    seaworthy::execute::run(&scenario, *seed, seaworthy::execute::Limits::default(), ());
+                let run = seaworthy_runner::run(&scenario, *seed, seaworthy_runner::Limits::default(), ());
                 run.expect("no bug is named").0.verdict == Verdict::Passed
             })
             .count()

@@ -1,8 +1,8 @@
 //! Each predicate, with a case in which it holds and one in which it does not.
 
 use crate::support::{play, scenario};
-use seaworthy::scenario::{Predicate, Step};
-use seaworthy::violation::RuleId;
+use seaworthy_record::violation::RuleId;
+use seaworthy_scenario::{Predicate, Step};
 use std::collections::BTreeSet;
 
 /// After one command is committed, the first predicate of each pair holds, and the second does not.

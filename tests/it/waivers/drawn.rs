@@ -1,12 +1,13 @@
 //! Random scenarios with faults outside the fault model, on the correct node.
 
 use proptest::prelude::*;
-use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
-use seaworthy::parallel::{Flow, in_order};
-use seaworthy::record::{Directive, Hash64, MessageFacts, Note, Record};
-use seaworthy::scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
-use seaworthy::violation::{RuleId, Violation};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
+use seaworthy_failure::parallel::{Flow, in_order};
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_outcome::Warnings;
+use seaworthy_record::record::{Directive, Hash64, MessageFacts, Note, Record};
+use seaworthy_record::violation::{RuleId, Violation};
+use seaworthy_scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
 use test_host::bulk;
@@ -184,7 +185,7 @@ fn spelled_out(steps: &[Step]) -> Vec<Step> {
     let spell = |step: &Step| match step {
         Step::Reboot(nodes) if matches!(nodes.nodes, Target::Node(_) | Target::List(_) | Target::All) => {
             vec![
-                Step::Crash(seaworthy::scenario::Crash::of(nodes.nodes.clone())),
+                Step::Crash(seaworthy_scenario::Crash::of(nodes.nodes.clone())),
                 Step::Restart(nodes.clone()),
             ]
         }

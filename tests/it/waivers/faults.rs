@@ -1,9 +1,9 @@
 //! Faults outside Raft's model waive the properties that rely on the model.
 
 use crate::support::{passes, play, scenario};
-use seaworthy::execute::{Outcome, Verdict};
-use seaworthy::oracles::Judge;
-use seaworthy::violation::Property;
+use seaworthy_checker::oracles::Judge;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::violation::Property;
 
 const LIE: &str = r#"{ "lie_about_fsync": "f" }, { "propose": "x" }, { "sleep": "100ms" }, { "isolate": "l" }, { "crash": "f" },
     { "restart": "f" }, { "sleep": "2s" }"#;

@@ -3,9 +3,9 @@
 use super::server;
 use crate::inspecting::Shell;
 use crate::support::{assert_has, capsule, capsule_path, failure};
-use seaworthy::execute::Watcher;
 use seaworthy::prelude::*;
 use seaworthy::scenario::Seed;
+use seaworthy_runner::Watcher;
 use std::fs;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -3,9 +3,9 @@
 use super::server;
 use crate::support::{assert_has, capsule, found, runner};
 use seaworthy::Caveat;
-use seaworthy::execute::Watcher;
 use seaworthy::prelude::*;
 use seaworthy::scenario::{Step, document};
+use seaworthy_runner::Watcher;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};

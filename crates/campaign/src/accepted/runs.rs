@@ -4,12 +4,12 @@
 //! of it also occurs in runs that fail for another reason.
 
 use super::{Accepted, Finding, Pattern, Rate, signatures};
-use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::words::{counted, runs_and_trials};
-use seaworthy_runner::{Caveats, ExampleRun};
+use seaworthy_outcome::{Caveats, ExampleRun};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
 use serde_json::{Value, json};
 use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeMap;

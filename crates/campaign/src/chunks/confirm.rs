@@ -4,14 +4,15 @@ use super::{Search, UNPOISONED, Worker};
 use crate::clock::Clock;
 use crate::failure::finding_of;
 use crate::{DrawnRun, EndedRun, FrontEnd, NewFailure, Plan};
-use seaworthy_checker::violation::{Hindrance, Violation};
 use seaworthy_failure::campaign_results::{FailedRun, Message};
 use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Hindrance, Violation};
 use seaworthy_runner::internals::require_verdict;
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// Which run or trial of a campaign an outcome belongs to.

@@ -14,7 +14,8 @@ use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};
 use seaworthy_node::watchdog;
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario, Seed};
 
 /// A run that has ended, and is not confirmed yet.

@@ -7,12 +7,13 @@ use super::confirm::require_steady_host;
 use super::{Search, UNPOISONED};
 use crate::failure::{failed_run, finding_of};
 use crate::{Accepted, Examples};
-use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Message};
 use seaworthy_failure::determinism::failure_of;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Signature;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// A failed run that is not confirmed, and in no chunk.

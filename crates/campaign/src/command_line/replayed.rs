@@ -2,13 +2,14 @@
 
 use super::scenario_of;
 use crate::StopFlag;
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, FailedRun};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::{Limits, Outcome};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
 
 /// A failure of a campaign that was made again.

@@ -5,15 +5,16 @@ use crate::start::StartCheck;
 use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure};
 use core::ops::Range;
 use indexmap::IndexMap;
-use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
+use seaworthy_outcome::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Verdict};
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
+use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Unavailable, Verdict};
 use sim_core::Digest;
 
 /// At most this many failed runs are reported in full.

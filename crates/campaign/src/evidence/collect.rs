@@ -2,14 +2,15 @@
 
 use super::event::{Event, EventFinder};
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
-use seaworthy_checker::violation::{RuleId, Violation};
 use seaworthy_failure::campaign_results::{Evidence, EvidenceKind};
 use seaworthy_failure::determinism;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_node::{Program, Setting};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
+use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_runner::internals::{is_flow, require_verdict};
-use seaworthy_runner::{Done, Limits, Outcome, Unavailable, build};
+use seaworthy_runner::{Done, Limits, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@
 //! log.
 
 use seaworthy_checker::cluster_state::{ClusterState, LogState};
-use seaworthy_checker::record::{MessageFacts, Record};
+use seaworthy_record::record::{MessageFacts, Record};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 
 use super::conflicts::Conflicts;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Members, MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
+use seaworthy_record::record::{Members, MessageFacts, Note, ProgramNote, ReadKind, Record, Refusal, Role};
 use sim_core::record::MarkKind;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,7 +3,7 @@
 use super::event::{Event, EventFinder};
 use super::{Demands, EvidenceKind, without_numbers};
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{Hash64, Members, Note, ReadKind, Record, Role, SnapshotFacts};
+use seaworthy_record::record::{Hash64, Members, Note, ReadKind, Record, Role, SnapshotFacts};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Span, Stamp, VirtualTime};
 

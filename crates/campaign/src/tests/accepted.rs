@@ -5,9 +5,9 @@ use super::stored::{
 };
 use crate::accepted::{Finding, Pattern};
 use crate::{Accepted, AcceptedRuns, Rate};
-use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, Chunk, Evidence, FailedRun, Trials};
 use seaworthy_fuzz::Strategy;
+use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 

@@ -1,16 +1,16 @@
 //! An engine that behaves like the native one, without any program. Its store is in the run state.
 
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Action, Bytes, FileAction, FileOperation, Hash64, ProgramNote};
 use seaworthy_node::{ClientOperation, Setting, TimeoutRange};
-use seaworthy_program::{Death, Thread};
+use seaworthy_outcome::{LoadedFile, SystemCall};
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{Action, Bytes, FileAction, FileOperation, Hash64, ProgramNote};
 use seaworthy_runner::adapter::program::{ClientStatus, ForeignProcess, Fx, Notebook, beyond_limit, page};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
-use seaworthy_runner::{LoadedFile, SystemCall};
 use seaworthy_server::{
     Caller, ClientDescription, ClientOutput, Engine, Job, Launch, NoDescription, Reply, Served, Server,
     ServerNode,
 };
+use sim_core::program::{Death, Thread};
 use sim_core::tcp::{Event, SocketId};
 use sim_core::{DiskError, Span, WriteId};
 use std::collections::BTreeMap;

@@ -8,10 +8,10 @@ use crate::chunks::{self, Collector, Piece, Worker};
 use crate::tests::front_ends::Listener;
 use crate::trial_runner::TrialRunner;
 use crate::{Accepted, Watch};
-use seaworthy_checker::violation::Hindrance;
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk, EvidenceKind, OverlongRun};
 use seaworthy_failure::parallel::{Flow, Series, Unwanted};
 use seaworthy_fuzz::Scope;
+use seaworthy_record::violation::Hindrance;
 use seaworthy_scenario::Seed;
 
 const LOSS: &str = "the first run violates linearizability: ";

@@ -34,7 +34,8 @@ use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_node::Declaration;
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Watcher};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, Run, Unavailable, Watcher};
 use seaworthy_scenario::Scenario;
 use std::sync::{Arc, Mutex};
 

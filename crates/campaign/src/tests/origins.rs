@@ -3,11 +3,12 @@
 use super::engine::Fake;
 use super::{IDLE, RESTART, run, scenario};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{Directive, NodeRules, Recognition, Record};
-use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::report::verdict_lines;
-use seaworthy_runner::{Limits, Run, Verdict};
+use seaworthy_outcome::Verdict;
+use seaworthy_record::record::{Directive, NodeRules, Recognition, Record};
+use seaworthy_record::violation::{Facts, Hindrance, Property, Violation};
+use seaworthy_runner::{Limits, Run};
 use seaworthy_scenario::{Origin, Scenario};
 use sim_core::{Observer as _, ProcessId, Stamp, VirtualTime};
 

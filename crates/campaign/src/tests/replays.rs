@@ -6,7 +6,8 @@ use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::determinism::needs_replay;
 use seaworthy_failure::report::verdict_lines;
 use seaworthy_failure::shrink::shrink;
-use seaworthy_runner::{CaveatKind, Caveats, Limits, Outcome};
+use seaworthy_outcome::{CaveatKind, Caveats, Outcome};
+use seaworthy_runner::Limits;
 
 #[track_caller]
 fn assert_names_the_call(error: &impl ToString) {

@@ -7,7 +7,7 @@ use core::num::NonZeroU8;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, Chunk, EvidenceKind, FailedRun};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Strategy;
-use seaworthy_runner::IdleSteps;
+use seaworthy_outcome::IdleSteps;
 use seaworthy_scenario::Seed;
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -9,7 +9,8 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
-use seaworthy_runner::{Limits, Outcome, Unavailable, Verdict};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 use std::sync::atomic::{AtomicU64, Ordering};
 

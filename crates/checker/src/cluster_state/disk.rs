@@ -3,7 +3,7 @@
 //! Owns the order in which writes take effect. Must not know why a node writes.
 
 use super::{DiskState, LogCell, LogState};
-use crate::record::{Hash64, SnapshotFacts};
+use seaworthy_record::record::{Hash64, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -16,11 +16,8 @@ pub use disk::Finding;
 pub use node::NodeState;
 pub use seaworthy_record::raft::{Difference, Differences, DiskState, LogCell, LogState};
 
-#[doc(hidden)]
-pub use crate::compat::cluster_state::{DurableMirror, LogMirror, Mirror, NodeMirror};
-
-use crate::record::{Directive, Members, Note, Recognition, Record, Role};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::record::{Directive, Members, Note, Recognition, Record, Role};
 use sim_core::small_map::SmallMap;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::sync::Arc;

@@ -7,8 +7,8 @@
 
 use super::disk::{Finding, FoundState, PendingWrites, Survival};
 use super::{Differences, DiskState, LogState};
-use crate::inference::Known;
-use crate::record::{Hash64, Members, Note, ProgramNote, Role, SnapshotFacts};
+use seaworthy_record::inference::Known;
+use seaworthy_record::record::{Hash64, Members, Note, ProgramNote, Role, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::sync::Arc;
 

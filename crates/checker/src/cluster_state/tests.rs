@@ -2,7 +2,7 @@
 
 use crate::cluster_state::{ClusterState, Finding};
 use crate::oracles::testing::{Run, accepted, heartbeat, run};
-use crate::record::{Hash64, Members, Note, Record, Role, SnapshotFacts};
+use seaworthy_record::record::{Hash64, Members, Note, Record, Role, SnapshotFacts};
 use sim_core::{ProcessId, Stamp, VirtualTime, WriteId};
 
 fn terms(log: &crate::cluster_state::LogState) -> Vec<u64> {

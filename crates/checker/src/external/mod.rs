@@ -18,6 +18,3 @@ pub use seaworthy_import::events::{
 pub use seaworthy_import::test_logs as import;
 pub use undeclared::Undeclared;
 pub use verdict::{Cause, Judged, judge, judge_while_reading};
-
-#[doc(hidden)]
-pub use crate::compat::external::{Reign, Reigns};

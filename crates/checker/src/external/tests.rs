@@ -1,7 +1,7 @@
 //! Checks events files, and what the converter concludes from them.
 
 use super::*;
-use crate::violation::Property;
+use seaworthy_record::violation::Property;
 
 /// Checks a file with the nodes `a`, `b` and `c` that records these kinds of event. A line has the node, the
 /// event and its other fields: `a append "index":1`.

@@ -9,10 +9,10 @@ use crate::external::{
     Checked, Event, EventError, EventKind, EventReader, Events, Header, How, Leaders, What, inert_name,
 };
 use crate::oracles::Converter;
-use crate::record::{MessageFacts, Note};
-use crate::violation::{Remarks, Violation};
 use seaworthy_import::events::coverage;
 use seaworthy_import::events::initial_state::{InitialDisks, disk_without_log, has_log};
+use seaworthy_record::record::{MessageFacts, Note};
+use seaworthy_record::violation::{Remarks, Violation};
 use sim_core::{Observer, VirtualTime};
 use std::io::BufRead;
 

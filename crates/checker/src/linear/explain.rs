@@ -3,7 +3,7 @@
 use crate::linear::part::Item;
 use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Value};
 use seaworthy_import::history::{asked, held};
-use seaworthy_text::{pad, time, width};
+use seaworthy_record::text::{pad, time, width};
 use sim_core::VirtualTime;
 use sim_core::order::sort;
 use sim_core::small_map::SmallMap;

@@ -4,11 +4,11 @@
 use super::random_history::plans;
 use super::testing::SAFETY;
 use super::{Judge, reference};
-use crate::record::{Note, Record, Role};
-use crate::violation::Property;
 use proptest::prelude::*;
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::{RngSeed, TestRunner};
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::Property;
 use sim_core::{Observer as _, Stamp};
 
 /// Returns the record of the first violation of each property, as the judge reports it.

@@ -8,8 +8,8 @@
 //!
 //! Cost: O(log n) for each call.
 
-use crate::record::{Action, Call, Hash64, Outcome, Return};
-use crate::violation::Facts;
+use seaworthy_record::record::{Action, Call, Hash64, Outcome, Return};
+use seaworthy_record::violation::Facts;
 use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -138,7 +138,7 @@ impl CallOrder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::ReadKind;
+    use seaworthy_record::record::ReadKind;
 
     /// Checks a history. `ac` and `aq` begin a command and a query of client `a`; `a2` answers it after two
     /// commands. `as` sends it, `ae` executes it, `ar` refuses it, `a?` gives it up, and `ad` answers it as

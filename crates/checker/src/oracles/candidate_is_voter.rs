@@ -12,8 +12,8 @@
 //! Cost: one comparison per role change, and a search in the configuration per election.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record, Role};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CandidateIsVoter`].
@@ -67,7 +67,7 @@ impl Oracle for CandidateIsVoter {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run, voters};
-    use crate::violation::Property::CandidateIsVoter;
+    use seaworthy_record::violation::Property::CandidateIsVoter;
 
     /// 0 leads the voters 0, 1 and 2 in term 1 and has committed an entry. 3 has no vote.
     fn ready() -> Run {

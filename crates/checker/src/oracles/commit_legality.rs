@@ -21,8 +21,8 @@
 
 use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{LogState, NodeState};
-use crate::record::{Hash64, Note, Record};
-use crate::violation::{Facts, Mismatch, Property, Quorum};
+use seaworthy_record::record::{Hash64, Note, Record};
+use seaworthy_record::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitLegality`].
@@ -208,8 +208,8 @@ impl Breach {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, compacted, entry, joint, run, voters};
-    use crate::record::Members;
-    use crate::violation::Property::CommitLegality;
+    use seaworthy_record::record::Members;
+    use seaworthy_record::violation::Property::CommitLegality;
     use sim_core::ProcessId;
 
     /// 0 leads five nodes in term 1 with one entry. 1 has the entry on disk, 2 in memory.

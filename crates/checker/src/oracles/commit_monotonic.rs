@@ -7,8 +7,8 @@
 //! Cost: one comparison per `Commit`.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::CommitMonotonic`].
@@ -43,7 +43,7 @@ impl Oracle for CommitMonotonic {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run};
-    use crate::violation::Property::CommitMonotonic;
+    use seaworthy_record::violation::Property::CommitMonotonic;
 
     fn two_committed() -> Run {
         let run = run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").replicate(0, 1, 2);

@@ -9,7 +9,7 @@
 
 use super::log_window::LogWindow;
 use crate::cluster_state::{LogCell, LogState, NodeState};
-use crate::record::{Effect, Hash64, Members, SnapshotFacts};
+use seaworthy_record::record::{Effect, Hash64, Members, SnapshotFacts};
 use sim_core::ProcessId;
 use std::sync::Arc;
 

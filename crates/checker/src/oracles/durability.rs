@@ -28,8 +28,8 @@
 
 use super::{Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{DiskState, Finding, LogState};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Mismatch, Property, Quorum};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Mismatch, Property, Quorum};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
@@ -252,9 +252,9 @@ impl Durability {
 mod tests {
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, run, voters};
-    use crate::record::{Hash64, MessageFacts, Note, Record};
-    use crate::violation::Facts;
-    use crate::violation::Property::Durability;
+    use seaworthy_record::record::{Hash64, MessageFacts, Note, Record};
+    use seaworthy_record::violation::Facts;
+    use seaworthy_record::violation::Property::Durability;
     use sim_core::{Observer as _, ProcessId};
 
     /// 0 leads term 1 with two entries, which 1 has too. The first is committed.

@@ -24,8 +24,8 @@
 
 use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, NodeState};
-use crate::record::{MessageFacts, Note, Record, Role};
-use crate::violation::{DiskVote, Facts, Property};
+use seaworthy_record::record::{MessageFacts, Note, Record, Role};
+use seaworthy_record::violation::{DiskVote, Facts, Property};
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::DurableVote`].
@@ -265,8 +265,8 @@ mod tests {
     use crate::cluster_state::Differences;
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, grant, request_vote, run};
-    use crate::record::{Record, Role};
-    use crate::violation::Property::DurableVote;
+    use seaworthy_record::record::{Record, Role};
+    use seaworthy_record::violation::Property::DurableVote;
     use sim_core::{Observer, ProcessId};
 
     #[test]

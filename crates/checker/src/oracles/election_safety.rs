@@ -18,9 +18,9 @@
 
 use super::{Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::{ClusterState, NodeState};
-use crate::record::{Members, Note, Record, Role};
-use crate::violation::{Facts, Property, Quorum, SecondLeader};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::record::{Members, Note, Record, Role};
+use seaworthy_record::violation::{Facts, Property, Quorum, SecondLeader};
 use sim_core::small_map::SmallMap;
 use sim_core::{Interest, ProcessId, RecordKind, Stamp, VirtualTime};
 
@@ -229,9 +229,9 @@ mod tests {
     use super::ElectionSafety as Oracle;
     use crate::oracles::testing::{joint, run};
     use crate::oracles::{Oracle as _, Seen, Violations};
-    use crate::record::Role::Leader;
-    use crate::record::{Hash64, Members};
-    use crate::violation::Property::ElectionSafety;
+    use seaworthy_record::record::Role::Leader;
+    use seaworthy_record::record::{Hash64, Members};
+    use seaworthy_record::violation::Property::ElectionSafety;
     use sim_core::ProcessId;
 
     #[test]

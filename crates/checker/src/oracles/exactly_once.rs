@@ -14,8 +14,8 @@
 //! commands above the floor are remembered, and the last 8,192 below it.
 
 use super::{Check, Moment, Oracle, Seen, Violations};
-use crate::record::{Effect, Hash64, Note, Record};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Effect, Hash64, Note, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -98,8 +98,8 @@ impl Oracle for ExactlyOnce {
 mod tests {
     use super::ExactlyOnce as Oracle;
     use crate::oracles::testing::{Run, compacted, run};
-    use crate::record::{Effect, Hash64};
-    use crate::violation::Property::ExactlyOnce;
+    use seaworthy_record::record::{Effect, Hash64};
+    use seaworthy_record::violation::Property::ExactlyOnce;
 
     /// 0 and 1 know that a, b and a second a are committed.
     fn retried() -> Run {

@@ -11,10 +11,11 @@
 //! A response counts from the moment it is sent, even if it never arrives, so every doubt favours the leader.
 //! Only the leader of the latest term that a follower has been sent, or has answered in, is checked.
 
-use super::{MessageLimits, SendLimits, Violations};
+use super::Violations;
 use crate::cluster_state::ClusterState;
-use crate::record::MessageFacts;
-use crate::violation::{Data, Facts, Limit, Property};
+use seaworthy_record::raft::{MessageLimits, SendLimits};
+use seaworthy_record::record::MessageFacts;
+use seaworthy_record::violation::{Data, Facts, Limit, Property};
 use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
 use std::collections::VecDeque;
 

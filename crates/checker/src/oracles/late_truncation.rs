@@ -4,7 +4,7 @@
 //! log is inferred from its writes, the cluster state still has these entries.
 
 use super::Seen;
-use crate::record::Members;
+use seaworthy_record::record::Members;
 use sim_core::ProcessId;
 
 /// Returns whether a leader may have made a node drop its entry at `index`: another node led a term after

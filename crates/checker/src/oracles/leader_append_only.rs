@@ -12,8 +12,8 @@
 //! Cost: two comparisons per `Truncate` and `Append`.
 
 use super::{Moment, Oracle, Seen, Violations, late_truncation};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, LogChange, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, LogChange, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::LeaderAppendOnly`].
@@ -62,8 +62,8 @@ impl Oracle for LeaderAppendOnly {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run, voters};
-    use crate::record::{Hash64, Role, SnapshotFacts};
-    use crate::violation::Property::LeaderAppendOnly;
+    use seaworthy_record::record::{Hash64, Role, SnapshotFacts};
+    use seaworthy_record::violation::Property::LeaderAppendOnly;
 
     fn leader_with_two_entries() -> Run {
         run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").holds()

@@ -12,8 +12,8 @@
 //! Cost: one hash comparison per election.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record, Role};
-use crate::violation::{Facts, Mismatch, Property};
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::LeaderCompleteness`].
@@ -55,8 +55,8 @@ impl Oracle for LeaderCompleteness {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, compacted, run};
-    use crate::record::Role::Leader;
-    use crate::violation::Property::LeaderCompleteness;
+    use seaworthy_record::record::Role::Leader;
+    use seaworthy_record::violation::Property::LeaderCompleteness;
 
     /// 0 has committed one entry in term 1, which 1 has too. 0 also has a second entry that is not committed.
     fn one_committed() -> Run {

@@ -24,9 +24,9 @@ use super::call_order::CallOrder;
 use super::service_calls::ServiceCalls;
 use crate::cluster_state::ClusterKind;
 use crate::linear::{self, BUDGET_DEFAULT, History, Model, ServiceCall, Verdict, check_with_certificate};
-use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
-use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::Stamp;
 use sim_core::order::map_of;
 use sim_core::small_map::SmallSet;
@@ -300,7 +300,7 @@ impl Linearizability {
 mod tests {
     use super::*;
     use crate::oracles::testing::{Run, command, run};
-    use crate::record::{Call, Return};
+    use seaworthy_record::record::{Call, Return};
 
     fn bytes(text: &str) -> Bytes {
         Bytes(text.as_bytes().into())
@@ -341,7 +341,9 @@ mod tests {
     fn concludes(run: &Run) -> Option<(String, Option<String>)> {
         let mut judge = run.judge();
         judge.conclude(run.history.last().unwrap().0);
-        let found = |violation: &crate::violation::Violation| violation.property == Property::Linearizability;
+        let found = |violation: &seaworthy_record::violation::Violation| {
+            violation.property == Property::Linearizability
+        };
         let violation = judge.violations().iter().find(|violation| found(violation)).cloned();
         violation.map(|violation| (violation.what, violation.cause))
     }

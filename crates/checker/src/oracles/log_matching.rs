@@ -20,8 +20,8 @@
 use super::log_window::LogWindow;
 use super::{Check, Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{ClusterState, LogCell, NodeState};
-use crate::record::{Hash64, Note, Record, Role};
-use crate::violation::{Facts, Mismatch, Property};
+use seaworthy_record::record::{Hash64, Note, Record, Role};
+use seaworthy_record::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::BTreeMap;
 
@@ -246,8 +246,8 @@ mod tests {
     use super::{FirstSeen, LogMatching as Oracle};
     use crate::oracles::testing::{Run, command, compacted, entry, run, voters};
     use crate::oracles::{Oracle as _, Seen, Violations};
-    use crate::record::{Hash64, Role, SnapshotFacts};
-    use crate::violation::Property::LogMatching;
+    use seaworthy_record::record::{Hash64, Role, SnapshotFacts};
+    use seaworthy_record::violation::Property::LogMatching;
     use sim_core::ProcessId;
 
     /// 0 leads term 1 with two entries, which 1 has too.

@@ -18,7 +18,7 @@
 //! state machine; and the events that rebuild a node that cannot be cloned.
 //!
 //! **Notes.** A correct Raft may break some rules, always or in one case
-//! ([`Necessity`](crate::violation::Necessity)). For a lenient node that is a note. An oracle reports it like
+//! ([`Necessity`](seaworthy_record::violation::Necessity)). For a lenient node that is a note. An oracle reports it like
 //! a violation, and then goes on with its other rules.
 //!
 //! **What no oracle asserts**, because Raft does not guarantee it:
@@ -92,18 +92,15 @@ pub use committed_log::{Applied, Committed, CommittedLog};
 pub(crate) use judge::Converter;
 pub use judge::{Judge, LostEntry};
 pub use linearizability::Linearizability;
-pub use seaworthy_record::raft::{MessageLimits, Protocol, SendLimits, Shown, WithoutQuorum};
-pub use seaworthy_record::{Lack, Needs, Reports};
 pub use violations::Violations;
 
-#[doc(hidden)]
-pub use crate::compat::oracles::{Canon, Found, audit};
 #[doc(hidden)]
 pub use seaworthy_record::reference;
 
 use crate::cluster_state::ClusterState;
-use crate::record::Record;
-use crate::violation::Property;
+use seaworthy_record::Needs;
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Property;
 use sim_core::{Interest, Stamp};
 use violations::Check;
 /// The table of oracles: each property with its module, in the order of [`Property::ALL`].

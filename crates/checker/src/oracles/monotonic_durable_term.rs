@@ -11,8 +11,8 @@
 
 use super::durable_vote::may_move;
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MonotonicDurableTerm`].
@@ -75,7 +75,7 @@ impl Oracle for MonotonicDurableTerm {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run};
-    use crate::violation::Property::MonotonicDurableTerm;
+    use seaworthy_record::violation::Property::MonotonicDurableTerm;
     use sim_core::ProcessId;
 
     /// The disk of 1 holds term 2 and a vote for 0.

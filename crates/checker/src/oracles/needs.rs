@@ -1,8 +1,9 @@
 //! Tests of what nodes must report for each oracle.
 
-use crate::oracles::{Judge, Reports};
-use crate::violation::Property;
+use crate::oracles::Judge;
+use seaworthy_record::Reports;
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::violation::Property;
 
 #[test]
 fn every_oracle_declares_what_it_needs() {

@@ -10,8 +10,8 @@
 //! Cost: nothing until a process starts or panics.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::Record;
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::NoPanic`].
@@ -40,7 +40,7 @@ impl Oracle for NoPanic {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::run;
-    use crate::violation::Property::NoPanic;
+    use seaworthy_record::violation::Property::NoPanic;
 
     #[test]
     fn crashes_are_allowed() {

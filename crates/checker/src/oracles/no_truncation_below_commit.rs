@@ -14,8 +14,8 @@
 //! Cost: one comparison per `Truncate` and `Append`.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::NoTruncationBelowCommit`].
@@ -67,7 +67,7 @@ impl Oracle for NoTruncationBelowCommit {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run};
-    use crate::violation::Property::NoTruncationBelowCommit;
+    use seaworthy_record::violation::Property::NoTruncationBelowCommit;
 
     /// 1 has three entries from 0, and knows that one of them is committed.
     fn one_of_three() -> Run {

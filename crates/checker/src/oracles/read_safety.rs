@@ -15,8 +15,8 @@
 //! Cost: 16 bytes for each of the last 1,024 pending reads of a node.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, ReadKind, Record};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Note, ReadKind, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 use std::collections::VecDeque;
 
@@ -96,8 +96,8 @@ impl Oracle for ReadSafety {
 mod tests {
     use super::ReadSafety as Oracle;
     use crate::oracles::testing::{Run, run};
-    use crate::record::{Note, ReadKind};
-    use crate::violation::Property::ReadSafety;
+    use seaworthy_record::record::{Note, ReadKind};
+    use seaworthy_record::violation::Property::ReadSafety;
 
     /// 0 has committed the first of two entries.
     fn one_committed() -> Run {

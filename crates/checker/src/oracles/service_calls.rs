@@ -6,7 +6,7 @@
 //! [`check_service`]: crate::linear::check_service
 
 use crate::linear::ServiceCall;
-use crate::record::{Action, Call, Outcome, Return};
+use seaworthy_record::record::{Action, Call, Outcome, Return};
 use sim_core::small_map::SmallMap;
 
 /// The calls that were not refused.

@@ -15,8 +15,8 @@
 //! Cost: a few comparisons per snapshot.
 
 use super::{Applied, Check, Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record, SnapshotFacts};
-use crate::violation::{Facts, Mismatch, Property, SnapshotSource};
+use seaworthy_record::record::{Note, Record, SnapshotFacts};
+use seaworthy_record::violation::{Facts, Mismatch, Property, SnapshotSource};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::SnapshotConsistency`].
@@ -82,8 +82,8 @@ impl Oracle for SnapshotConsistency {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, joint, run, voters};
-    use crate::record::{Hash64, Note, SnapshotFacts};
-    use crate::violation::Property::SnapshotConsistency;
+    use seaworthy_record::record::{Hash64, Note, SnapshotFacts};
+    use seaworthy_record::violation::Property::SnapshotConsistency;
 
     /// 0 leads term 1. It has committed and applied two entries, and covered them by a snapshot.
     fn covered() -> Run {

@@ -15,8 +15,8 @@
 //! The committed log holds the states, and forgets those below the floor.
 
 use super::{Moment, Oracle, Seen, Violations};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Mismatch, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Mismatch, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateMachineSafety`].
@@ -78,7 +78,7 @@ impl Oracle for StateMachineSafety {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, compacted, entry, run};
-    use crate::violation::Property::StateMachineSafety;
+    use seaworthy_record::violation::Property::StateMachineSafety;
 
     /// 0 and 1 know that two entries are committed.
     fn two_committed() -> Run {

@@ -18,8 +18,8 @@
 
 use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::{DiskState, NodeState};
-use crate::record::{Note, Record};
-use crate::violation::{Facts, Mark, Property};
+use seaworthy_record::record::{Note, Record};
+use seaworthy_record::violation::{Facts, Mark, Property};
 use sim_core::{Interest, RecordKind, Stamp};
 
 /// The oracle for [`Property::StateOrder`].
@@ -106,8 +106,8 @@ impl Oracle for StateOrder {
 #[cfg(test)]
 mod tests {
     use crate::oracles::testing::{Run, run};
-    use crate::record::SnapshotFacts;
-    use crate::violation::Property::StateOrder;
+    use seaworthy_record::record::SnapshotFacts;
+    use seaworthy_record::violation::Property::StateOrder;
 
     /// 0 has three entries.
     /// Two of them are committed, applied and covered by a snapshot, which is not durable yet.

@@ -11,8 +11,8 @@
 //!
 //! The broken rules of steps are kept apart: see [`Violations::defer`].
 
-use crate::violation::{Facts, Necessity, Property, RuleId, Violation};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::violation::{Facts, Necessity, Property, RuleId, Violation};
 use sim_core::{ProcessId, Stamp};
 
 /// The result of one check. The facts are boxed, so that a check that passes returns one word.

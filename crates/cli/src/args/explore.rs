@@ -4,7 +4,7 @@ use super::{Format, Jobs};
 use crate::args::SubjectArgs;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, value_parser};
-use seaworthy_operate::explore::Variation;
+use seaworthy_fuzz::stepwise::explore::Variation;
 use sim_core::Span;
 use std::path::PathBuf;
 

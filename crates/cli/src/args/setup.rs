@@ -4,7 +4,7 @@ use crate::args::{Format, NodeArgs};
 use crate::node_check;
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
-use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::did_you_mean;
 use std::path::PathBuf;
 
 #[derive(Args, Debug)]

@@ -1,8 +1,8 @@
 //! The report on the functions of a native server.
 
 use core::cmp::Reverse;
+use seaworthy_record::text::escaped;
 use seaworthy_server::coverage::{Inlining, SourceFunction};
-use seaworthy_text::escaped;
 use std::collections::BTreeMap;
 use std::fmt::Write;
 

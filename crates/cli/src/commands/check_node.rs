@@ -13,8 +13,8 @@ use crate::{Exit, Failure};
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::counted;
 use seaworthy_node::BUILTIN;
+use seaworthy_record::text::escaped;
 use seaworthy_runner::build::named_implementation;
-use seaworthy_text::escaped;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

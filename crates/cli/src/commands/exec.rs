@@ -8,9 +8,9 @@ use crate::reports::strace;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use core::ops::ControlFlow;
-use seaworthy_checker::record::Thread;
+use seaworthy_record::record::Thread;
+use seaworthy_record::text::escaped;
 use seaworthy_server::exec::{Ending, Finished, Invocation, Printed};
-use seaworthy_text::escaped;
 use std::io::{self, Write};
 
 /// The status that a shell reports for SIGPIPE.

@@ -9,7 +9,6 @@ use crate::input::subject::{compare_with_capsule, no_violation, seed_in};
 use crate::reports::impact::broken_rule;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::capsule::{Capsule, MinimalReproduction};
 use seaworthy_failure::point_of_no_return::{
     PointOfNoReturn, is_by_hand, point_of_no_return, point_of_no_return_by_hand, quick_point_of_no_return,
@@ -20,10 +19,11 @@ use seaworthy_failure::report::page;
 use seaworthy_failure::report::{self, Conditions, Replay, title};
 use seaworthy_failure::shrink::DiskTrial;
 use seaworthy_failure::words::{counted, full_seed_of, shown};
-use seaworthy_fuzz::some_names;
-use seaworthy_runner::{Outcome, Unavailable, Verdict};
+use seaworthy_outcome::{Outcome, Verdict, some_names};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::Unavailable;
 use seaworthy_scenario::{Scenario, Seed};
-use seaworthy_text::escaped;
 use seaworthy_view::{ExplainOptions, ExplainedEvent, Explanation};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};

@@ -12,11 +12,11 @@ use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::{counted, grouped, shown};
-use seaworthy_operate::explore::{
+use seaworthy_fuzz::stepwise::explore::{
     Bounds, Course, Ending, Exploration, Finding, Spread, Start, Variation, search,
 };
+use seaworthy_record::text::{escaped, time};
 use seaworthy_scenario::{Scenario, Seed};
-use seaworthy_text::{escaped, time};
 use serde_json::{Value, json};
 use sim_core::VirtualTime;
 use std::path::PathBuf;

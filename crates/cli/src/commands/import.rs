@@ -7,7 +7,7 @@ use crate::{Exit, Failure};
 use seaworthy_checker::external::import::Imported;
 use seaworthy_checker::external::{self, Events};
 use seaworthy_failure::words::counted;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use std::io::{BufWriter, Write};
 
 pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure> {

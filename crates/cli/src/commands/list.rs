@@ -6,8 +6,8 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use indexmap::IndexMap;
 use seaworthy_failure::words::{counted, shown};
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::{Expect, Scenario};
-use seaworthy_text::escaped;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 

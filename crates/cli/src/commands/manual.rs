@@ -4,8 +4,8 @@ use crate::bundle::{Bundle, Page};
 use crate::edition::quoted_program;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::escaped;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::escaped;
 
 /// Old page names, and the pages that replace them.
 const MOVED: [(&str, &str); 48] = [

@@ -35,9 +35,9 @@ mod listing {
     use seaworthy_failure::report::SCHEMA_VERSION;
     use seaworthy_failure::words::counted;
     use seaworthy_node::Declaration;
+    use seaworthy_record::text::escaped;
     use seaworthy_runner::adapter::Mutation;
     use seaworthy_scenario::Scenario;
-    use seaworthy_text::escaped;
     use serde_json::{Value, json};
 
     /// A bug that fits a node.

@@ -9,7 +9,7 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::quoted;
 use seaworthy_node::{Declaration, Difference, Feature, NodeRole};
-use seaworthy_text::{escaped, wrap};
+use seaworthy_record::text::{escaped, wrap};
 
 /// Returns what `nodes` says about a node besides its features, each text with its label.
 fn declared_rows(node: &Declaration) -> Vec<(&'static str, String)> {

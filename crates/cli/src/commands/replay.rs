@@ -22,10 +22,10 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{ReplayError, Subject};
 use seaworthy_failure::report;
 use seaworthy_failure::words::{full_seed_of, shown};
+use seaworthy_outcome::{IdleReason, IdleStep, Outcome};
+use seaworthy_record::text::{escaped, time};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{IdleReason, IdleStep, Outcome};
 use seaworthy_scenario::{Expect, Origin, Scenario, Seed};
-use seaworthy_text::{escaped, time};
 use serde_json::json;
 use std::path::Path;
 

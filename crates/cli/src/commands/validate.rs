@@ -9,9 +9,9 @@ use crate::input::files::{find, read_with_text};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::words::shown;
-use seaworthy_runner::{AlwaysIdle, IdleStep};
+use seaworthy_outcome::{AlwaysIdle, IdleStep};
+use seaworthy_record::text::{escaped, short};
 use seaworthy_scenario::{Scenario, Spelling};
-use seaworthy_text::{escaped, short};
 
 /// The most steps of one file that get a line each.
 const LINES_MAX: usize = 100;

@@ -3,8 +3,8 @@
 use super::Warning;
 use seaworthy_failure::report::{clipped, is_warning_of_runs};
 use seaworthy_failure::words::counted;
-use seaworthy_runner::{CaveatKind, Caveats, ServerWarning, WarningKind};
-use seaworthy_text::escaped;
+use seaworthy_outcome::{CaveatKind, Caveats, ServerWarning, WarningKind};
+use seaworthy_record::text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The affected files, for each kind of warning and for each suspicious server warning.

@@ -4,7 +4,7 @@ use super::overview::WarningOverview;
 use super::{Conclusion, Verdict, Warning};
 use crate::Exit;
 use seaworthy_campaign::{AcceptedRuns, Sweep};
-use seaworthy_runner::{Activity, CaveatKind};
+use seaworthy_outcome::{Activity, CaveatKind};
 use seaworthy_scenario::Expect;
 
 /// Concludes the runs of one scenario. `activity` is that of the runs that passed, and `lost` the warning

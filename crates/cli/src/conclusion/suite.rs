@@ -12,7 +12,7 @@ use seaworthy_failure::capsule::{Answer, Capsule, Regression, Standing};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::shown;
-use seaworthy_runner::Caveats;
+use seaworthy_outcome::Caveats;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

@@ -6,7 +6,7 @@ use core::fmt;
 use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{self, clipped};
-use seaworthy_runner::{CaveatLine, Class, Tolerance, WarningKind};
+use seaworthy_outcome::{CaveatLine, Class, Tolerance, WarningKind};
 
 /// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,8 +14,9 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::Strategy;
+use seaworthy_outcome::StepEffects;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, StepEffects, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 

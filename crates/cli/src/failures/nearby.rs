@@ -13,9 +13,9 @@ use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{Replay, Tool, page};
 use seaworthy_failure::save::{Destination, save};
+use seaworthy_record::text::escaped;
 use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_text::escaped;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

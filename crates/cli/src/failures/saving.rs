@@ -8,7 +8,8 @@ use seaworthy_failure::capsule::{Capsule, KeepError};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::Heading;
 use seaworthy_failure::save::{self, Destination, Saved};
-use seaworthy_runner::{Limits, Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 

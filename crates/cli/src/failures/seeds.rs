@@ -12,8 +12,9 @@ use seaworthy_campaign::{FurtherRun, FurtherSeeds, Sweep, TriedSeeds};
 use seaworthy_failure::fingerprint::FURTHER_SEEDS;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::save::{Destination, save};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable, Verdict};
 use seaworthy_scenario::Seed;
 use std::path::PathBuf;
 

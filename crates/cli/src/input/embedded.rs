@@ -6,7 +6,7 @@
 use crate::bundle::Bundle;
 use crate::edition::quoted_program;
 use crate::node_check;
-use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::did_you_mean;
 use std::path::{Path, PathBuf};
 
 /// What an argument begins with to name an example, or a group of them.

@@ -9,8 +9,9 @@ use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Answer, Capsule};
 use seaworthy_failure::stored;
 use seaworthy_failure::words::shown;
-use seaworthy_scenario::{Scenario, ScenarioError};
-use seaworthy_text::escaped;
+use seaworthy_record::text::diagnostics::FileError;
+use seaworthy_record::text::escaped;
+use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 
 /// Returns the scenario files: a directory stands for all files in it and below it, sorted by name.
@@ -102,7 +103,7 @@ pub(crate) fn parse(path: &Path, text: &str, output: &Output) -> Result<Scenario
     stored::parse_scenario(path, text).map_err(|error| invalid(path, &error, output))
 }
 
-fn invalid(path: &Path, error: &ScenarioError, output: &Output) -> Failure {
+fn invalid(path: &Path, error: &FileError, output: &Output) -> Failure {
     let rendered = error.render(output.error_color, output.width);
     Failure::new(Exit::BadInput, format!("{}\n{}", shown(path), rendered.trim_end())).about(path)
 }

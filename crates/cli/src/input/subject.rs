@@ -14,9 +14,10 @@ use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_fuzz::{self as fuzz, Strategy};
-use seaworthy_runner::{Limits, Outcome};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::escaped;
+use seaworthy_runner::Limits;
 use seaworthy_scenario::{Expect, Scenario, Seed};
-use seaworthy_text::escaped;
 use std::path::Path;
 
 /// Returns the seed that an argument stands for, unless a file has that name. It needs `0x`: a missing

@@ -2,7 +2,7 @@
 //!
 //! Owns what terminals and build servers do to a text: colours, and timestamps. [`Text`] decodes it.
 
-pub(crate) use seaworthy_text::file::{Text, read_text};
+pub(crate) use seaworthy_record::text::file::{Text, read_text};
 
 use anstream::adapter::strip_bytes;
 use std::io::{self, BufRead, Read};

@@ -4,9 +4,9 @@ use super::advice::Mistake;
 use super::evidence::{Evidence, ObservedMistake};
 use super::inspections::{self, has_reported};
 use super::steps::Step;
-use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_node::transcript::{Exchange, Life};
 use seaworthy_node::{Action, Convention, EntryKind, Envelope, Event, MessageFacts, NodeId, Role, Write};
+use seaworthy_record::violation::{Facts, Property, Violation};
 
 /// Returns the first mistake that the run of a step shows.
 pub(super) fn diagnose(step: &Step, evidence: &Evidence) -> Option<ObservedMistake> {

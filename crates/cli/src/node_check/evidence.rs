@@ -2,10 +2,11 @@
 //! answered.
 
 use super::advice::Mistake;
-use seaworthy_checker::record::{MESSAGE_KINDS, Note, Record};
 use seaworthy_node::transcript::{Exchange, Life, Transcript};
 use seaworthy_node::{Convention, Event, Implementation};
-use seaworthy_runner::{Outcome, Run, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{MESSAGE_KINDS, Note, Record};
+use seaworthy_runner::{Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, Stamp};
 

@@ -3,10 +3,10 @@
 use super::advice::Mistake;
 use super::determinism::replayed;
 use super::evidence::{Evidence, ObservedMistake, event_name};
-use seaworthy_checker::record::{self, Note, Record};
-use seaworthy_checker::violation::duration;
 use seaworthy_node::transcript::{Exchange, Life};
 use seaworthy_node::{Action, Convention, Envelope, Event, MessageFacts, Report, Role, Term, Timer, Write};
+use seaworthy_record::record::{self, Note, Record};
+use seaworthy_record::violation::duration;
 use sim_core::{ProcessId, Span};
 
 /// Makes the checks that hold in every run, even in one that ended early.

@@ -27,11 +27,12 @@ pub(crate) use steps::Step;
 use advice::{Interface, Mistake};
 use evidence::{Evidence, ObservedMistake};
 use remedy::Remedy;
-use seaworthy_checker::violation::{RuleId, Violation};
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{BUILTIN, Declaration, Implementation, ServerOffer};
+use seaworthy_outcome::{CaveatKind, Outcome};
 use seaworthy_process::Program;
-use seaworthy_runner::{CaveatKind, Outcome, Unavailable, fit};
+use seaworthy_record::violation::{RuleId, Violation};
+use seaworthy_runner::{Unavailable, fit};
 use steps::DETERMINISM;
 
 /// The group of examples that holds the scenarios of the steps. `example:all` leaves it out.

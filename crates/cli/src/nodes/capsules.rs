@@ -5,8 +5,8 @@ use crate::{Exit, Failure};
 use seaworthy_failure::capsule::{Capsule, RustTest, stored_files};
 use seaworthy_failure::report::{Shell, Tool, Variables, argument, quoted};
 use seaworthy_failure::words::shown;
+use seaworthy_record::text::escaped;
 use seaworthy_runner::build::named_implementation;
-use seaworthy_text::escaped;
 use std::path::Path;
 
 impl Nodes<'_> {

@@ -4,7 +4,7 @@ use crate::context::{Context, Started};
 use crate::edition::{Edition, GoNode, Lab};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
 

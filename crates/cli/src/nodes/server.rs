@@ -9,10 +9,10 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::argument;
 use seaworthy_failure::words::shown;
+use seaworthy_record::text::escaped;
 use seaworthy_server::exec::NodeTable;
 use seaworthy_server::{BuiltClient, ConfigText, NativeTable, ServerError, ServerTable};
 use seaworthy_table::Loaded;
-use seaworthy_text::escaped;
 use std::path::Path;
 
 /// Loads a server of the project. `directory` has its client, if that is in Go. `what` names the option that
@@ -105,7 +105,7 @@ fn load_program(
 ) -> Result<GoNode, ServerError> {
     let module = Bundle::installed().go_module;
     let build_client = &mut || {
-        let program = seaworthy_go_build::native_client(go_client, module, progress)?;
+        let program = crate::go_build::native_client(go_client, module, progress)?;
         Ok(BuiltClient { program, arguments: Vec::new() })
     };
     let Loaded { node, digest, coverage } =

@@ -89,7 +89,7 @@ pub(super) fn launch(
         Program::connect_in(directory, command, limit, print_errors).map_err(|error| error.to_string())?;
 
     let node = program.implementation();
-    if let Some(why) = seaworthy_runner::misdeclared(node.declaration()) {
+    if let Some(why) = seaworthy_scenario::adapt::misdeclared(node.declaration()) {
         return Err(format!("the node {why}"));
     }
     Ok(Started { node, program: Some(program), package_digest: None })

@@ -7,7 +7,7 @@ use seaworthy_failure::capsule::{
 };
 use seaworthy_failure::report::{self, Replay};
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
 use seaworthy_scenario::{Scenario, Seed};
 use serde_json::{Value, json};
 use std::path::Path;

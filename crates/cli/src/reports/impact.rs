@@ -4,9 +4,9 @@ use crate::failures::impact::Impact;
 use crate::failures::saving::SavedCapsule;
 use crate::reports::capsules;
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::{escaped, time};
 use seaworthy_scenario::Scenario;
-use seaworthy_text::{escaped, time};
 use serde_json::{Value, json};
 
 /// Describes the impact, or says that none was found.

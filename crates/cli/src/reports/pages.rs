@@ -1,8 +1,8 @@
 //! HTML reports of runs, traces and capsules.
 
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::report;
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::build::disks::beginnings;
 use seaworthy_scenario::{Name, Scenario};
 use seaworthy_view::{About, Records};

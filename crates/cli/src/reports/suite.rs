@@ -11,7 +11,7 @@ use quick_junit::TestCase;
 use seaworthy_failure::capsule::{Answer, Capsule, OtherFailure, Regression, Replayed, Standing};
 use seaworthy_failure::report::{self, Replay, Sentences};
 use seaworthy_failure::words::{counted, shown};
-use seaworthy_runner::Verdict;
+use seaworthy_outcome::Verdict;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 use std::path::Path;

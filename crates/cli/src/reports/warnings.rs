@@ -4,7 +4,7 @@ use crate::conclusion::{Conclusion, Verdict, Warning};
 use crate::terminal::annotation::github_line;
 use crate::terminal::output::Output;
 use seaworthy_failure::report::Sentences;
-use seaworthy_runner::Caveats;
+use seaworthy_outcome::Caveats;
 use serde_json::{Value, json};
 
 /// Splits warnings into the lists `warnings` and `caveats`. They may contain the user's text.

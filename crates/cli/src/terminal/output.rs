@@ -7,7 +7,7 @@ use core::fmt::Display;
 use core::ops::RangeInclusive;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::words::shown;
-use seaworthy_text::width;
+use seaworthy_record::text::width;
 use seaworthy_view::{Detail, TableOptions, printable};
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::Path;

@@ -4,7 +4,7 @@
 //! link.
 
 use crate::files::{self, Item, Kind};
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use sim_core::disk::tree::Tree;
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};

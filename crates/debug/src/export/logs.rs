@@ -1,7 +1,7 @@
 //! Writes what each process prints to its own log, and to the merged one.
 
-use seaworthy_checker::record::{Note, ProgramNote, Record};
-use seaworthy_text::{escaped, time};
+use seaworthy_record::record::{Note, ProgramNote, Record};
+use seaworthy_record::text::{escaped, time};
 use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;

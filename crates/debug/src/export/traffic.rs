@@ -4,7 +4,7 @@
 //! numbers. A packet acknowledges what its sender has received. Its comment names its records.
 
 use etherparse::{PacketBuilder, TcpHeader, TcpOptionElement};
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::Stamp;
 use sim_core::record::{Packet, Sequence};
 use sim_core::tcp::{SegmentKind, SocketId, address_of};

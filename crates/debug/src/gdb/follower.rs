@@ -6,10 +6,10 @@ use super::target::thread_id;
 use core::cmp::Reverse;
 use core::ops::Range;
 use gdbstub::common::Signal;
-use seaworthy_program::tracing::{
+use seaworthy_record::text::escaped;
+use sim_core::program::tracing::{
     Orders, ProgramId, RunningProgram, ThreadEvent, ThreadPosition, Traceable, Tracer,
 };
-use seaworthy_text::escaped;
 use sim_core::small_map::SmallSet;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 

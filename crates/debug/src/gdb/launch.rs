@@ -5,8 +5,8 @@
 //! enter.
 
 use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
-use seaworthy_program::tracing::StoppedProgram;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
+use sim_core::program::tracing::StoppedProgram;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, IsTerminal};

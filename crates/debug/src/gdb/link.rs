@@ -3,8 +3,8 @@
 use super::target::Process;
 use gdbstub::stub::state_machine::GdbStubStateMachine;
 use gdbstub::stub::{DisconnectReason, GdbStub, GdbStubError, MultiThreadStopReason};
-use seaworthy_program::tracing::StoppedProgram;
 use sim_core::Stamp;
+use sim_core::program::tracing::StoppedProgram;
 use std::convert::Infallible;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::os::unix::net::UnixStream;

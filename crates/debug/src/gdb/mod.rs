@@ -20,11 +20,11 @@ use crate::parse;
 use crate::recording::Recording;
 use follower::Follower;
 use launch::GdbCommand;
-use seaworthy_checker::record::Record;
-use seaworthy_program::tracing;
+use seaworthy_record::record::Record;
 use seaworthy_runner::adapter::AnyProcess;
 use seaworthy_runner::{Inspection, Inspector, Run};
 use sim_core::Stamp;
+use sim_core::program::tracing;
 use std::sync::{Arc, Mutex, PoisonError};
 
 /// Runs `program`, which is gdb or a script around it. `line` has a node, perhaps a process, and options.
@@ -67,7 +67,7 @@ pub(crate) fn attach(
     };
 
     let finished = lock().finish();
-    let outcome = outcome.map_err(|error| seaworthy_text::escaped(&error.to_string()))?;
+    let outcome = outcome.map_err(|error| seaworthy_record::text::escaped(&error.to_string()))?;
     let (mut answer, record) = finished?;
     let has_same_calls = outcome.system_calls.strict_hash() == recording.outcome.system_calls.strict_hash();
     answer.push_str(if outcome.digest == recording.outcome.digest && has_same_calls {

@@ -15,9 +15,9 @@ use gdbstub::target::ext::thread_extra_info::{ThreadExtraInfo, ThreadExtraInfoOp
 use gdbstub::target::{Target, TargetError, TargetResult};
 use gdbstub_arch::x86::X86_64_SSE;
 use gdbstub_arch::x86::reg::X86_64CoreRegs;
-use seaworthy_program::tracing::{Orders, StoppedProgram, StoppedThread};
-use seaworthy_text::{escaped, time};
+use seaworthy_record::text::{escaped, time};
 use sim_core::Stamp;
+use sim_core::program::tracing::{Orders, StoppedProgram, StoppedThread};
 use std::convert::Infallible;
 
 /// A single step that gdb waits for.

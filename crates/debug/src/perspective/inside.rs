@@ -5,8 +5,8 @@ use crate::cell::{BOLD, DIM, PLAIN};
 use crate::recording::{NodeStates, Recording};
 use crate::snapshots::World;
 use seaworthy_checker::cluster_state::LogState;
+use seaworthy_record::text::escaped;
 use seaworthy_runner::adapter::{LOG, SNAPSHOT, TAIL};
-use seaworthy_text::escaped;
 use seaworthy_view::{Standing, configuration};
 use sim_core::ProcessId;
 

@@ -4,7 +4,7 @@ use super::{Fact, Listing, Perspective};
 use crate::cell::{Cell, DIM, PLAIN};
 use crate::recording::{NodeStates, Recording};
 use crate::snapshots::World;
-use seaworthy_text::{escaped, time};
+use seaworthy_record::text::{escaped, time};
 use sim_core::ProcessId;
 
 pub(super) struct Outside;

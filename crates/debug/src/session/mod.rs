@@ -11,8 +11,8 @@ use core::fmt;
 use seaworthy_failure::capsule;
 use seaworthy_failure::file_kind::guard::{self, Contents};
 use seaworthy_failure::words::shown;
-use seaworthy_text::escaped;
-use seaworthy_text::file::Text;
+use seaworthy_record::text::escaped;
+use seaworthy_record::text::file::Text;
 use std::io::{self, BufRead, Read};
 use std::path::Path;
 

@@ -4,8 +4,8 @@ mod commands;
 
 use super::recording::Part;
 use super::{Debugger, Direction, Goal, Recording, Renderer, Reply};
-use seaworthy_checker::record::Record;
 use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_record::record::Record;
 use seaworthy_runner::{Limits, Run};
 use seaworthy_scenario::{Scenario, Step};
 use seaworthy_view as view;

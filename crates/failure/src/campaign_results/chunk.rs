@@ -3,12 +3,12 @@
 use super::{Evidence, RunFigures};
 use crate::fingerprint::Fingerprint;
 use crate::words::full_seed;
-use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
-use seaworthy_runner::IdleSteps;
+use seaworthy_outcome::IdleSteps;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

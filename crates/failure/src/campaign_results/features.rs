@@ -5,8 +5,8 @@
 
 use super::{CampaignResults, Group};
 use core::fmt;
-use seaworthy_runner::Activity;
-use seaworthy_text::escaped;
+use seaworthy_outcome::Activity;
+use seaworthy_record::text::escaped;
 use serde::Serialize;
 use sim_core::order::sort_by_key;
 

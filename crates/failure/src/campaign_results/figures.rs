@@ -1,6 +1,6 @@
 //! The figures of service that results keep for single runs, so that another build can be compared with them.
 
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 

@@ -15,8 +15,6 @@ mod read;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::in_campaign_results::{Found, Ledger, LedgerError};
 pub use chunk::{Chunk, FailedRun, Message, Trials};
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;
@@ -27,9 +25,9 @@ pub use read::{Reader, ResultsError};
 use crate::SIM_VERSION;
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
-use seaworthy_checker::violation::{Property, Signature};
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
+use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};

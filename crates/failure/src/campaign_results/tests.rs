@@ -5,8 +5,8 @@ use crate::SIM_VERSION;
 use crate::fingerprint::Fingerprint;
 use proptest::collection::vec;
 use proptest::prelude::*;
-use seaworthy_checker::violation::Property;
 use seaworthy_fuzz::Tally;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Seed;
 
 fn campaign(seed: &str) -> Campaign {
@@ -28,7 +28,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         signature: None,
         other_signatures: Vec::new(),
         fails_without_bug: false,
-        idle_steps: seaworthy_runner::IdleSteps::default(),
+        idle_steps: seaworthy_outcome::IdleSteps::default(),
         fails_check_steps: false,
         features: [].into(),
         evidence: super::Evidence::new(),

@@ -2,7 +2,7 @@
 
 use super::basis::Basis;
 use super::{Answer, Capsule};
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 
 impl Answer {
     /// Describes what became of the failure in `capsule`. Further lines are indented.

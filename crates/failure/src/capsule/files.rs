@@ -1,9 +1,9 @@
 //! The real files of a capsule's run: stores them next to it, and says whether a later run is the same.
 
 use super::{Capsule, KeepError, replace};
-use seaworthy_checker::violation::Violation;
 use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::Scenario;
 use std::io;

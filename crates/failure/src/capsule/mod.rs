@@ -23,8 +23,6 @@ mod schedule;
 mod tests;
 
 #[doc(hidden)]
-pub use crate::compat::in_capsule::Story;
-#[doc(hidden)]
 pub use files::{store_files, stored_files};
 #[doc(hidden)]
 pub use keep::target;
@@ -48,9 +46,10 @@ use crate::shrink::{
 };
 use basis::Basis;
 use schedule::Rerun;
-use seaworthy_checker::violation::{Signature, Violation};
+use seaworthy_outcome::{LoadedFiles, Outcome};
+use seaworthy_record::violation::{Signature, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, LoadedFiles, Outcome, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::{Origin, Scenario, Seed};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -9,13 +9,14 @@ use super::basis::Basis;
 use super::other_failure::{OtherFailure, as_near, is_undecided, real_violation};
 use crate::recordings::Recordings;
 use core::fmt;
-use seaworthy_checker::violation::Property;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Property;
+use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable};
 use seaworthy_scenario::{
     CrashAt, DeliverOne, End, Expect, KillAt, OperationRef, Scenario, Seed, Sleep, Step,
 };
-use seaworthy_text::escaped;
 use sim_core::{RandomStream, Span};
 use std::collections::BTreeSet;
 use std::path::PathBuf;

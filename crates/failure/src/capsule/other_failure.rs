@@ -3,8 +3,9 @@
 use super::Capsule;
 use crate::determinism;
 use crate::shrink::as_it_ran;
-use seaworthy_checker::violation::Violation;
-use seaworthy_runner::{Manner, Nearest, Outcome, Run, Unavailable, Verdict};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::violation::Violation;
+use seaworthy_runner::{Manner, Nearest, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use std::path::PathBuf;
 

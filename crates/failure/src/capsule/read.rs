@@ -3,8 +3,8 @@
 use super::{CAPSULE_VERSION, Capsule, MinimalReproduction};
 use crate::SIM_VERSION;
 use core::fmt;
-use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_fuzz::Strategy;
+use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_scenario::{EVENTS_MAX, Expect, Origin, Scenario, document, without_mark};
 use serde::Deserialize;
 use serde_json::Value;

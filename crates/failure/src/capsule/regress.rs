@@ -5,11 +5,12 @@ use crate::recordings::Recordings;
 use crate::shrink::as_it_ran;
 use crate::undecided::why_undecided;
 use core::fmt;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Property, Violation};
+use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Unavailable, Verdict};
 use seaworthy_scenario::{Expect, Scenario};
-use seaworthy_text::escaped;
 
 /// The result of a capsule as a regression test.
 #[derive(Clone, Debug)]

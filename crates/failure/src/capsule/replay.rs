@@ -13,11 +13,12 @@ use crate::determinism;
 use crate::fingerprint::Divergence;
 use crate::recordings::Recordings;
 use crate::shrink::run_reproduction;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
-use seaworthy_checker::violation::{Facts, Hindrance, Property, RuleId, Violation};
 use seaworthy_fuzz::trials::LastOperations;
+use seaworthy_outcome::{Outcome, Verdict, WarningKind};
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record};
+use seaworthy_record::violation::{Facts, Hindrance, Property, RuleId, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{How, Manner, Nearest, Outcome, Run, Unavailable, Verdict, WarningKind};
+use seaworthy_runner::{How, Manner, Nearest, Run, Unavailable};
 use seaworthy_scenario::{Expect, FileSite, Origin, Scenario, Step, Target};
 use sim_core::{Interest, Observer, RecordKind, Span, Stamp};
 

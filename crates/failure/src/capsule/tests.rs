@@ -2,7 +2,7 @@
 
 use super::{Answer, Capsule, MinimalReproduction};
 use crate::fingerprint::Fingerprint;
-use seaworthy_checker::violation::{Facts, Property, Violation};
+use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_runner::{Limits, run};
 use seaworthy_scenario::{Expect, Scenario};
 use sim_core::ProcessId;

@@ -6,7 +6,7 @@ pub mod guard;
 #[cfg(test)]
 mod tests;
 
-use seaworthy_text::file::{Text, is_executable};
+use seaworthy_record::text::file::{Text, is_executable};
 use std::io::Read;
 use std::path::Path;
 

@@ -3,9 +3,9 @@
 
 use super::rounds::Rounds;
 use crate::capsule::Capsule;
-use seaworthy_checker::violation::Property;
 use seaworthy_fuzz::{Strategy, draw_by, draw_for};
 use seaworthy_node::{Declaration, find};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{End, Expect, NetworkOptions, Scenario, Seed, StorageOptions};
 use sim_core::{Latency, ProcessId, RandomStream, Span};
 

@@ -15,8 +15,9 @@ mod search;
 use crate::capsule::Capsule;
 use crate::cost::Meter;
 use search::Search;
-use seaworthy_checker::violation::{Necessity, Property, RuleId, Violation};
-use seaworthy_runner::{Outcome, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Necessity, Property, RuleId, Violation};
+use seaworthy_runner::Unavailable;
 
 /// The budget of the search, in events as `cost.rs` counts them. Shrinking its result may take as much again.
 /// A larger budget would miss fewer impacts, but the user waits for all of it whenever there is none.

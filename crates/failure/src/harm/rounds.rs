@@ -4,7 +4,7 @@
 //! Raft's rules keep what one leader has committed safe from the next one. So each round has another leader,
 //! whose voters have often missed the round before. All faults are within the fault model.
 
-use seaworthy_checker::record::Role;
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{
     Call, Crash, DropAfter, If, KeyValue, Keyed, Nodes, Operation, Partition, Pending, Predicate, Propose,
     Provoke, RoleIs, Scenario, Sleep, Step, Target,

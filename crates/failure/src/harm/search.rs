@@ -12,8 +12,9 @@ use super::{Harm, is_about_safety};
 use crate::capsule::Capsule;
 use crate::cost::{Meter, SET_UP};
 use crate::shrink::{LeadUp, up_to};
-use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_runner::{Limits, Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Property, Violation};
+use seaworthy_runner::{Limits, Manner, Nearest, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// The limits of each run. A longer one would take too much of the budget.

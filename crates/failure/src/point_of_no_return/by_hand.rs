@@ -2,10 +2,11 @@
 //! in it is random, so each branch releases all messages and timers after one of the steps.
 
 use super::{BRANCHES, BRANCHES_PROOF, Budget, Moment, PointOfNoReturn, Stop};
-use seaworthy_checker::record::{BEGINNINGS, Directive, MessageFacts, Note, Record};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{BEGINNINGS, Directive, MessageFacts, Note, Record};
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, Outcome, Reseed, Run, Unavailable};
+use seaworthy_runner::{Limits, Reseed, Run, Unavailable};
 use seaworthy_scenario::{End, Expect, Held, Hold, Scenario, Sleep, Step, Target, document};
 use sim_core::{Observer, RandomStream, Span, Stamp};
 

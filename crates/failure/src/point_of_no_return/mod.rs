@@ -11,18 +11,15 @@
 
 mod by_hand;
 
-#[doc(hidden)]
-pub use crate::compat::in_point_of_no_return::{
-    FUTURES, FUTURES_PROOF, Inevitable, inevitable, inevitable_in_story,
-};
 pub use by_hand::{is_by_hand, point_of_no_return_by_hand};
 pub use seaworthy_view::{Moment, PointOfNoReturn};
 
 use crate::cost::Meter;
-use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{BEGINNINGS, MessageFacts, Note, Record};
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Limits, Outcome, Reseed, Run, Unavailable};
+use seaworthy_runner::{Limits, Reseed, Run, Unavailable};
 use seaworthy_scenario::Scenario;
 use sim_core::{Interest, Observer, RandomStream, Stamp, VirtualTime};
 

@@ -13,10 +13,13 @@ use crate::determinism::Nondeterminism;
 use crate::fingerprint::Fingerprint;
 use crate::recordings::Recordings;
 use crate::report::Replay;
-use seaworthy_checker::violation::Property;
-use seaworthy_fuzz::{self as fuzz, Strategy};
+use seaworthy_fuzz as fuzz;
+use seaworthy_fuzz::Strategy;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Property;
+use seaworthy_runner as execute;
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{self as execute, Limits, Outcome, Unavailable};
+use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
 
 /// Changes to a scenario, which its replay line repeats.

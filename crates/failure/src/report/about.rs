@@ -3,10 +3,11 @@
 use super::caveats::{Sentences, below_verdict};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::words::full_seed_of;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::Property;
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::build::disks::beginnings;
-use seaworthy_runner::{Limits, Outcome, Run, Unavailable, Verdict};
+use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Origin, Scenario, Seed};
 use seaworthy_view::{About, PointOfNoReturn, since};
 use sim_core::Stamp;

@@ -1,6 +1,6 @@
 //! The warnings of one or many runs, in the forms that reports need. The runner writes their sentences.
 
-use seaworthy_runner::{CaveatKind, CaveatLine, Outcome, Verdict, WarningKind};
+use seaworthy_outcome::{CaveatKind, CaveatLine, Outcome, Verdict, WarningKind};
 use seaworthy_scenario::Scenario;
 
 /// Returns the lines that go below the verdict of a run. A failure has only those that may explain it.

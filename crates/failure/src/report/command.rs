@@ -2,10 +2,10 @@
 
 use super::shell::{Shell, quoted};
 use crate::fingerprint::Fingerprint;
-use seaworthy_checker::violation::Violation;
 use seaworthy_fuzz::Strategy;
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
 use seaworthy_scenario::Seed;
 use std::path::{Path, PathBuf};
 

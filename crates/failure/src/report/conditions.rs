@@ -2,14 +2,14 @@
 
 use crate::shrink::DiskTrial;
 use crate::words::counted;
-use seaworthy_checker::record::Safeguard;
-use seaworthy_checker::violation::node_list;
 use seaworthy_kv::Workload;
 use seaworthy_node::{Implementation, Program};
+use seaworthy_outcome::{Outcome, PowerLosses, ServerRun};
+use seaworthy_record::record::Safeguard;
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::node_list;
 use seaworthy_runner::build::node_of;
-use seaworthy_runner::{Outcome, PowerLosses, ServerRun};
 use seaworthy_scenario::Scenario;
-use seaworthy_text::{escaped, time};
 use serde_json::{Value, json};
 use sim_core::order::map_of;
 use sim_core::{ProcessId, VirtualTime};

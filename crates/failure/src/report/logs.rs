@@ -2,9 +2,9 @@
 
 use crate::capsule::{self, KeepError};
 use crate::words::counted;
-use seaworthy_checker::violation::Hindrance;
-use seaworthy_runner::{LogExcerpt, Outcome};
-use seaworthy_text::{escaped, time};
+use seaworthy_outcome::{LogExcerpt, Outcome};
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::Hindrance;
 use seaworthy_view::Kept;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;

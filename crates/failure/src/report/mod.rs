@@ -13,8 +13,6 @@ mod shell;
 mod text;
 mod variables;
 
-#[doc(hidden)]
-pub use crate::compat::in_report::inevitable;
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
 pub use caveats::{Sentences, below_verdict, is_warning_of_runs};

@@ -1,6 +1,6 @@
 //! Quotes the words of a printed command, so that the user can paste it into a shell.
 
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 
 /// The shells for which a command is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

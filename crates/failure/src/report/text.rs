@@ -6,13 +6,12 @@ use super::conditions::{Conditions, changed_settings};
 use super::logs::log_lines;
 use super::{on_node, role_counts, title};
 use crate::words::full_seed_of;
-use seaworthy_checker::record::DeathKind;
-use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::{Hindrance, RuleId, Violation};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::record::{DeathKind, Recognition};
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::{Hindrance, RuleId, Violation};
 use seaworthy_runner::build::abilities;
-use seaworthy_runner::{Outcome, Verdict};
 use seaworthy_scenario::{Origin, Scenario};
-use seaworthy_text::{escaped, time};
 use seaworthy_view::{self as view, Records};
 
 /// Returns the verdict of a run and its replay line as text.
@@ -83,13 +82,13 @@ pub fn location(scenario: &Scenario, violation: &Violation) -> Option<String> {
 /// Returns a printable line for each step that did nothing.
 pub fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
     let mut lines = outcome.caveat_lines(Some(scenario));
-    lines.retain(|line| line.kind == seaworthy_runner::CaveatKind::IdleStep);
+    lines.retain(|line| line.kind == seaworthy_outcome::CaveatKind::IdleStep);
     lines.iter().map(|line| clipped(&line.sentence)).collect()
 }
 
 /// Returns the printable verdict on a scenario whose steps do nothing in every run, with their reasons.
 #[doc(hidden)]
-pub fn always_idle_lines(scenario: &Scenario, idle: &seaworthy_runner::AlwaysIdle) -> Vec<String> {
+pub fn always_idle_lines(scenario: &Scenario, idle: &seaworthy_outcome::AlwaysIdle) -> Vec<String> {
     let mut lines = vec![format!("FAIL {}  {}", escaped(&super::search_title(scenario)), idle.headline())];
     lines.extend(idle.details(scenario).iter().map(|line| format!("  {}", clipped(line))));
     lines
@@ -113,7 +112,7 @@ pub fn remarks(scenario: &Scenario, outcome: &Outcome, violation: &Violation) ->
 
 /// Returns a note in one line, with its rule.
 pub fn note(note: &Violation) -> String {
-    use seaworthy_runner::{Caveat, CaveatFacts};
+    use seaworthy_outcome::{Caveat, CaveatFacts};
     Caveat::new(CaveatFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
 }
 

@@ -1,7 +1,8 @@
 //! The budget of a shrink. It counts runs and events, not time, so that every machine gives the same result.
 
 use crate::cost::{Meter, SET_UP};
-use seaworthy_runner::{Outcome, Watcher, Watching};
+use seaworthy_outcome::Outcome;
+use seaworthy_runner::{Watcher, Watching};
 use seaworthy_scenario::Scenario;
 use std::sync::Arc;
 

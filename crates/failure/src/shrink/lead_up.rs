@@ -1,8 +1,8 @@
 //! What came before the violation of a run with `check_only`. That run shows the impact of a broken rule, and
 //! so must its minimal reproduction.
 
-use seaworthy_checker::violation::{Facts, Signature, Violation};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Facts, Signature, Violation};
 
 /// What a candidate must share with the original run, besides the signature of its violation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,9 +2,10 @@
 
 use super::plan::{self, Counts, FailedRun, Form, Plan, RecordedStall, Recorder, TimedStep};
 use crate::recordings::Recordings;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::internals::require_verdict;
-use seaworthy_runner::{Done, Limits, Manner, Nearest, Outcome, Run, Unavailable};
+use seaworthy_runner::{Done, Limits, Manner, Nearest, Run, Unavailable};
 use seaworthy_scenario::{InitialState, Scenario, Step};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeMap;

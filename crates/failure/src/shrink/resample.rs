@@ -5,7 +5,7 @@ use super::plan::Plan;
 use super::reducer::Reducer;
 use super::simplify::{header, nodes};
 use super::{Recorded, Size, plan};
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{RandomStream, Span};
@@ -141,7 +141,7 @@ fn drawn(scenario: &Scenario, property: Property, draws: &mut RandomStream) -> S
 mod tests {
     use super::*;
     use crate::shrink::budget::SHARE;
-    use seaworthy_checker::violation::Violation;
+    use seaworthy_record::violation::Violation;
     use seaworthy_scenario::{RaftOptions, Sleep, Step};
     use sim_core::{Span, Stamp, VirtualTime};
 

@@ -3,8 +3,8 @@
 //! A file does not say who wrote it, and a name alone proves nothing. So each kind of file is recognised by
 //! its name together with its content.
 
-use seaworthy_checker::violation::Property;
 use seaworthy_fuzz::Strategy;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::{adapt_written, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Seed};
 use std::path::Path;

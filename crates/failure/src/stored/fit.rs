@@ -46,7 +46,7 @@ pub fn fit(
     let is_own = matches!(&own, Some(Ok(own)) if own.declaration() == node);
     if scenario.expect != Expect::Pass && is_own {
         scenario.implementation = node.label_in_files();
-        seaworthy_runner::assign_roles(scenario, node, &seaworthy_node::NodeRole::usual_count);
+        seaworthy_scenario::adapt::assign_roles(scenario, node, &seaworthy_node::NodeRole::usual_count);
     } else {
         match seaworthy_runner::fit(scenario, node) {
             Ok(fitted) => *scenario = fitted,

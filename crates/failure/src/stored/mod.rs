@@ -12,9 +12,10 @@ pub use folder::files_in;
 
 use crate::capsule::{Capsule, CapsuleError};
 use core::fmt;
+use seaworthy_record::text::diagnostics::FileError;
+use seaworthy_record::text::{escaped, file};
 use seaworthy_runner::unknown_name;
-use seaworthy_scenario::{Scenario, ScenarioError};
-use seaworthy_text::{escaped, file};
+use seaworthy_scenario::Scenario;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -58,7 +59,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 }
 
 /// Parses the text of a scenario file, and checks the names in it against this build.
-pub fn parse_scenario(path: &Path, text: &str) -> Result<Scenario, ScenarioError> {
+pub fn parse_scenario(path: &Path, text: &str) -> Result<Scenario, FileError> {
     Scenario::of_bytes(path, text.as_bytes(), unknown_name)
 }
 
@@ -70,7 +71,7 @@ pub enum LoadError {
     /// The file is an invalid capsule.
     Capsule(PathBuf, CapsuleError),
     /// The file is no capsule, and no valid scenario.
-    Scenario(ScenarioError),
+    Scenario(FileError),
 }
 
 impl fmt::Display for LoadError {

@@ -10,7 +10,7 @@ use crate::swarm::{faults, members, service};
 use crate::timeline::Timeline;
 use crate::{random_node, step_of, stream_for};
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::Role;
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{
     Answer, Change, Connectivity, Core, Crash, DiskOperation, End, FailWrite, Isolate, Keep, Live,
     MemberChange, MemberChanges, NetworkOptions, Nodes, Propose, Quorum, Read, ReadKind, Scenario, Seed,

@@ -1,7 +1,7 @@
 //! Tests of the dense scenarios.
 
 use super::draw;
-use seaworthy_checker::record::Role;
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{Core, End, Predicate, Step};
 use std::collections::BTreeSet;
 

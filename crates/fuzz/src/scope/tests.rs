@@ -3,9 +3,10 @@
 use super::*;
 use crate::walk::for_each_step;
 use crate::{LIMITS, draw_by, draw_for, within_model};
-use seaworthy_checker::record::{Cause, MESSAGE_KINDS, Note, Record};
 use seaworthy_node::{Feature, Program};
-use seaworthy_runner::{Done, Outcome, Run};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{Cause, MESSAGE_KINDS, Note, Record};
+use seaworthy_runner::{Done, Run};
 use seaworthy_scenario::{RestartWith, Step};
 use sim_core::{ClockChange, DropReason, Fault, Ratio, Stamp, VirtualTime};
 use std::collections::BTreeSet;

@@ -86,7 +86,7 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
     let mut scenario = Scenario::new("fuzz_portfolio", nodes);
     scenario.seed = Seed(seed);
     scenario.origin = crate::Strategy::Portfolio.origin().into();
-    seaworthy_runner::assign_roles(&mut scenario, node, &|role| dealer.count_of(role));
+    seaworthy_scenario::adapt::assign_roles(&mut scenario, node, &|role| dealer.count_of(role));
     // This sets the timeouts.
     seaworthy_runner::adapt(&mut scenario, node);
 

@@ -8,7 +8,7 @@
 use super::MS;
 use crate::random_node;
 use crate::timeline::Timeline;
-use seaworthy_checker::record::Role;
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{
     Crash, DiskBytes, DiskOperation, FailWrite, File, FilePlace, FillDisk, If, IndexIs, LieAboutFsync,
     MisdirectWrite, Nodes, Of, Predicate, RoleIs, Rot, Step, Target,

@@ -4,7 +4,7 @@
 use super::{MS, work};
 use crate::random_node;
 use crate::timeline::Timeline;
-use seaworthy_checker::record::STANDARD_KINDS;
+use seaworthy_record::record::STANDARD_KINDS;
 use seaworthy_scenario::{
     ClientSet, Compact, Deliver, DropAfter, Held, HeldLinks, Hold, HowMany, Jump, MessageKind, Nodes,
     Pending, Pin, Propose, Read, ReadKind, ReportUnreachable, Scenario, SetClock, Step, Target, Tick,

@@ -3,8 +3,8 @@
 use super::{Features, MS};
 use crate::random_node;
 use crate::timeline::Timeline;
-use seaworthy_checker::record::Role;
 use seaworthy_kv::{Mix, ReadMix, Workload};
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{CountOf, If, Nodes, Predicate, Propose, RoleIs, Scenario, Step, Target};
 use sim_core::{RandomStream, Span};
 

@@ -7,12 +7,12 @@ mod tests;
 
 use crate::trials::Trial;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::Property;
-use seaworthy_runner::{
+use seaworthy_outcome::{
     Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, StepEffects,
     Warnings, add_counts,
 };
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::{LIMITS, draw, run_seed};
-use seaworthy_runner::{Run, RunStats};
+use seaworthy_outcome::RunStats;
+use seaworthy_runner::Run;
 
 fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
     for index in runs {

@@ -15,8 +15,8 @@ use super::{Injection, TrialError};
 use crate::one;
 use crate::servers::steps::{partition_into, plain_operations};
 use crate::shares::Percent;
-use seaworthy_checker::record::Frame;
 use seaworthy_node::ServerOffer;
+use seaworthy_record::record::Frame;
 use seaworthy_scenario::{
     Bind, Crash, CrashAt, CrashPoint, DiskOperation, FailWrite, FileSite, FillDisk, Frames, KillAt, Name,
     Nodes, OperationRef, SiteAction, Sleep, StallThread, Step, Target,

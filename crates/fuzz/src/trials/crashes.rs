@@ -1,6 +1,6 @@
 //! Finds the file operation at which a node has crashed. The record of a crash has only its number.
 
-use seaworthy_checker::record::{FileOperation, ProgramNote, Record};
+use seaworthy_record::record::{FileOperation, ProgramNote, Record};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 

@@ -36,8 +36,6 @@ mod templates;
 mod tests;
 mod text;
 
-#[doc(hidden)]
-pub use crate::compat::in_trials::{Aiming, Field, Moments};
 pub use crashes::LastOperations;
 pub use planner::{NextTrial, Share, TrialContext, TrialPlanner};
 pub use points::InjectionPoints;

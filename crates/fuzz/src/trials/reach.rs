@@ -1,7 +1,7 @@
 //! Reports which injection points a search reached, and which faults and overlaps it did not try.
 
 use super::points::{InjectionPoint, InjectionPoints, Kind, POINTS_MAX};
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use serde::Serialize;
 
 /// The last one of this many parts of a search shows whether it still finds new injection points. A shorter

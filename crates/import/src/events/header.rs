@@ -4,7 +4,7 @@ use crate::events::fields::Fields;
 use crate::events::{EventError, EventKind, inert_name};
 use seaworthy_record::raft::Difference;
 use seaworthy_record::record::DeclaredEvents;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use serde_json::{Map, Value, json};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};

@@ -2,7 +2,7 @@
 
 use crate::events::{Header, inert_name};
 use seaworthy_record::record::{MessageFacts, Note, Record, Role};
-use seaworthy_text::time;
+use seaworthy_record::text::time;
 use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
 
 /// The time during which a node led a term.

@@ -27,7 +27,7 @@ pub use reader::{EVENTS_MAX, EventReader, Events, LINE_MAX};
 pub use seaworthy_record::raft::EventKind;
 
 use core::fmt;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 
 /// An error in an events file, with its position.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,7 +6,7 @@
 use core::cmp::Ordering;
 use core::fmt::{self, Write};
 use core::hash::{Hash, Hasher};
-use seaworthy_text::{escaped, literal};
+use seaworthy_record::text::{escaped, literal};
 
 /// A value or a key: a string of bytes.
 ///

@@ -12,8 +12,8 @@ use crate::{Abilities, TimeoutRange, Transition};
 use crate::{Event, Host, Options, Start};
 use seaworthy_record::named_enum;
 use seaworthy_record::raft::Difference;
+use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Property;
-use seaworthy_text::escaped;
 
 /// The name of Seaworthy's own node.
 pub const BUILTIN: &str = "builtin";

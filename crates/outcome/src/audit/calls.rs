@@ -1,7 +1,7 @@
 //! The system calls of a run, and the first one in which two runs differ.
 
 use core::fmt;
-use seaworthy_text::time;
+use seaworthy_record::text::time;
 use sim_core::{Digest, ProcessId, VirtualTime};
 use std::sync::Arc;
 

@@ -1,6 +1,6 @@
 //! The real files of a run, and which of them have changed since another run.
 
-use seaworthy_checker::record::Hash64;
+use seaworthy_record::record::Hash64;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

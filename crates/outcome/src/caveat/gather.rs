@@ -4,8 +4,8 @@ use super::{Caveat, CaveatFacts};
 use crate::idle::{IdleReason, IdleStep};
 use crate::stats::RunStats;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::Recognition;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
 
 /// Returns the waivers, what went wrong after them, and the notes.

@@ -3,8 +3,8 @@
 
 use super::warning::{ServerWarning, WarningKind};
 use crate::idle::{IdleReason, IdleStep};
-use seaworthy_checker::record::Cause;
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::Cause;
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_scenario::Drill;
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;

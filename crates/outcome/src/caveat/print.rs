@@ -4,8 +4,8 @@ use super::WarningKind;
 use super::kind::{Caveat, CaveatFacts, CaveatKind};
 use crate::idle::IdleStep;
 use core::fmt;
-use seaworthy_checker::record::{Cause, Recognition};
-use seaworthy_checker::violation::{Property, RuleId};
+use seaworthy_record::record::{Cause, Recognition};
+use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::Scenario;
 use sim_core::order::set_of;
 

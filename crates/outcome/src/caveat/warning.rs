@@ -1,6 +1,6 @@
 //! The types of server warnings.
 
-use seaworthy_checker::named_enum;
+use seaworthy_record::named_enum;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 use sim_core::ProcessId;
 

@@ -1,8 +1,8 @@
 //! An idle step, and its sentence.
 
 use core::fmt;
-use seaworthy_checker::record::{Refusal, StepRefusal};
-use seaworthy_text::literal;
+use seaworthy_record::record::{Refusal, StepRefusal};
+use seaworthy_record::text::literal;
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 

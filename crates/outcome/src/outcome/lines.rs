@@ -3,8 +3,8 @@
 use super::Outcome;
 use crate::caveat::print::{excuse, first_idle_lines, gone_from};
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, some_names};
-use seaworthy_checker::record::Cause;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::record::Cause;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
 
 impl Outcome {

@@ -8,8 +8,8 @@ use crate::idle::IdleStep;
 use crate::stats::RunStats;
 use core::fmt;
 use seaworthy_checker::oracles::LostEntry;
-use seaworthy_checker::record::{Cause, Recognition};
-use seaworthy_checker::violation::{Property, Signature, Violation};
+use seaworthy_record::record::{Cause, Recognition};
+use seaworthy_record::violation::{Property, Signature, Violation};
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{Checkpoint, ProcessId, Stamp, Stats, VirtualTime};
 use std::collections::BTreeSet;
@@ -203,7 +203,7 @@ impl Outcome {
 impl fmt::Display for Outcome {
     /// Writes the verdict and the seed, and below them each violation.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let end = seaworthy_text::time(self.at.nanos());
+        let end = seaworthy_record::text::time(self.at.nanos());
         write!(f, "{}  seed {}  ended at {end}", self.verdict.word(), Seed(self.seed))?;
         if let Verdict::FailedToFail(property) = self.verdict {
             write!(f, "\n  the scenario demands a violation of {property}, but there was none")?;

@@ -9,7 +9,7 @@ pub use server::{Activity, AssertionCounts, CallCounts, LogExcerpt, PowerLosses,
 pub use situations::{Estimate, Situations};
 
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::{Span, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@
 //! Software testing as species discovery", TOSEM 2018).
 
 use seaworthy_checker::cluster_state::{ClusterState, NodeState};
-use seaworthy_checker::record::{Note, Role};
+use seaworthy_record::record::{Note, Role};
 use serde::{Deserialize, Serialize};
 use sim_core::ProcessId;
 

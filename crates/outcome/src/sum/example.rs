@@ -1,8 +1,8 @@
 //! The run that a report names for many.
 
 use core::fmt;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
 
 /// The most bytes of a trial. It has up to three paths, whose bytes may each take three.
 const TRIAL_BYTES_MAX: usize = 1 << 16;

@@ -4,7 +4,7 @@ use super::{Case, Caveats, ExampleRun, KindSum, Runs};
 use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
 use crate::caveat::{CaveatFacts, CaveatKind, CaveatLine, some_names};
 use core::cmp::Reverse;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
 use sim_core::order::{set_of, sort_by_key};
 

@@ -2,8 +2,8 @@
 
 use crate::idle::IdleStep;
 use crate::outcome::Outcome;
+use seaworthy_record::text::literal;
 use seaworthy_scenario::Scenario;
-use seaworthy_text::literal;
 use serde::{Deserialize, Serialize};
 use sim_core::order::set_of;
 use std::collections::BTreeSet;

@@ -2,8 +2,8 @@
 
 use super::{CASES_MAX, Caveats, Runs, Warnings};
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind, WarningKind};
-use seaworthy_checker::record::Cause;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::record::Cause;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Seed;
 
 fn problem(number: u64) -> Caveat {

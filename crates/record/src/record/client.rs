@@ -1,9 +1,9 @@
 //! The calls of clients and their results: the history as clients see it.
 
 use crate::raft::ReadKind;
+use crate::text::{escaped, literal};
 use core::fmt::{self, Write};
 use core::str::FromStr;
-use seaworthy_text::{escaped, literal};
 use serde::{Deserialize, Serialize};
 use sim_core::{Digest, Encode};
 

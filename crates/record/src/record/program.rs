@@ -4,12 +4,12 @@ use crate::Reports;
 use crate::raft::Hash64;
 use crate::record::{Assertion, AssertionKind, ClientNote, DeclaredEvents};
 use crate::violation::{BrokenRule, Property};
-pub use seaworthy_program::{
+use serde::{Deserialize, Serialize};
+use sim_core::disk::tree::Survival;
+pub use sim_core::program::{
     FileAction, FileOperation, Frame, Lookup, Safeguard, Site, Stall, StallKind, Thread, Unsynced,
     UnsyncedOperation, WantedFile,
 };
-use serde::{Deserialize, Serialize};
-use sim_core::disk::tree::Survival;
 use sim_core::{Digest, Encode, ProcessId};
 
 /// What only a program notes.

@@ -1,15 +1,13 @@
 //! The words for nodes, messages and calls, which all output shares.
 
-#[doc(hidden)]
-pub use crate::compat::death;
 pub use crate::violation::death::{Tense, death_phrase};
 
 use crate::record::{
     Action, Answer, Bytes, Call, Found, LeaseAction, MESSAGE_KINDS, MessageFacts, Outcome, ReadKind, Reply,
     Request, Transaction,
 };
+use crate::text::{inert, quoted, short};
 use crate::violation::node_list;
-use seaworthy_text::{inert, quoted, short};
 use sim_core::ProcessId;
 use sim_core::tcp::SegmentKind;
 

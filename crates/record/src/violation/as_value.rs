@@ -12,7 +12,7 @@ fn rule(fields: &Fields<'_>) -> serde_json::Result<RuleId> {
     let name: String = fields.get(TAG)?;
     // The usual error would list every rule.
     name.parse().map_err(|_| {
-        let name = seaworthy_text::short(&name);
+        let name = crate::text::short(&name);
         Error::custom(format!("unknown rule `{name}`: a later version may have written this file"))
     })
 }

@@ -277,8 +277,8 @@ impl Violation {
 impl core::fmt::Display for Violation {
     /// Writes the property, the time and what is wrong.
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
-        let lines: Vec<String> = self.what.lines().map(seaworthy_text::escaped).collect();
-        write!(f, "{} at {}: {}", self.label(), seaworthy_text::time(self.at.nanos()), lines.join("\n"))
+        let lines: Vec<String> = self.what.lines().map(crate::text::escaped).collect();
+        write!(f, "{} at {}: {}", self.label(), crate::text::time(self.at.nanos()), lines.join("\n"))
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Facts, RefusedWrite, Sighting, duration, node_list};
 use crate::raft::Stream;
-use seaworthy_text::time;
+use crate::text::time;
 use sim_core::ProcessId;
 
 /// The advice for a cluster that only a second missing voter stops.

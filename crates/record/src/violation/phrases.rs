@@ -37,7 +37,7 @@ pub fn duration(span: Span) -> String {
     if nanos < 1_000_000 || nanos.is_multiple_of(1_000_000) {
         span.to_string()
     } else {
-        seaworthy_text::time(nanos)
+        crate::text::time(nanos)
     }
 }
 

@@ -9,7 +9,7 @@ use super::{
     node_list,
 };
 use crate::raft::ReadKind;
-use seaworthy_text::time;
+use crate::text::time;
 use sim_core::ProcessId;
 
 impl Facts {

@@ -1,7 +1,7 @@
 //! What the peers of a node have acknowledged. A server chooses the successor of a leader by it, if the node
 //! cannot.
 
-use seaworthy_checker::record::MessageFacts;
+use seaworthy_record::record::MessageFacts;
 use sim_core::ProcessId;
 
 /// Each sender with the highest term and index that it has acknowledged. The latest sender comes last.

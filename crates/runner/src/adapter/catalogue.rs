@@ -7,7 +7,7 @@
 use core::fmt;
 use core::str::FromStr;
 use seaworthy_node::{Feature, Tampering};
-use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::did_you_mean;
 
 /// An injected bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -326,7 +326,7 @@ impl FromStr for Mutation {
 #[cfg(test)]
 mod tests {
     use super::{HostMutation, Mutation};
-    use seaworthy_checker::violation::Property;
+    use seaworthy_record::violation::Property;
 
     #[test]
     fn every_injected_bug_has_a_name_a_broken_property_and_a_source() {

@@ -1,11 +1,11 @@
 //! A client as a process of the simulator.
 
 use super::{Answered, AnyProcess, GIVE_UP, Handle, Message, Request, SharedModel, THINK, TIMEOUT, notes};
-use seaworthy_checker::record::{Action, Bytes, Call, Hash64, Note, Outcome, ReadKind, Return};
 use seaworthy_kv::{
     Asked, Body, Client, ClientTimer, Decision, Draws, Input, Operation, Output, Response, Returned, Script,
     ScriptOptions, Value, Workload,
 };
+use seaworthy_record::record::{Action, Bytes, Call, Hash64, Note, Outcome, ReadKind, Return};
 use sim_core::small_map::SmallMap;
 use sim_core::{Effects, ProcessId, Span, TimerId};
 

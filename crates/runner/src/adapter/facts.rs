@@ -2,9 +2,9 @@
 
 use super::{Answered, Message};
 use raft_node::{Message as Raft, MessageKind};
-use seaworthy_checker::record::{MessageFacts, Reply};
 use seaworthy_kv::{Answer, Body};
 use seaworthy_node::{Builtin, Envelope, Node};
+use seaworthy_record::record::{MessageFacts, Reply};
 use sim_core::{Label, ProcessId};
 
 /// The size of a client request without the command: ids and lengths.

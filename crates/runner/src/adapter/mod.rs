@@ -67,15 +67,12 @@ pub use raft_node::{
     Options as NodeOptions, Payload, Snapshot, Term, Transition,
 };
 
-#[doc(hidden)]
-pub use crate::compat::adapter::{Found, Member, MemberConfig, Membership, found};
-
 use program::{ForeignConfig, ForeignMessage, ForeignProcess, Segment};
 use raft_node::{Entries, Message as Raft};
-pub use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
-use seaworthy_checker::record::{MESSAGE_KINDS, MessageFacts, Note};
 use seaworthy_kv as kv;
 use seaworthy_node::{BuiltinSettings, Envelope, Guest, GuestSettings};
+pub use seaworthy_record::record::timers::{APPLY, BATCH, ELECTION, GIVE_UP, HEARTBEAT, THINK, TIMEOUT};
+use seaworthy_record::record::{MESSAGE_KINDS, MessageFacts, Note};
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{DiskError, DiskView, Effects, Label, Process, ProcessId, TimerId, WriteId};
 use std::sync::Arc;
@@ -175,7 +172,7 @@ impl AnyProcess {
 
     /// Returns what the threads of the node do, or `None` if this is no node with threads.
     #[must_use]
-    pub fn threads(&self) -> Option<Vec<seaworthy_program::Thread>> {
+    pub fn threads(&self) -> Option<Vec<sim_core::program::Thread>> {
         match self {
             Self::Program(node) => Some(node.threads()),
             Self::Node(_) | Self::Refused | Self::Client(_) | Self::Guest(_) => None,
@@ -185,7 +182,7 @@ impl AnyProcess {
     /// Returns what gdb can read of the node, if that runs on the real processor.
     #[doc(hidden)]
     #[must_use]
-    pub fn traceable(&self) -> Option<&dyn seaworthy_program::tracing::Traceable> {
+    pub fn traceable(&self) -> Option<&dyn sim_core::program::tracing::Traceable> {
         if let Self::Program(node) = self { node.traceable() } else { None }
     }
 

@@ -5,9 +5,9 @@
 
 use super::replicas::{AppliedAt, Replicas};
 use super::{AnyProcess, notes};
-use seaworthy_checker::record::Note;
-use seaworthy_checker::violation::BrokenRule;
 use seaworthy_kv::{Applied, Machine, Mismatch, Model};
+use seaworthy_record::record::Note;
+use seaworthy_record::violation::BrokenRule;
 use sim_core::Effects;
 
 /// The run state if the nodes are state machines.

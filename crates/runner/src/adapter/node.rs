@@ -10,13 +10,13 @@ use super::{APPLY, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Re
 use core::fmt::Write;
 use core::hash::{Hash, Hasher};
 use raft_node::{Config, RaftNode};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Hash64, Note, ReadKind};
 use seaworthy_kv as kv;
 use seaworthy_kv::{Answer, Body};
 use seaworthy_node::{
     Builtin, Event, LogIndex, Node, Payload, PersistId, ReadId, ReadMode, Refusal, Start, Timer,
 };
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{Hash64, Note, ReadKind};
 use sim_core::{DiskView, Effects, ProcessId, TimerId, WriteId};
 use std::sync::Arc;
 

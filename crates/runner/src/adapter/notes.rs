@@ -2,7 +2,7 @@
 
 use super::AnyProcess;
 use raft_node::{Configuration, Entry, EntryKind, Event, NodeId, RoleKind};
-use seaworthy_checker::record::{Effect, Hash64, Members, Note, ReadKind, Refusal, Role};
+use seaworthy_record::record::{Effect, Hash64, Members, Note, ReadKind, Refusal, Role};
 use sim_core::{Effects, ProcessId, Reply};
 
 /// Returns the process of a node.

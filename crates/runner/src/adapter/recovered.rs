@@ -6,7 +6,7 @@
 use super::{LOG, SNAPSHOT, TAIL, notes, service};
 use raft_node::wal::{Recovered, Wal};
 use raft_node::{Configuration, Durable, EntryKind};
-use seaworthy_checker::record::{InitialDisk, Members};
+use seaworthy_record::record::{InitialDisk, Members};
 use sim_core::FileId;
 
 /// The state that a node recovers from its disk.
@@ -92,8 +92,8 @@ mod tests {
     use super::super::{Configuration, Durable, Entry, HardState, LogIndex, NodeId, Payload, Snapshot, Term};
     use super::*;
     use crate::adapter::{files, snapshot_bytes};
-    use seaworthy_checker::record::Hash64;
     use seaworthy_kv::Machine;
+    use seaworthy_record::record::Hash64;
     use sim_core::ProcessId;
     use std::sync::Arc;
 

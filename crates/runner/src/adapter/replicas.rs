@@ -9,9 +9,9 @@
 
 use core::any::Any;
 use core::fmt;
-use seaworthy_checker::record::Outcome;
-use seaworthy_checker::violation::Facts;
 use seaworthy_kv::{Applied, Command, Effect, Machine, Operation, Value};
+use seaworthy_record::record::Outcome;
+use seaworthy_record::violation::Facts;
 use sim_core::ProcessId;
 
 /// A node, and the last index that it has applied.

@@ -2,8 +2,8 @@
 
 use core::any::Any;
 use raft_node::{ChangeRequest, Payload};
-use seaworthy_checker::record::ReadKind;
 use seaworthy_kv as kv;
+use seaworthy_record::record::ReadKind;
 use sim_core::ProcessId;
 use std::sync::Arc;
 

@@ -2,9 +2,9 @@
 
 use super::{Acknowledgements, Entry, EntryKind, LogIndex, NodeProcess};
 use core::hash::{Hash, Hasher};
-use seaworthy_checker::record::Members;
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Difference, Guest};
+use seaworthy_record::record::Members;
 use sim_core::VirtualTime;
 
 /// What the records of a running node do not show. Each default is the answer of a node that lacks the thing.

@@ -6,13 +6,13 @@ use super::notes::{self, command_hash, process};
 use super::service::{self, Reader, Service, ServiceOptions, answer_to};
 use super::store::{LOG, SNAPSHOT, Store, TAIL};
 use super::{Acknowledgements, Answered, AnyProcess, BATCH, ELECTION, HEARTBEAT, Message, Occasion, model};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{Hash64, Note};
 use seaworthy_kv::{Answer, Machine};
 use seaworthy_node::{
     Action, Durable, Entry, Host, LocalTime, LogIndex, NodeId, Payload, PersistId, ReadId, Refusal, Report,
     Role, Snapshot, Term, TimeoutRange, Timer, Write,
 };
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{Hash64, Note};
 use sim_core::record::Capture;
 use sim_core::{DeathKind, DiskView, Effects, Reply, Span, TimerId};
 use std::sync::Arc;

@@ -15,7 +15,7 @@ use super::hooks::{ChosenBug, bug_hook, recover_wal};
 use super::notes::{self, process};
 use raft_node::wal::{File, Persisted, Recovered, Sink, Wal};
 use raft_node::{Durable, Entry, LogIndex, PersistId, Term, Write};
-use seaworthy_checker::record::Note;
+use seaworthy_record::record::Note;
 use sim_core::small_map::SmallSet;
 use sim_core::{DiskError, Effects, FileId, WriteId};
 

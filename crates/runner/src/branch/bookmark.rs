@@ -14,7 +14,7 @@ use crate::driver::open_calls::OpenCalls;
 use crate::driver::{Driver, Halt, Memory};
 use crate::executor::Executor;
 use crate::observers::idle::IdleTracker;
-use seaworthy_checker::record;
+use seaworthy_record::record;
 use seaworthy_scenario::{Scenario, Seed, Sleep, Step};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, Stamp, VirtualTime};

@@ -18,7 +18,7 @@ use crate::observers::stats::StatsCollector;
 use crate::observers::{Cluster, Observers};
 use core::mem::{replace, swap};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{MessageFacts, Note};
+use seaworthy_record::record::{MessageFacts, Note};
 use seaworthy_scenario::Scenario;
 use sim_core::small_map::SmallSet;
 use sim_core::{Observer, ProcessId, Simulation};

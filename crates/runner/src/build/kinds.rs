@@ -73,7 +73,7 @@ pub fn kinds(scenario: &Scenario, own: &BTreeMap<u16, Implementation>) -> Result
     }
 
     let all = Vec::from_iter(own.values().chain([&usual]));
-    if let Some(message) = seaworthy_fit::wrong_restart(&scenario.steps, &all) {
+    if let Some(message) = seaworthy_scenario::adapt::wrong_restart(&scenario.steps, &all) {
         return Err(Unavailable { name: first.declaration().label(), message });
     }
 

@@ -10,8 +10,6 @@ mod names;
 mod program;
 mod test_code;
 
-#[doc(hidden)]
-pub use crate::compat::build::{UnknownMutation, is_program, planted, resolved, unknown_mutation};
 pub use crate::setup::{clients, disks};
 pub use crate::unavailable::Unavailable;
 pub use inside::Inside;
@@ -32,8 +30,8 @@ use crate::observers::{Cluster, Observers};
 use crate::setup::{Link, clocks, first_membership, node_config, rules, set_pin};
 use clients::Clients;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::Directive;
 use seaworthy_node::{Convention, Difference};
+use seaworthy_record::record::Directive;
 use seaworthy_scenario::{Pin, Scenario, Target};
 use sim_core::{Fault, ProcessId, Settings, Simulation, Span};
 

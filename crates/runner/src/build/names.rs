@@ -6,9 +6,9 @@ use crate::unavailable::Unavailable;
 use seaworthy_node::{
     Abilities, BUILTIN, Convention, Declaration, Difference, Feature, IdleChoice, Implementation, Tampering,
 };
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::Scenario;
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::escaped;
 
 /// Returns the injected bug with this name.
 pub fn injected_bug(name: &str) -> Result<Bug, Unavailable> {

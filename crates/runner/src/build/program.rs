@@ -10,8 +10,8 @@ use crate::kind::{Files, NodeKind, Recovered, no_previous};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::external::EventKind;
-use seaworthy_checker::record::Members;
 use seaworthy_node::{Declaration, Implementation, Storage, TimeoutRange};
+use seaworthy_record::record::Members;
 use seaworthy_scenario::{File, Name, Scenario, UnusedKeys};
 use sim_core::{FileId, Span};
 use std::sync::Arc;
@@ -129,9 +129,9 @@ fn refusal(node: &Declaration, program: &dyn ForeignProgram, scenario: &Scenario
     if !scenario.initial.is_empty() || scenario.past.is_some() {
         return Some("has its own format on disk, so a scenario cannot set `initial` or `past`".into());
     }
-    seaworthy_fit::wrong_roles(scenario, node)
+    seaworthy_scenario::adapt::wrong_roles(scenario, node)
         .or_else(|| program.refusal(scenario))
-        .or_else(|| seaworthy_fit::lacking_setting(scenario, node))
+        .or_else(|| seaworthy_scenario::adapt::lacking_setting(scenario, node))
 }
 
 impl NodeKind for ProgramKind {
@@ -153,7 +153,8 @@ impl NodeKind for ProgramKind {
 
     fn previous(&self, scenario: &Scenario) -> Result<Arc<dyn NodeKind>, Unavailable> {
         let previous = self.implementation.previous().ok_or_else(|| no_previous(self.declaration()))?;
-        let scenario = seaworthy_fit::with_known_settings(scenario.clone(), previous.declaration());
+        let scenario =
+            seaworthy_scenario::adapt::with_known_settings(scenario.clone(), previous.declaration());
         program_kind(previous, &scenario)?.ok_or_else(|| no_previous(self.declaration()))
     }
 

@@ -44,5 +44,8 @@ fn first_missing(needed: &TestCode, attached: &TestCode) -> Option<String> {
         return Some("the model".to_string());
     }
     let name = needed.invariants.iter().find(|name| !attached.invariants.contains(name))?;
-    Some(format!("the invariant {}", seaworthy_text::quoted(&seaworthy_text::short(name), false)))
+    Some(format!(
+        "the invariant {}",
+        seaworthy_record::text::quoted(&seaworthy_record::text::short(name), false)
+    ))
 }

@@ -7,7 +7,7 @@ use crate::driver::{Driver, Halt};
 use crate::limits::Limits;
 use crate::observers::Cluster;
 use crate::watcher::{self, Position};
-use seaworthy_checker::violation::Facts;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{Predicate, Scenario};
 use sim_core::{Span, VirtualTime};
 

@@ -15,9 +15,9 @@
 use crate::driver::cluster_kind::Confinement;
 use crate::driver::{Driver, Halt};
 use crate::observers::all_nodes;
-use seaworthy_checker::record::{Cause, Directive, MessageFacts};
-use seaworthy_checker::violation::Property;
 use seaworthy_node::{Difference, Feature};
+use seaworthy_record::record::{Cause, Directive, MessageFacts};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{RaftOptions, Scenario};
 use sim_core::record::MarkKind;
 use sim_core::{ClockChange, EventKind, ProcessId, Span, VirtualTime};

@@ -6,10 +6,10 @@
 use crate::driver::step_path::without_rounds;
 use crate::driver::{Driver, Halt};
 use crate::observers::requests::CallResult;
-use seaworthy_checker::record::{Bytes, Outcome};
-use seaworthy_checker::violation::Facts;
+use seaworthy_record::record::{Bytes, Outcome};
+use seaworthy_record::text::literal;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{CallAnswer, CallOutcome};
-use seaworthy_text::literal;
 use sim_core::{ProcessId, Span};
 use std::collections::BTreeMap;
 

@@ -3,8 +3,8 @@
 use crate::driver::step_path::without_rounds;
 use crate::driver::{Driver, Halt};
 use crate::observers::replies::{AssumedRefusal, Received};
-use seaworthy_checker::violation::Facts;
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::violation::Facts;
 
 impl Driver<'_> {
     /// Returns what a node has replied to the latest request of a step.

@@ -6,11 +6,11 @@ use crate::driver::Driver;
 use crate::driver::cluster_kind::ClusterKind;
 use crate::limits::Limits;
 use crate::observers::{Cluster, all_nodes};
-use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
-use seaworthy_program::{PlannedStall, Stalls};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{FileSite, Jump, Scenario};
 use sim_core::ProcessId;
+use sim_core::program::{PlannedStall, Stalls};
 
 /// Describes where a thread is to stall. `site` is its file site, if it has one.
 pub(crate) fn point(stall: &PlannedStall, site: Option<&FileSite>) -> String {

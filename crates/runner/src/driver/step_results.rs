@@ -4,7 +4,7 @@
 //! For example, `{ "restart": "all" }` is done if one node was down, and has no effect if none was.
 
 use crate::driver::Driver;
-use seaworthy_checker::record::{Directive, StepRefusal, StepResult};
+use seaworthy_record::record::{Directive, StepRefusal, StepResult};
 use sim_core::{Fault, ProcessId};
 
 /// The result of the current step so far.

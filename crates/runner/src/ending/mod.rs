@@ -19,11 +19,11 @@ use crate::observers::{Cluster, Observers, all_nodes};
 use crate::unavailable::Unavailable;
 use drills::Drills;
 use requests::Requests;
-use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::{Hindrance, Property, RuleId, Violation};
 use seaworthy_outcome::{Caveat, CaveatFacts, Outcome, ServerRun, WarningKind, gather};
+use seaworthy_record::record::Directive;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Hindrance, Property, RuleId, Violation};
 use seaworthy_scenario::{End, Live, Scenario};
-use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, Stamp, VirtualTime};
 
@@ -267,8 +267,11 @@ impl Ending {
         if violations.is_empty() {
             caveats.extend(gather::of_clients(whole, &happened, &judge));
             let kind = &kinds[ProcessId(0)];
-            let unused =
-                || seaworthy_fit::unused(whole, kind.declaration(), |keys| kind.find_unused(whole, keys));
+            let unused = || {
+                seaworthy_scenario::adapt::unused(whole, kind.declaration(), |keys| {
+                    kind.find_unused(whole, keys)
+                })
+            };
             caveats.extend(gather::of_options(whole, unused));
         }
 

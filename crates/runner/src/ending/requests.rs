@@ -11,9 +11,9 @@ use crate::driver::liveness::{Core, current_leader};
 use crate::executor::Executor;
 use crate::observers::requests::ReadResult;
 use crate::observers::{Cluster, all_nodes, state_of};
-use seaworthy_checker::record::{Hash64, Members};
-use seaworthy_checker::violation::{Facts, Goal};
 use seaworthy_node::Feature;
+use seaworthy_record::record::{Hash64, Members};
+use seaworthy_record::violation::{Facts, Goal};
 use seaworthy_scenario::{
     Answer, Change, LeaveJoint, MemberChange, MemberChanges, Propose, RaftOptions, Read, ReadKind, Step,
     Target, Transfer,

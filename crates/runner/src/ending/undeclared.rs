@@ -6,8 +6,8 @@
 use crate::driver::Driver;
 use crate::kind::running;
 use crate::observers::all_nodes;
-use seaworthy_checker::violation::{Property, RuleId, Violation};
 use seaworthy_node::{Difference, Feature};
+use seaworthy_record::violation::{Property, RuleId, Violation};
 use seaworthy_scenario::{RaftOptions, Step};
 use sim_core::ProcessId;
 

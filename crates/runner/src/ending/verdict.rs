@@ -10,12 +10,12 @@
 use crate::adapter::program::{Flood, NoVerdictReason, Notebook};
 use crate::driver::{Driver, run_state};
 use crate::unavailable::Unavailable;
-use seaworthy_checker::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_outcome::{Outcome, ServerWarning, Verdict};
-use seaworthy_program::Death;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Facts, Hindrance, Property, Violation};
 use seaworthy_scenario::{Expect, Origin, Scenario};
-use seaworthy_text::escaped;
 use sim_core::Stamp;
+use sim_core::program::Death;
 use sim_core::small_map::SmallMap;
 
 /// The warnings about each search that can give up.

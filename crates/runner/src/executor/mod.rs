@@ -8,7 +8,7 @@ pub(crate) mod steps;
 
 use crate::driver::{Driver, Halt};
 use core::any::Any;
-use seaworthy_checker::record;
+use seaworthy_record::record;
 use seaworthy_scenario::Target;
 use seaworthy_scenario::{If, Predicate, Step};
 use sim_core::small_map::{SmallMap, SmallSet};

@@ -8,7 +8,7 @@ use crate::driver::log::{How, Manner, Nearest};
 use crate::driver::step_results::PartialResult;
 use crate::driver::{Halt, hash_of};
 use crate::executor::Executor;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Crash, Family, MessageKind, Nodes, Step, Target};
 use sim_core::{MessageId, ProcessId};
 

@@ -5,8 +5,8 @@ mod tests;
 
 use crate::build;
 use crate::run::Run;
-use seaworthy_fit::Runner;
 use seaworthy_node::{Builtin, Declaration, Implementation};
+use seaworthy_scenario::adapt::Runner;
 use seaworthy_scenario::{Scenario, Step};
 
 const RUNNER: Runner = Runner {
@@ -26,7 +26,7 @@ const RUNNER: Runner = Runner {
 ///
 /// Why the scenario cannot hold for the node, or would show nothing about it: see [`skip_reason`].
 pub fn fit(scenario: &Scenario, node: &Declaration) -> Result<Scenario, String> {
-    seaworthy_fit::fit(scenario, node, &RUNNER)
+    seaworthy_scenario::adapt::fit(scenario, node, &RUNNER)
 }
 
 /// Returns why a scenario cannot hold for a node, or would show nothing about it.
@@ -40,7 +40,7 @@ pub fn skip_reason(scenario: &Scenario, node: &Declaration) -> Option<String> {
 
 /// Makes the changes of [`fit()`] in place, without asking whether the scenario still holds.
 pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
-    seaworthy_fit::adapt_written(scenario, node, &RUNNER);
+    seaworthy_scenario::adapt::adapt_written(scenario, node, &RUNNER);
 }
 
 /// Makes a scenario run on another node, and removes what that node cannot do: options, steps, learners and
@@ -49,14 +49,14 @@ pub fn adapt_written(scenario: &mut Scenario, node: &Declaration) {
 /// This suits drawn scenarios. It also removes their drills, unless the node declares them, or
 /// [`Feature::Drills`](seaworthy_node::Feature::Drills).
 pub fn adapt(scenario: &mut Scenario, node: &Declaration) {
-    seaworthy_fit::adapt(scenario, node);
+    seaworthy_scenario::adapt::adapt(scenario, node);
 }
 
 /// Returns why a node cannot execute a step. `None` stands for the built-in node.
 #[must_use]
 pub fn step_skip_reason(step: &Step, node: Option<&Implementation>) -> Option<String> {
     match node {
-        Some(node) => seaworthy_fit::deep_refusal(step, node.declaration()),
-        None => seaworthy_fit::deep_refusal(step, Builtin::implementation().declaration()),
+        Some(node) => seaworthy_scenario::adapt::deep_refusal(step, node.declaration()),
+        None => seaworthy_scenario::adapt::deep_refusal(step, Builtin::implementation().declaration()),
     }
 }

@@ -9,9 +9,9 @@ use crate::adapter::{
 use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_checker::external::EventKind;
-use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, GuestSettings};
+use seaworthy_record::record::{InitialDisk, Members};
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::collections::BTreeMap;
@@ -31,9 +31,12 @@ impl InServer {
         scenario: &Scenario,
         node: &Declaration,
     ) -> Result<Arc<BTreeMap<String, String>>, Unavailable> {
-        let lacking =
-            if node.settings().is_empty() { None } else { seaworthy_fit::lacking_setting(scenario, node) };
-        match seaworthy_fit::misdeclared(node).or(lacking) {
+        let lacking = if node.settings().is_empty() {
+            None
+        } else {
+            seaworthy_scenario::adapt::lacking_setting(scenario, node)
+        };
+        match seaworthy_scenario::adapt::misdeclared(node).or(lacking) {
             Some(why) => Err(Unavailable { name: node.label(), message: format!("{} {why}", node.name()) }),
             None => Ok(Arc::new(scenario.program.settings.clone())),
         }
@@ -145,7 +148,8 @@ impl NodeKind for InServer {
         let Self::Guest(guest) = self else { return Err(no_previous(self.declaration())) };
         let implementation =
             guest.implementation.previous().ok_or_else(|| no_previous(self.declaration()))?.clone();
-        let known = seaworthy_fit::with_known_settings(scenario.clone(), implementation.declaration());
+        let known =
+            seaworthy_scenario::adapt::with_known_settings(scenario.clone(), implementation.declaration());
         let chosen = Arc::new(known.program.settings);
         Ok(Arc::new(Self::Guest(GuestSettings { implementation, chosen, ..guest.clone() })))
     }

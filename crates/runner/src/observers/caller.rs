@@ -1,6 +1,6 @@
 //! A boxed observer, so that the simulator is not compiled again for every observer type.
 
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::record::{Capture, Packet};
 use sim_core::{Interest, Observer, Stamp};
 

@@ -15,7 +15,7 @@ use idle::IdleTracker;
 use requests::RequestTracker;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::record::Capture;
 use sim_core::{Interest, Observer, ProcessId, Reply, Simulation, Stamp};
 use stats::StatsCollector;

@@ -1,9 +1,9 @@
 //! Follows the replies of nodes to the requests of steps that expect a certain answer.
 
 use crate::adapter::Request;
-use seaworthy_checker::record::{Hash64, Note, Refusal};
-use seaworthy_checker::violation::Response;
 use seaworthy_outcome::refusal_reason;
+use seaworthy_record::record::{Hash64, Note, Refusal};
+use seaworthy_record::violation::Response;
 use seaworthy_scenario::Answer;
 use sim_core::{ProcessId, Reply};
 use std::collections::BTreeMap;

@@ -4,7 +4,7 @@
 //! open requests and the requests of steps, so that its size does not grow with the run.
 
 use crate::observers::replies::Replies;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Action, Answer, ClientNote, Hash64, MessageFacts, Note, Outcome, ProgramNote, ReadKind, Record, Request,
 };
 use seaworthy_scenario::{CallOutcome, OperationKind, ReadOutcome};

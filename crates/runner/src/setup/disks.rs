@@ -7,8 +7,8 @@ use crate::adapter::{
 use crate::kind::NodeKind;
 use crate::observers::Cluster;
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::record::{Directive, Hash64};
 use seaworthy_kv::Machine;
+use seaworthy_record::record::{Directive, Hash64};
 use seaworthy_scenario::{DiskOptions, InitialEntry, InitialSnapshot, InitialState, Journal, Keep, Scenario};
 use sim_core::{CrashKeeps, CrashMode, DiskQuality, Fault, Latency, ProcessId, RandomStream, Span};
 use std::sync::Arc;

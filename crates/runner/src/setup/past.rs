@@ -2,8 +2,8 @@
 
 use super::{first_membership, machine_options};
 use crate::adapter::{self, Durable, Entry, HardState, LogIndex, Payload, Snapshot, Term, node_id};
-use seaworthy_checker::record::Hash64;
 use seaworthy_kv::{Command, Key, Machine, Operation, SessionId, Value};
+use seaworthy_record::record::Hash64;
 use seaworthy_scenario::{Past, Scenario};
 use sim_core::ProcessId;
 use std::sync::Arc;

@@ -3,9 +3,9 @@
 use super::disks;
 use crate::kind::NodeKind;
 use seaworthy_checker::cluster_state::Differences;
-use seaworthy_checker::oracles::{MessageLimits, Protocol, SendLimits, Shown, WithoutQuorum};
-use seaworthy_checker::record::NodeRules;
 use seaworthy_node::{BUILTIN, Declaration, Difference, Feature};
+use seaworthy_record::raft::{MessageLimits, Protocol, SendLimits, Shown, WithoutQuorum};
+use seaworthy_record::record::NodeRules;
 use seaworthy_scenario::{RaftOptions, Scenario};
 use sim_core::{ProcessId, Span};
 

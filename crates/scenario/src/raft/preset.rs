@@ -139,9 +139,10 @@ impl<'de> DeserializeSeed<'de> for OneOf {
 
 #[cfg(test)]
 mod tests {
-    use crate::{RaftOptions, Scenario, ScenarioError};
+    use crate::{RaftOptions, Scenario};
+    use seaworthy_record::text::diagnostics::FileError;
 
-    fn read(options: &str) -> Result<Scenario, ScenarioError> {
+    fn read(options: &str) -> Result<Scenario, FileError> {
         Scenario::parse("x.json", &format!("{{ \"name\": \"x\", \"nodes\": 3, \"raft\": {{\n{options} }} }}"))
     }
 

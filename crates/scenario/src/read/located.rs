@@ -9,7 +9,7 @@ use crate::shorthand::{Single, Word};
 use crate::words::{in_one_line, one_of};
 use jsonc_parser::ast::{Array, Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use serde::de::value::StrDeserializer;
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Unexpected, Visitor};
 use serde::forward_to_deserialize_any;

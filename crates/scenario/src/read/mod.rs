@@ -14,12 +14,12 @@ use crate::document::{Scenario, check};
 use crate::read::advice::{Advisor, Help, Respelt};
 use crate::steps::checker::Finding;
 use crate::steps::checker::Lack;
-use crate::{Predicate, ScenarioError, Step};
+use crate::{Predicate, Step};
 use core::fmt;
 use core::ops::Range;
 use jsonc_parser::ast::Value;
 use jsonc_parser::common::Ranged;
-use seaworthy_text::diagnostics::{Excerpt, Problem};
+use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem};
 use serde::de::DeserializeOwned;
 use std::fs::File;
 use std::io::Read;
@@ -154,7 +154,7 @@ impl Scenario {
     /// # Errors
     ///
     /// If it cannot be read, or is not a scenario: see [`Scenario::parse`].
-    pub fn read(path: impl AsRef<Path>) -> Result<Self, ScenarioError> {
+    pub fn read(path: impl AsRef<Path>) -> Result<Self, FileError> {
         let path = path.as_ref();
         let wrong = |message: &str| whole_file(&path.display().to_string(), message);
         if path.is_dir() {
@@ -170,7 +170,7 @@ impl Scenario {
     /// # Errors
     ///
     /// See [`Scenario::parse`].
-    pub fn of_bytes(path: &Path, bytes: &[u8], extra: ExtraCheck) -> Result<Self, ScenarioError> {
+    pub fn of_bytes(path: &Path, bytes: &[u8], extra: ExtraCheck) -> Result<Self, FileError> {
         let name = path.display().to_string();
         if bytes.len() > SIZE_MAX {
             return Err(whole_file(&name, &too_large(bytes.len() as u64)));
@@ -185,7 +185,7 @@ impl Scenario {
     ///
     /// If the text is too large, is not JSON with comments, does not have the form of a scenario, or
     /// contradicts itself. The problems are reported together, at most the first hundred.
-    pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioError> {
+    pub fn parse(name: &str, text: &str) -> Result<Self, FileError> {
         Self::parse_with(name, text, |_| None)
     }
 
@@ -205,13 +205,13 @@ impl Scenario {
         respelt.replacements().into_iter().map(spelling).collect()
     }
 
-    fn parse_with(name: &str, text: &str, extra: ExtraCheck) -> Result<Self, ScenarioError> {
+    fn parse_with(name: &str, text: &str, extra: ExtraCheck) -> Result<Self, FileError> {
         if text.len() > SIZE_MAX {
             return Err(whole_file(name, &too_large(text.len() as u64)));
         }
         let text = without_mark(text);
         advice::read_all(text, extra).map_err(|(flaws, omitted)| {
-            ScenarioError::new(flaws.iter().map(|flaw| flaw.problem(name, text)).collect(), omitted)
+            FileError::new(flaws.iter().map(|flaw| flaw.problem(name, text)).collect(), omitted)
         })
     }
 
@@ -395,7 +395,7 @@ fn too_large(size: u64) -> String {
     format!("too large, {size} bytes: expected at most {SIZE_MAX} (1 MiB)")
 }
 
-fn text_of<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, ScenarioError> {
+fn text_of<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, FileError> {
     core::str::from_utf8(bytes).map_err(|error| {
         let at = error.valid_up_to();
         let byte = bytes[at];
@@ -404,11 +404,11 @@ fn text_of<'b>(name: &str, bytes: &'b [u8]) -> Result<&'b str, ScenarioError> {
         let message = format!("not UTF-8: byte {byte:#04x} at offset {at}: expected text in UTF-8{hint}");
         let text = String::from_utf8_lossy(bytes);
         // Up to the bad byte nothing was replaced, so the offset is the same in the lossy text.
-        ScenarioError::new(vec![Flaw::new(at..at + 1, message).problem(name, &text)], 0)
+        FileError::new(vec![Flaw::new(at..at + 1, message).problem(name, &text)], 0)
     })
 }
 
 /// Returns an error about the file as a whole, shown at its first character.
-fn whole_file(name: &str, message: &str) -> ScenarioError {
-    ScenarioError::new(vec![Flaw::new(0..0, message.to_owned()).problem(name, "")], 0)
+fn whole_file(name: &str, message: &str) -> FileError {
+    FileError::new(vec![Flaw::new(0..0, message.to_owned()).problem(name, "")], 0)
 }

@@ -5,7 +5,7 @@ use crate::wildcard::matches_whole;
 use core::fmt;
 use schemars::JsonSchema;
 use seaworthy_record::record::{FileAction, FileOperation};
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use serde::{Deserialize, Serialize};
 
 /// Selects file operations of a server, or of a Go program that uses files. An operation must match each

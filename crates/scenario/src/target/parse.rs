@@ -3,7 +3,7 @@
 use super::{Client, Target};
 use crate::name::{RESERVED, is_identifier};
 use core::str::FromStr;
-use seaworthy_text::diagnostics::did_you_mean;
+use seaworthy_record::text::diagnostics::did_you_mean;
 
 /// `all but`, and what users write in its place.
 const EXCLUSIONS: [&str; 15] = [

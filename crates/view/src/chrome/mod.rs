@@ -15,7 +15,7 @@ use crate::records::Records;
 use crate::words::Words;
 use core::fmt;
 use core::ops::RangeInclusive;
-use seaworthy_checker::record::{Note, ProgramNote, Record};
+use seaworthy_record::record::{Note, ProgramNote, Record};
 use serde_json::{Value, json};
 use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;

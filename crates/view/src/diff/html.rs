@@ -2,7 +2,7 @@
 
 use super::{Described, Difference, Row};
 use crate::page::escaped;
-use seaworthy_text::time;
+use seaworthy_record::text::time;
 
 /// The template around the table. Each `{{name}}` is replaced by the value of that name.
 const TEMPLATE: &str = include_str!("diff.html");

@@ -9,13 +9,10 @@ mod text;
 pub use html::html;
 pub use text::text;
 
-#[doc(hidden)]
-pub use crate::compat::in_diff::{TOLD, TOLD_MAX, Told};
-
 use crate::past::Past;
 use crate::records::Records;
-use seaworthy_checker::record::{ProgramNote, Record};
-use seaworthy_text::time;
+use seaworthy_record::record::{ProgramNote, Record};
+use seaworthy_record::text::time;
 use sim_core::{ProcessId, RecordKind, Stamp};
 
 /// The default number of records of each run to show after the divergence.

@@ -2,7 +2,7 @@
 
 use super::{Difference, Past, Row, Side, diff, html, text};
 use crate::tests::trace::Trace;
-use seaworthy_checker::record::{Directive, NodeRules, Record};
+use seaworthy_record::record::{Directive, NodeRules, Record};
 use sim_core::Stamp;
 
 fn compared(one: &[(Stamp, Record)], other: &[(Stamp, Record)], shown: usize) -> Difference {

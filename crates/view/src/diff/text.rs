@@ -2,7 +2,7 @@
 
 use super::{Described, Difference, Row};
 use crate::layout::wrap;
-use seaworthy_text::{inert, pad, time, width};
+use seaworthy_record::text::{inert, pad, time, width};
 
 /// The narrowest terminal in which the runs stand side by side. In a narrower one most records would wrap.
 const BESIDE_MIN: usize = 160;

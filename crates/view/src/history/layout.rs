@@ -3,7 +3,7 @@
 
 use super::CheckedHistory;
 use seaworthy_checker::linear::{Action, Operation, OperationId, Order, OrderEnd, Outcome, Value, Verdict};
-use seaworthy_text::{time, width};
+use seaworthy_record::text::{time, width};
 use sim_core::VirtualTime;
 use sim_core::order::{map_of, set_of, sort};
 use std::collections::BTreeSet;
@@ -94,7 +94,7 @@ pub(super) fn value(value: Option<&Value>) -> String {
         // Values that differ only in their middle must not look alike.
         let mut digest = sim_core::Digest::new();
         digest.bytes(bytes);
-        let text = clipped(&seaworthy_text::escaped(&String::from_utf8_lossy(&ends)), VALUE_MAX);
+        let text = clipped(&seaworthy_record::text::escaped(&String::from_utf8_lossy(&ends)), VALUE_MAX);
         let quote = if edn.is_some() { "" } else { "\"" };
         format!("{quote}{text}{quote} ({:04x})", digest.value() >> 48)
     };
@@ -239,7 +239,7 @@ impl<'a> Layout<'a> {
                     let text = |(_, stop): &(u64, Stop)| {
                         if let Stop::Fault(index) = stop { Some(&*faults[*index].1) } else { None }
                     };
-                    let all = seaworthy_text::escaped(
+                    let all = seaworthy_record::text::escaped(
                         &group.iter().filter_map(text).collect::<Vec<_>>().join("; "),
                     );
                     x = x.max(self.faults.last().map_or(0, |(left, label, _)| left + room(label)));

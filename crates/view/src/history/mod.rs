@@ -15,8 +15,8 @@ use seaworthy_checker::linear::{
     BUDGET_DEFAULT, Checked, History, Model, OperationId, Order, OrderEnd, Verdict, budget, check, orders,
 };
 use seaworthy_checker::oracles::Linearizability;
-use seaworthy_checker::record::{Note, Record, Role};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::Fault;
 use std::collections::BTreeMap;
 

@@ -5,8 +5,8 @@ use super::layout::{Bar, Layout, clipped, label, room, value};
 use crate::page::escaped;
 use crate::text::many;
 use seaworthy_checker::linear::{Order, OrderEnd, Outcome, Value, Verdict};
-use seaworthy_checker::record::wording::joined;
-use seaworthy_text::time;
+use seaworthy_record::record::wording::joined;
+use seaworthy_record::text::time;
 use sim_core::VirtualTime;
 
 // In pixels.

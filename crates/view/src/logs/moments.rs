@@ -2,8 +2,8 @@
 
 use crate::About;
 use crate::marks::{begins_check, scenario_note};
-use seaworthy_checker::record::{Note, Record, Role};
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::record::{Note, Record, Role};
+use seaworthy_record::violation::Violation;
 use sim_core::{ProcessId, Stamp};
 
 /// A moment between two records.

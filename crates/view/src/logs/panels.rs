@@ -5,7 +5,7 @@ use crate::About;
 use crate::cluster::{Cluster, Mark};
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, LogCell, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, Note, Record};
+use seaworthy_record::record::{Hash64, Note, Record};
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 

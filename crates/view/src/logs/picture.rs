@@ -6,7 +6,7 @@ use super::panels::{Cell, Panel};
 use crate::About;
 use crate::cluster::{Mark, Standing};
 use crate::svg::escaped;
-use seaworthy_text::{inert, wrap};
+use seaworthy_record::text::{inert, wrap};
 use sim_core::ProcessId;
 use std::fmt::Write as _;
 
@@ -45,7 +45,7 @@ pub(super) fn draw(about: &About, nodes: &[ProcessId], panels: &[Panel<'_>], lef
     };
     y += canvas.paragraph(if violation.is_some() { "head wrong" } else { "head" }, MARGIN, y, across, &title);
     if let Some(violation) = violation {
-        let is_step = violation.property == seaworthy_checker::violation::Property::Expectation;
+        let is_step = violation.property == seaworthy_record::violation::Property::Expectation;
         let text = if is_step { violation.first_line() } else { format!("Rule: {}", violation.rule()) };
         y += canvas.paragraph("", MARGIN, y, across, &text);
     }
@@ -212,7 +212,7 @@ impl Canvas {
         if let Some(letter) = letter {
             self.text("letter", left, y, &format!("({letter})"));
         }
-        let when = format!("at {}", seaworthy_text::time(panel.stamp.at.nanos()));
+        let when = format!("at {}", seaworthy_record::text::time(panel.stamp.at.nanos()));
         self.text("soft", left + letter.map_or(0, |_| 30), y, &when);
         y += 6;
 

@@ -4,7 +4,7 @@ use super::panels::{Cell, Panel};
 use super::{PANELS_MAX, moments, panels};
 use crate::tests::trace::Trace;
 use crate::{About, Past, Records};
-use seaworthy_checker::record::{Hash64, Note, Role};
+use seaworthy_record::record::{Hash64, Note, Role};
 
 fn about(captions: &[&str]) -> About {
     About { captions: captions.iter().map(ToString::to_string).collect(), ..About::default() }

@@ -11,9 +11,9 @@ use crate::narration::likelihood::{PointOfNoReturn, course};
 use crate::records::Records;
 use crate::records::states;
 use crate::selection::Weight;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_text::{escaped, time};
+use seaworthy_record::record::Record;
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::{RuleId, Violation};
 
 /// The rows of 80 columns that an explanation fills: a screen of 60, without a heading and a next command.
 const ROWS: usize = 54;

@@ -5,9 +5,9 @@ use crate::program::crashes::Losses;
 use crate::reader::redirects;
 use crate::records::Records;
 use crate::words::Words;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::time;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::time;
+use seaworthy_record::violation::Violation;
 use sim_core::{ProcessId, Stamp};
 
 /// A few sentences, and the records of the faults that they are about.

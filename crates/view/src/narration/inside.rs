@@ -12,9 +12,9 @@ use crate::records::goroutines::Goroutines;
 use crate::text::aligned;
 use crate::words::Words;
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::{ProgramNote, Role};
-use seaworthy_checker::violation::{Facts, Property, Violation};
-use seaworthy_text::escaped;
+use seaworthy_record::record::{ProgramNote, Role};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Facts, Property, Violation};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeSet;
 

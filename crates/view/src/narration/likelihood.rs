@@ -2,8 +2,8 @@
 
 use crate::narration::sentence;
 use crate::text::aligned;
-use seaworthy_checker::record::Record;
-use seaworthy_text::time;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::time;
 use sim_core::Stamp;
 
 /// A moment of a run, and how many branches from there fail.

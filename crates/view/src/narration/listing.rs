@@ -7,7 +7,7 @@ use crate::text::aligned;
 use crate::words::Words;
 use core::cmp::Reverse;
 use core::ops::RangeInclusive;
-use seaworthy_text::{time, width};
+use seaworthy_record::text::{time, width};
 use sim_core::order::sort_by_key;
 use sim_core::record::MarkKind;
 use sim_core::{Stamp, VirtualTime};

@@ -2,9 +2,9 @@
 
 use crate::records::Records;
 use crate::text::many;
-use seaworthy_checker::record::{Answer, ClientNote, Hash64, Note, Outcome, Record};
-use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::time;
+use seaworthy_record::record::{Answer, ClientNote, Hash64, Note, Outcome, Record};
+use seaworthy_record::text::time;
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::Stamp;
 
 /// What a cluster has done for its clients before a wait failed.

@@ -2,7 +2,7 @@
 //!
 //! No record links the two, so they are matched by their fields.
 
-use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Record};
+use seaworthy_record::record::{BEGINNINGS, MessageFacts, Record};
 use sim_core::{MessageId, Stamp};
 use std::collections::{BTreeSet, VecDeque};
 

@@ -6,7 +6,7 @@
 use crate::records::Records;
 use crate::text::milliseconds;
 use seaworthy_checker::cluster_state::ClusterState;
-use seaworthy_checker::record::{BEGINNINGS, MessageFacts, Note, Record};
+use seaworthy_record::record::{BEGINNINGS, MessageFacts, Note, Record};
 use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId, Stamp, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -5,7 +5,7 @@ use crate::selection::Rank;
 use crate::selection::diagram::{DiagramEvent, last_of};
 use crate::words::Words;
 use crate::words::phrase;
-use seaworthy_checker::record::{Note, Record};
+use seaworthy_record::record::{Note, Record};
 use sim_core::Stamp;
 use sim_core::order::{sort, sort_by_key};
 

@@ -4,8 +4,8 @@ use crate::selection::Rank;
 use crate::text::many;
 use crate::words::Words;
 use crate::words::phrase::spell_commands;
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::record::wording::named_indexes;
+use seaworthy_record::record::Hash64;
+use seaworthy_record::record::wording::named_indexes;
 use sim_core::order::sort;
 use sim_core::{ProcessId, VirtualTime};
 

@@ -3,7 +3,7 @@
 use super::values::{Texts, number, process};
 use crate::cuts::Cut;
 use crate::words::Words;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::Fault;
 
 /// The bands so far: first record, last record or -1, text, and the sender and receiver of a single link or

@@ -1,7 +1,7 @@
 //! Client calls: their start, end, and effect.
 
 use super::values::{index_or_none, number, process};
-use seaworthy_checker::record::{ClientNote, Effect, Hash64, Note, Outcome, Record};
+use seaworthy_record::record::{ClientNote, Effect, Hash64, Note, Outcome, Record};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;

@@ -2,8 +2,8 @@
 
 use super::values::{Texts, number};
 use crate::marks::{begins_check, scenario_note};
-use seaworthy_checker::record::Record;
-use seaworthy_text::escaped;
+use seaworthy_record::record::Record;
+use seaworthy_record::text::escaped;
 
 /// The caption of the liveness check in a run with captions.
 const EPILOGUE: &str = "The steps are over. The liveness check heals the cluster: it must elect a \

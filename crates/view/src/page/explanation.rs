@@ -2,7 +2,7 @@
 
 use crate::narration::{Account, ExplainOptions, ListedEvent};
 use crate::records::Records;
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::violation::Violation;
 use serde::Serialize;
 
 /// The parts of an [`Account`].

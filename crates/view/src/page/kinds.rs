@@ -1,7 +1,7 @@
 //! The kinds of record that the script tells apart: those of the simulator, and a few more.
 
 use crate::selection::Class;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::RecordKind;
 
 /// The further kinds, in the order of `KINDS` in `run.js`.

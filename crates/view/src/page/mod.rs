@@ -33,8 +33,8 @@ use core::ops::RangeInclusive;
 use data::Data;
 use parts::{SCRIPT, STYLE, TEMPLATE};
 use seaworthy_checker::cluster_state::DiskState;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Violation;
 use serde::Serialize as _;
 use serde_json::ser::{Formatter, Serializer};
 use sim_core::{ProcessId, Stamp};
@@ -143,7 +143,7 @@ impl Records<'_> {
 /// Escapes text for use between tags.
 pub(crate) fn escaped(text: &str) -> String {
     // HTML does not allow control characters.
-    seaworthy_text::escaped(text)
+    seaworthy_record::text::escaped(text)
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;")

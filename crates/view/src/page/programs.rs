@@ -4,8 +4,8 @@ use super::values::{Texts, number};
 use crate::narration::Evidence;
 use crate::program::{stack, stall_in_words, stalls};
 use crate::records::Records;
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
 use serde::Serialize;
 
 /// The data of the script about programs.

@@ -2,7 +2,7 @@
 
 use crate::records::Records;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
-use seaworthy_checker::record::{Record, SnapshotFacts};
+use seaworthy_record::record::{Record, SnapshotFacts};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp};
 

@@ -7,7 +7,7 @@ use crate::records::Records;
 use crate::words::Words;
 use crate::words::notes::configuration;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, Members, Record, Role, SnapshotFacts};
+use seaworthy_record::record::{Hash64, Members, Record, Role, SnapshotFacts};
 use sim_core::{ProcessId, Stamp};
 use std::sync::Arc;
 

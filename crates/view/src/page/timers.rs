@@ -5,8 +5,8 @@
 //! last real one.
 
 use super::values::number;
-use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::timers::ELECTION;
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeMap;

@@ -1,12 +1,12 @@
 //! The file operations of a program, and what its crashes kept of them.
 
 use crate::text::many;
-use seaworthy_checker::record::wording::joined;
-use seaworthy_checker::record::{
+use seaworthy_record::record::wording::joined;
+use seaworthy_record::record::{
     FileAction, FileOperation, Lookup, ProgramNote, Record, Unsynced, UnsyncedOperation,
 };
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::{escaped, time};
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::Violation;
 use sim_core::disk::tree::Survival;
 use sim_core::order::sort;
 use sim_core::{ProcessId, Stamp};

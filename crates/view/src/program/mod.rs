@@ -9,10 +9,10 @@ pub(crate) mod outcomes;
 pub(crate) mod stalls;
 
 use crate::text::many;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
-use seaworthy_text::{escaped, width};
+use seaworthy_record::text::{escaped, width};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeSet;
 

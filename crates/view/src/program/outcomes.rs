@@ -3,7 +3,7 @@
 //! An operation is recorded before the disk sees it, so a crash or a disk error can still prevent it.
 
 use super::files::{in_words, to_do};
-use seaworthy_checker::record::{FileAction, FileOperation, Note, ProgramNote, Record};
+use seaworthy_record::record::{FileAction, FileOperation, Note, ProgramNote, Record};
 use sim_core::small_map::SmallMap;
 use sim_core::{CrashPoint, ProcessId, Stamp, WriteId};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,9 +3,9 @@
 use super::{length, stall_in_words};
 use crate::text::many;
 use core::cmp::Reverse;
-use seaworthy_checker::record::{ProgramNote, Record, Stall, StallKind};
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::escaped;
+use seaworthy_record::record::{ProgramNote, Record, Stall, StallKind};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
 use sim_core::order::sort_by_key;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};

@@ -1,11 +1,11 @@
 //! The calls and requests of an opaque server's clients, each with all that its records say.
 
 use crate::program::clipped;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Answer, ClientNote, Note, Outcome, Record, Request, Response, ResponseTracker, Return,
 };
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::{inert, time};
+use seaworthy_record::text::{inert, time};
+use seaworthy_record::violation::Violation;
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};

@@ -13,8 +13,8 @@ pub use exchanges::redirects;
 use crate::program::clipped;
 use core::fmt::Debug;
 use core::panic::RefUnwindSafe;
-use seaworthy_checker::record::{DeclaredEvents, LogLine, Note, Outcome, Recognition, Record, Return, Role};
-use seaworthy_text::escaped;
+use seaworthy_record::record::{DeclaredEvents, LogLine, Note, Outcome, Recognition, Record, Return, Role};
+use seaworthy_record::text::escaped;
 use sim_core::Stamp;
 
 /// Reads the records of one kind of cluster.

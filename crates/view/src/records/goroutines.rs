@@ -3,9 +3,9 @@
 
 use crate::program::{frame_in_words, is_go, many_threads, stack, stalls};
 use crate::records::Records;
-use seaworthy_checker::record::{Frame, ProgramNote, Thread};
-use seaworthy_checker::violation::Violation;
-use seaworthy_text::escaped;
+use seaworthy_record::record::{Frame, ProgramNote, Thread};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
 use sim_core::ProcessId;
 use sim_core::order::sort_by_key;
 

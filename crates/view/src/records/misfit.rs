@@ -3,8 +3,8 @@
 use super::Records;
 use seaworthy_checker::linear::{BUDGET_DEFAULT, Model, Verdict, check};
 use seaworthy_checker::oracles::Linearizability;
-use seaworthy_checker::record::{ClientNote, Note, Outcome, Record, Response};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::{ClientNote, Note, Outcome, Record, Response};
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::Stamp;
 use sim_core::order::{set_of, sort_by_key};
 

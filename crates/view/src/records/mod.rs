@@ -16,8 +16,8 @@ use crate::program::past_leaders;
 use crate::reader::{self, Reader};
 use crate::words::Words;
 use seaworthy_checker::cluster_state::{ClusterState, DiskState};
-use seaworthy_checker::record::{Directive, Note, ProgramNote, Record};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::{Directive, Note, ProgramNote, Record};
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeMap;
 

@@ -2,7 +2,7 @@
 
 use crate::records::Records;
 use crate::words::Words;
-use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Role};
+use seaworthy_record::record::{Frame, MessageFacts, Note, ProgramNote, Record, Role};
 use sim_core::{ProcessId, Stamp};
 
 /// A message, a write or an applied entry, with the calls that have caused it.

@@ -3,8 +3,8 @@
 use crate::program::clipped;
 use crate::records::Records;
 use crate::text::aligned;
-use seaworthy_checker::record::{LogLine, ProgramNote, Record, Severity};
-use seaworthy_text::escaped;
+use seaworthy_record::record::{LogLine, ProgramNote, Record, Severity};
+use seaworthy_record::text::escaped;
 use sim_core::order::{set_of, sort_by_key};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Stamp, VirtualTime};

@@ -4,9 +4,9 @@ use super::Records;
 use super::goroutines::Goroutines;
 use crate::program::crashes::Losses;
 use crate::program::{files, recognition_in, stack, stalls};
-use seaworthy_checker::record::{Frame, ProgramNote, Recognition};
-use seaworthy_checker::violation::{Property, Violation};
-use seaworthy_text::time;
+use seaworthy_record::record::{Frame, ProgramNote, Recognition};
+use seaworthy_record::text::time;
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::{ProcessId, VirtualTime};
 
 /// The most stalls, frames of a stack, and nodes with blocked goroutines in a short report.

@@ -1,9 +1,9 @@
 //! Shows the two states of a program's own state machine that differ.
 
 use crate::records::Records;
-use seaworthy_checker::record::ProgramNote;
-use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_text::escaped;
+use seaworthy_record::record::ProgramNote;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{RuleId, Violation};
 
 /// The characters that are shown at each end of a state, and around its first difference.
 const END: usize = 90;

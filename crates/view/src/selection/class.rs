@@ -1,7 +1,7 @@
 //! Sorts records into the classes that views tell apart.
 
-use seaworthy_checker::record::timers::ELECTION;
-use seaworthy_checker::record::{
+use seaworthy_record::record::timers::ELECTION;
+use seaworthy_record::record::{
     ClientNote, Directive, MessageFacts, Note, ProgramNote, Record, Role, Stall, StallKind, StepResult,
 };
 use sim_core::record::MarkKind;

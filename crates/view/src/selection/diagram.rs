@@ -1,7 +1,7 @@
 //! The events that a diagram shows, each with its effects.
 
 use super::{Class, levels};
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;
 

@@ -14,8 +14,8 @@ pub(crate) use class::Class;
 
 use class::Traffic;
 use diagram::InDiagram;
-use seaworthy_checker::record::timers::HEARTBEAT;
-use seaworthy_checker::record::{Note, Record};
+use seaworthy_record::record::timers::HEARTBEAT;
+use seaworthy_record::record::{Note, Record};
 use table::InTable;
 
 /// How much a row of the overview matters. Lower ranks are left out first.

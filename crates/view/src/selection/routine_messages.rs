@@ -2,7 +2,7 @@
 //!
 //! The fate of a heartbeat is known only later, so this reads all records before the first row is drawn.
 
-use seaworthy_checker::record::{MessageFacts, Record};
+use seaworthy_record::record::{MessageFacts, Record};
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, VecDeque};
 

@@ -3,8 +3,8 @@
 use super::routine_messages::Novelty;
 use super::{implied_term, levels};
 use crate::cluster::{Mark, Standing};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{MessageFacts, Note, Record, Role};
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{MessageFacts, Note, Record, Role};
 use sim_core::Stamp;
 
 /// When the folded table shows a record.

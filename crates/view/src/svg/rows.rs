@@ -1,7 +1,7 @@
 //! Groups events into the rows of a picture.
 
 use crate::selection::diagram::DiagramEvent;
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::{ProcessId, Stamp};
 use std::collections::VecDeque;
 

@@ -4,7 +4,7 @@ use super::servers::lost_log;
 use super::trace::{Trace, isolate, p};
 use crate::Records;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{Answer, Bytes, ClientNote, MessageFacts, ProgramNote, Request};
+use seaworthy_record::record::{Answer, Bytes, ClientNote, MessageFacts, ProgramNote, Request};
 use sim_core::Observer as _;
 use sim_core::tcp::SegmentKind;
 

@@ -1,7 +1,7 @@
 //! Why a vote was refused.
 
 use super::trace::{Trace, p, request};
-use seaworthy_checker::record::{Hash64, MessageFacts, Note};
+use seaworthy_record::record::{Hash64, MessageFacts, Note};
 
 pub(super) const ALTHOUGH: &str = "although its term, its vote and its log allow it";
 

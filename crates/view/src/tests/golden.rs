@@ -2,7 +2,7 @@
 
 use super::trace::{Trace, accepted, append, heartbeat, isolate, p, request};
 use super::{Detail, TableOptions, draw, options};
-use seaworthy_checker::record::{Effect, Hash64, MessageFacts, Note, Record, Role};
+use seaworthy_record::record::{Effect, Hash64, MessageFacts, Note, Record, Role};
 use sim_core::{DropReason, Fault, InFlight};
 
 /// Compares without the line breaks that the source puts around a table.

@@ -3,8 +3,8 @@
 use super::trace::{Trace, accepted, append, granted, heartbeat, p, request};
 use super::{Detail, TableOptions, draw, heading, options, stripped};
 use crate::table;
-use seaworthy_checker::record::{Hash64, MessageFacts, Note, Role};
-use seaworthy_text::{inert, quoted, width, wrap};
+use seaworthy_record::record::{Hash64, MessageFacts, Note, Role};
+use seaworthy_record::text::{inert, quoted, width, wrap};
 use sim_core::{DropReason, Fault, InFlight};
 use unicode_width::UnicodeWidthStr;
 

@@ -3,8 +3,8 @@
 use super::trace::{Trace, isolate};
 use super::{TableOptions, heading, options};
 use crate::{About, Detail, Keeper, Kept, Records, state, state_of};
-use seaworthy_checker::record::{Hash64, Note, Record};
-use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::record::{Hash64, Note, Record};
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
 use sim_core::{ProcessId, Stamp, VirtualTime};
@@ -101,7 +101,7 @@ fn commands_of_old_entries_keep_their_text() {
             index: 1,
             term: 1,
             command,
-            effect: seaworthy_checker::record::Effect::Carried,
+            effect: seaworthy_record::record::Effect::Carried,
             state: Hash64(0),
         },
     );

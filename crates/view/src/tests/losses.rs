@@ -3,11 +3,11 @@
 use super::clues::started;
 use super::trace::{Trace, p};
 use crate::Records;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     FileAction, FileOperation, Hash64, Lookup, Observation, ProgramNote, Unsynced, UnsyncedOperation,
     WantedFile,
 };
-use seaworthy_checker::violation::{Anomaly, Facts, Violation};
+use seaworthy_record::violation::{Anomaly, Facts, Violation};
 use sim_core::DeathKind;
 use sim_core::disk::tree::Survival;
 

@@ -3,7 +3,7 @@
 use super::clues::started;
 use super::trace::{Trace, p};
 use crate::Records;
-use seaworthy_checker::record::{FileAction, FileOperation, Note, ProgramNote, Record};
+use seaworthy_record::record::{FileAction, FileOperation, Note, ProgramNote, Record};
 use sim_core::{CrashPoint, DiskError, Fault, FileId, WriteId};
 
 const NUMBER: u64 = 7;

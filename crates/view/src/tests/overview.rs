@@ -4,7 +4,7 @@ use super::inert::anything;
 use super::trace::{Trace, granted, isolate, p};
 use super::{draw, options, stripped};
 use crate::{Detail, Records, TableOptions};
-use seaworthy_checker::record::{Note, Role};
+use seaworthy_record::record::{Note, Role};
 use sim_core::Fault;
 use unicode_width::UnicodeWidthStr;
 

@@ -4,12 +4,12 @@ use super::explaining::ALTHOUGH;
 use super::trace::{Trace, granted, heartbeat, p, request};
 use super::{draw, options};
 use crate::{About, Detail, ExplainOptions, Keeper, Records, TableOptions};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::{
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::{
     Directive, Frame, Hash64, MessageFacts, NodeRules, Note, ProgramNote, Recognition, Record, Role, Site,
     Stall, Thread,
 };
-use seaworthy_checker::violation::{Facts, Goal, Property, Violation};
+use seaworthy_record::violation::{Facts, Goal, Property, Violation};
 use sim_core::Span;
 
 const LEADS: &str = " leader in term 2";

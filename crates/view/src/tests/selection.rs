@@ -2,7 +2,7 @@
 
 use super::trace::{Trace, accepted, append, granted, heartbeat, isolate, p, request};
 use super::{Detail, TableOptions, draw, options, stripped};
-use seaworthy_checker::record::{Hash64, Note, Role};
+use seaworthy_record::record::{Hash64, Note, Role};
 use sim_core::{DropReason, Fault, Span};
 
 fn full(width: usize) -> TableOptions {

@@ -5,11 +5,11 @@ use super::{draw, heading, options};
 use crate::cluster::Standing;
 use crate::{About, ExplainOptions, Keeper, Records, TableOptions};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Answer, Bytes, ClientNote, Directive, Frame, Hash64, NodeRules, Note, Observation, ProgramNote,
     Recognition, Record, Request, Site, Stall, StallKind, StepResult,
 };
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::violation::Violation;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, InFlight, Observer as _, Span};
 
@@ -243,7 +243,7 @@ fn views_name_the_roles_of_the_scenario() {
     for width in [40, 100, 240] {
         let table = run.table(&heading(), &options(width));
         assert_eq!(table.contains("node 1 (volume)"), width > 40, "{table}");
-        assert!(table.lines().all(|line| seaworthy_text::width(line) <= width), "{table}");
+        assert!(table.lines().all(|line| seaworthy_record::text::width(line) <= width), "{table}");
     }
 }
 

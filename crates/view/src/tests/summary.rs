@@ -2,7 +2,7 @@
 
 use super::trace::{Trace, isolate, p};
 use crate::Records;
-use seaworthy_checker::record::{Note, Role};
+use seaworthy_record::record::{Note, Role};
 use sim_core::{Fault, InFlight};
 
 fn leaders(trace: &Trace) -> String {

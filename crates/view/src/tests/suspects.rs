@@ -2,11 +2,11 @@
 
 use super::programs::{frames, site};
 use super::trace::{Trace, granted, heartbeat, p, request};
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     DeclaredEvents, Directive, Effect, Hash64, MessageFacts, NodeRules, Note, ProgramNote, Recognition,
     Record, Role, StateTexts,
 };
-use seaworthy_checker::violation::{Facts, Goal, Property};
+use seaworthy_record::violation::{Facts, Goal, Property};
 use sim_core::Span;
 
 /// A line that node 0 prints after its vote.

@@ -1,7 +1,7 @@
 //! A terse way to write down what happened.
 
-use seaworthy_checker::record::timers::{ELECTION, HEARTBEAT};
-use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record, Role};
+use seaworthy_record::record::timers::{ELECTION, HEARTBEAT};
+use seaworthy_record::record::{Hash64, MessageFacts, Note, Record, Role};
 use sim_core::{
     DropReason, Fault, InFlight, MessageId, PanicReport, ProcessId, Span, Stamp, VirtualTime, WriteId,
 };

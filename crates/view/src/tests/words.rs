@@ -2,7 +2,7 @@
 
 use super::trace::{Trace, p};
 use super::{Detail, TableOptions, draw, options};
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Action, Call, Effect, Hash64, Members, MessageFacts, Note, Outcome, ReadKind, Record, Refusal, Reply,
     Return, Role, SnapshotFacts,
 };
@@ -62,7 +62,7 @@ fn notes_are_described_in_the_words_of_the_field() {
 
 #[test]
 fn every_timer_has_a_name_and_a_wandering_clock_is_described_in_ascii_too() {
-    use seaworthy_checker::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
+    use seaworthy_record::record::timers::{APPLY, BATCH, ELECTION, HEARTBEAT};
     let names = ["election timeout", "heartbeat timer", "batch timer", "apply timer"];
     for (timer, name) in [ELECTION, HEARTBEAT, BATCH, APPLY].into_iter().zip(names) {
         let mut trace = Trace::new(2);

@@ -1,9 +1,9 @@
 //! What the clients of an opaque server do and see.
 
 use crate::program::clipped;
-use seaworthy_checker::record::wording::change;
-use seaworthy_checker::record::{ClientNote, Stream};
-use seaworthy_text::quoted;
+use seaworthy_record::record::wording::change;
+use seaworthy_record::record::{ClientNote, Stream};
+use seaworthy_record::text::quoted;
 
 /// Describes a note, as what its client does.
 pub(super) fn in_words(note: &ClientNote, ascii: bool) -> String {

@@ -1,7 +1,7 @@
 //! Describes faults, starting with the verb of the corresponding scenario step, if there is one.
 
 use crate::words::{Words, spared};
-use seaworthy_checker::record::wording::named_kind;
+use seaworthy_record::record::wording::named_kind;
 use sim_core::{ClockChange, CrashKeeps, CrashMode, CrashPoint, Fault, FileId, FsyncMode, ProcessId};
 
 impl Words {

@@ -3,11 +3,11 @@
 use crate::text::many;
 use crate::words::Words;
 use crate::words::phrase::Phrase;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Damage, Directive, Effect, Intervention, Note, ReadKind, Refusal, Role, StepRefusal, StepResult,
 };
-pub use seaworthy_checker::violation::configuration;
-use seaworthy_text::inert;
+use seaworthy_record::text::inert;
+pub use seaworthy_record::violation::configuration;
 use sim_core::{ProcessId, Stamp};
 use std::fmt::Write as _;
 

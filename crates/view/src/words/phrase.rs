@@ -1,8 +1,8 @@
 //! Phrases of an entry, and how similar ones are merged.
 
 use crate::words::Words;
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::record::wording::named_indexes;
+use seaworthy_record::record::Hash64;
+use seaworthy_record::record::wording::named_indexes;
 use sim_core::ProcessId;
 
 /// The number of commands that an entry spells out before it only counts them.

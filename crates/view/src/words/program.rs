@@ -3,8 +3,8 @@
 use super::{Words, clients};
 use crate::program::{clipped, files, frame_in_words, many_threads, stall_in_words};
 use crate::text::many;
-use seaworthy_checker::record::{Assertion, Observation, ProgramNote};
-use seaworthy_text::{inert, quoted};
+use seaworthy_record::record::{Assertion, Observation, ProgramNote};
+use seaworthy_record::text::{inert, quoted};
 use sim_core::Stamp;
 
 impl Words {

@@ -11,8 +11,8 @@ use crate::errno::Errno;
 use crate::host::{Fx, Host};
 use crate::losses::{Losses, changed_name};
 use crate::memory::{MemoryFiles, View};
-use seaworthy_program::{FileAction, FileOperation, UnsyncedOperation, WantedFile};
 use sim_core::disk::tree::{Inode, Survival};
+use sim_core::program::{FileAction, FileOperation, UnsyncedOperation, WantedFile};
 
 impl<H: Host> Files<H> {
     /// Makes the machines of this run remember their losses, for [`Self::take_wanted`]. Call it before

@@ -9,8 +9,8 @@ use super::{Files, describe, paths};
 use crate::errno::Errno;
 use crate::host::{Fx, Host};
 use crate::memory::is_in_memory;
-use seaworthy_program::{FileAction, FileOperation};
 use sim_core::disk::tree::{Change, Inode};
+use sim_core::program::{FileAction, FileOperation};
 
 impl<H: Host> Files<H> {
     pub(super) fn stall_before_change(

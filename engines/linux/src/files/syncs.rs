@@ -10,8 +10,8 @@ use super::{Files, paths};
 use crate::host::{Fx, Host};
 use crate::memory::is_in_memory;
 use core::ops::Range;
-use seaworthy_program::{FileAction, FileOperation};
 use sim_core::disk::tree::{Coverage, Inode, Scope};
+use sim_core::program::{FileAction, FileOperation};
 use sim_core::{DiskError, WriteId};
 
 /// The sync that a call asks for.

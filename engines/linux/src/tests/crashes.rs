@@ -4,8 +4,8 @@ use super::{Call, FIRST, TIME, World, bytes, read_write, sockets};
 use crate::{
     Errno, FileAnswer, FileCall, FileRecord, Flags, Handle, Query, SocketCall, SyncCall, Update, WriteSync,
 };
-use seaworthy_program::Unsynced;
 use sim_core::disk::tree::Attributes;
+use sim_core::program::Unsynced;
 use sim_core::{CrashKeeps, CrashPoint, Fault};
 
 /// Returns a world whose file `log` holds a durable `a` and a pending `b`.

@@ -5,9 +5,9 @@ use crate::{
     Access, DirectoryEntry, Errno, FileAnswer, FileCall, FileKind, FileRecord, Flags, Handle, Query, Status,
     Update, Whence,
 };
-use seaworthy_program::FileAction;
 use sim_core::CrashKeeps;
 use sim_core::disk::tree::Inode;
+use sim_core::program::FileAction;
 use std::collections::BTreeSet;
 
 fn status(world: &mut World, path: &'static str, follows: bool) -> Result<Status, Errno> {

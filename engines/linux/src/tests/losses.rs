@@ -2,8 +2,8 @@
 
 use super::{Call, FIRST, World, read_write, sockets};
 use crate::{FileCall, FileRecord, Flags, Handle, Query, SocketCall, Update};
-use seaworthy_program::{Lookup, Safeguard, UnsyncedOperation};
 use sim_core::disk::tree::Survival;
+use sim_core::program::{Lookup, Safeguard, UnsyncedOperation};
 use sim_core::{CrashKeeps, CrashPoint, Fault, Span};
 
 /// Returns a world with the durable file `state`.

@@ -10,7 +10,7 @@ use crate::{
     Access, Clock, Errno, FileAnswer, FileCall, FileRecord, FileResult, Files, Flags, Handle, Host, Notebook,
     Query, SocketAnswer, SocketCall, SocketEvent, Sockets, SyncCall, Update,
 };
-use seaworthy_program::WantedFile;
+use sim_core::program::WantedFile;
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{
     CrashKeeps, CrashMode, Digest, DiskError, DiskView, Effects, Encode, Fault, FileId, Label, Observer,

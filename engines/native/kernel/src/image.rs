@@ -1,7 +1,7 @@
 //! Files that programs map into their memory.
 
+use crate::binary::{Binary, InvalidBinary};
 use core::fmt;
-use seaworthy_binary::{Binary, InvalidBinary};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};

@@ -55,11 +55,11 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
 mod abi;
+pub mod binary;
 mod boot;
 mod busy_waits;
 mod call;
 mod calls;
-mod compat;
 mod descriptors;
 mod files;
 mod identity;
@@ -97,11 +97,11 @@ use files::Files;
 use identity::{Account, Limits};
 use memory::{SpaceId, Spaces};
 use scheduler::{BusyWait, Scheduler, Startup};
-use seaworthy_program::{Death, DeathKind};
 use seaworthy_trap::{Context, SharedClock};
 use signals::{End, ProcessSignals, Signal, ThreadSignals};
-use sim_core::RandomStream;
+use sim_core::program::Death;
 use sim_core::small_map::SmallMap;
+use sim_core::{DeathKind, RandomStream};
 use stalls::{AllBreakpoints, ThreadStall};
 use std::sync::Arc;
 use tasks::{Command, Controls, FutexWait, Futexes, Priorities};

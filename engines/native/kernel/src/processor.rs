@@ -5,7 +5,7 @@
 //! if the real processor can do that, and otherwise because the loader has patched it.
 
 use crate::{Current, unsupported};
-use seaworthy_program::Death;
+use sim_core::program::Death;
 
 /// The number of cores.
 pub(crate) const CORES: u64 = 2;

@@ -4,7 +4,7 @@ use crate::identity::{Account, USER};
 use crate::library::Library;
 use crate::root::Root;
 use seaworthy_linux::FileOptions;
-use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_linux::coverage::FunctionCoverage;
 use sim_core::Span;
 use std::path::PathBuf;
 use std::sync::Arc;

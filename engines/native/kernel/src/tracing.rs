@@ -1,4 +1,4 @@
-//! Shows the machine to the [tracer](seaworthy_program::tracing) of its world.
+//! Shows the machine to the [tracer](sim_core::program::tracing) of its world.
 //!
 //! The breakpoints and steps of a tracer lie below those of stalls and busy waits. The rest of the kernel
 //! gets the same stops with and without them, so they take no time and no draw.
@@ -8,11 +8,11 @@ use crate::calls::Call;
 use crate::memory::{Contents, Region};
 use crate::scheduler::is_single_step;
 use crate::{Current, Kernel, Process, State, TaskId, Thread};
-use seaworthy_program::tracing::{
+use seaworthy_trap::{Registers, SharedClock, Stop};
+use sim_core::program::tracing::{
     ProgramId, RunningProgram, SharedTracer, StoppedProgram, StoppedThread, ThreadEvent, ThreadPosition,
     Traceable,
 };
-use seaworthy_trap::{Registers, SharedClock, Stop};
 use std::path::PathBuf;
 use std::sync::PoisonError;
 use syscalls::Sysno;

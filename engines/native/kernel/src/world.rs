@@ -2,8 +2,8 @@
 
 use crate::BusyWaits;
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
-use seaworthy_program::tracing::SharedTracer;
-use seaworthy_program::{Death, Frame, Site, Stall, Stalls};
+use sim_core::program::tracing::SharedTracer;
+use sim_core::program::{Death, Frame, Site, Stall, Stalls};
 
 /// The disk and the network of one machine, and the records of its run.
 pub trait World {

@@ -7,11 +7,11 @@
 //! - The calls themselves go into a log, which then shows the call that differs.
 //! - Unsupported system calls cause a warning, and the hashes of real files go into capsules.
 
-use seaworthy_checker::record::{Hash64, Observation, ProgramNote};
 use seaworthy_kernel::{CallRecord, Report};
 use seaworthy_linux::{FileCall, Files, SocketCall, Update};
+use seaworthy_outcome::{LoadedFile, SystemCall};
+use seaworthy_record::record::{Hash64, Observation, ProgramNote};
 use seaworthy_runner::adapter::program::{Fx, Notebook};
-use seaworthy_runner::{LoadedFile, SystemCall};
 use seaworthy_server::MachineHost;
 use sim_core::Digest;
 use sim_core::small_map::SmallSet;

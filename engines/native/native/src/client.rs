@@ -7,15 +7,16 @@ use crate::running::{RunningKernel, State};
 use crate::trial::Trial;
 use crate::unsupported_calls::{Change, hinders_client};
 use core::fmt::Display;
-use seaworthy_checker::record::Observation;
 use seaworthy_kernel::Setup;
-use seaworthy_program::{Death, DeathKind};
-use seaworthy_runner::LoadedFiles;
+use seaworthy_outcome::LoadedFiles;
+use seaworthy_record::record::Observation;
+use seaworthy_record::text::escaped;
 use seaworthy_runner::adapter::program::{Fx, Notebook};
 use seaworthy_server::{
     Caller, ClientDescription, ClientProgram, Launch, Layout, Machine, NamedTexts, NoDescription, ServerNode,
 };
-use seaworthy_text::escaped;
+use sim_core::DeathKind;
+use sim_core::program::Death;
 use sim_core::record::{Capture, CommandKind};
 
 /// How many of its last lines an error shows of a client that has not described itself.

@@ -4,8 +4,8 @@
 //! a program catches and logs has no announcement. The death of a main thread usually ends its process,
 //! which `deaths.rs` describes. Java's counts here only if the process outlives it.
 
-use seaworthy_program::{Death, DeathKind, Frame};
-use sim_core::Span;
+use sim_core::program::{Death, Frame};
+use sim_core::{DeathKind, Span};
 
 /// How long Java may take to exit after the death of its main thread.
 const EXIT_DELAY_MAX: Span = Span::from_secs(5);

@@ -10,10 +10,10 @@
 //! The kind of a death matters too. SIGTERM excuses only an exit. A disk error also excuses a panic and
 //! SIGBUS, and damaged files excuse any crash. Go's runtime and a shell both report a crash with an exit.
 
-use seaworthy_checker::record::LogLine;
-use seaworthy_checker::violation::FURTHER_LINES;
-use seaworthy_program::{Death, DeathKind, Frame};
-use sim_core::Span;
+use seaworthy_record::record::LogLine;
+use seaworthy_record::violation::FURTHER_LINES;
+use sim_core::program::{Death, Frame};
+use sim_core::{DeathKind, Span};
 
 /// How long after such a line an end counts as its result. A server may survive the panic of a thread.
 const DELAY_MAX: Span = Span::from_secs(1);

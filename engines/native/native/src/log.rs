@@ -2,7 +2,7 @@
 
 use crate::dead_threads::DeadThreads;
 use crate::deaths::LastPanic;
-use seaworthy_checker::record::ProgramNote;
+use seaworthy_record::record::ProgramNote;
 use seaworthy_runner::adapter::program::{Fx, note_cut_log};
 use seaworthy_server::take_event;
 use sim_core::record::Capture;

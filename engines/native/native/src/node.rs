@@ -21,18 +21,18 @@ use crate::running::{RunningKernel, State};
 use crate::unsupported_calls::Change;
 use crate::world::{EPOCH, Seen};
 use core::mem::take;
-use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{Kernel, Setup};
+use seaworthy_linux::coverage::FunctionCoverage;
 use seaworthy_linux::{FileCall, Files, Handle, SyncCall};
-use seaworthy_program::coverage::FunctionCoverage;
-use seaworthy_program::{Death, DeathKind};
+use seaworthy_record::record::ProgramNote;
 use seaworthy_runner::adapter::program::{Fx, page};
 use seaworthy_server::{
     Duties, Launch, Machine, MachineHost, NodeProcessKind, NodeProgram, ProcessEnd, ServerNode,
 };
-use sim_core::ProcessId;
+use sim_core::program::Death;
 use sim_core::record::CommandKind;
 use sim_core::small_map::SmallSet;
+use sim_core::{DeathKind, ProcessId};
 use std::collections::VecDeque;
 use std::sync::Arc;
 

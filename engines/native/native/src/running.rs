@@ -7,15 +7,15 @@ use crate::udp;
 use crate::unsupported_calls::UnsupportedCalls;
 use crate::world::{ProcessWorld, Seen};
 use core::fmt::Debug;
-use seaworthy_checker::record::Observation;
 use seaworthy_kernel::{Boot, Kernel, Setup, Step};
 use seaworthy_linux::{FileResult, SocketEvent};
-use seaworthy_program::tracing::{self, Traceable};
-use seaworthy_program::{Death, Thread};
+use seaworthy_record::record::Observation;
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::{Footprint, Fx, page};
 use seaworthy_server::{Machine, Program};
 use sim_core::ProcessId;
+use sim_core::program::tracing::{self, Traceable};
+use sim_core::program::{Death, Thread};
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 

@@ -4,15 +4,15 @@
 use crate::printing::{OutputClosed, with_printer};
 use crate::running::{RunningKernel, State};
 use core::ops::ControlFlow;
-use seaworthy_checker::record::{Note, ProgramNote, Record};
 use seaworthy_kernel::Setup;
-use seaworthy_program::{Death, Thread};
-use seaworthy_runner::LoadedFiles;
+use seaworthy_outcome::LoadedFiles;
+use seaworthy_record::record::{Note, ProgramNote, Record};
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx, Notebook, Repeater, page};
 use seaworthy_runner::adapter::{AnyProcess, Message, ProcessConfig, Request};
 use seaworthy_server::exec::{Ending, Finished, Print, Printed};
 use seaworthy_server::{Machine, Program};
 use sim_core::disk::tree::Tree;
+use sim_core::program::{Death, Thread};
 use sim_core::tcp::{Event, SocketId};
 use sim_core::{
     Digest, DiskError, DiskView, ProcessId, Settings, Simulation, Span, Stamp, VirtualTime, WriteId,

@@ -1,8 +1,8 @@
 //! A datagram as a message of the simulation.
 
 use core::any::Any;
-use seaworthy_checker::record::MessageFacts;
 use seaworthy_linux::Datagram;
+use seaworthy_record::record::MessageFacts;
 use seaworthy_runner::adapter::Message;
 use seaworthy_runner::adapter::program::ForeignMessage;
 use std::sync::Arc;

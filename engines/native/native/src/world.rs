@@ -6,14 +6,14 @@ use crate::deaths::announces_panic;
 use crate::log::Log;
 use crate::unsupported_calls::{Change, UnsupportedCalls};
 use crate::{printing, udp};
-use seaworthy_checker::record::ProgramNote;
 use seaworthy_kernel::{BusyWaits, Report, Stream, World};
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall, Update};
-use seaworthy_program::tracing::{self, SharedTracer};
-use seaworthy_program::{Death, Frame, Stalls};
+use seaworthy_record::record::ProgramNote;
 use seaworthy_runner::adapter::program::{Fx, Notebook, page};
 use seaworthy_server::{Machine, MachineHost, call_log, stalls};
 use sim_core::Span;
+use sim_core::program::tracing::{self, SharedTracer};
+use sim_core::program::{Death, Frame, Stalls};
 
 /// The epoch of every sync. No record shows the term of a server.
 pub(crate) const EPOCH: u64 = 0;

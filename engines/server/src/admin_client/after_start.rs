@@ -3,9 +3,9 @@
 use super::tasks::{layout, needs_supervision, state, state_in, supervise_with_new_members};
 use super::{AdminClient, PAUSE_MAX, longer};
 use crate::commands::{Obstacle, Occasion};
+use seaworthy_record::text::escaped;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::internals::{Driver, Halt};
-use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, VirtualTime};
 

@@ -14,8 +14,8 @@ use crate::tallies::last_error;
 use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_node::ClientOperation;
+use seaworthy_outcome::{Caveat, WarningKind};
 use seaworthy_runner::internals::Halt;
-use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 
 const NO_STATE: &str = "the replicas that refuse reads were not checked: the client has no `State`";

@@ -2,7 +2,7 @@
 
 use super::{AdminClient, Attempt, Outage};
 use crate::task::Job;
-use seaworthy_checker::record::Directive;
+use seaworthy_record::record::Directive;
 
 impl AdminClient<'_, '_> {
     pub(crate) fn compare_replicas(&mut self) -> Result<(), Outage> {

@@ -3,7 +3,7 @@
 use super::refusals::{Answers, is_suspicious};
 use super::*;
 use crate::fixtures::{call, cluster, nodes, note_served, put, server};
-use seaworthy_checker::record::Action;
+use seaworthy_record::record::Action;
 
 #[test]
 fn a_refusal_is_suspicious_unless_only_leaders_seem_to_serve() {

@@ -22,13 +22,13 @@ use crate::workload::{
 };
 use core::fmt;
 use invariants::Invariants;
-use seaworthy_checker::record::{ClientNote, Observation};
 use seaworthy_kv::Script;
-use seaworthy_program::Death;
+use seaworthy_record::record::{ClientNote, Observation};
 use seaworthy_runner::adapter::program::{
     ClientStatus, Fx, count_call, die, scripted_call, withhold_verdict,
 };
 use seaworthy_runner::adapter::{ClientConfig, Request};
+use sim_core::program::Death;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 use std::collections::VecDeque;

@@ -7,12 +7,12 @@ use super::damage;
 use crate::admin_client::tasks::{ask_last, assign, is_held, operate, reachable, state};
 use crate::state::{ClusterState, Standing};
 use crate::task::{Job, Reply, Task};
-use seaworthy_checker::record::{Directive, StepRefusal};
 use seaworthy_node::ServerOffer;
+use seaworthy_record::record::{Directive, StepRefusal};
+use seaworthy_record::text::escaped;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::internals::{Driver, Halt};
 use seaworthy_scenario::Administer;
-use seaworthy_text::escaped;
 use sim_core::{Fault, ProcessId, Span};
 
 /// The pause before a refused membership change is sent to the next node.

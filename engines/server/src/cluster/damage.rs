@@ -19,11 +19,12 @@ use crate::admin_client::tasks::{layout, state};
 use crate::admin_client::{AdminClient, Outage};
 use crate::server::ConnectedServer;
 use crate::state::{ClusterState, Standing};
-use seaworthy_checker::record::Cause;
-use seaworthy_checker::violation::{Property, node_list};
 use seaworthy_node::{FaultTolerance, ServerOffer};
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::record::Cause;
+use seaworthy_record::violation::{Property, node_list};
+use seaworthy_runner::adapter;
 use seaworthy_runner::internals::{Confinement, Driver, Halt, all_nodes};
-use seaworthy_runner::{Caveat, WarningKind, adapter};
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 

@@ -8,7 +8,7 @@ use super::outage::rule_on;
 use crate::admin_client::tasks::state;
 use crate::state::Past;
 use crate::verdict::Incident;
-use seaworthy_checker::violation::{Facts, Property, Violation};
+use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::Stamp;
 

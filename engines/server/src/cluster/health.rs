@@ -3,7 +3,7 @@
 use crate::admin_client::tasks::{admin_client, layout, state};
 use crate::layout::Layout;
 use crate::server::ConnectedServer;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::Notebook;
 use seaworthy_runner::build::disks;

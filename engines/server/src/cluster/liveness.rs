@@ -17,11 +17,11 @@ use crate::server::ConnectedServer;
 use crate::state::{ClusterState, Past};
 use crate::verdict::{Exemption, Incident, Ruling};
 use crate::workload::BrokenPromise;
-use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::{Facts, Property, node_list};
+use seaworthy_record::record::Directive;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Facts, Property, node_list};
 use seaworthy_runner::internals::{Driver, Halt, Liveness};
 use seaworthy_scenario::Core;
-use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
 

@@ -24,13 +24,14 @@ use crate::engine::{Engine, OnEngine};
 use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
 use crate::workload::{knowledge_in, not_offered, offered_work, users};
-use seaworthy_checker::record::{Members, Role};
-use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_kv::ServerWork;
+use seaworthy_outcome::{Activity, Caveat, WarningKind};
+use seaworthy_record::record::{Members, Role};
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::adapter::program::KeptStarts;
 use seaworthy_runner::adapter::{ClientConfig, ProcessConfig};
 use seaworthy_runner::internals::{ClusterKind, Confinement, Core, Driver, Halt, Liveness, all_nodes};
-use seaworthy_runner::{Activity, Caveat, Cluster, Evaluator, WarningKind};
+use seaworthy_runner::{Cluster, Evaluator};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step, Target};
 use sim_core::{ProcessId, VirtualTime};
 use std::borrow::Cow;
@@ -154,7 +155,9 @@ impl ClusterKind for ThroughClients {
     }
 
     fn prepare_step(&self, driver: &mut Driver<'_>, step: &Step) -> Result<(), Halt> {
-        if let Some(why) = seaworthy_fit::refusal(step, driver.current_kind(ProcessId(0)).declaration()) {
+        if let Some(why) =
+            seaworthy_scenario::adapt::refusal(step, driver.current_kind(ProcessId(0)).declaration())
+        {
             return Err(driver.impossible(why));
         }
         if !health::is_calm(step) {

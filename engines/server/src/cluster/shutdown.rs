@@ -7,9 +7,9 @@ use super::health::is_without_faults;
 use crate::admin_client::tasks::state;
 use crate::server::ConnectedServer;
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
-use seaworthy_checker::violation::Facts;
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::violation::Facts;
 use seaworthy_runner::internals::{Driver, Halt};
-use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span};
 

@@ -4,12 +4,13 @@ use super::ServerNode;
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
 use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
-use seaworthy_checker::record::{Assertion, ProgramNote};
-use seaworthy_checker::violation::Facts;
-use seaworthy_program::{Death, DeathKind};
+use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
+use seaworthy_record::record::{Assertion, ProgramNote};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Facts;
 use seaworthy_runner::adapter::program::{Fx, Notebook, die, panic_report, withhold_verdict};
-use seaworthy_runner::{Caveat, CaveatFacts, WarningKind};
-use seaworthy_text::escaped;
+use sim_core::DeathKind;
+use sim_core::program::Death;
 
 /// The most frames in the warning about a panic.
 const FRAMES_MAX: usize = 8;

@@ -18,7 +18,7 @@ use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
 use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
 use seaworthy_scenario::NODES_MAX;
 use serde_json::json;
 use sim_core::Span;

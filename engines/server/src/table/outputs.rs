@@ -7,7 +7,7 @@ use crate::commands::NamedTexts;
 use core::fmt;
 use minijinja::value::{Enumerator, Kwargs, Object, ObjectRepr, StringInput, ValueKind};
 use minijinja::{Error, ErrorKind, State, Value, filters};
-use seaworthy_text::{escaped, short};
+use seaworthy_record::text::{escaped, short};
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

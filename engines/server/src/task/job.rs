@@ -2,9 +2,9 @@
 //! operations of a data model.
 
 use super::Reply;
-use seaworthy_checker::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
+use seaworthy_record::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
 use sim_core::{ProcessId, Span};
 
 /// What a [`Task`](super::Task) does.

@@ -5,7 +5,7 @@ mod job;
 pub(crate) use job::CallKind;
 pub use job::{Argument, Job, operation_of_call, operation_of_request};
 
-use seaworthy_checker::record::{Bytes, Found, StreamEntry};
+use seaworthy_record::record::{Bytes, Found, StreamEntry};
 use sim_core::{ProcessId, Span};
 
 /// The most characters of an error or an assertion.

@@ -6,7 +6,7 @@ use super::script::When::*;
 use super::script::{Answer, Fake, fake};
 use super::{SLEEP, assert_runs};
 use crate::WarningKind;
-use seaworthy_checker::violation::{RuleId, Violation};
+use seaworthy_record::violation::{RuleId, Violation};
 
 const FAIL_SYNC: &str = "{ 'fail_write': { 'nodes': 1, 'what': 'fsync' } }";
 const LOSSY_CLIENTS: &str = "{ 'set_link': { 'from': 2, 'to': 'clients', 'loss': '1%' } }";

@@ -10,11 +10,11 @@ use crate::{
     client_process, node_process, note_dropped_lines, take_event,
 };
 use core::fmt;
-use seaworthy_checker::record::{Assertion, AssertionKind, Bytes, StreamEntry};
 use seaworthy_linux::{FileCall, FileResult, Handle, SocketEvent, SyncCall, Update};
-use seaworthy_program::{Death, DeathKind, Thread};
+use seaworthy_record::record::{Assertion, AssertionKind, Bytes, StreamEntry};
 use seaworthy_runner::adapter::program::{ForeignProcess, Fx, page};
-use sim_core::{ProcessId, Span};
+use sim_core::program::{Death, Thread};
+use sim_core::{DeathKind, ProcessId, Span};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 const UNSUPPORTED_CALL: &str = "io_uring_setup";

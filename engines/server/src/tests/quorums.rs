@@ -3,9 +3,9 @@
 use super::script::Answer::{Refused, Silent};
 use super::script::{Fake, fake};
 use super::{SLEEP, assert_runs};
-use seaworthy_checker::violation::Facts;
 use seaworthy_node::ClientOperation::Lease;
 use seaworthy_node::FaultTolerance;
+use seaworthy_record::violation::Facts;
 
 const ALL: &str = "012";
 const SHORT: &str = "'end': { 'live': { 'core': 'quorum', 'within': '20s' } }";

@@ -8,9 +8,9 @@ use super::script::{Fake, fake};
 use super::{SLEEP, assert_runs};
 use crate::EventLines;
 use crate::fixtures::shown;
-use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_node::ClientOperation::{self, *};
 use seaworthy_node::FaultTolerance;
+use seaworthy_record::record::DeclaredEvents;
 
 const ALL: &str = "012";
 const AWAIT_SERVICE: &str = "{ 'sleep': '3s' }, { 'await_service': 'all' }";

@@ -3,7 +3,7 @@
 use crate::fixtures::values;
 use crate::task::bytes;
 use crate::{Job, Served};
-use seaworthy_checker::record::{Action, Bytes, LeaseAction};
+use seaworthy_record::record::{Action, Bytes, LeaseAction};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::BTreeMap;
 use std::sync::Weak;

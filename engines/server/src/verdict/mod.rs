@@ -12,7 +12,7 @@
 mod tests;
 
 use crate::state::Phase;
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
 
 /// What has happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -19,10 +19,10 @@ use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::tallies::last_error;
 use crate::task::{CallKind, Job, Served};
 use core::ops::ControlFlow::{Break, Continue};
-use seaworthy_checker::violation::Facts;
 use seaworthy_kv::ServerWork;
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::violation::Facts;
 use seaworthy_runner::internals::Halt;
-use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
 

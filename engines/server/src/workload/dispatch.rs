@@ -10,12 +10,13 @@ use super::{Demand, Knowledge, Store, large_values, logs, watches};
 use crate::server::ConnectedServer;
 use crate::tallies::Tallies;
 use crate::task::{CallKind, Job, Reply, Served};
-use seaworthy_checker::record::{
-    Action, Answer, Bytes, Call, ClientNote, LeaseAction, Note, ReadKind, Request,
-};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_runner::{Caveat, Cluster};
+use seaworthy_outcome::Caveat;
+use seaworthy_record::record::{
+    Action, Answer, Bytes, Call, ClientNote, LeaseAction, Note, ReadKind, Request,
+};
+use seaworthy_runner::Cluster;
 use sim_core::{ProcessId, Span};
 
 /// The reads that the oracles check against the writes of the run, besides the final reads.

@@ -5,9 +5,9 @@ use super::{BrokenPromise, Probe, leases, queues, watches};
 use crate::admin_client::tasks::{clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::Job;
-use seaworthy_checker::record::{Action, Call};
 use seaworthy_node::ClientOperation;
-use seaworthy_runner::{Caveat, WarningKind};
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::record::{Action, Call};
 use sim_core::ProcessId;
 
 const LAGGING_PROXY: &str =

@@ -6,7 +6,7 @@
 
 use super::turn::{Draw, Turn};
 use crate::task::{Job, Served};
-use seaworthy_checker::record::{Action, Bytes, Call};
+use seaworthy_record::record::{Action, Bytes, Call};
 use sim_core::{Digest, RandomStream};
 
 /// The fewest bytes in a large value. Its short form is shorter.

@@ -10,9 +10,9 @@ use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::{CallKind, Job};
 use core::ops::ControlFlow::{Break, Continue};
-use seaworthy_checker::record::{Action, Call, ReadKind};
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_runner::Caveat;
+use seaworthy_outcome::Caveat;
+use seaworthy_record::record::{Action, Call, ReadKind};
 use sim_core::small_map::SmallSet;
 
 /// The maximum number of distinct queries that the admin client repeats at the end.

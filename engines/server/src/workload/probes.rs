@@ -5,7 +5,7 @@ use super::{BEHIND, Probe, Store, dispatch, logs, own_commands, queues};
 use crate::admin_client::tasks::{ask_last, clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{CallKind, Job, Reply};
-use seaworthy_checker::record::Bytes;
+use seaworthy_record::record::Bytes;
 use sim_core::ProcessId;
 
 impl AdminClient<'_, '_> {

@@ -7,9 +7,9 @@ use crate::description::ClientDescription;
 use crate::fixtures::{all_shown, call, found, offer, put, refused, server, shown};
 use crate::tallies::Tallies;
 use crate::task::{Reply, Served};
-use seaworthy_checker::record::{Action, Answer, ClientNote, Note, ReadKind};
 use seaworthy_kv::{Mix, ServerWork, Workload};
 use seaworthy_node::ClientOperation::{self, *};
+use seaworthy_record::record::{Action, Answer, ClientNote, Note, ReadKind};
 use sim_core::Span;
 
 const KEYS: &[ClientOperation] = &[Put, Get];

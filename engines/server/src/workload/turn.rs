@@ -7,9 +7,9 @@ use super::{Knowledge, knowledge};
 use crate::server::ConnectedServer;
 use crate::task::bytes;
 use core::mem::take;
-use seaworthy_checker::record::Bytes;
 use seaworthy_kv::{Decision, Draws, Workload};
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::Bytes;
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::VirtualTime;
 

@@ -2,9 +2,9 @@
 
 use super::list;
 use crate::values::{SpannedError, Text, Value, fields, string, table};
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use seaworthy_server::{DeclaredEvents, EventKind, EventLines, Header};
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
 
 const EXAMPLE: &str = r#"a table such as { prefix = "EVENT ", tells = ["role", "append", "commit"] }"#;
 

@@ -8,10 +8,10 @@ mod roles;
 use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
 use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, FaultTolerance};
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use seaworthy_scenario::NODES_MAX;
 use seaworthy_server::{ServerTable, SettingValue, Template, WarningKind};
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
 use sim_core::Span;
 use toml::de::{DeTable, DeValue};
 

@@ -9,8 +9,8 @@ mod tests;
 mod text;
 
 use chance::Trend;
-use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Figure, RunFigures};
+use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use serde::Serialize;
 use sim_core::order::map_of;

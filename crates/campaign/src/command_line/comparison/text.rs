@@ -1,11 +1,11 @@
 //! A comparison in words, for every kind of report.
 
 use super::{Change, ChangedFailure, ChangedFigure, Comparison};
-use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::Figure;
 use seaworthy_failure::words::counted;
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
-use seaworthy_text::{escaped, time};
 
 impl Comparison {
     /// Returns the result in one line.

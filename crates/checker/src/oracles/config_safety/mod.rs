@@ -34,9 +34,9 @@ pub(super) use quorums::keeps_quorums;
 
 use super::{Check, CommittedLog, Moment, Oracle, Seen, Violations, late_truncation};
 use crate::cluster_state::NodeState;
-use crate::record::{Members, Note, Record, Role};
-use crate::violation::{Facts, Mismatch, NodeAction, Property};
 use quorums::{has_same_voters, overlap, overlap_anyway};
+use seaworthy_record::record::{Members, Note, Record, Role};
+use seaworthy_record::violation::{Facts, Mismatch, NodeAction, Property};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::ConfigSafety`].

@@ -15,8 +15,8 @@
 use super::{Report, has_same_voters, overlap, overlap_anyway, settled_initial};
 use crate::cluster_state::NodeState;
 use crate::oracles::{Check, Seen};
-use crate::record::Members;
-use crate::violation::{Facts, Mismatch, NodeAction};
+use seaworthy_record::record::Members;
+use seaworthy_record::violation::{Facts, Mismatch, NodeAction};
 
 pub(super) fn check_report(
     node: &NodeState,
@@ -92,8 +92,8 @@ mod tests {
     use crate::cluster_state::Differences;
     use crate::oracles::Judge;
     use crate::oracles::testing::{Run, joint, run, voters};
-    use crate::record::{Members, Note};
-    use crate::violation::Property;
+    use seaworthy_record::record::{Members, Note};
+    use seaworthy_record::violation::Property;
     use sim_core::Observer;
 
     /// 0 leads the voters 0, 1, 2.

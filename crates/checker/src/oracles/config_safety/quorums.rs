@@ -1,6 +1,6 @@
 //! Compares the quorums of two configurations.
 
-use crate::record::Members;
+use seaworthy_record::record::Members;
 
 /// Returns whether two configurations differ at most in their learners.
 pub(super) fn has_same_voters(one: &Members, other: &Members) -> bool {

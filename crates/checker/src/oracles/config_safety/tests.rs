@@ -2,8 +2,8 @@
 
 use super::overlap;
 use crate::oracles::testing::{Run, joint, run, voters};
-use crate::record::{Members, Note, Record, SnapshotFacts};
-use crate::violation::Property::ConfigSafety;
+use seaworthy_record::record::{Members, Note, Record, SnapshotFacts};
+use seaworthy_record::violation::Property::ConfigSafety;
 use sim_core::ProcessId;
 
 /// 0 leads the voters 0, 1, 2 in term 1 and has committed an entry.

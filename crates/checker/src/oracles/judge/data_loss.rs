@@ -4,8 +4,8 @@
 use super::Judge;
 use super::directives::Until;
 use crate::cluster_state::{Finding, LogState};
-use crate::record::{Cause, Hash64};
-use crate::violation::{Facts, Property, Quorum};
+use seaworthy_record::record::{Cause, Hash64};
+use seaworthy_record::violation::{Facts, Property, Quorum};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 

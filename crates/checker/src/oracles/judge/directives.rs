@@ -7,12 +7,12 @@
 
 use super::Judge;
 use crate::cluster_state::DiskState;
-use crate::oracles::Reports;
 use crate::oracles::specification::Specification;
-use crate::record::{Cause, Damage, Directive, NodeRules};
-use crate::violation::{Hindrance, Property, Remarks, RuleId, Violation};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::Reports;
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{Cause, Damage, Directive, NodeRules};
+use seaworthy_record::violation::{Hindrance, Property, Remarks, RuleId, Violation};
 use sim_core::{ProcessId, Stamp};
 
 /// What directives have said that only reports need.

@@ -3,7 +3,7 @@
 use super::Judge;
 use crate::cluster_state::Differences;
 use crate::oracles::testing::{Run, heartbeat, run};
-use crate::violation::Property::{self, CommitLegality, MessageSanity};
+use seaworthy_record::violation::Property::{self, CommitLegality, MessageSanity};
 use sim_core::Observer;
 
 /// Node 1 leads term 2 with two entries of term 1. Only node 0 knows that the first is committed.

@@ -3,8 +3,8 @@
 use super::Judge;
 use crate::cluster_state::Differences;
 use crate::oracles::testing::{Run, accepted, heartbeat, request_vote, run};
-use crate::record::MessageFacts;
-use crate::violation::Property::MessageSanity;
+use seaworthy_record::record::MessageFacts;
+use seaworthy_record::violation::Property::MessageSanity;
 use sim_core::Observer;
 
 /// Node 0 led term 2 and committed one entry. Now it follows in term 3.

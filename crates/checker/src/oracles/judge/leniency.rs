@@ -3,12 +3,12 @@
 
 use super::Judge;
 use crate::oracles::{Seen, commit_legality};
-use crate::record::Hash64;
-use crate::violation::Violation;
+use seaworthy_record::record::Hash64;
+use seaworthy_record::violation::Violation;
 use sim_core::ProcessId;
 
 impl Judge {
-    /// Holds all nodes only to the rules that Raft [needs](crate::violation::Necessity).
+    /// Holds all nodes only to the rules that Raft [needs](seaworthy_record::violation::Necessity).
     /// Other breaches become [`Judge::notes`].
     pub fn be_lenient(&mut self) {
         self.violations.set_lenient(self.cluster.those(|_| true).collect());

@@ -11,8 +11,6 @@ use super::specification::Specification;
 use super::{Applied, CommittedLog, Linearizability, Moment, Seen, Violations};
 use crate::cluster_state::{ClusterState, Differences, DiskState};
 use crate::oracles::outside::Outside;
-use crate::record::{Members, Note, ProgramNote, Record};
-use crate::violation::{Facts, Property, Violation};
 use data_loss::Losses;
 pub use data_loss::LostEntry;
 use directives::Findings;
@@ -20,13 +18,15 @@ pub(crate) use events::Converter;
 use events::ServerEvents;
 use oracles::Oracles;
 use recovery::Recoveries;
+use seaworthy_record::record::{Members, Note, ProgramNote, Record};
+use seaworthy_record::violation::{Facts, Property, Violation};
 use sim_core::{Interest, ProcessId, RecordKind, Stamp};
 
 /// Checks every safety property while a run happens.
 ///
 /// It is a [`sim_core::Observer`]: show it the records of a run, then read [`Judge::verdict`]. It needs
 /// nothing else, because the rules, the waivers and the end of a run are records too
-/// ([`Directive`](crate::record::Directive)).
+/// ([`Directive`](seaworthy_record::record::Directive)).
 #[derive(Clone, Debug, Hash)]
 pub struct Judge {
     cluster: ClusterState,

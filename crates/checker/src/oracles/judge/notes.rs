@@ -4,8 +4,9 @@
 use super::Judge;
 use crate::cluster_state::Differences;
 use crate::oracles::testing::{Run, accepted, grant, heartbeat, joint, request_vote, run, voters};
-use crate::record::{Hash64, Members, MessageFacts, Note, Reply, Role, SnapshotFacts};
-use crate::violation::{Necessity, RuleId, RuleId::*, Violation};
+use seaworthy_record::record::{Hash64, Members, MessageFacts, Note, Reply, Role, SnapshotFacts};
+use seaworthy_record::violation::RuleId::{self, *};
+use seaworthy_record::violation::{Necessity, Violation};
 use sim_core::small_map::SmallSet;
 use sim_core::{Observer, ProcessId};
 

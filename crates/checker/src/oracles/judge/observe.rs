@@ -1,7 +1,7 @@
 //! Dispatches records to the oracles by kind. `mod.rs` dispatches notes.
 
 use super::{Judge, Moment, Seen};
-use crate::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use sim_core::{Interest, Observer, Stamp};
 
 impl Observer<MessageFacts, Note> for Judge {

@@ -2,8 +2,8 @@
 //! Generated from the table in `oracles/mod.rs`, so that every call is static.
 
 use crate::oracles::{Oracle, Seen, Violations, each_oracle};
-use crate::record::Record;
-use crate::violation::Property;
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Property;
 use sim_core::{Interest, Stamp};
 
 /// Whether an oracle is called at a moment, first or last.

@@ -3,8 +3,8 @@
 use super::Judge;
 use crate::cluster_state::ClusterKind;
 use crate::oracles::outside::Outside;
-use crate::record::{Bytes, Directive, Pair, Recognition};
-use crate::violation::Property;
+use seaworthy_record::record::{Bytes, Directive, Pair, Recognition};
+use seaworthy_record::violation::Property;
 use sim_core::{ProcessId, Stamp};
 
 impl Judge {

@@ -6,7 +6,7 @@
 use super::{CommittedLog, Judge, Losses, LostEntry, Oracles};
 use crate::cluster_state::LogState;
 use crate::oracles::flow_control::FlowControl;
-use crate::record::{Cause, InitialDisk};
+use seaworthy_record::record::{Cause, InitialDisk};
 use sim_core::ProcessId;
 use std::sync::Arc;
 

@@ -14,7 +14,7 @@
 //! Source: Raft thesis §3.8, "Persisted state and server restarts", and §4.1.
 
 use super::Judge;
-use crate::record::Role;
+use seaworthy_record::record::Role;
 use sim_core::ProcessId;
 
 impl Judge {

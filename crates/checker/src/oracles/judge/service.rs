@@ -1,8 +1,8 @@
 //! The part of the judge that concerns [`Property::SERVICE`].
 
 use super::Judge;
-use crate::oracles::SendLimits;
-use crate::violation::Property;
+use seaworthy_record::raft::SendLimits;
+use seaworthy_record::violation::Property;
 use sim_core::ProcessId;
 
 impl Judge {

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::oracles::testing::{Run, SAFETY, run};
-use crate::record::{Effect, Hash64, Members, ReadKind, Role, SnapshotFacts};
+use seaworthy_record::record::{Effect, Hash64, Members, ReadKind, Role, SnapshotFacts};
 use sim_core::{Observer, RecordKind};
 use std::sync::Arc;
 

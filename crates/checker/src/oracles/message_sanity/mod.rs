@@ -30,8 +30,8 @@
 use super::durable_vote::asks_with_durable_log;
 use super::{Moment, Oracle, Seen, Violations};
 use crate::cluster_state::NodeState;
-use crate::record::{MESSAGE_KINDS, MessageFacts, Note, Record, Reply, Role};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{MESSAGE_KINDS, MessageFacts, Note, Record, Reply, Role};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, Stamp};
 
 /// The oracle for [`Property::MessageSanity`].

@@ -1,8 +1,8 @@
 //! Tests which messages are sane.
 
 use crate::oracles::testing::{Run, accepted, heartbeat, request_vote, run};
-use crate::record::{MessageFacts, Reply, Role};
-use crate::violation::Property::MessageSanity;
+use seaworthy_record::record::{MessageFacts, Reply, Role};
+use seaworthy_record::violation::Property::MessageSanity;
 
 fn leader_of_term_2() -> Run {
     let run = run(3).boot_all().elect(0, 2, &[1]).lead(0, "a").replicate(0, 1, 1).commit(0, 1);

@@ -4,10 +4,10 @@
 use super::reference::first_breach;
 use super::tests::{bytes, entry, servers, signature};
 use crate::oracles::testing::Run;
-use crate::record::{
+use seaworthy_record::record::{
     Action, Answer, Bytes, Call, ClientNote, Note, Outcome, ReadKind, Request, Return, Stream, StreamEntry,
 };
-use crate::violation::{Property, RuleId};
+use seaworthy_record::violation::{Property, RuleId};
 use sim_core::RandomStream;
 use std::collections::BTreeSet;
 

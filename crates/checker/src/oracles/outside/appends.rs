@@ -6,8 +6,8 @@
 //! Cost: O(n log n) for each complete read.
 
 use crate::oracles::Check;
-use crate::record::{Bytes, StreamEntry};
-use crate::violation::{Facts, Sighting};
+use seaworthy_record::record::{Bytes, StreamEntry};
+use seaworthy_record::violation::{Facts, Sighting};
 use sim_core::order::{map_of, set_of};
 use std::collections::BTreeMap;
 

@@ -3,8 +3,8 @@
 use super::Outside;
 use super::store::Context;
 use crate::oracles::{Check, Violations};
-use crate::record::{Bytes, Pair, Stream};
-use crate::violation::{Anomaly, Facts, Property, Violation};
+use seaworthy_record::record::{Bytes, Pair, Stream};
+use seaworthy_record::violation::{Anomaly, Facts, Property, Violation};
 use sim_core::order::sort_by_key;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};

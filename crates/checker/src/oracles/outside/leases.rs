@@ -16,10 +16,10 @@
 //! Cost: a few sightings for each lease.
 
 use crate::oracles::Check;
-use crate::record::wording::holding;
-use crate::record::{Answer, Bytes, LeaseAction, StreamEntry};
-use crate::violation::{Facts, Sighting, duration};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::record::wording::holding;
+use seaworthy_record::record::{Answer, Bytes, LeaseAction, StreamEntry};
+use seaworthy_record::violation::{Facts, Sighting, duration};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span, Stamp, VirtualTime};
 

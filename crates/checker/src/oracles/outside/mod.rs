@@ -18,18 +18,18 @@ mod stream;
 mod tests;
 
 use super::{Check, Violations};
-use crate::record::wording::holding;
-use crate::record::{
-    Action, Answer, Bytes, ClientNote, Found, LeaseAction, Note, Outcome, ProgramNote, ReadKind, Request,
-    Return, Stream, StreamEntry, Transaction,
-};
-use crate::violation::{Facts, Property, RefusedWrite, Sighting};
 use appends::Appends;
 use conclusion::report_as;
 use exits::LastLines;
 use leases::Leases;
 use queue::{Queue, QueueCall};
 use replicas::Replicas;
+use seaworthy_record::record::wording::holding;
+use seaworthy_record::record::{
+    Action, Answer, Bytes, ClientNote, Found, LeaseAction, Note, Outcome, ProgramNote, ReadKind, Request,
+    Return, Stream, StreamEntry, Transaction,
+};
+use seaworthy_record::violation::{Facts, Property, RefusedWrite, Sighting};
 use sim_core::small_map::SmallMap;
 use sim_core::{PanicReport, ProcessId, Stamp, VirtualTime};
 use std::collections::BTreeSet;

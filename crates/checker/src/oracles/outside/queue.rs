@@ -13,9 +13,9 @@
 
 use super::OpenCall;
 use crate::oracles::Check;
-use crate::record::wording::change;
-use crate::record::{Answer, Bytes, Recognition};
-use crate::violation::{Facts, RefusedWrite, Sighting};
+use seaworthy_record::record::wording::change;
+use seaworthy_record::record::{Answer, Bytes, Recognition};
+use seaworthy_record::violation::{Facts, RefusedWrite, Sighting};
 use sim_core::Stamp;
 use sim_core::small_map::SmallMap;
 

@@ -1,6 +1,6 @@
 //! A slow, obvious version of stream consistency for a log: each rule over all pairs of a whole history.
 
-use crate::record::{Answer, Bytes, ClientNote, Record, Request};
+use seaworthy_record::record::{Answer, Bytes, ClientNote, Record, Request};
 use sim_core::Stamp;
 
 /// A request with the indexes of its beginning and its end.

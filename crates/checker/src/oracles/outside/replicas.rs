@@ -5,8 +5,8 @@
 //! Cost: the last state of each node.
 
 use crate::oracles::Violations;
-use crate::record::{Answer, Bytes};
-use crate::violation::{Facts, Property};
+use seaworthy_record::record::{Answer, Bytes};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 

@@ -2,9 +2,9 @@
 
 use super::settle;
 use crate::oracles::testing::{Run, accepted, command, grant, heartbeat, request_vote};
-use crate::record::{Effect, Hash64, Members, MessageFacts, Note, ReadKind, Reply, Role};
 use proptest::prelude::*;
 use proptest::sample::select;
+use seaworthy_record::record::{Effect, Hash64, Members, MessageFacts, Note, ReadKind, Reply, Role};
 use sim_core::ProcessId;
 
 #[derive(Clone, Copy, Debug)]

@@ -8,10 +8,10 @@ mod illegal_moves;
 
 use super::testing::{Run, accepted, grant, heartbeat, request_vote, run};
 use crate::cluster_state::NodeState;
-use crate::record::{Effect, Hash64, MessageFacts, Note, ReadKind, Record, Role};
 use illegal_moves::IllegalMove;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
+use seaworthy_record::record::{Effect, Hash64, MessageFacts, Note, ReadKind, Record, Role};
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 

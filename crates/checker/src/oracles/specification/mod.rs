@@ -40,13 +40,13 @@ mod tests;
 
 use super::Violations;
 use crate::cluster_state::ClusterState;
-use crate::record::{Directive, Intervention, MessageFacts, NodeRules, Note, Record};
 use core::hash::{Hash, Hasher};
 use rules::{Knowledge, NodeStep, Shared};
 use seaworthy_record::raft::{Protocol, Shown};
+use seaworthy_record::record::{Directive, Intervention, MessageFacts, NodeRules, Note, Record};
 use sim_core::{Fault, Interest, MessageId, ProcessId, RecordKind, Span, Stamp, VirtualTime};
 
-/// The oracle for [`Property::Conformance`](crate::violation::Property::Conformance), and for the rules of
+/// The oracle for [`Property::Conformance`](seaworthy_record::violation::Property::Conformance), and for the rules of
 /// declared features.
 #[derive(Clone, Debug)]
 pub(super) struct Specification {

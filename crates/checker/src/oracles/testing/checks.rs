@@ -2,7 +2,7 @@
 
 use super::{Run, SAFETY};
 use crate::oracles::{Judge, reference};
-use crate::violation::{Property, Violation};
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::Observer as _;
 
 impl Run {

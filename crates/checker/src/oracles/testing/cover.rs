@@ -1,7 +1,7 @@
 //! Configurations, snapshots and compaction in test runs.
 
 use super::{Run, run, voters};
-use crate::record::{Hash64, Members, Note, SnapshotFacts};
+use seaworthy_record::record::{Hash64, Members, Note, SnapshotFacts};
 use sim_core::WriteId;
 
 impl Run {

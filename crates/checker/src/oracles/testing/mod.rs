@@ -9,14 +9,12 @@
 mod checks;
 mod cover;
 
-#[doc(hidden)]
-pub use crate::compat::testing::story;
 pub use cover::compacted;
 
 use super::Judge;
 use crate::cluster_state::{ClusterState, NodeState};
-use crate::record::{Effect, Hash64, Members, MessageFacts, Note, Record, Role, SnapshotFacts};
-use crate::violation::Property;
+use seaworthy_record::record::{Effect, Hash64, Members, MessageFacts, Note, Record, Role, SnapshotFacts};
+use seaworthy_record::violation::Property;
 use sim_core::{MessageId, PanicReport, ProcessId, Stamp, VirtualTime, WriteId};
 use std::collections::VecDeque;
 

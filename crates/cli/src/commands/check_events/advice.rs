@@ -3,7 +3,7 @@
 use super::source::Source;
 use seaworthy_checker::cluster_state::Difference;
 use seaworthy_checker::external::{EventReader, Header, Undeclared};
-use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_record::violation::{Facts, Violation};
 use serde_json::json;
 
 /// Returns the differences that would explain the first failure in a file.

@@ -10,10 +10,10 @@ use core::cell::Cell;
 use seaworthy_checker::external::{
     self, Cause, Checked, EventReader, Header, How, Judged, Undeclared, inert_name,
 };
-use seaworthy_checker::record::{MessageFacts, Note, Record};
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::words::counted;
-use seaworthy_text::{escaped, time};
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::Violation;
 use seaworthy_view::{Heading, table};
 use serde_json::{Value, json};
 use sim_core::trace::{self, End, TraceWriter};

@@ -7,7 +7,7 @@ use seaworthy_checker::linear::{
 };
 use seaworthy_failure::report::quoted;
 use seaworthy_failure::words::counted;
-use seaworthy_text::{escaped, short};
+use seaworthy_record::text::{escaped, short};
 use serde_json::{Value as Json, json};
 
 pub(super) struct Assumptions<'a> {

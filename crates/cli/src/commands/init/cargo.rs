@@ -1,8 +1,8 @@
 //! Reads what `init` must know of the user's Cargo package.
 
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use seaworthy_table::values::{Value, parse};
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -9,7 +9,7 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
-use seaworthy_text::toml_string;
+use seaworthy_record::text::toml_string;
 use std::path::{Component, Path, PathBuf};
 
 /// The directory of the client, below that of the project file.

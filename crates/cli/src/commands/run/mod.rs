@@ -20,7 +20,7 @@ use core::time::Duration;
 use scenario::ScenarioJob;
 use seaworthy_campaign::Accepted;
 use seaworthy_failure::replay::Subject;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use std::path::Path;
 use totals::Totals;
 

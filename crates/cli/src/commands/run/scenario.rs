@@ -17,7 +17,7 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report;
-use seaworthy_runner::{Activity, CaveatKind, Outcome, Verdict};
+use seaworthy_outcome::{Activity, CaveatKind, Outcome, Verdict};
 use serde_json::json;
 use std::io;
 

@@ -1,8 +1,8 @@
 //! Chooses the failures of a list of scenarios that are shown in full.
 
 use seaworthy_campaign::SHOWN_MAX;
-use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{RuleId, Violation};
 
 /// The reports of the first failures. One that breaks a new rule takes the place of a repetition.
 #[derive(Default)]

@@ -7,15 +7,15 @@ use crate::terminal::output::{Output, print_result};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_campaign::{Accepted, IdleFinding, Sweep};
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_runner::{AlwaysIdle, IdleSteps, Outcome, Warnings};
+use seaworthy_outcome::{AlwaysIdle, IdleSteps, Outcome, Warnings};
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Expect, Seed};
-use seaworthy_text::escaped;
 use serde_json::{Value, json};
 
 /// What a failed run without a violation violated, in JSON.

@@ -9,10 +9,10 @@ use crate::reports::play::next_command;
 use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_campaign::{Accepted, AcceptedRuns, Sweep};
-use seaworthy_checker::record::Recognition;
 use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
+use seaworthy_record::record::Recognition;
 use serde_json::{Value, json};
 use std::io;
 

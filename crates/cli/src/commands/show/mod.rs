@@ -18,8 +18,8 @@ use held::HeldWriter;
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::page::{self, KEPT_MAX};
+use seaworthy_record::text::escaped;
 use seaworthy_runner::build::abilities;
-use seaworthy_text::escaped;
 use seaworthy_view::{
     About, ChromeWriter, Detail, Heading, Keeper, Payloads, TableOptions, record_to_mark, state_of,
 };

@@ -4,7 +4,7 @@ use crate::args::ReportOptions;
 use seaworthy_campaign::comparison::Comparison;
 use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_node::BUILTIN;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 
 /// A comparison, and what the command line makes of it.
 pub(crate) struct Compared {

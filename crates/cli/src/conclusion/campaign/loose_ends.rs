@@ -4,11 +4,11 @@ use super::Extent;
 use crate::conclusion::Warning;
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::failures::provisional::DroppedFailure;
-use seaworthy_checker::violation::Violation;
 use seaworthy_failure::campaign_results::{CampaignResults, OverlongRun};
 use seaworthy_failure::determinism::ADVICE;
 use seaworthy_failure::report::Replay;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
 use std::collections::BTreeMap;
 
 /// Returns the extent of a campaign that is otherwise complete, if a run may never end or a death has no run.

@@ -23,13 +23,13 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use extent::Findings;
 use seaworthy_campaign::{Accepted, AcceptedRuns};
-use seaworthy_checker::record::Recognition;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
-use seaworthy_fuzz::{States, Strategy, Tally, some_names};
-use seaworthy_runner::{CaveatKind, Caveats};
+use seaworthy_fuzz::{States, Strategy, Tally};
+use seaworthy_outcome::{CaveatKind, Caveats, some_names};
+use seaworthy_record::record::Recognition;
 use seaworthy_scenario::Scenario;
 use std::path::Path;
 

@@ -13,15 +13,15 @@ use crate::failures::saving::{SavedCapsule, save_unshrunk};
 use crate::terminal::output::Output;
 use core::time::Duration;
 use seaworthy_campaign::{Accepted, Examples, ReplayedFailure, StopFlag, Watch};
-use seaworthy_checker::violation::{Signature, Violation};
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::capsule::MinimalReproduction;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, Tool};
 use seaworthy_failure::save::Saved;
 use seaworthy_failure::words::shown;
+use seaworthy_outcome::Outcome;
 use seaworthy_process::Program;
-use seaworthy_runner::Outcome;
+use seaworthy_record::violation::{Signature, Violation};
 use seaworthy_scenario::Scenario;
 
 /// At most this many kinds of failure are replayed, saved and shrunk.

@@ -3,9 +3,9 @@
 use crate::node_check::advice::Mistake;
 use crate::node_check::evidence::Evidence;
 use crate::node_check::steps::{LONG_TIMEOUTS, Step, THREE_VOTERS};
-use seaworthy_checker::record::{Hash64, Note, Role};
-use seaworthy_checker::violation::Property;
 use seaworthy_node::{Action, Declaration, Difference, Entry, EntryKind, Feature, Report, Write};
+use seaworthy_record::record::{Hash64, Note, Role};
+use seaworthy_record::violation::Property;
 
 /// What an observation calls for.
 #[derive(Clone, Copy)]

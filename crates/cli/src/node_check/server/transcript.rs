@@ -1,8 +1,8 @@
 //! What the servers of a run printed, and how the operations of their clients ended.
 
-use seaworthy_checker::record::{Answer, ClientNote, Note, Outcome, ProgramNote, Record};
 use seaworthy_failure::words::counted;
 use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_record::record::{Answer, ClientNote, Note, Outcome, ProgramNote, Record};
 use seaworthy_scenario::Scenario;
 use seaworthy_server::{operation_of_call, operation_of_request};
 use sim_core::{DeathKind, ProcessId};
@@ -182,7 +182,7 @@ impl<'a> Transcript<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::record::{Bytes, Request};
+    use seaworthy_record::record::{Bytes, Request};
 
     fn noted(process: u16, note: impl Into<Note>) -> Record {
         Record::Noted { process: ProcessId(process), note: note.into() }

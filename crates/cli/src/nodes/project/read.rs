@@ -6,17 +6,17 @@ use core::ops::Range;
 use seaworthy_campaign::Rate;
 use seaworthy_campaign::accepted::{Finding, Pattern};
 use seaworthy_campaign::evidence::{self, Demands, Event, OPTIONS};
-use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::EvidenceKind;
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
+use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
+use seaworthy_record::text::short;
+use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_scenario::Step;
 use seaworthy_table::values::{
     SpannedError, Text, Value, expected, fields, parse, parsed, string, strings, table,
 };
 use seaworthy_table::{Table, is_server};
-use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
-use seaworthy_text::short;
 use std::path::Path;
 use std::sync::Arc;
 use toml::de::DeTable;

@@ -4,11 +4,10 @@ use super::{Project, read};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use seaworthy_campaign::{Accepted, AcceptedRuns};
-use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{Evidence, EvidenceKind, FailedRun};
+use seaworthy_record::text::{escaped, toml_string};
+use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
-use seaworthy_text::escaped;
-use seaworthy_text::toml_string;
 use std::path::Path;
 
 const STALE: &str = "read_safety: stale_read";
@@ -41,7 +40,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
         signature: signatures.next(),
         other_signatures: signatures.collect(),
         fails_without_bug: false,
-        idle_steps: seaworthy_runner::IdleSteps::default(),
+        idle_steps: seaworthy_outcome::IdleSteps::default(),
         fails_check_steps: false,
         features: [].into(),
         evidence: Evidence::from([(EvidenceKind::After, [].into())]),

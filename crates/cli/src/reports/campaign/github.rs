@@ -4,7 +4,7 @@ use crate::conclusion::campaign::{CampaignConclusion, Compared};
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::reports::warnings;
 use crate::terminal::annotation::github_line;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 
 /// Returns the lines that make GitHub annotate the commit.
 pub(in crate::reports) fn annotations(campaign: &CampaignConclusion<'_>) -> Vec<String> {

@@ -10,7 +10,7 @@ use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};
-use seaworthy_runner::CaveatKind;
+use seaworthy_outcome::CaveatKind;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 

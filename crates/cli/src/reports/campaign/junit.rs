@@ -10,8 +10,8 @@ use crate::reports::junit::{FailureText, Package, Properties, Report};
 use crate::terminal::annotation::plain;
 use core::time::Duration;
 use seaworthy_campaign::IdleFinding;
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::words::shown;
+use seaworthy_record::violation::Property;
 
 /// Returns the JUnit report of a campaign, with every kind of failure.
 pub(in crate::reports) fn report(concluded: &CampaignConclusion<'_>) -> Report {

@@ -11,11 +11,11 @@ use crate::conclusion::{Verdict, Warning};
 use crate::failures::impact::Impact;
 use crate::failures::kind::{FailureKind, position};
 use crate::reports::{impact, warnings};
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::campaign_results::Campaign;
 use seaworthy_failure::report::{self, Sentences};
 use seaworthy_failure::words::{counted, shown};
 use seaworthy_fuzz::Tally;
+use seaworthy_record::violation::Property;
 use seaworthy_view::{Content, Document};
 use std::path::Path;
 

@@ -12,9 +12,9 @@ use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::States;
-use seaworthy_runner::CaveatKind;
+use seaworthy_outcome::CaveatKind;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::Expect;
-use seaworthy_text::escaped;
 use std::io;
 
 pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {

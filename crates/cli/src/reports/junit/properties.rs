@@ -5,12 +5,12 @@
 use super::{FailureText, failed, passed, skipped, with_failures};
 use quick_junit::{NonSuccessKind, TestCase};
 use seaworthy_campaign::AcceptedRuns;
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, log_lines};
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::Tally;
-use seaworthy_runner::{AlwaysIdle, CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
+use seaworthy_outcome::{AlwaysIdle, CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{End, Expect, Scenario, Step};
 use std::collections::BTreeMap;
 

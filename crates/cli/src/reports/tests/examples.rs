@@ -1,7 +1,7 @@
 //! The warnings that the built-in node never causes. A test in `src/testing/warnings.rs` uses them too.
 
-use seaworthy_checker::violation::{Facts, Violation};
-use seaworthy_runner::CaveatFacts;
+use seaworthy_outcome::CaveatFacts;
+use seaworthy_record::violation::{Facts, Violation};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 
 /// Returns a warning of each kind, and words that each of its sentences contains.

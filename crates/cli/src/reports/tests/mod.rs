@@ -9,9 +9,10 @@ use crate::conclusion::Warning;
 use crate::conclusion::overview::WarningOverview;
 use core::time::Duration;
 use examples::examples;
-use seaworthy_checker::violation::Property;
 use seaworthy_failure::report::Replay;
-use seaworthy_runner::{Caveat, Caveats, Outcome, Run};
+use seaworthy_outcome::{Caveat, Caveats, Outcome};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 
 #[test]

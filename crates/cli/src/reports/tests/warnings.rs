@@ -11,7 +11,7 @@ use crate::reports::{suite, warnings};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::report::Replay;
-use seaworthy_runner::{CaveatKind, CaveatLine, Caveats};
+use seaworthy_outcome::{CaveatKind, CaveatLine, Caveats};
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -3,7 +3,7 @@
 use super::markdown::{Markdown, SECTION_MAX, code, lines_of};
 use seaworthy_failure::report::Shell;
 use seaworthy_failure::words::counted;
-use seaworthy_text::time;
+use seaworthy_record::text::time;
 use sim_core::order::sort_by_key;
 use sim_core::record::{Command, CommandKind};
 use sim_core::{ProcessId, Stamp};

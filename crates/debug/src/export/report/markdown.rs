@@ -5,7 +5,7 @@
 
 use crate::export::logs::printable;
 use seaworthy_failure::words::counted;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 
 /// The usual size at which a section ends, in bytes.
 pub(super) const SECTION_MAX: usize = 32 << 10;

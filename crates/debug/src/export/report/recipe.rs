@@ -2,8 +2,8 @@
 
 use super::Report;
 use super::markdown::{Markdown, SECTION_MAX, code};
-use seaworthy_checker::violation::Violation;
-use seaworthy_runner::ServerRun;
+use seaworthy_outcome::ServerRun;
+use seaworthy_record::violation::Violation;
 
 /// Kinds of fault by their names in results files, each with a way to cause it.
 const EQUIVALENTS: &[(&[&str], &str)] = &[
@@ -91,7 +91,7 @@ impl Report<'_> {
 #[cfg(test)]
 mod tests {
     use super::EQUIVALENTS;
-    use seaworthy_runner::Activity;
+    use seaworthy_outcome::Activity;
 
     #[test]
     fn each_fault_with_a_command_is_one_that_runs_report() {

@@ -7,7 +7,7 @@
 use crate::shrink::DiskTrial;
 use crate::shrink::plan::Plan;
 use crate::shrink::reducer::Reducer;
-use seaworthy_runner::{Outcome, PowerLosses};
+use seaworthy_outcome::{Outcome, PowerLosses};
 use seaworthy_scenario::{Crash, CrashAt, CrashPoint, End, Journal, Seed, SetCrashMode, Step};
 
 /// The number of seeds that are tried on the milder disk. More would make their passes more convincing, but

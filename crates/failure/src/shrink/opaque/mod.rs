@@ -19,7 +19,7 @@ use crate::cost::OPAQUE_RUN;
 use core::cmp::Reverse;
 use seaworthy_kv::ServerWork;
 use seaworthy_node::NodeRole;
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
 use seaworthy_runner::build::node_of;
 use seaworthy_scenario::{Journal, Sleep, Step};
 use sim_core::order::sort_by_key;

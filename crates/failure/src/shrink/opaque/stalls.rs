@@ -2,8 +2,8 @@
 
 use crate::shrink::plan::{self, Plan, RecordedStall};
 use crate::shrink::reducer::Reducer;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_fuzz::Timeline;
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_scenario::{Frames, Scenario, Sleep, StallRandomly, Step};
 use sim_core::{Interest, Observer, Ratio, RecordKind, Span, Stamp, VirtualTime};
 
@@ -108,7 +108,7 @@ pub(super) fn write_out(reducer: &mut Reducer, plan: &mut Plan) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::record::{Frame, Site, Stall};
+    use seaworthy_record::record::{Frame, Site, Stall};
     use seaworthy_scenario::document;
     use sim_core::ProcessId;
 

@@ -5,7 +5,7 @@
 
 use crate::shrink::plan::{self, Plan, RecordedStall};
 use crate::shrink::reducer::Reducer;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record, StallKind};
 use seaworthy_scenario::{Scenario, Sleep, StallThread, Step, Target};
 use sim_core::order::sort_by_key;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Span, Stamp};
@@ -128,7 +128,7 @@ pub(super) fn find(reducer: &mut Reducer, plan: &mut Plan, blamed: Option<Proces
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::record::{Frame, Site, Stall};
+    use seaworthy_record::record::{Frame, Site, Stall};
     use sim_core::VirtualTime;
 
     #[test]

@@ -8,9 +8,9 @@ mod stalls;
 
 pub(super) use stalls::RecordedStall;
 
-use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record};
-use seaworthy_checker::violation::{Property, Violation};
 use seaworthy_fuzz::Timeline;
+use seaworthy_record::record::{Frame, MessageFacts, Note, ProgramNote, Record};
+use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::adapter::{ELECTION, HEARTBEAT};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::build::clients::Clients;
@@ -463,7 +463,7 @@ impl Recorder {
 #[cfg(test)]
 mod tests {
     use super::{Counts, Recorder, SEEN_MAX};
-    use seaworthy_checker::record::Record;
+    use seaworthy_record::record::Record;
     use seaworthy_runner::adapter::ELECTION;
     use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
 

@@ -1,7 +1,7 @@
 //! Writes out the stalls of threads that a run has drawn, as one step each.
 
 use super::{TimedStep, since_begin};
-use seaworthy_checker::record::{Frame, Stall, StallKind};
+use seaworthy_record::record::{Frame, Stall, StallKind};
 use seaworthy_scenario::{Frames, StallThread, Step, Target};
 use sim_core::{Span, Stamp};
 
@@ -57,7 +57,7 @@ pub(super) fn write_out(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::record::Site;
+    use seaworthy_record::record::Site;
     use seaworthy_scenario::document;
     use sim_core::VirtualTime;
 

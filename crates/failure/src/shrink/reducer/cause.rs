@@ -6,7 +6,7 @@
 
 use super::Reducer;
 use crate::shrink::plan;
-use seaworthy_checker::violation::{Facts, Property, Violation};
+use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_scenario::{Family, Scenario, Sleep, Step, document, index_of_step};
 
 /// Ends the faults that last.

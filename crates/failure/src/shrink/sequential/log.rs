@@ -1,7 +1,7 @@
 //! Reads from a run what each replica of a test's state machine has been through.
 
 use super::script::Item;
-use seaworthy_checker::record::{Action, Effect, Hash64, MessageFacts, Note, Outcome, Record};
+use seaworthy_record::record::{Action, Effect, Hash64, MessageFacts, Note, Outcome, Record};
 use seaworthy_scenario::Operation;
 use sim_core::order::sort_by_key;
 use sim_core::{Interest, Observer, ProcessId, RecordKind, Stamp};

@@ -15,8 +15,8 @@ use super::plan::{self, Plan};
 use super::reducer::Reducer;
 use log::CallLog;
 use script::Item;
-use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_runner::Outcome;
+use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_scenario::{InitialMembers, RaftOptions, Scenario};
 use sim_core::ProcessId;
 

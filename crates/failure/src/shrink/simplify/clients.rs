@@ -5,9 +5,10 @@
 
 use crate::shrink::plan::{Form, Plan, TimedStep, delivery_of, is_set_up, since_begin};
 use crate::shrink::reducer::Reducer;
-use seaworthy_checker::record::{self, Action, MessageFacts, Note, Record};
+use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{self, Action, MessageFacts, Note, Record};
 use seaworthy_runner::build::clients::Clients;
-use seaworthy_runner::{Done, How, Outcome};
+use seaworthy_runner::{Done, How};
 use seaworthy_scenario::{
     Call, Client, CompareAndSwap, DeliverOne, Key, KeyValue, Keyed, Name, Operation, Propose, Read, ReadKind,
     Scenario, Step, Target,

@@ -8,7 +8,7 @@
 use crate::shrink::plan::{Form, Plan};
 use crate::shrink::reducer::{Reducer, SEEDS};
 use seaworthy_checker::cluster_state::{ClusterState, LogState, NodeState};
-use seaworthy_checker::record::{Hash64, MessageFacts, Note, Record};
+use seaworthy_record::record::{Hash64, MessageFacts, Note, Record};
 use seaworthy_runner::Limits;
 use seaworthy_runner::build::disks;
 use seaworthy_scenario::{InitialEntry, InitialMembers, InitialSnapshot, InitialState, NodeKey, Scenario};

@@ -4,7 +4,7 @@
 use super::times;
 use crate::shrink::plan::{Plan, TimedStep, delivery_of};
 use crate::shrink::reducer::Reducer;
-use seaworthy_checker::record::{MessageFacts, Note, Record};
+use seaworthy_record::record::{MessageFacts, Note, Record};
 use seaworthy_runner::build::clients::Clients;
 use seaworthy_scenario::{DeliverOne, Fate, MessagePin, NetworkOptions, Pin, Step};
 use sim_core::order::sort_by_key;

@@ -2,8 +2,9 @@
 
 use super::{assert_valid, with_everything};
 use crate::servers::is_chain;
-use seaworthy_checker::record::Record;
-use seaworthy_runner::{Run, Verdict};
+use seaworthy_outcome::Verdict;
+use seaworthy_record::record::Record;
+use seaworthy_runner::Run;
 use seaworthy_scenario::{Operation, Scenario, Step};
 use sim_core::Fault;
 use std::collections::BTreeSet;

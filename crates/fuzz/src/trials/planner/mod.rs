@@ -24,7 +24,7 @@ use crate::servers::victims::Victims;
 use crate::{Scope, limits_for, stream_for, within_model};
 use planned::{Planned, in_order};
 use seaworthy_node::Declaration;
-use seaworthy_runner::Verdict;
+use seaworthy_outcome::Verdict;
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use sim_core::RandomStream;

@@ -5,7 +5,7 @@ mod pieces;
 pub(super) use pieces::Pieces;
 
 use super::{Place, Trial, templates};
-use seaworthy_runner::add_counts;
+use seaworthy_outcome::add_counts;
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

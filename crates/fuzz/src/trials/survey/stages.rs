@@ -10,7 +10,7 @@ use crate::trials::discovery::{Discovery, Phase};
 use crate::trials::overlaps::Work;
 use crate::trials::points::Kind;
 use core::ops::Range;
-use seaworthy_checker::record::{ClientNote, FileAction, ProgramNote, Record, Request};
+use seaworthy_record::record::{ClientNote, FileAction, ProgramNote, Record, Request};
 use seaworthy_scenario::SiteAction;
 use sim_core::Fault;
 use sim_core::order::sort_by_key;

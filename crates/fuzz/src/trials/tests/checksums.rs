@@ -6,7 +6,7 @@ use crate::checksums::{assert_unchanged, line, servers};
 use crate::trials::discovery::Discovery;
 use crate::trials::{Injection, InjectionPoints, Place, Share, Trial, TrialContext, TrialPlanner};
 use crate::{Scope, Strategy, draw_for, within_model};
-use seaworthy_checker::record::{FileAction, Record};
+use seaworthy_record::record::{FileAction, Record};
 use seaworthy_scenario::Scenario;
 use sim_core::{RandomStream, Span};
 

@@ -2,8 +2,9 @@
 
 use crate::trials::points::{InjectionPoint, Kind, Sighting, VISITS_MAX};
 use crate::trials::{InjectionPoints, ObservedRun, Reach, Trial, TrialPlanner};
-use seaworthy_checker::record::{FileAction, FileOperation, Hash64, ProgramNote, Record};
-use seaworthy_runner::{Outcome, Run, Verdict};
+use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_record::record::{FileAction, FileOperation, Hash64, ProgramNote, Record};
+use seaworthy_runner::Run;
 use seaworthy_scenario::{Scenario, Seed};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::sync::LazyLock;

@@ -9,8 +9,8 @@ use crate::trials::overlaps::Work;
 use crate::trials::points::Pieces;
 use crate::trials::{InjectionPoints, Reach, Share, Trial, TrialContext, TrialError, TrialPlanner, survey};
 use crate::{FaultKind, Scope, within_model};
-use seaworthy_checker::record::FileAction;
 use seaworthy_node::Declaration;
+use seaworthy_record::record::FileAction;
 use seaworthy_scenario::{Seed, Step, Target};
 use std::collections::BTreeSet;
 
@@ -211,7 +211,7 @@ fn the_reach_lists_the_pairs_that_were_not_tried_or_only_skipped() {
     }
 
     let reach = Reach::of(&[&InjectionPoints { pieces, ..InjectionPoints::default() }]);
-    let escaped = seaworthy_text::escaped("`pack\u{1b}`");
+    let escaped = seaworthy_record::text::escaped("`pack\u{1b}`");
     let expected = [
         "overlaps: 4 of 9 pairs of work tried".to_string(),
         format!("  not tried: holding {escaped}"),

@@ -9,7 +9,7 @@ use crate::history::read::edn::Scanner;
 use crate::history::value::{Value, edn_string};
 use crate::json::{Flaw, Within};
 use core::ops::Range;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use std::borrow::Cow;
 
 /// The maximum depth of a value, which limits the recursion.

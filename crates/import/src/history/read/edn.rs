@@ -8,7 +8,7 @@ use crate::json::{
     Controls, DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, quoted, unexpected,
 };
 use core::ops::Range;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use std::borrow::Cow;
 
 pub(super) struct Scanner<'t> {

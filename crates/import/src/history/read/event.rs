@@ -5,8 +5,8 @@ use crate::history::read::values::{Values, expected};
 use crate::history::{Action, Operation, Outcome, Value, asked};
 use crate::json::{Field, Flaw, Json, Spanned};
 use core::ops::Range;
-use seaworthy_text::diagnostics::{did_you_mean, nearest};
-use seaworthy_text::short;
+use seaworthy_record::text::diagnostics::{did_you_mean, nearest};
+use seaworthy_record::text::short;
 use sim_core::VirtualTime;
 
 /// The type of an event.

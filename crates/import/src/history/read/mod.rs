@@ -24,7 +24,7 @@ use crate::history::read::values::Values;
 use crate::history::{Action, History, LeavesOpen, Misfit, NullRead, OperationId, Outcome, Value};
 use crate::json::{Flaw, Json};
 use core::fmt;
-use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
+use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem};
 use sim_core::VirtualTime;
 use std::collections::BTreeSet;
 

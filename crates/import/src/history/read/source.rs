@@ -4,7 +4,7 @@ use crate::history::read::clojure::Notation;
 use crate::history::read::{LINE_MAX, columns, edn};
 use crate::json::{self, Field, Flaw, Within};
 use core::ops::Range;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 
 /// What an event in JSON looks like, for errors.
 const EVENT: &str = "an event, {\"process\": …, \"type\": …}";

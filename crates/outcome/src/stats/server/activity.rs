@@ -3,7 +3,7 @@
 use super::assertions::AssertionCounts;
 use super::faults::Kind;
 use crate::stats::add_counts;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use serde::{Deserialize, Serialize};
 use sim_core::order::set_of;
 use std::collections::{BTreeMap, BTreeSet};

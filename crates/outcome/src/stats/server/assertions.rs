@@ -1,7 +1,7 @@
 //! Which of a server's own assertions its runs have reached.
 
-use seaworthy_checker::record::AssertionKind;
-use seaworthy_text::escaped;
+use seaworthy_record::record::AssertionKind;
+use seaworthy_record::text::escaped;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

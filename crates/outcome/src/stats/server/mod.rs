@@ -17,7 +17,7 @@ pub use log::LogExcerpt;
 pub use observer::ServerObserver;
 
 use faults::Kind;
-use seaworthy_checker::record::{Response, Safeguard};
+use seaworthy_record::record::{Response, Safeguard};
 use seaworthy_scenario::Name;
 use serde::Serialize;
 use sim_core::{ProcessId, VirtualTime};

@@ -5,7 +5,7 @@
 use super::faults::Kind;
 use super::{Activity, AssertionCounts, PowerLosses, ServerRun};
 use crate::stats::DISK_FAULTS;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     ClientNote, Directive, FileAction, Note, Outcome, ProgramNote, Record, Response, ResponseTracker,
     Safeguard, StepResult, UnsyncedOperation,
 };

@@ -1,7 +1,7 @@
 //! Checks which faults the records show, and the lines about their sums.
 
 use super::*;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     Answer, ClientNote, FileAction, FileOperation, ProgramNote, Record, Safeguard, Unsynced,
     UnsyncedOperation,
 };

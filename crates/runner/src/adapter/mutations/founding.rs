@@ -2,7 +2,7 @@
 
 use crate::adapter::catalogue::{HostMutation, Mutation};
 use crate::adapter::{Configuration, Durable, node_id};
-use seaworthy_checker::record::InitialDisk;
+use seaworthy_record::record::InitialDisk;
 use std::sync::Arc;
 
 /// Returns the state `new` with which a node founds a cluster, with the bug if it belongs there. `old` is its

@@ -3,8 +3,8 @@
 use crate::adapter::catalogue::HostMutation;
 use crate::adapter::service::{self, Service};
 use raft_node::LogIndex;
-use seaworthy_checker::record::Hash64;
 use seaworthy_kv::{Machine, MachineBug};
+use seaworthy_record::record::Hash64;
 use std::sync::Arc;
 
 impl HostMutation {

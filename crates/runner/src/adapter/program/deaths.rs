@@ -6,10 +6,10 @@
 //! `ending/verdict.rs` raises it again.
 
 use super::{Fx, Notebook};
-use seaworthy_checker::record::ProgramNote;
-use seaworthy_checker::violation::{CALLED_FROM, UNKNOWN_LOCATION, Violation};
-use seaworthy_program::{Death, DeathKind};
-use sim_core::PanicReport;
+use seaworthy_record::record::ProgramNote;
+use seaworthy_record::violation::{CALLED_FROM, UNKNOWN_LOCATION, Violation};
+use sim_core::program::Death;
+use sim_core::{DeathKind, PanicReport};
 
 /// Ends the process with a panic in the program's code.
 pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {

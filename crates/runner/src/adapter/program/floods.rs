@@ -8,8 +8,8 @@
 //! because a single step of a program can print millions of them.
 
 use super::{Fx, page};
-use seaworthy_checker::violation::Hindrance;
-use seaworthy_text::{short, time};
+use seaworthy_record::text::{short, time};
+use seaworthy_record::violation::Hindrance;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};
 

@@ -27,9 +27,9 @@ pub(crate) use sites::{SiteFault, SiteFaultKind, SiteFaults};
 use super::{AnyProcess, Message, Request, RunningNode};
 use core::any::Any;
 use core::fmt::Debug;
-use seaworthy_checker::record::MessageFacts;
-use seaworthy_program::Thread;
-use seaworthy_program::tracing::Traceable;
+use seaworthy_record::record::MessageFacts;
+use sim_core::program::Thread;
+use sim_core::program::tracing::Traceable;
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{DiskError, DiskView, Effects, Label, ProcessId, WriteId};
 use std::sync::Arc;
@@ -82,7 +82,7 @@ pub trait ForeignProcess: Debug + Send + Sync {
     /// Handles an event of a socket.
     fn on_socket(&mut self, socket: SocketId, event: &Event<Message>, fx: Fx<'_, '_>);
 
-    /// Handles its only timer, [`WAKE`](seaworthy_checker::record::timers::WAKE).
+    /// Handles its only timer, [`WAKE`](seaworthy_record::record::timers::WAKE).
     fn on_wake(&mut self, fx: Fx<'_, '_>);
 
     /// Handles the result of a sync. Returns false for a failure that the program cannot be told about, which

@@ -6,8 +6,8 @@
 use super::Fx;
 use core::any::Any;
 use seaworthy_outcome::{CallLog, Caveat, LoadedFiles, ServerWarning};
-use seaworthy_program::{FileOperation, PlannedStall, Stalls};
 use seaworthy_scenario::FileSite;
+use sim_core::program::{FileOperation, PlannedStall, Stalls};
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};

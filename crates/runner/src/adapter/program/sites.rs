@@ -7,8 +7,8 @@
 //! stall at a site counts the same operations, but waits among the other stalls of its node.
 
 use super::{Fx, Notebook, page};
-use seaworthy_program::{FileAction, FileOperation};
 use seaworthy_scenario::FileSite;
+use sim_core::program::{FileAction, FileOperation};
 use sim_core::small_map::SmallMap;
 use sim_core::{OperationFault, ProcessId};
 

@@ -4,7 +4,7 @@
 //! reach the disk long after the step that caused it, or never.
 
 use super::{Cluster, Driver};
-use seaworthy_checker::record::{Cause, Damage, Directive};
+use seaworthy_record::record::{Cause, Damage, Directive};
 use sim_core::record::MarkKind;
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{FileId, ProcessId};

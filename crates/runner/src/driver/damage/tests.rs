@@ -1,7 +1,7 @@
 //! Runs scenarios that damage files.
 
 use crate::run::Run;
-use seaworthy_checker::violation::Property;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
 
 /// Returns the violations after these steps and a crash of node 1 in the middle of a write. Its injected

@@ -12,10 +12,10 @@ use crate::adapter::Request;
 use crate::driver::Driver;
 use crate::observers::idle::{EarlierEntries, IdleTracker, Impairment, Quality, StepResults};
 use crate::observers::{all_nodes, state_of};
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::violation::{Facts, Property, Violation};
 use seaworthy_node::Convention;
 use seaworthy_outcome::{IdleReason, IdleStep};
+use seaworthy_record::record::Hash64;
+use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_scenario::{Expect, Predicate, Scenario};
 use sim_core::{Fault, ProcessId};
 

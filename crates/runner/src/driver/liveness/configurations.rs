@@ -11,8 +11,8 @@ use super::Liveness;
 use super::core::Core;
 use crate::driver::Halt;
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::{Directive, Members};
-use seaworthy_checker::violation::{Facts, Mismatch, Property};
+use seaworthy_record::record::{Directive, Members};
+use seaworthy_record::violation::{Facts, Mismatch, Property};
 use sim_core::ProcessId;
 
 /// A node whose configuration is not the one that its log implies.

@@ -3,8 +3,8 @@
 use super::Liveness;
 use super::core::Core;
 use crate::observers::state_of;
-use seaworthy_checker::record::Role;
-use seaworthy_checker::violation::{Property, Remarks, node_list};
+use seaworthy_record::record::Role;
+use seaworthy_record::violation::{Property, Remarks, node_list};
 use sim_core::ProcessId;
 
 /// What is still missing.

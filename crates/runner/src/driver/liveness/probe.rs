@@ -1,7 +1,7 @@
 //! Makes up a command, and finds it in the log of its leader, which may append it at once, later or never.
 
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::Hash64;
+use seaworthy_record::record::Hash64;
 use sim_core::ProcessId;
 
 /// A command that a check proposes.

@@ -15,7 +15,7 @@ use super::core::Core;
 use super::{Liveness, waits};
 use crate::driver::Halt;
 use crate::observers::{Cluster, all_nodes, state_of};
-use seaworthy_checker::violation::{Facts, Goal, duration};
+use seaworthy_record::violation::{Facts, Goal, duration};
 use sim_core::{Due, ProcessId, Span, VirtualTime};
 
 /// The election rounds for which a cluster must repeat itself.

@@ -9,7 +9,7 @@ use crate::kind::{NodeKind, alone};
 use crate::observers::all_nodes;
 use crate::setup;
 use recovery::{Backup, ClusterBackup};
-use seaworthy_checker::record::Directive;
+use seaworthy_record::record::Directive;
 use seaworthy_scenario::{RaftOptions, RestartWith, Version};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -81,7 +81,8 @@ impl Driver<'_> {
         let Some(settings) = self.operated.settings.get(&node) else { return Ok(()) };
         // This version must have the settings of this step. Earlier choices may be for the other version.
         let chosen = self.scenario.with_program_settings(settings);
-        let mut scenario = seaworthy_fit::with_known_settings(chosen, self.kinds[node].declaration());
+        let mut scenario =
+            seaworthy_scenario::adapt::with_known_settings(chosen, self.kinds[node].declaration());
         scenario.program.settings.extend(restart.settings.clone().unwrap_or_default());
 
         let changed =

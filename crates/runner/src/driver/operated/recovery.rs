@@ -10,9 +10,9 @@
 use crate::adapter::{Durable, Request, SharedModel, contents, machine_in};
 use crate::driver::{Driver, Halt};
 use crate::observers::{all_nodes, state_of};
-use seaworthy_checker::record::{Bytes, Directive};
-use seaworthy_checker::violation::Property;
 use seaworthy_kv::Key;
+use seaworthy_record::record::{Bytes, Directive};
+use seaworthy_record::violation::Property;
 use sim_core::record::MarkKind;
 use sim_core::small_map::SmallMap;
 use sim_core::{Digest, Fault, FileId, ProcessId};

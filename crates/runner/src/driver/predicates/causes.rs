@@ -7,11 +7,11 @@ use super::Evaluator;
 use crate::adapter::{EntryKind, command_hash, members};
 use crate::kind::{RunningNode, running};
 use crate::observers::all_nodes;
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::violation::{Remarks, configuration, node_list};
 use seaworthy_kv::Command;
+use seaworthy_record::record::Hash64;
+use seaworthy_record::text::{literal, short};
+use seaworthy_record::violation::{Remarks, configuration, node_list};
 use seaworthy_scenario::{Index, IndexIs, Predicate, SingleLeader, Target, Which};
-use seaworthy_text::{literal, short};
 use sim_core::ProcessId;
 
 impl Evaluator<'_> {

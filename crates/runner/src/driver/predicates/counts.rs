@@ -3,8 +3,8 @@
 use super::{Evaluation, Evaluator, Unmet, no};
 use crate::driver::MarkedState;
 use crate::observers::stats::MessageGroup;
-use seaworthy_checker::record::{self, MESSAGE_KINDS};
-use seaworthy_checker::violation::duration;
+use seaworthy_record::record::{self, MESSAGE_KINDS};
+use seaworthy_record::violation::duration;
 use seaworthy_scenario::{
     CallOutcome, Calls, Count, Elapsed, LeadersElected, MessageBytes, MessageKind, Messages, Name,
     PredicateError, ReadKind, Reads, Target, WithoutService,

@@ -13,7 +13,7 @@ impl Evaluator<'_> {
         }
 
         let step = Step::Assert(Assert { that: predicate.clone(), bind: None });
-        match self.kinds.declarations().find_map(|node| seaworthy_fit::refusal(&step, node)) {
+        match self.kinds.declarations().find_map(|node| seaworthy_scenario::adapt::refusal(&step, node)) {
             Some(why) => Err(PredicateError::NotShown(why)),
             None => Ok(()),
         }

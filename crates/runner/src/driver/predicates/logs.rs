@@ -3,14 +3,14 @@
 use super::{Evaluation, Evaluator, Reason, Unmet, no};
 use crate::observers::all_nodes;
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::violation::Mismatch;
 use seaworthy_node::{Difference, Feature};
+use seaworthy_record::record::Hash64;
+use seaworthy_record::text::literal;
+use seaworthy_record::violation::Mismatch;
 use seaworthy_scenario::{
     Amount, Committed, CommittedAt, Count, Entries, Index, IndexIs, IndexRef, LastEntry, NotCommitted,
     Predicate, PredicateError, Target, Which,
 };
-use seaworthy_text::literal;
 use sim_core::ProcessId;
 
 /// Returns an index of a node.

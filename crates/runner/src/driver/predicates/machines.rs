@@ -3,8 +3,8 @@
 use super::{Evaluation, Evaluator, Reason, Unmet, no};
 use crate::adapter::{AnyProcess, ClientStatus};
 use crate::kind::running;
-use seaworthy_checker::record::Bytes;
 use seaworthy_kv as kv;
+use seaworthy_record::record::Bytes;
 use seaworthy_scenario::{Amount, ClientsDone, Count, DiskBytes, Key, Target, ValueIs};
 use sim_core::ProcessId;
 

@@ -2,8 +2,8 @@
 
 use super::{Evaluation, Evaluator, no};
 use crate::kind::running;
-use seaworthy_checker::record::Members;
-use seaworthy_checker::violation::node_list;
+use seaworthy_record::record::Members;
+use seaworthy_record::violation::node_list;
 use seaworthy_scenario::{InConfig, MembersAre, Membership, Target};
 use sim_core::ProcessId;
 use std::borrow::Cow;

@@ -8,7 +8,7 @@ use crate::observers::requests::RequestTracker;
 use core::cell::Cell;
 use core::fmt;
 use seaworthy_checker::cluster_state::LogState;
-use seaworthy_checker::record::Hash64;
+use seaworthy_record::record::Hash64;
 use sim_core::ProcessId;
 use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;

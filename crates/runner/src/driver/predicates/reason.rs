@@ -1,6 +1,6 @@
 //! Why a predicate does not hold.
 
-use seaworthy_checker::violation::Detail;
+use seaworthy_record::violation::Detail;
 use seaworthy_scenario::{Count, PredicateError};
 
 /// The two ways in which a predicate does not hold.

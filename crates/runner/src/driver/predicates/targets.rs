@@ -2,7 +2,7 @@
 
 use crate::driver::predicates::{Evaluator, Unmet};
 use crate::observers::all_nodes;
-use seaworthy_checker::record::Role;
+use seaworthy_record::record::Role;
 use seaworthy_scenario::{PredicateError, Target};
 use sim_core::{ProcessId, RandomStream};
 

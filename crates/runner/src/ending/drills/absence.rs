@@ -4,8 +4,8 @@ use super::bounds::LARGE;
 use super::healthy::SPARE;
 use super::{Abort, HealthyCluster, require};
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::violation::{Facts, Kept};
 use seaworthy_node::Feature;
+use seaworthy_record::violation::{Facts, Kept};
 use seaworthy_scenario::{MessageKind, Step};
 use sim_core::{Fault, ProcessId, Span};
 

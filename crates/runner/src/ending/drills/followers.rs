@@ -2,9 +2,9 @@
 
 use super::healthy::SPARE;
 use super::{Abort, HealthyCluster, require};
-use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
+use seaworthy_record::record::Directive;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{Compact, ReadKind, Step, Target};
 use sim_core::{Fault, InFlight};
 

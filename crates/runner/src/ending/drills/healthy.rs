@@ -14,9 +14,9 @@ use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::observers::{Cluster, all_nodes, state_of};
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::Directive;
-use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
+use seaworthy_record::record::Directive;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{Nodes, RaftOptions, Step, Target};
 use sim_core::{DiskQuality, Fault, LinkQuality, ProcessId, Span};
 

@@ -4,9 +4,9 @@ use super::healthy::SPARE;
 use super::{Abort, HealthyCluster, require};
 use crate::executor::steps::replace::Unfinished;
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::Members;
-use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
+use seaworthy_record::record::Members;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{Answer, Change, LeaveJoint, MemberChange, MemberChanges, Step, Target, Transition};
 use sim_core::ProcessId;
 

@@ -22,8 +22,8 @@ use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use healthy::HealthyCluster;
-use seaworthy_checker::violation::Property;
 use seaworthy_outcome::{Caveat, CaveatFacts};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
 use sim_core::record::MarkKind;
 

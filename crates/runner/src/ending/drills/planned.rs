@@ -3,9 +3,9 @@
 use super::healthy::SPARE;
 use super::{Abort, HealthyCluster, require};
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::Members;
-use seaworthy_checker::violation::Facts;
 use seaworthy_node::Feature;
+use seaworthy_record::record::Members;
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{
     Answer, Change, MemberChange, MemberChanges, RaftChange, RestartWith, Step, Target, Transfer, Transition,
     Version,

@@ -3,7 +3,7 @@
 use super::triggers::Triggered;
 use super::{Chain, InvolvedNodes};
 use crate::driver::Halt;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_record::record::MESSAGE_KINDS;
 use seaworthy_scenario::{DeliverOne, MessageKind, Pending, Reaction, Step, Trigger};
 use sim_core::{MessageId, ProcessId};
 

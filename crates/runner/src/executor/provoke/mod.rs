@@ -272,7 +272,13 @@ impl<'r, 's> Chain<'r, 's> {
 
     /// Executes a step. Returns false if a node lacks a feature for it.
     fn step(&mut self, step: &Step) -> Result<bool, Halt> {
-        if self.executor.driver.kinds.declarations().any(|node| !seaworthy_fit::can_do(step, node)) {
+        if self
+            .executor
+            .driver
+            .kinds
+            .declarations()
+            .any(|node| !seaworthy_scenario::adapt::can_do(step, node))
+        {
             return Ok(false);
         }
         self.executor.step(step)?;

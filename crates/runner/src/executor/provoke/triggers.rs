@@ -9,7 +9,7 @@ use super::traffic::{committed, elections};
 use super::{Chain, InvolvedNodes};
 use crate::driver::Halt;
 use crate::observers::state_of;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_record::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
     Answer, Change, LeaveJoint, MemberChange, MemberChanges, Reaction, Step, Transfer, Transition, Trigger,
 };

@@ -7,9 +7,9 @@ use crate::driver::open_calls::OpenCall;
 use crate::executor::Executor;
 use crate::observers::Cluster;
 use crate::observers::all_nodes;
-use seaworthy_checker::violation::Facts;
 use seaworthy_kv as kv;
 use seaworthy_kv::{Asked, Script, Value};
+use seaworthy_record::violation::Facts;
 use seaworthy_scenario::{
     AwaitClients, Call, ClientSet, ClientsDone, Operation, Predicate, ReadKind, Step, Target,
 };

@@ -5,10 +5,10 @@ use crate::driver::Halt;
 use crate::executor::Executor;
 use crate::executor::steps::Response;
 use crate::observers::replies::NodeReply;
-use seaworthy_checker::record::Hash64;
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::Hash64;
+use seaworthy_record::text::literal;
 use seaworthy_scenario::{Answer, Propose, Step, Target};
-use seaworthy_text::literal;
 use sim_core::ProcessId;
 use sim_core::record::MarkKind;
 

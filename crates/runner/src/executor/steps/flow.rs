@@ -7,9 +7,9 @@ use crate::executor::Executor;
 use crate::executor::steps::Lazy;
 use crate::observers::all_nodes;
 use core::fmt::Display;
-use seaworthy_checker::record::MESSAGE_KINDS;
-use seaworthy_checker::violation::{Detail, Facts};
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::MESSAGE_KINDS;
+use seaworthy_record::violation::{Detail, Facts};
 use seaworthy_scenario::{
     Always, Assert, BoundNodes, Branch, If, Name, Pick, Predicate, PredicateError, PredicateWords, Sleep,
     Step, Stop, Until, Which,

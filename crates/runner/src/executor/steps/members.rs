@@ -7,9 +7,9 @@ use crate::executor::steps::Response;
 use crate::kind::running;
 use crate::observers::replies::NodeReply;
 use crate::observers::state_of;
-use seaworthy_checker::record::{Members, Refusal};
 use seaworthy_node::Feature;
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::{Members, Refusal};
 use seaworthy_scenario::{
     Answer, Change, HandOver, MemberChange, ReportUnreachable, Step, Target, Transfer, Transition,
 };

@@ -7,7 +7,7 @@ use crate::executor::Executor;
 use crate::executor::steps::ProcessNames;
 use crate::setup::set_pin;
 use core::fmt;
-use seaworthy_checker::record::MESSAGE_KINDS;
+use seaworthy_record::record::MESSAGE_KINDS;
 use seaworthy_scenario::{
     Deliver, DeliverOne, DropAfter, HowMany, MessageKind, Pending, Pin, Step, Target, Unpin,
 };

@@ -42,11 +42,11 @@ use crate::kind::{RunningNode, running};
 use crate::observers::Cluster;
 use crate::observers::replies::{AssumedRefusal, NodeReply};
 use core::fmt;
-use seaworthy_checker::record::wording::named_processes;
-use seaworthy_checker::record::{Directive, Refusal, StepRefusal};
-use seaworthy_checker::violation::{self, Facts};
 use seaworthy_node::Difference;
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::wording::named_processes;
+use seaworthy_record::record::{Directive, Refusal, StepRefusal};
+use seaworthy_record::violation::{self, Facts};
 use seaworthy_scenario::{Answer, Client, FileSite, Nodes, Step, Target};
 use sim_core::{Fault, ProcessId, Span};
 

@@ -9,7 +9,7 @@ use crate::executor::Executor;
 use crate::observers::replies::NodeReply;
 use crate::observers::state_of;
 use crate::setup::{clocks, disks};
-use seaworthy_checker::record::Intervention;
+use seaworthy_record::record::Intervention;
 use seaworthy_scenario::{
     Answer, Crash, CrashAt, CrashPoint, FileSite, HandOver, Journal, Keep, KillAt, Nodes, OperationRef,
     SetClock, SetCrashMode, Step, Target, Tick, TimerKind,

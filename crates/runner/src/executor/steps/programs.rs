@@ -8,8 +8,8 @@ use crate::executor::Executor;
 use crate::kind::running;
 use crate::observers::Cluster;
 use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::{Administer, AwaitService, RestartWith, Step};
-use seaworthy_text::escaped;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId, Span};
 
@@ -26,7 +26,7 @@ impl Executor<'_> {
 
     pub(super) fn administer(&mut self, step: &Step, administer: &Administer) -> Result<(), Halt> {
         let node = self.one(step, &administer.node)?;
-        if let Some(why) = seaworthy_fit::refusal(step, self.driver.kinds[node].declaration()) {
+        if let Some(why) = seaworthy_scenario::adapt::refusal(step, self.driver.kinds[node].declaration()) {
             return Err(self.driver.impossible(why));
         }
 

@@ -13,9 +13,9 @@ use crate::executor::Executor;
 use crate::observers::{Cluster, all_nodes, state_of};
 use crate::setup::disks;
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::record::{Members, StepResult};
 use seaworthy_node::Feature;
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::{Members, StepResult};
 use seaworthy_scenario::{
     Change, Compact, Crash, LieAboutFsync, MemberChange, MemberChanges, Nodes, Propose, Replace, Step, Target,
 };

@@ -7,8 +7,8 @@ use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::executor::steps::Lazy;
 use crate::observers::idle::{Impairment, Trigger};
-use seaworthy_program::{PlannedStall, RandomStalls};
 use seaworthy_scenario::{Nodes, StallRandomly, StallThread, Step, Target};
+use sim_core::program::{PlannedStall, RandomStalls};
 use sim_core::{ProcessId, RandomStream, Ratio, Span};
 
 /// The longest drag, unless the step sets it.
@@ -113,7 +113,7 @@ impl Executor<'_> {
         for node in nodes.iter().copied() {
             let kind = &self.driver.kinds[node];
             let refusal = if kind.abilities().can_stall {
-                seaworthy_fit::refusal(step, kind.declaration())
+                seaworthy_scenario::adapt::refusal(step, kind.declaration())
             } else {
                 Some(format!("node {node} is not a Go program or a server, and has no threads to stall"))
             };

@@ -1,8 +1,8 @@
 //! Follows the requests of steps until it is certain whether their nodes have taken them.
 
 use crate::adapter::Request;
-use seaworthy_checker::record::{Note, StepRefusal};
 use seaworthy_outcome::IdleReason;
+use seaworthy_record::record::{Note, StepRefusal};
 use sim_core::{ProcessId, Reply};
 use std::collections::BTreeMap;
 

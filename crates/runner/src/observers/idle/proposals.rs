@@ -1,7 +1,7 @@
 //! Follows the commands that predicates name, and tells their latest proposal from earlier ones.
 
 use seaworthy_checker::cluster_state::LogState;
-use seaworthy_checker::record::Hash64;
+use seaworthy_record::record::Hash64;
 use seaworthy_scenario::{Scenario, Step, Texts};
 use std::collections::BTreeMap;
 

@@ -3,8 +3,8 @@
 use crate::adapter::ELECTION;
 use crate::adapter::program::{Notebook, SiteFaultKind};
 use crate::observers::Cluster;
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record};
-use seaworthy_program::PlannedStall;
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record};
+use sim_core::program::PlannedStall;
 use sim_core::{DiskError, DropReason, Fault, MessagePin, ProcessId};
 
 /// An effect of a step that is still to come.

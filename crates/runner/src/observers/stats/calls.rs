@@ -1,7 +1,7 @@
 //! Measures how well clients are served, from their calls and returns.
 
-use seaworthy_checker::record::{Note, Outcome};
 use seaworthy_outcome::ServiceFigures;
+use seaworthy_record::record::{Note, Outcome};
 use seaworthy_scenario::Name;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span, VirtualTime};

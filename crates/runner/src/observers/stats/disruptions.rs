@@ -1,6 +1,6 @@
 //! Keeps the times at which messages between nodes were last lost or late.
 
-use seaworthy_checker::record::Record;
+use seaworthy_record::record::Record;
 use sim_core::small_map::SmallMap;
 use sim_core::{DropReason, Interest, MessageId, ProcessId, RecordKind, Span, VirtualTime};
 use std::collections::BTreeMap;
@@ -84,7 +84,7 @@ impl Disruptions {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::record::MessageFacts;
+    use seaworthy_record::record::MessageFacts;
 
     const FACTS: MessageFacts = MessageFacts::TimeoutNow { term: 1 };
 

@@ -126,7 +126,7 @@ impl PrintedLines {
 
     /// Returns a warning if a step reads the lines, and a node is among the processes whose logs were `cut`.
     pub(crate) fn caveat(&self, scenario: &Scenario, cut: &SmallSet<ProcessId>) -> Option<&'static str> {
-        let reads_lines = |step: &Step| step.predicate().is_some_and(seaworthy_fit::reads_lines);
+        let reads_lines = |step: &Step| step.predicate().is_some_and(seaworthy_scenario::adapt::reads_lines);
         let may_miss = cut.iter().any(|process| process.0 < self.nodes) && scenario.has_step(&reads_lines);
         may_miss.then_some("`printed` may have missed a text: a node has printed too much at once")
     }

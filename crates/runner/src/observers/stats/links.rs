@@ -1,6 +1,6 @@
 //! Counts messages by link and content, for the predicates that ask for `to` or `with_entries`.
 
-use seaworthy_checker::record::MessageFacts;
+use seaworthy_record::record::MessageFacts;
 use seaworthy_scenario::{Always, Assert, If, MessageBytes, Messages, Predicate, Step, Until};
 use sim_core::{MessageId, ProcessId, Traffic};
 use std::collections::BTreeMap;

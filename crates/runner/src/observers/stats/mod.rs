@@ -21,11 +21,11 @@ pub(crate) use links::{LinkTraffic, MessageGroup};
 use disks::Disks;
 use repeats::Repeats;
 use seaworthy_checker::oracles::Judge;
-use seaworthy_checker::record::{
+use seaworthy_outcome::{RunStats, ServerObserver, Situations};
+use seaworthy_record::record::{
     ClientNote, Members, MessageFacts, Note, Observation, Outcome, ProgramNote, Record, Role,
 };
-use seaworthy_checker::violation::Property;
-use seaworthy_outcome::{RunStats, ServerObserver, Situations};
+use seaworthy_record::violation::Property;
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{
     CrashMode, CrashPoint, DiskQuality, Interest, Observer, ProcessId, RecordKind, Stamp, VirtualTime,

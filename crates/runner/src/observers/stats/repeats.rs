@@ -3,7 +3,7 @@
 //! Terms and votes do not count, so that one split vote equals the next. But an election is news unless all
 //! nodes have one fixed timeout: otherwise the next timeout may be a lucky one.
 
-use seaworthy_checker::record::MessageFacts;
+use seaworthy_record::record::MessageFacts;
 use sim_core::{Digest, Encode, MessageId, ProcessId, Span, VirtualTime};
 use std::collections::{BTreeMap, BTreeSet};
 

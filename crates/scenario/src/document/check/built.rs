@@ -25,7 +25,7 @@ impl fmt::Display for InvalidScenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: invalid scenario", self.caller)?;
         for line in self.problems.iter().take(PRINTED_MAX).flat_map(|problem| problem.lines()) {
-            write!(f, "\n  {}", seaworthy_text::escaped(line))?;
+            write!(f, "\n  {}", seaworthy_record::text::escaped(line))?;
         }
         match self.problems.len().saturating_sub(PRINTED_MAX) {
             0 => Ok(()),

@@ -15,7 +15,7 @@ use crate::path::{Path, Segment};
 use crate::raft::RaftOptions;
 use crate::steps::round::InRounds;
 use core::fmt;
-use seaworthy_text::diagnostics::nearest;
+use seaworthy_record::text::diagnostics::nearest;
 use sim_core::Span;
 use std::collections::BTreeSet;
 

@@ -10,7 +10,7 @@ use crate::target::Target;
 use core::fmt::Display;
 use seaworthy_record::record::MESSAGE_KINDS;
 use seaworthy_record::record::wording::{joined, named_processes};
-use seaworthy_text::literal;
+use seaworthy_record::text::literal;
 use serde::Serialize;
 use sim_core::ProcessId;
 use std::collections::BTreeMap;

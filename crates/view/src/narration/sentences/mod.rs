@@ -10,10 +10,10 @@ use crate::selection::{Class, Weight, is_routine, levels};
 use crate::words::phrase::{self, Phrase};
 use crate::words::{Words, timer_name};
 use core::mem::{Discriminant, discriminant};
-use seaworthy_checker::record::timers::WAKE;
-use seaworthy_checker::record::wording::{Tense, death_phrase};
-use seaworthy_checker::record::{MessageFacts, Note, ProgramNote, Record, Role};
-use seaworthy_text::inert;
+use seaworthy_record::record::timers::WAKE;
+use seaworthy_record::record::wording::{Tense, death_phrase};
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Record, Role};
+use seaworthy_record::text::inert;
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, RecordKind, Stamp, TimerId, VirtualTime};
 

@@ -19,8 +19,8 @@ mod text;
 
 use core::cmp::Reverse;
 use recorded::RecordedCrash;
-use seaworthy_checker::record::Record;
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::record::Record;
+use seaworthy_record::violation::Violation;
 use sim_core::order::sort_by_key;
 use sim_core::{ProcessId, Stamp};
 use suspect::{Damage, Suspect};

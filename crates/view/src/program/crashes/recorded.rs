@@ -1,7 +1,7 @@
 //! Collects the crashes that have lost file operations, and what their nodes did with those files later.
 
 use crate::program::observed_in;
-use seaworthy_checker::record::{
+use seaworthy_record::record::{
     FileAction, FileOperation, Lookup, Observation, ProgramNote, Record, UnsyncedOperation, WantedFile,
 };
 use sim_core::disk::tree::Survival;

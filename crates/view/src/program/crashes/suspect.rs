@@ -4,8 +4,8 @@ use super::recorded::RecordedCrash;
 use super::symptom::Symptom;
 use crate::program::files::is_torn;
 use core::mem::discriminant;
-use seaworthy_checker::record::{FileAction, Lookup, Unsynced, UnsyncedOperation, WantedFile};
-use seaworthy_checker::violation::Violation;
+use seaworthy_record::record::{FileAction, Lookup, Unsynced, UnsyncedOperation, WantedFile};
+use seaworthy_record::violation::Violation;
 use sim_core::disk::tree::Survival;
 use sim_core::{ProcessId, Stamp};
 

@@ -1,7 +1,7 @@
 //! Says how a violation can depend on what a crash has lost.
 
 use super::recorded::RecordedCrash;
-use seaworthy_checker::violation::{Anomaly, Facts, Property, Violation};
+use seaworthy_record::violation::{Anomaly, Facts, Property, Violation};
 use sim_core::{Span, Stamp};
 
 /// How soon a node must die after it has come upon a damaged file, so that this file is suspect.
@@ -68,7 +68,7 @@ impl Symptom {
         }
     }
 
-    /// Returns whether the loss of an [optional](seaworthy_checker::record::UnsyncedOperation::is_optional)
+    /// Returns whether the loss of an [optional](seaworthy_record::record::UnsyncedOperation::is_optional)
     /// change can cause it. Such a loss breaks no promise, but a node may fail to start from what it leaves.
     pub(super) const fn counts_optional_changes(self) -> bool {
         !matches!(self, Self::LostWrite | Self::LostState)

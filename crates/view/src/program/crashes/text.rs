@@ -7,10 +7,10 @@ use super::symptom::Symptom;
 use crate::program::files::{fate, in_words, is_torn, lookup_in_words, losses, why_unsynced, with_line};
 use crate::program::outcomes::Outcomes;
 use crate::text::many;
-use seaworthy_checker::record::wording::joined;
-use seaworthy_checker::record::{FileAction, ProgramNote, Record, UnsyncedOperation, WantedFile};
-use seaworthy_checker::violation::node_list;
-use seaworthy_text::{escaped, time, width};
+use seaworthy_record::record::wording::joined;
+use seaworthy_record::record::{FileAction, ProgramNote, Record, UnsyncedOperation, WantedFile};
+use seaworthy_record::text::{escaped, time, width};
+use seaworthy_record::violation::node_list;
 use sim_core::Stamp;
 use sim_core::order::{set_of, sort_by_key};
 

@@ -6,7 +6,7 @@ use super::pipes::PipeId;
 use crate::call::{Incomplete, Result};
 use crate::world::{Report, Stream};
 use crate::{Current, Kernel};
-use seaworthy_program::tracing::ThreadEvent;
+use sim_core::program::tracing::ThreadEvent;
 
 /// The most bytes of a line. A longer one is reported in pieces. No message of a client is that long.
 const LINE_MAX: usize = 4 << 20;

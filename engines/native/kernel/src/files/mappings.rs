@@ -24,7 +24,7 @@ use crate::{Current, Kernel};
 use core::cmp::Reverse;
 use core::ops::Range;
 use seaworthy_linux::{FileKind, Handle, SyncCall, Update};
-use seaworthy_program::DeathKind;
+use sim_core::DeathKind;
 use sim_core::disk::tree::Inode;
 use sim_core::small_map::SmallMap;
 use std::collections::BTreeMap;

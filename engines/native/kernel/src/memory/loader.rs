@@ -5,11 +5,11 @@ use super::regions::{Contents, Region};
 use super::space::{AddressSpace, READ_WRITE};
 use super::{ADDRESS_MIN, MAPPINGS, PROGRAM_BASE, STACK_TOP, page_end, page_start, vdso};
 use crate::Current;
+use crate::binary::{Layout, Segment};
 use crate::call::{Incomplete, PAGE, Result, size};
 use crate::identity::STACK_SIZE;
 use crate::image::Image;
 use crate::time::{SECOND, TICK};
-use seaworthy_binary::{Layout, Segment};
 use seaworthy_trap::{Context, Registers};
 use std::sync::Arc;
 

@@ -9,8 +9,9 @@ use crate::stalls::AfterStop;
 use crate::world::{Report, World};
 use crate::{Current, State};
 use seaworthy_linux::{Datagram, Errno, FileCall, FileResult, Handle, SocketAnswer, SocketCall};
-use seaworthy_program::{DeathKind, Frame, Stalls};
 use seaworthy_trap::{SharedClock, Stop};
+use sim_core::DeathKind;
+use sim_core::program::{Frame, Stalls};
 
 /// The most turns for which we follow the thread.
 const TURNS_MAX: usize = 256;

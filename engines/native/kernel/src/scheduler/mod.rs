@@ -27,9 +27,9 @@ use crate::calls::Call;
 use crate::world::{CallRecord, Report, World};
 use crate::{Current, Kernel, State, Step, TaskId};
 use queue::Queue;
-use seaworthy_program::{Death, DeathKind};
 use seaworthy_trap::Stop;
-use sim_core::RandomStream;
+use sim_core::program::Death;
+use sim_core::{DeathKind, RandomStream};
 use std::collections::BTreeSet;
 use syscalls::{Errno, Sysno};
 

@@ -6,13 +6,13 @@
 //! thread has stalled, which shrinking relies on.
 
 use super::code::Code;
+use crate::binary::Owner;
 use crate::busy_waits::CodePosition;
 use crate::call::{Result, size};
 use crate::memory::{AddressSpace, Contents, SpaceId, Spaces};
 use core::ops::Range;
-use seaworthy_binary::Owner;
-use seaworthy_program::{RandomLines, Stalls};
 use sim_core::RandomStream;
+use sim_core::program::{RandomLines, Stalls};
 use sim_core::small_map::{SmallMap, SmallSet};
 
 pub(crate) const INT3: u8 = 0xcc;

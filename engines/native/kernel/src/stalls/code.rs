@@ -1,8 +1,8 @@
 //! Finds the binary behind an address of a process.
 
+use crate::binary::{Binary, Owner};
 use crate::busy_waits::CodePosition;
 use crate::memory::{Contents, Region};
-use seaworthy_binary::{Binary, Owner};
 use std::path::Path;
 
 /// A region that has the code of a binary.

@@ -8,7 +8,7 @@ use super::stack::{Position, Stack};
 use super::{FRAMES_MAX, position};
 use crate::Current;
 use crate::signals::End;
-use seaworthy_program::Frame;
+use sim_core::program::Frame;
 
 impl Stack {
     fn with_stripped_callee(self) -> Vec<Frame> {

@@ -1,7 +1,7 @@
 //! Stacks, and threads that stall.
 //!
 //! A thread can stall before and after a system call, and before a source line that has a breakpoint. Each
-//! time it gets there, it visits the [`Stalls`](seaworthy_program::Stalls) of its machine, which decide. A
+//! time it gets there, it visits the [`Stalls`](sim_core::program::Stalls) of its machine, which decide. A
 //! stall at a line can expose a data race, since threads otherwise switch only at calls. While no stall is to
 //! come, no stack is read, and only the heads of busy waits have breakpoints.
 //!
@@ -20,8 +20,8 @@ use crate::calls::Call;
 use crate::world::Report;
 use crate::{Current, Kernel, State};
 use code::Code;
-use seaworthy_program::{Frame, Site, Stall, StallKind, Thread};
 use seaworthy_trap::{Registers, SharedClock, Stop};
+use sim_core::program::{Frame, Site, Stall, StallKind, Thread};
 use stack::{Position, Stack};
 use syscalls::Sysno;
 

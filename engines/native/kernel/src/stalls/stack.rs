@@ -5,11 +5,11 @@
 //! dependency, and is named by its address there, such as `store+0x1a2b`.
 
 use super::code::{Code, is_executable};
+use crate::binary::{Cursor, Owner, Rule};
 use crate::call::size;
 use crate::memory::AddressSpace;
-use seaworthy_binary::{Cursor, Owner, Rule};
-use seaworthy_program::Frame;
 use seaworthy_trap::Registers;
+use sim_core::program::Frame;
 
 /// The most functions that a walk visits.
 const DEPTH_MAX: usize = 512;

@@ -10,7 +10,7 @@ use crate::call::{Incomplete, Result};
 use crate::signals::{End, Signal};
 use crate::world::{Stream, World};
 use crate::{Current, Kernel, Process, TaskId, Thread, unsupported};
-use seaworthy_program::DeathKind;
+use sim_core::DeathKind;
 
 /// The bytes that are kept of the end of a command's standard error.
 const ERRORS_MAX: usize = 4 << 10;

@@ -207,8 +207,8 @@ impl Current<'_> {
 fn binary_of<'a>(
     image: &'a Image,
     path: &[u8],
-) -> core::result::Result<&'a seaworthy_binary::Binary, NotRunnable> {
-    let problem = |invalid: &seaworthy_binary::InvalidBinary| NotRunnable {
+) -> core::result::Result<&'a crate::binary::Binary, NotRunnable> {
+    let problem = |invalid: &crate::binary::InvalidBinary| NotRunnable {
         error: Errno::ENOEXEC.into(),
         path: path.to_vec(),
         why: invalid.to_string(),

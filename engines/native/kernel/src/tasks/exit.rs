@@ -5,8 +5,9 @@ use crate::abi::{Plain, SignalInfo};
 use crate::call::{Incomplete, OnSignal, Result, fail_if};
 use crate::signals::{Cause, End, Signal, Target};
 use crate::{Current, TaskId};
-use seaworthy_program::tracing::ThreadEvent;
-use seaworthy_program::{Death, DeathKind};
+use sim_core::DeathKind;
+use sim_core::program::Death;
+use sim_core::program::tracing::ThreadEvent;
 use syscalls::Errno;
 
 impl End {

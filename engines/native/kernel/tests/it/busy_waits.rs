@@ -3,8 +3,7 @@
 use crate::machine::Log;
 use crate::programs::{Program, finish, run, start};
 use seaworthy_kernel::{Library, Setup};
-use seaworthy_program::DeathKind;
-use sim_core::{ProcessId, Span};
+use sim_core::{DeathKind, ProcessId, Span};
 use std::sync::{Arc, LazyLock};
 use test_host::needs;
 

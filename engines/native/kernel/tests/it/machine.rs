@@ -5,7 +5,7 @@ use seaworthy_linux::{
     Clock, Datagram, Errno, FileCall, FileRecord, FileResult, Files, Handle, Host, Notebook, SocketAnswer,
     SocketCall, Sockets,
 };
-use seaworthy_program::{Death, Frame, Stall, Stalls};
+use sim_core::program::{Death, Frame, Stall, Stalls};
 use sim_core::tcp::{Event, Header, SocketId};
 use sim_core::{
     Digest, DiskError, DiskView, Effects, FileId, Label, Process, ProcessId, Span, TimerId, VirtualTime,

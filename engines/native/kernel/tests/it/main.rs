@@ -2,6 +2,7 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
+mod binaries;
 mod boots;
 mod busy_waits;
 mod crowds;

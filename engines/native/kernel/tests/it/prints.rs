@@ -2,8 +2,8 @@
 
 use crate::machine::Request;
 use crate::programs::{FIRST, Program, finish, run, start};
-use seaworthy_program::{DeathKind, PlannedStall, Stalls};
-use sim_core::Span;
+use sim_core::program::{PlannedStall, Stalls};
+use sim_core::{DeathKind, Span};
 use std::sync::LazyLock;
 use test_host::needs;
 

@@ -2,7 +2,7 @@
 
 use crate::machine::{Log, Machine, Notes};
 use seaworthy_kernel::{Library, Mount, Setup};
-use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_linux::coverage::FunctionCoverage;
 use sim_core::{ProcessId, Settings, Simulation, Span};
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -3,8 +3,7 @@
 use crate::machine::{Log, Request};
 use crate::programs::{FIRST, Program, finish, run, start};
 use seaworthy_kernel::Setup;
-use seaworthy_program::DeathKind;
-use sim_core::Span;
+use sim_core::{DeathKind, Span};
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use test_host::needs;

@@ -3,8 +3,8 @@
 use crate::machine::{Log, Machine, Request};
 use crate::programs::{FIRST, Program, finish, run, start};
 use seaworthy_kernel::Setup;
-use seaworthy_program::coverage::FunctionCoverage;
-use seaworthy_program::{Frame, PlannedStall, RandomStalls, Site, Stall, StallKind, Stalls};
+use seaworthy_linux::coverage::FunctionCoverage;
+use sim_core::program::{Frame, PlannedStall, RandomStalls, Site, Stall, StallKind, Stalls};
 use sim_core::{Ratio, Simulation, Span, VirtualTime};
 use std::sync::LazyLock;
 use test_host::needs;

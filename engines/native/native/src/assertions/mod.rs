@@ -13,12 +13,12 @@ mod reader;
 mod tests;
 
 use reader::{Event, Reader};
-use seaworthy_checker::record::{Assertion, ProgramNote};
 use seaworthy_kernel::{ASSERTION_VARIABLES, Setup};
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::record::{Assertion, ProgramNote};
+use seaworthy_record::text::escaped;
 use seaworthy_runner::adapter::program::{Fx, Notebook};
-use seaworthy_runner::{Caveat, WarningKind};
 use seaworthy_server::{Machine, ServerNode};
-use seaworthy_text::escaped;
 use sim_core::{Digest, Encode};
 use std::collections::BTreeSet;
 

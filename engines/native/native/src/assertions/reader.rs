@@ -6,7 +6,7 @@
 //! The `details` are cut out before an object is parsed. They hold the server's own data, which may have any
 //! length and depth, or words such as `NaN` that JSON lacks. None of that may hide a violation.
 
-use seaworthy_checker::record::{Assertion, AssertionKind};
+use seaworthy_record::record::{Assertion, AssertionKind};
 use serde::Deserialize;
 use sim_core::small_map::SmallMap;
 

@@ -3,7 +3,7 @@
 use super::reader::{DETAILS_MAX, Event, OBJECT_MAX, Reader};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
-use seaworthy_checker::record::{Assertion, AssertionKind};
+use seaworthy_record::record::{Assertion, AssertionKind};
 use serde_json::{Value, json};
 
 /// Returns a false `always`.

@@ -1,7 +1,7 @@
 //! Takes the fields of a message one by one, with errors that name the field.
 
 use super::error::LineError;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::collections::BTreeMap;

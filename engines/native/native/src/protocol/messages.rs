@@ -3,11 +3,11 @@
 use super::VERSION;
 use super::error::LineError;
 use super::fields::Fields;
-use seaworthy_checker::record::{Bytes, StreamEntry};
 use seaworthy_node::operations::Returns;
 use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_record::record::{Bytes, StreamEntry};
+use seaworthy_record::text::short;
 use seaworthy_server::{ClientDescription, ClientOutput, Job, Reply, Served};
-use seaworthy_text::short;
 use sim_core::small_map::SmallSet;
 use std::collections::BTreeMap;
 

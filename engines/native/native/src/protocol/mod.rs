@@ -24,8 +24,8 @@ use error::LineError;
 use fields::Fields;
 use messages::Expected;
 use seaworthy_node::operations::Returns;
+use seaworthy_record::text::{escaped, short};
 use seaworthy_server::{ClientDescription, ClientOutput, Job, Layout, NamedTexts, Task};
-use seaworthy_text::{escaped, short};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Span};
 

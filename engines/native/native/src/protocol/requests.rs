@@ -4,8 +4,8 @@
 //! on a feature of `serde_json`, which any crate of a user's build can switch on.
 
 use super::VERSION;
-use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::Bytes;
 use seaworthy_server::{Argument, Identity, Job, Layout, NamedTexts, Task};
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};

@@ -9,10 +9,10 @@ pub(crate) mod packages;
 
 use crate::installation::{Installation, Position};
 use crate::trial::Trial;
-use seaworthy_runner::{LoadedFile, LoadedFiles};
+use seaworthy_outcome::{LoadedFile, LoadedFiles};
+use seaworthy_record::text::escaped;
 use seaworthy_server::exec::Ending;
 use seaworthy_server::{Launch, ServerError};
-use seaworthy_text::escaped;
 use std::sync::Arc;
 
 const SCRIPT: &str = include_str!("compile.py");

@@ -1,7 +1,7 @@
 //! Explains why a Python client may lack a package, although `client_venv` is set.
 
 use crate::installation::Installation;
-use seaworthy_text::escaped;
+use seaworthy_record::text::escaped;
 use std::path::{Path, PathBuf};
 
 /// The levels of `site-packages` in which it looks for links.

@@ -1,7 +1,7 @@
 //! The JSON form of an inventory: one entry for each real path.
 
-use seaworthy_checker::record::Hash64;
 use seaworthy_kernel::{Inventory, RealKind, RealStatus};
+use seaworthy_record::record::Hash64;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

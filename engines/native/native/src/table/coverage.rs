@@ -2,7 +2,7 @@
 
 use super::mounts::{Located, shown};
 use seaworthy_kernel::Library;
-use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_linux::coverage::FunctionCoverage;
 use std::sync::Arc;
 
 /// The programs that only run the code of a server, without the numbers of their versions.

@@ -20,13 +20,13 @@ use crate::python::CompiledModules;
 use crate::stored::{self, Manifest};
 use mounts::{Located, Mounts};
 use seaworthy_kernel::{Kernel, Library, Setup};
+use seaworthy_linux::coverage::FunctionCoverage;
 use seaworthy_node::Implementation;
-use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_record::text::escaped;
 use seaworthy_server::{
     BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Template, Templates,
     implementation,
 };
-use seaworthy_text::escaped;
 use sim_core::Digest;
 use std::path::Path;
 use std::sync::Arc;

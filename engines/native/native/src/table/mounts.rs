@@ -8,8 +8,8 @@
 use crate::installation::{Installation, NAMED, SYSTEM_PATH, User};
 use core::fmt;
 use seaworthy_kernel::{Mount, Root};
+use seaworthy_record::text::escaped;
 use seaworthy_server::{Folder, ServerError, Template};
-use seaworthy_text::escaped;
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 

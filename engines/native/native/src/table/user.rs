@@ -4,8 +4,8 @@
 
 use super::mounts::Mounts;
 use crate::installation::User;
+use seaworthy_record::text::escaped;
 use seaworthy_server::{ServerError, Template};
-use seaworthy_text::escaped;
 
 /// Returns the user for a name or an id, perhaps with `:` and a group.
 pub(super) fn find(written: &Template, mounts: &Mounts<'_>) -> Result<User, ServerError> {

@@ -5,8 +5,8 @@
 
 use super::mounts::{Located, Mounts};
 use crate::installation::NAMED;
+use seaworthy_record::text::escaped;
 use seaworthy_server::{ServerError, Template};
-use seaworthy_text::escaped;
 use std::fs;
 use std::path::Path;
 

@@ -13,7 +13,7 @@ use crate::server::ConnectedServer;
 use crate::state::Past;
 use crate::task::CallKind;
 use crate::workload::{Demand, Key, Probe};
-use seaworthy_checker::violation::node_list;
+use seaworthy_record::violation::node_list;
 use seaworthy_runner::adapter::Request;
 use seaworthy_runner::internals::{Driver, Halt, Liveness, all_nodes};
 use sim_core::record::MarkKind;

@@ -14,9 +14,9 @@ use crate::server::ConnectedServer;
 use crate::state::Standing;
 use crate::tallies::last_error;
 use crate::verdict::Incident;
-use seaworthy_checker::violation::{Facts, node_list};
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::violation::{Facts, node_list};
 use seaworthy_runner::internals::{Driver, Halt};
-use seaworthy_runner::{Caveat, WarningKind};
 use sim_core::record::MarkKind;
 use sim_core::{ProcessId, Span, VirtualTime};
 

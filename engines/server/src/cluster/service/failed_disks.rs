@@ -8,8 +8,8 @@ use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{CallKind, Job};
 use crate::workload::{CHECKED_READS, Demand, Key, Reading};
-use seaworthy_checker::record::Bytes;
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::Bytes;
 use seaworthy_runner::internals::Halt;
 use sim_core::{ProcessId, Span};
 

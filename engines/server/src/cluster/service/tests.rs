@@ -4,7 +4,7 @@ use super::each_node::must_serve;
 use super::healed::{Settling, settling};
 use crate::fixtures::{call, cluster, found, nodes, note_served, put, refused};
 use crate::task::{Job, Reply};
-use seaworthy_checker::record::Action;
+use seaworthy_record::record::Action;
 use sim_core::ProcessId;
 
 #[test]

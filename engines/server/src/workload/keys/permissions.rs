@@ -5,9 +5,9 @@ use crate::admin_client::tasks::clients;
 use crate::admin_client::{AdminClient, Outage};
 use crate::task::{Job, Reply, Served, bytes};
 use crate::workload::turn::{Draw, Turn};
-use seaworthy_checker::record::{Action, Call, ReadKind, Return};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::{Action, Call, ReadKind, Return};
 use sim_core::ProcessId;
 
 /// The users of a run with permissions.

@@ -5,9 +5,9 @@ use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::{Job, Served, bytes};
 use crate::workload::leases;
 use crate::workload::turn::{Draw, Turn};
-use seaworthy_checker::record::{Action, Answer, Bytes, Call, Found};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::{Action, Answer, Bytes, Call, Found};
 use sim_core::ProcessId;
 
 /// How the keys of the workload begin. A number follows.

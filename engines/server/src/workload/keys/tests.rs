@@ -5,8 +5,8 @@ use super::*;
 use crate::fixtures::{all_shown, call, found, put, refused, server, shown, values};
 use crate::workload::fixtures::Client;
 use crate::workload::turn::Draw::{First, Second, Third};
-use seaworthy_checker::record::{Answer, Found};
 use seaworthy_kv::{Mix, ServerWork};
+use seaworthy_record::record::{Answer, Found};
 
 fn swap(expected: &str, value: &str) -> Action {
     Action::Cas(Some(bytes(expected)), bytes(value))

@@ -2,7 +2,7 @@
 
 use crate::task::{Job, Reply, bytes};
 use crate::workload::turn::{Draw, Turn};
-use seaworthy_checker::record::{Bytes, Transaction};
+use seaworthy_record::record::{Bytes, Transaction};
 use sim_core::small_map::SmallMap;
 
 const KEYS: [&str; 4] = ["t0", "t1", "t2", "t3"];

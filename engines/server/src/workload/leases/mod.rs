@@ -14,9 +14,9 @@ use super::turn::{Draw, Turn};
 use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MIN, longer};
 use crate::server::ConnectedServer;
 use crate::task::{Job, Reply, Served, bytes};
-use seaworthy_checker::record::{Answer, Bytes, Found, LeaseAction};
-use seaworthy_checker::violation::{Facts, Property};
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::{Answer, Bytes, Found, LeaseAction};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::Span;
 use std::collections::BTreeSet;
 

@@ -12,8 +12,8 @@ pub(crate) use scan::locate;
 
 use super::turn::{Draw, Turn};
 use crate::task::{Job, Served};
-use seaworthy_checker::record::{Action, Answer, Bytes, Call, Request, StreamEntry};
 use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_record::record::{Action, Answer, Bytes, Call, Request, StreamEntry};
 use seaworthy_runner::Cluster;
 use std::collections::BTreeSet;
 

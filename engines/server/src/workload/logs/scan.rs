@@ -6,7 +6,7 @@
 use super::{PUBLISHED_MAX, UNKNOWN_MAX, read};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::workload::{BEHIND, Probe, needs_new_probe};
-use seaworthy_checker::record::Bytes;
+use seaworthy_record::record::Bytes;
 
 /// Finds a value that was published, or a later one that replaces it as the probe.
 pub(crate) fn locate(admin: &mut AdminClient<'_, '_>, value: Bytes, expected: u64) -> Result<Probe, Outage> {

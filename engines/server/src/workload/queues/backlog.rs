@@ -4,7 +4,7 @@
 //! module: the oracle knows what each acknowledgement covers.
 
 use crate::task::{Job, Reply};
-use seaworthy_checker::record::Bytes;
+use seaworthy_record::record::Bytes;
 use sim_core::VirtualTime;
 use sim_core::small_map::{SmallMap, SmallSet};
 

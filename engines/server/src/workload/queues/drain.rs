@@ -9,9 +9,9 @@ use crate::admin_client::tasks::state;
 use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MAX, PAUSE_MIN, WAIT_LIMIT_MIN, longer};
 use crate::task::{Job, Served};
 use crate::workload::Probe;
-use seaworthy_checker::record::Directive;
 use seaworthy_node::ClientOperation;
-use seaworthy_runner::{Caveat, WarningKind};
+use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_record::record::Directive;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
 

@@ -14,8 +14,8 @@ pub(crate) use drain::{consume, drain, remove_probes};
 
 use super::turn::{Draw, Turn};
 use crate::task::{Job, Reply};
-use seaworthy_checker::record::{Action, Bytes, Call};
 use seaworthy_node::ClientOperation;
+use seaworthy_record::record::{Action, Bytes, Call};
 use sim_core::{ProcessId, Span};
 
 /// A dequeue whose message must come again unless it is acknowledged.

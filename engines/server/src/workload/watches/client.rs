@@ -14,9 +14,9 @@ use crate::task::{Job, Outbox, Reply, Served, Task};
 use crate::workload::knowledge;
 use crate::workload::turn::Draw;
 use core::mem::take;
-use seaworthy_checker::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, ServerOffer};
+use seaworthy_record::record::{ClientNote, Stream, StreamEntry};
 use seaworthy_runner::adapter::program::Fx;
 use sim_core::{ProcessId, Span, VirtualTime};
 

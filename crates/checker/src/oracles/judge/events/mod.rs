@@ -11,11 +11,13 @@ mod printed;
 pub(crate) use converter::Converter;
 
 use super::Judge;
-use crate::record::{Cause, ClientNote, Damage, DeclaredEvents, Directive, Note, ProgramNote, Request};
-use crate::violation::{Facts, Hindrance, Property, Violation};
 use core::hash::{Hash, Hasher};
 use printed::{Obstacle, PrintedEvents};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{
+    Cause, ClientNote, Damage, DeclaredEvents, Directive, Note, ProgramNote, Request,
+};
+use seaworthy_record::violation::{Facts, Hindrance, Property, Violation};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 

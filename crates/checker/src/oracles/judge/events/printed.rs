@@ -8,10 +8,11 @@
 
 use super::converter::Converter;
 use crate::cluster_state::{Difference, DiskState};
-use crate::oracles::{Judge, Reports};
-use crate::record::{DeclaredEvents, Members};
+use crate::oracles::Judge;
 use seaworthy_import::events::initial_state::InitialDisks;
 use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What};
+use seaworthy_record::Reports;
+use seaworthy_record::record::{DeclaredEvents, Members};
 use sim_core::{ProcessId, VirtualTime};
 use std::sync::Arc;
 
@@ -185,7 +186,7 @@ impl PrintedEvents {
 #[cfg(test)]
 mod tests {
     use super::{DeclaredEvents, EventKind, Members, Obstacle, PrintedEvents, ProcessId, VirtualTime};
-    use crate::violation::Property;
+    use seaworthy_record::violation::Property;
 
     /// Plays steps such as `0 append 2 1`, for the index 2 and the term 1. Returns the violated properties.
     fn check(steps: &str) -> Result<Vec<Property>, Obstacle> {

@@ -1,11 +1,11 @@
 //! Plays the records of servers that print events, through changes of their disks and members.
 
 use crate::oracles::testing::{Run, run};
-use crate::record::{
+use seaworthy_record::raft::{Difference, EventKind};
+use seaworthy_record::record::{
     Damage, DeclaredEvents, Directive, Members, NodeRules, Note, ProgramNote, Recognition, Record,
 };
-use crate::violation::Property;
-use seaworthy_record::raft::{Difference, EventKind};
+use seaworthy_record::violation::Property;
 use sim_core::ProcessId;
 
 /// The records of three servers.

@@ -4,8 +4,8 @@
 //! stack. A line that says only that the server ends does not count.
 
 use super::{DELAY_MAX, announces_end, is_general, reason};
-use crate::record::{LogLine, Severity};
-use crate::violation::ROOT_CAUSE;
+use seaworthy_record::record::{LogLine, Severity};
+use seaworthy_record::violation::ROOT_CAUSE;
 use sim_core::VirtualTime;
 use std::collections::VecDeque;
 

@@ -8,9 +8,9 @@
 mod fatal_line;
 
 use crate::oracles::violations::Violations;
-use crate::record::LogLine;
-use crate::violation::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, Facts, Property, ROOT_CAUSE};
 use fatal_line::Candidates;
+use seaworthy_record::record::LogLine;
+use seaworthy_record::violation::{EARLIER_ERROR, FATAL_LINE, FIRST_ERROR, Facts, Property, ROOT_CAUSE};
 use sim_core::{DeathKind, PanicReport, ProcessId, Span, Stamp, VirtualTime};
 use std::collections::VecDeque;
 

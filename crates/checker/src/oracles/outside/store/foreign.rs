@@ -5,8 +5,8 @@
 //! server may also hold `1`.
 
 use super::{Store, state_text};
-use crate::record::{Bytes, Pair};
-use crate::violation::{Facts, Sighting};
+use seaworthy_record::record::{Bytes, Pair};
+use seaworthy_record::violation::{Facts, Sighting};
 use sim_core::order::set_of;
 use std::collections::BTreeSet;
 

@@ -28,11 +28,11 @@ mod watches;
 
 pub(super) use diagnosis::Context;
 
-use crate::record::wording::{change, holding};
-use crate::record::{
+use seaworthy_record::record::wording::{change, holding};
+use seaworthy_record::record::{
     Action, Answer, Bytes, Call, Found, LeaseAction, Outcome, Pair, ReadKind, Request, Return, Transaction,
 };
-use crate::violation::{RefusedWrite, Sighting};
+use seaworthy_record::violation::{RefusedWrite, Sighting};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};

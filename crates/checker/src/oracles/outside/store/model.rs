@@ -5,8 +5,8 @@
 //! absent.
 
 use super::{Access, Kind, Store, change_text};
-use crate::record::{Bytes, Pair};
-use crate::violation::Sighting;
+use seaworthy_record::record::{Bytes, Pair};
+use seaworthy_record::violation::Sighting;
 use sim_core::order::{map_of, set_of, sort};
 use std::collections::BTreeMap;
 

@@ -8,7 +8,7 @@ use super::search::{DeadEnd, Found, Problem, State, Step};
 use super::{Access, Kind, state_text};
 use crate::linear::{self, BUDGET_DEFAULT, History, Verdict};
 use crate::oracles::linearizability::{describe, maybe, value};
-use crate::record::{Bytes, Pair};
+use seaworthy_record::record::{Bytes, Pair};
 use sim_core::order::{map_of, set_of, sort_by_key};
 use std::collections::{BTreeMap, BTreeSet};
 

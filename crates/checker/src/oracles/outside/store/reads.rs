@@ -5,7 +5,7 @@
 //! of two writes never rests on another read, so a wrong read does not make a right one look wrong.
 
 use super::model::{Model, Operation};
-use crate::record::Pair;
+use seaworthy_record::record::Pair;
 
 /// A key that an operation cannot have found in this state.
 pub(super) struct Misread<'a> {

@@ -7,8 +7,8 @@
 use super::model::{Model, Operation, Ranks};
 use super::{Store, change_text, state_text};
 use crate::oracles::Check;
-use crate::record::{Bytes, Pair, Stream, StreamEntry};
-use crate::violation::{Facts, Sighting};
+use seaworthy_record::record::{Bytes, Pair, Stream, StreamEntry};
+use seaworthy_record::violation::{Facts, Sighting};
 use sim_core::order::{set_of, sort_by_key};
 use sim_core::{ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};

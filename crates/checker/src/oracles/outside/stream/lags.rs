@@ -4,9 +4,9 @@
 //! whether that read is stale or the writes are lost. So the run goes on. The read was stale if the stream
 //! continues after those writes, and they are lost if it continues before them.
 
-use crate::record::Stream;
-use crate::violation::{Anomaly, Facts, Sighting};
 use core::ops::RangeInclusive;
+use seaworthy_record::record::Stream;
+use seaworthy_record::violation::{Anomaly, Facts, Sighting};
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeSet;

@@ -17,10 +17,10 @@ pub(super) use lags::LastCrashes;
 pub(super) use watch::{Delivery, Watch};
 
 use crate::oracles::Check;
-use crate::record::wording::change;
-use crate::record::{Bytes, Stream, StreamEntry};
-use crate::violation::{Anomaly, Facts, RefusedWrite, Sighting};
 use lags::Lags;
+use seaworthy_record::record::wording::change;
+use seaworthy_record::record::{Bytes, Stream, StreamEntry};
+use seaworthy_record::violation::{Anomaly, Facts, RefusedWrite, Sighting};
 use sim_core::Stamp;
 use sim_core::small_map::SmallMap;
 use std::collections::{BTreeMap, BTreeSet};

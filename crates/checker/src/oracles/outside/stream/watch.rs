@@ -5,8 +5,8 @@
 
 use super::{Content, StreamState};
 use crate::oracles::Check;
-use crate::record::{Bytes, Stream, StreamEntry};
-use crate::violation::{Facts, Sighting};
+use seaworthy_record::record::{Bytes, Stream, StreamEntry};
+use seaworthy_record::violation::{Facts, Sighting};
 use sim_core::{ProcessId, Stamp};
 use std::collections::BTreeSet;
 

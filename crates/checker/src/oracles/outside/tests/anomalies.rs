@@ -2,7 +2,7 @@
 
 use super::several_keys::{found, range, writes};
 use super::*;
-use crate::record::LeaseAction;
+use seaworthy_record::record::LeaseAction;
 use sim_core::Span;
 
 const ADMIN_CLIENT: u16 = 7;

@@ -8,11 +8,11 @@ mod random_stores;
 mod several_keys;
 
 use crate::oracles::testing::{Run, run};
-use crate::record::{
+use seaworthy_record::record::{
     Action, Answer, Bytes, Call, Cause, ClientNote, Directive, NodeRules, Note, Outcome, ProgramNote,
     ReadKind, Recognition, Record, Request, Return, Stream, StreamEntry,
 };
-use crate::violation::{Property, Violation};
+use seaworthy_record::violation::{Property, Violation};
 use sim_core::{DeathKind, ProcessId, Span};
 
 const CALLER: u16 = 8;

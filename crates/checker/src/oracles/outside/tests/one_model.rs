@@ -2,7 +2,7 @@
 
 use super::several_keys::{found, range, writes};
 use super::*;
-use crate::record::LeaseAction;
+use seaworthy_record::record::LeaseAction;
 
 impl Run {
     fn on_lease(self, action: LeaseAction, answer: Answer) -> Self {

@@ -1,7 +1,7 @@
 //! Claims of watches, appends without positions, and leases.
 
 use super::*;
-use crate::record::{Found, LeaseAction};
+use seaworthy_record::record::{Found, LeaseAction};
 use sim_core::{Span, VirtualTime};
 
 #[test]

@@ -2,8 +2,10 @@
 
 use super::{CALLER, bytes, signature};
 use crate::oracles::testing::{Run, run};
-use crate::record::{Answer, Bytes, Cause, ClientNote, Directive, NodeRules, Recognition, Request};
-use crate::violation::Property;
+use seaworthy_record::record::{
+    Answer, Bytes, Cause, ClientNote, Directive, NodeRules, Recognition, Request,
+};
+use seaworthy_record::violation::Property;
 use sim_core::RandomStream;
 use std::collections::{BTreeSet, VecDeque};
 

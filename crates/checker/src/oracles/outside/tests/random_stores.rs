@@ -3,7 +3,7 @@
 
 use super::several_keys::range;
 use super::*;
-use crate::record::{Found, Transaction};
+use seaworthy_record::record::{Found, Transaction};
 use sim_core::RandomStream;
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Ranges and transactions: their revisions, their watches, and their order.
 
 use super::*;
-use crate::record::{Found, Transaction};
+use seaworthy_record::record::{Found, Transaction};
 
 /// Reads `a=1 b=2`.
 pub(super) fn pairs(text: &str) -> Vec<(Bytes, Bytes)> {

@@ -6,8 +6,8 @@
 
 use super::{NodeStep, Peer, end_of};
 use crate::oracles::specification::clock::{Misses, Reading};
-use crate::record::Role;
-use crate::violation::{Facts, LogEnd};
+use seaworthy_record::record::Role;
+use seaworthy_record::violation::{Facts, LogEnd};
 use sim_core::{MessageId, ProcessId};
 
 /// The election that a node runs.

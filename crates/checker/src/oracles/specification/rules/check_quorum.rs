@@ -8,8 +8,8 @@
 use super::NodeStep;
 use super::timers::Restart;
 use super::votes::Request;
-use crate::violation::Facts;
 use seaworthy_record::raft::WithoutQuorum;
+use seaworthy_record::violation::Facts;
 use sim_core::ProcessId;
 
 /// The longest election timeouts that a leader has to notice the loss of its quorum. One that checks once in

@@ -10,8 +10,8 @@
 
 use super::{NodeStep, end_of};
 use crate::oracles::specification::clock::{Duty, Misses, Reading};
-use crate::record::{MessageFacts, Role};
-use crate::violation::{Facts, LogEnd};
+use seaworthy_record::record::{MessageFacts, Role};
+use seaworthy_record::violation::{Facts, LogEnd};
 use sim_core::ProcessId;
 
 /// The requests that a peer has sent as a leader. Responses may come in any order, so the counts

@@ -8,8 +8,8 @@
 
 use super::{NodeStep, Peer};
 use crate::oracles::specification::clock::{Duty, Reading};
-use crate::record::MessageFacts;
-use crate::violation::Facts;
+use seaworthy_record::record::MessageFacts;
+use seaworthy_record::violation::Facts;
 use sim_core::small_map::SmallMap;
 use sim_core::{MessageId, ProcessId};
 

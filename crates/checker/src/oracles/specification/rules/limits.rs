@@ -8,8 +8,8 @@
 
 use super::NodeStep;
 use crate::oracles::specification::clock::Reading;
-use crate::record::Hash64;
-use crate::violation::{Facts, Limit};
+use seaworthy_record::record::Hash64;
+use seaworthy_record::violation::{Facts, Limit};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, VecDeque};
 

@@ -17,8 +17,8 @@ use super::clock::{Clock, Duty, Reading};
 use super::links::Links;
 use crate::cluster_state::{ClusterState, LogState, NodeState};
 use crate::oracles::Violations;
-use crate::violation::{Facts, LogEnd, Property};
 use seaworthy_record::raft::{Protocol, Shown};
+use seaworthy_record::violation::{Facts, LogEnd, Property};
 use sim_core::{MessageId, ProcessId, Span, Stamp, VirtualTime};
 
 /// What a node has exchanged with another one.

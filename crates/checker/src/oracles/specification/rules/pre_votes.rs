@@ -5,8 +5,8 @@
 //! - A node answers a stale leader with its higher term. Its pre-votes do not, so it might never rejoin.
 
 use super::{Arrival, ArrivalKind, NodeStep, Peer};
-use crate::record::Role;
-use crate::violation::Facts;
+use seaworthy_record::record::Role;
+use seaworthy_record::violation::Facts;
 use sim_core::ProcessId;
 
 impl NodeStep<'_> {

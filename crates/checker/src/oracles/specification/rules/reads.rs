@@ -5,8 +5,8 @@
 //! collects them may be the reader, or one that the reader has heard from since.
 
 use super::NodeStep;
-use crate::record::ReadKind;
-use crate::violation::Facts;
+use seaworthy_record::record::ReadKind;
+use seaworthy_record::violation::Facts;
 use sim_core::ProcessId;
 use std::collections::VecDeque;
 

@@ -1,8 +1,8 @@
 //! Passes each record of a node to the rules that it concerns.
 
 use super::{Arrival, ArrivalKind, NodeStep};
-use crate::record::{MessageFacts, Note, ProgramNote, Role};
-use crate::violation::{Facts, LogEnd, Property};
+use seaworthy_record::record::{MessageFacts, Note, ProgramNote, Role};
+use seaworthy_record::violation::{Facts, LogEnd, Property};
 use sim_core::tcp::SegmentKind;
 use sim_core::{MessageId, ProcessId};
 

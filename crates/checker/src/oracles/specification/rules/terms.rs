@@ -4,8 +4,8 @@
 //! response that a follower gets, and one whose call may have timed out.
 
 use super::NodeStep;
-use crate::record::Role;
-use crate::violation::Facts;
+use seaworthy_record::record::Role;
+use seaworthy_record::violation::Facts;
 use sim_core::{MessageId, ProcessId};
 
 impl NodeStep<'_> {

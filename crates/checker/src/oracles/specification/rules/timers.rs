@@ -8,10 +8,10 @@
 
 use super::{Arrival, ArrivalKind, NodeStep};
 use crate::oracles::specification::clock::{Duty, Misses, Reading};
-use crate::record::Role;
-use crate::record::timers::{BATCH, ELECTION, HEARTBEAT};
-use crate::violation::Facts;
 use seaworthy_record::raft::Protocol;
+use seaworthy_record::record::Role;
+use seaworthy_record::record::timers::{BATCH, ELECTION, HEARTBEAT};
+use seaworthy_record::violation::Facts;
 use sim_core::{ProcessId, Span, TimerId, VirtualTime};
 
 /// No timeout ends within this part of the shortest one. A clock may run half as fast again, and the first of

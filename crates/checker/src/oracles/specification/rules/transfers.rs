@@ -5,7 +5,7 @@
 //! only when the successor campaigns at once without them.
 
 use super::NodeStep;
-use crate::violation::Facts;
+use seaworthy_record::violation::Facts;
 use sim_core::small_map::SmallMap;
 use sim_core::{ProcessId, VirtualTime};
 

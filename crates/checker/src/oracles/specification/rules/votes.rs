@@ -6,8 +6,8 @@
 use super::timers::Restart;
 use super::{NodeStep, end_of};
 use crate::oracles::specification::clock::{Misses, Reading};
-use crate::record::{MessageFacts, Role};
-use crate::violation::{Facts, LogEnd};
+use seaworthy_record::record::{MessageFacts, Role};
+use seaworthy_record::violation::{Facts, LogEnd};
 use sim_core::{ProcessId, VirtualTime};
 
 /// A request for a vote or a pre-vote.

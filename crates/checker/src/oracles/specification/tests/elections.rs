@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::oracles::testing::{grant, request_vote};
-use crate::record::timers::{BATCH, ELECTION};
-use crate::record::{Members, Note};
+use seaworthy_record::record::timers::{BATCH, ELECTION};
+use seaworthy_record::record::{Members, Note};
 use sim_core::{ClockChange, TimerId};
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::oracles::testing::{command, request_vote};
-use crate::record::{Note, ReadKind};
+use seaworthy_record::record::{Note, ReadKind};
 
 const PRE_VOTE: Protocol = Protocol { pre_vote: true, ..PAPER };
 const CHECK_QUORUM: Protocol =
@@ -84,7 +84,8 @@ fn a_successor_campaigns_only_with_the_whole_log() {
 
     // The successor may campaign for another reason in the same instant.
     let asked = ahead.clone().pass(0, 1, MessageFacts::TimeoutNow { term: 2 });
-    let fired = Record::TimerFired { process: ProcessId(1), timer: crate::record::timers::ELECTION };
+    let fired =
+        Record::TimerFired { process: ProcessId(1), timer: seaworthy_record::record::timers::ELECTION };
     asked.clone().intervene(1, Intervention::Prompt).does(|run| run.candidate(1, 3)).passes();
     asked.record(fired).does(|run| run.candidate(1, 3)).passes();
 

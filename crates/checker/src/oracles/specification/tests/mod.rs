@@ -4,10 +4,11 @@ mod elections;
 mod features;
 mod replication;
 
+use crate::oracles::Judge;
 use crate::oracles::testing::{Run, run};
-use crate::oracles::{Judge, Protocol, Shown, WithoutQuorum};
-use crate::record::{Directive, Intervention, MessageFacts, NodeRules, Record, Role};
-use crate::violation::{Property, RuleId};
+use seaworthy_record::raft::{Protocol, Shown, WithoutQuorum};
+use seaworthy_record::record::{Directive, Intervention, MessageFacts, NodeRules, Record, Role};
+use seaworthy_record::violation::{Property, RuleId};
 use sim_core::{Fault, MessageId, Observer, ProcessId, Span, Stamp, VirtualTime, WriteId};
 
 const MS: fn(u64) -> Span = Span::from_millis;

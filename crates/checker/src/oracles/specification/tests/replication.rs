@@ -1,7 +1,7 @@
 //! Tests the rules for followers and leaders.
 
 use super::*;
-use crate::record::{Hash64, Members, Note, SnapshotFacts};
+use seaworthy_record::record::{Hash64, Members, Note, SnapshotFacts};
 
 /// Sends both followers a request every 200 ms, which only node 1 receives. `then` follows each.
 fn requests(script: Script, count: u64, request: MessageFacts, then: impl Fn(Script) -> Script) -> Script {

@@ -9,8 +9,8 @@
 use super::{Deadline, Leadership, Liveness, Pending, changed, needed_again, snapshot_loop};
 use crate::driver::Halt;
 use crate::observers::{Cluster, state_of};
-use seaworthy_checker::record::Hash64;
-use seaworthy_checker::violation::{Goal, Property};
+use seaworthy_record::record::Hash64;
+use seaworthy_record::violation::{Goal, Property};
 use sim_core::{ProcessId, Span};
 
 /// A stalled cluster gets a new command, and the time limit divided by this number to apply it. It fails

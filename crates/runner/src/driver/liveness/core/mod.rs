@@ -11,7 +11,7 @@
 //! A node that uses a configuration only once it is applied may campaign with any from its current one to the
 //! last in its log.
 
-use seaworthy_checker::record::Members;
+use seaworthy_record::record::Members;
 use seaworthy_scenario::Connectivity;
 use sim_core::{ProcessId, RandomStream};
 use std::collections::BTreeSet;

@@ -1,7 +1,7 @@
 //! Tests which cores can make progress.
 
 use super::{Core, NodeFacts, Survey};
-use seaworthy_checker::record::Members;
+use seaworthy_record::record::Members;
 use seaworthy_scenario::Connectivity;
 use sim_core::{ProcessId, RandomStream};
 use std::sync::Arc;

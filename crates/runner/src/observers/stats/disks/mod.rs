@@ -2,8 +2,8 @@
 //!
 //! Owns what each fault must do to count. Must not depend on where faults come from.
 
-use seaworthy_checker::record::Record;
 use seaworthy_outcome::DISK_FAULTS;
+use seaworthy_record::record::Record;
 use sim_core::{
     CrashMode, CrashPoint, DiskError, DiskQuality, Fault, FsyncMode, Interest, ProcessId, RecordKind,
     VirtualTime, WriteId,

@@ -6,8 +6,8 @@
 //! A chain may pass through any processes, as a request does that the nodes forward in a circle.
 
 use crate::adapter::program::{Allowance, Bucket, Flood, Progress};
-use seaworthy_checker::record::{ClientNote, Note, ProgramNote, Record};
-use seaworthy_checker::violation::Hindrance;
+use seaworthy_record::record::{ClientNote, Note, ProgramNote, Record};
+use seaworthy_record::violation::Hindrance;
 use sim_core::{Interest, MessageId, ProcessId, RecordKind, VirtualTime};
 use std::collections::BTreeMap;
 

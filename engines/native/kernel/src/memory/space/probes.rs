@@ -9,7 +9,7 @@ use crate::call::Result;
 use crate::image::Image;
 use crate::memory::{Contents, Region};
 use core::ops::Range;
-use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_linux::coverage::FunctionCoverage;
 use seaworthy_trap::{Process, Registers, Stop};
 use std::sync::Arc;
 

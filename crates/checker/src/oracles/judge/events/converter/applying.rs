@@ -2,10 +2,10 @@
 
 use super::{Converter, begins_in_the_middle};
 use crate::cluster_state::Difference;
-use crate::inference::Evidence;
-use crate::record::{MessageFacts, Note};
 use seaworthy_import::events::initial_state::hash;
 use seaworthy_import::events::{EventKind, What};
+use seaworthy_record::inference::Evidence;
+use seaworthy_record::record::{MessageFacts, Note};
 use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {

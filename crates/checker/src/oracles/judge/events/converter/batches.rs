@@ -6,8 +6,8 @@
 
 use super::Converter;
 use crate::cluster_state::{Difference, NodeState};
-use crate::inference::Evidence;
-use crate::record::{Members, MessageFacts, Note, Role};
+use seaworthy_record::inference::Evidence;
+use seaworthy_record::record::{Members, MessageFacts, Note, Role};
 use sim_core::{Observer, ProcessId, VirtualTime};
 
 /// The configuration that a leader has just replaced.

@@ -1,6 +1,6 @@
 //! Converts the events of any Raft implementation into the records that oracles and views read.
 //!
-//! [`crate::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module
+//! [`seaworthy_record::inference`] supplies the terms, votes, entries and commits that a file leaves out. This module
 //! adds what the simulator would record around a node:
 //!
 //! - If the file does not record `persist`, everything is on disk at once.
@@ -15,13 +15,13 @@ mod restarts;
 mod snapshots;
 
 use crate::cluster_state::{Differences, DiskState, LogState, NodeState};
-use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
-use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
 use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, hash};
 use seaworthy_import::events::message_matching::{MessageMatcher, Received};
 use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, Rules};
+use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };

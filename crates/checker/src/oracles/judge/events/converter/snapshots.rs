@@ -1,9 +1,9 @@
 //! Converts snapshots and compactions. An event names only the last entry that a snapshot covers.
 
 use super::{Converter, ENDS_MAX};
-use crate::record::{Hash64, MessageFacts, Note};
 use seaworthy_import::events::Covered;
 use seaworthy_import::events::initial_state::facts_of;
+use seaworthy_record::record::{Hash64, MessageFacts, Note};
 use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
