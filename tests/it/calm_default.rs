@@ -80,7 +80,7 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
 
     let failed = printed(&directory, &format!("{fuzz} --check-steps"), 1);
     assert!(failed.contains(" --check-steps --digest "), "{failed}");
-    printed(&directory, "replay .seaworthy", 1);
+    printed(&directory, "regress .seaworthy", 1);
     let tally: Tally = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally");
     assert_eq!(tally.caveats.runs(CaveatKind::IdleStep), 0);
 }

@@ -443,7 +443,7 @@ fn replay_lines_name_the_strategy() {
     let line = text.lines().find_map(|line| line.strip_prefix("replay: ")).expect("there is a replay line");
     assert!(line.contains(" --strategy aimed --mutation vote_not_persisted "), "{line}");
     let path = new_file("aimed.json");
-    let words = line.split_whitespace().skip(1).chain(["--view", "none", "--save"]);
+    let words = line.split_whitespace().skip(1).chain(["--view", "none", "--output"]);
     let again = program().args(words).arg(&path).output().expect("the program starts");
     assert_eq!(again.status.code(), Some(1), "{}", String::from_utf8_lossy(&again.stderr));
     assert!(String::from_utf8_lossy(&again.stdout).contains("reproduced: the digest is the same"));

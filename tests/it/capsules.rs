@@ -171,7 +171,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
 fn committed_capsules_still_fail_also_as_capsules_of_another_version() {
     use seaworthy::capsule::{Answer, Capsule};
     let suite = crate::support::root().join("tests/capsules");
-    expect(&["replay", "tests/capsules"], 0, " capsules passed");
+    expect(&["regress", "tests/capsules"], 0, " capsules passed");
     let mut paths: Vec<PathBuf> = std::fs::read_dir(suite)
         .expect("it is in the repository")
         .map(|entry| entry.expect("it can be read").path())
@@ -242,8 +242,8 @@ fn invalid_arguments_of_capsule_commands_are_explained() {
     expect(&["explain", scenario], 3, "nothing to explain");
     expect(&["regress", scenario], 3, "this is a scenario");
     expect(&["replay", "./Cargo.toml"], 3, "invalid capsule: ");
-    expect(&["replay", "nonsense"], 2, "no capsule or directory has this name");
-    expect(&["replay", "5", "--nearly"], 2, "--approximate needs a capsule");
+    expect(&["replay", "nonsense"], 2, "no capsule has this name");
+    expect(&["replay", "5", "--approximate"], 2, "--approximate needs a capsule");
     expect(&["replay", "./x.json", "--digest", "0000000000000000"], 2, "need a seed: a capsule has its own");
     expect(&["regress", "crates/view"], 4, "no capsules in crates/view (*.json");
     expect(&["regress"], 2, "required");
@@ -340,7 +340,7 @@ fn capsules_with_edited_fields_are_not_reproduced() {
     std::fs::write(&path, format!("\u{feff}{whole}")).expect("the file can be written");
     expect(&["replay", as_text(&path)], 1, "reproduced");
     expect(&["run", as_text(&path)], 1, "FAIL durable_vote");
-    expect(&["check", as_text(&path)], 3, "this is a capsule");
+    expect(&["validate", as_text(&path)], 3, "this is a capsule");
     expect(&["replay", as_text(&path), "--strategy", "swarm"], 2, "--strategy");
 
     let existing = path.with_extension("json.tmp");
@@ -362,9 +362,9 @@ fn pipes_in_a_directory_are_ignored() {
     let made = std::process::Command::new("mkfifo").arg(&pipe).status().expect("mkfifo starts");
     assert!(made.success());
     expect(&["regress", as_text(&directory)], 4, "no capsules in");
-    expect(&["check", as_text(&directory)], 4, "no scenario files in");
+    expect(&["validate", as_text(&directory)], 4, "no scenario files in");
     std::os::unix::fs::symlink("no_such.json", directory.join("link.json")).expect("links can be created");
-    expect(&["check", as_text(&directory)], 3, "link.json: No such file");
+    expect(&["validate", as_text(&directory)], 3, "link.json: No such file");
 }
 
 #[cfg(all(feature = "mutations", unix))]
@@ -373,11 +373,11 @@ fn pipes_in_a_directory_are_ignored() {
 fn reproductions_that_cannot_be_saved_are_printed() {
     let (path, _) = find_capsule("unsaved", "vote_not_persisted", &["--no-shrink"]);
     let whole = std::fs::read_to_string(&path).expect("the file exists");
-    expect(&["shrink", as_text(&path), "--save", as_text(&path)], 2, "--save must not name an input");
+    expect(&["shrink", as_text(&path), "--output", as_text(&path)], 2, "--output must not name an input");
     assert_eq!(std::fs::read_to_string(&path).expect("the file exists"), whole, "the capsule is unchanged");
 
     if cfg!(target_os = "linux") {
-        let printed = expect(&["shrink", as_text(&path), "--save", "/dev/full"], 3, "No space left");
+        let printed = expect(&["shrink", as_text(&path), "--output", "/dev/full"], 3, "No space left");
         assert!(printed.contains("\"name\": \"shrunk_durable_vote\""), "not printed: {printed}");
     } else {
         expect(&["shrink", as_text(&path)], 0, ", shrunk from a run of ");
@@ -436,13 +436,13 @@ fn saved_files_follow_links_and_keep_their_permissions() {
         .expect("the test owns the file");
     std::os::unix::fs::symlink("target.json", &link).expect("links can be created");
     let example = "scenarios/mutations/vote_not_persisted.json";
-    expect(&["shrink", example, "--save", as_text(&link)], 0, "minimal reproduction written to");
+    expect(&["shrink", example, "--output", as_text(&link)], 0, "minimal reproduction written to");
     assert!(std::fs::symlink_metadata(&link).expect("the file exists").is_symlink());
     assert!(std::fs::read_to_string(&target).expect("the file exists").contains("shrunk_durable_vote"));
     assert_eq!(std::fs::metadata(&target).expect("the file exists").permissions().mode() & 0o777, 0o600);
     let device = directory.join("device");
     std::os::unix::fs::symlink("/dev/null", &device).expect("links can be created");
-    expect(&["shrink", example, "--save", as_text(&device)], 0, "minimal reproduction written to");
+    expect(&["shrink", example, "--output", as_text(&device)], 0, "minimal reproduction written to");
     assert!(
         !std::fs::metadata("/dev/null").expect("the file exists").is_file(),
         "the device is not replaced"

@@ -111,7 +111,7 @@ fn errors_have_the_documented_exit_codes() {
     expect(&["fuzz", "--runs", "1", "--results", zeros], 3, "this is not a results file");
 
     expect(&["frobnicate"], 2, "frobnicate");
-    expect(&["check", SCENARIO], 0, "");
+    expect(&["validate", SCENARIO], 0, "");
     expect(&["--help"], 0, "");
 }
 
@@ -136,7 +136,7 @@ fn misspelt_injected_bugs_get_a_suggestion() {
     let path = temporary("misspelt.json");
     std::fs::write(&path, r#"{ "name": "planted", "nodes": 1, "mutation": "vote_not_persited" }"#)
         .expect("the file can be written");
-    let check = ["check", path.to_str().expect("the path is UTF-8")];
+    let check = ["validate", path.to_str().expect("the path is UTF-8")];
     if cfg!(feature = "mutations") {
         expect(&check, 3, "there is no injected bug `vote_not_persited`: expected one that");
         expect(&check, 3, "did you mean `vote_not_persisted`?");
@@ -280,7 +280,7 @@ fn drawn_scenarios_can_be_saved_and_run() {
     assert_eq!(output.status.code(), Some(0));
     let saved = crate::support::directory_with("drawn", &[]).join("drawn.json");
     let saved = saved.to_str().expect("the path is UTF-8");
-    let replay = seaworthy(&["replay", "5", "--save", saved, "--format", "json"]);
+    let replay = seaworthy(&["replay", "5", "--output", saved, "--format", "json"]);
     let text = std::fs::read_to_string(saved).expect("it was saved");
     assert!(text.contains("\"events_max\": 200000"), "the file has the event limit: {text}");
     let drawn = seaworthy(&["run", saved, "--seed", "5", "--format", "json"]);
@@ -325,7 +325,7 @@ fn scenarios_can_be_read_from_a_pipe() {
     let pipe = temporary("pipe.json");
     let scenario = std::fs::read_to_string(root().join(SCENARIO)).expect("the file is readable");
     for _ in 0..30 {
-        let output = crate::support::run_on_pipe("check", pipe.as_ref(), scenario.clone());
+        let output = crate::support::run_on_pipe("validate", pipe.as_ref(), scenario.clone());
         assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
         assert!(text(&output.stdout).contains("leader_disconnect_reconnect_5"));
     }

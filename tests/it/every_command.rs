@@ -28,7 +28,7 @@ const JOBS: &[(&str, i32, &str)] = &[
     ("explore calm.json --at-step 1 --depth 1", 0, "No violation"),
     ("score served.json --seeds 0..1", 0, "leader_crash"),
     ("check-history history.ndjson", 1, "not linearizable"),
-    ("import go.txt --out events.ndjson", 0, "events"),
+    ("import go.txt --output events.ndjson", 0, "events"),
     ("check-events events.ndjson", 0, "PASS"),
     ("check-node", 0, "election"),
     ("mutations", 0, "vote_not_persisted"),

@@ -91,7 +91,7 @@ fn no_command_prints_control_characters_from_files() {
     prints_text(&["replay", "1", "--scenario", &scenario, "--digest", "0000000000000000"]);
     prints_text(&["shrink", &scenario]);
     prints_text(&["debug", &scenario]);
-    prints_text(&["check", &scenario, &library]);
+    prints_text(&["validate", &scenario, &library]);
     prints_text(&["list", &library]);
     for format in ["table", "timeline", "mermaid", "shiviz", "chrome", "json", "state", "svg", "logs", "html"]
     {
@@ -122,10 +122,10 @@ fn no_command_prints_control_characters_from_files() {
             "debug",
             "run",
             "shrink",
-            "check",
+            "validate",
             "merge",
             "show",
-            "judge",
+            "check-events",
             "import",
             "check-history",
         ] {
@@ -150,7 +150,9 @@ fn paths_are_printed_as_text_and_their_replay_lines_work() {
         let output = std::process::Command::new("bash").args(["-c", line]).output().expect("bash starts");
         assert_eq!(output.status.code(), Some(0), "{line}: {}", String::from_utf8_lossy(&output.stderr));
     }
-    for command in ["check", "show", "judge", "replay", "regress", "merge", "check-history", "import"] {
+    for command in
+        ["validate", "show", "check-events", "replay", "regress", "merge", "check-history", "import"]
+    {
         prints_text(&[command, &scenario]);
         prints_text(&[command, &format!("{scenario}.not_there")]);
     }

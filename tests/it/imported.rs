@@ -24,7 +24,7 @@ fn piped(arguments: &[&str], input: &str) -> Output {
 fn verdict(log: &str) -> (String, String) {
     let imported = piped(&["import", "-"], log);
     assert_eq!(imported.status.code(), Some(0), "{}", text(&imported.stderr));
-    let judged = piped(&["judge", "-"], &text(&imported.stdout));
+    let judged = piped(&["check-events", "-"], &text(&imported.stdout));
     (text(&judged.stdout), text(&imported.stderr))
 }
 
@@ -110,7 +110,7 @@ fn logs_of_other_programs_are_refused() {
     assert_eq!((output.status.code(), text(&output.stdout).as_str()), (Some(3), ""));
     let error = text(&output.stderr);
     assert!(error.contains("line 1, column 1: no line of a node was understood"), "{error}");
-    let output = piped(&["judge", "-"], log);
+    let output = piped(&["check-events", "-"], log);
     assert_eq!(output.status.code(), Some(3));
     assert!(text(&output.stderr).contains("`import` converts logs"), "{}", text(&output.stderr));
 }

@@ -1,4 +1,4 @@
-//! Invalid event files: `judge` refuses each with a short, clear error.
+//! Invalid event files: `check-events` refuses each with a short, clear error.
 
 use crate::support::{not_found, program, text};
 use std::io::Write;
@@ -10,10 +10,10 @@ const HEADER: &str = concat!(
 );
 const BOOT: &str = r#"{"at":5,"node":"a","event":"boot"}"#;
 
-/// Runs `judge` on these bytes through a pipe.
+/// Runs `check-events` on these bytes through a pipe.
 fn judge(bytes: &[u8]) -> Output {
     let mut child = program()
-        .args(["judge", "-"])
+        .args(["check-events", "-"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -287,7 +287,7 @@ fn missing_files_and_directories_are_reported() {
         ("no/such/file", not_found("no/such/file").as_str()),
         ("src", "this is a directory, expected a file"),
     ] {
-        let output = program().args(["judge", path]).output().expect("the program starts");
+        let output = program().args(["check-events", path]).output().expect("the program starts");
         assert_eq!(output.status.code(), Some(3));
         assert!(text(&output.stderr).contains(expected), "{}", text(&output.stderr));
     }

@@ -1,4 +1,4 @@
-//! Writes our own runs as event files, and checks that `judge` finds the same violations as the simulator.
+//! Writes our own runs as event files, and checks that `check-events` finds the same violations as the simulator.
 
 use crate::support::{can_run, example_scenarios};
 use seaworthy::execute::{Limits, run};
@@ -192,7 +192,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
         let first = outcome.violations.iter().map(|violation| violation.property).find(can_be_seen);
         match first {
             None if found.is_empty() => passed += 1,
-            // In a failing run, `judge` may find other violations.
+            // In a failing run, `check-events` may find other violations.
             None => assert!(!outcome.violations.is_empty(), "{}: {:?}", path.display(), judged.violations),
             Some(first) => {
                 failed += 1;

@@ -39,14 +39,13 @@ const OUTPUTS: [&str; 18] = [
     "replay 1 --scenario scenario.json --html",
     "replay 1 --scenario scenario.json --strace",
     "shrink scenario.json --output",
-    "shrink scenario.json --save",
     "diff trace.ndjson trace.ndjson --html",
     "check-events trace.ndjson --trace",
 ];
 
 /// These have no scenario or trace as their input.
 const MORE: [&str; 4] =
-    ["check-history log --html", "import log --output", "replay 1 --output", "replay scenario.json --junit"];
+    ["check-history log --html", "import log --output", "replay 1 --output", "regress scenario.json --junit"];
 
 #[test]
 fn every_option_that_names_an_output_is_tested_here() {

@@ -200,7 +200,7 @@ fn a_file_does_not_choose_among_the_commands() {
         ["run", "fuzz", "shrink", "debug", "explore"].map(|command| format!("{command} own.json"));
     let of_capsule =
         ["run", "replay", "explain", "shrink", "debug"].map(|command| format!("{command} {capsule}"));
-    let others = ["replay found", "merge results --scenario own.json"].map(String::from);
+    let others = ["regress found", "merge results --scenario own.json"].map(String::from);
     for command in of_scenario.iter().chain(&of_capsule).chain(&others) {
         let output = printed(&below, command, 3);
         assert!(

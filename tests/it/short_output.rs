@@ -93,7 +93,7 @@ fn the_replay_of_a_campaign_seed_says_how_to_repeat_the_campaign() {
 
 #[test]
 #[ignore = "slow"]
-fn one_command_replays_a_seed_a_capsule_and_a_directory_with_one_verdict() {
+fn a_capsule_has_one_verdict_in_every_command_and_a_directory_needs_regress() {
     let directory = directory_with("short_output/replay", &[("hasty.json", HASTY)]);
     let found = printed(&directory, "fuzz hasty.json --capsules found", 1);
     let capsule = found.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
@@ -107,17 +107,11 @@ fn one_command_replays_a_seed_a_capsule_and_a_directory_with_one_verdict() {
         let page = std::fs::read_to_string(directory.join(page)).unwrap();
         assert!(page.contains(r#""verdict":"FAIL expectation""#));
     }
-    for command in
-        ["run small.json", "replay found", "regress found", &format!("replay {capsule} --junit r.xml")]
-    {
+    for command in ["run small.json", "regress found", &format!("regress {capsule} --junit r.xml")] {
         assert!(printed(&directory, command, 1).contains("FAIL "), "{command}");
     }
-    for command in [
-        "replay found --html page.html",
-        "replay 1 2",
-        "replay found --mutation commit_not_capped",
-        "replay 1 --junit r.xml",
-    ] {
+    assert!(printed(&directory, "replay found", 2).contains("`regress`"));
+    for command in ["replay 1 2", &format!("replay {capsule} --mutation commit_not_capped")] {
         printed(&directory, command, 2);
     }
 }

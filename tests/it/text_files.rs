@@ -112,7 +112,7 @@ fn same(name: &str, content: &str, forms: Vec<(&str, Vec<u8>)>, arguments: &[&st
 #[ignore = "slow"]
 fn files_of_lines_are_read_in_every_form() {
     let both = |text: &str| [encodings(text), additions(text)].concat();
-    same("events.ndjson", EVENTS, both(EVENTS), &["judge", "events.ndjson"]);
+    same("events.ndjson", EVENTS, both(EVENTS), &["check-events", "events.ndjson"]);
     same("go.log", LOG, both(LOG), &["import", "go.log"]);
     same("history.ndjson", HISTORY, both(HISTORY), &["check-history", "history.ndjson"]);
 }
@@ -122,7 +122,7 @@ fn files_of_lines_are_read_in_every_form() {
 fn documents_are_read_in_every_encoding() {
     let forms = || encodings(SCENARIO);
     same("scenario.json", SCENARIO, forms(), &["run", "scenario.json"]);
-    same("scenario.json", SCENARIO, forms(), &["check", "scenario.json"]);
+    same("scenario.json", SCENARIO, forms(), &["validate", "scenario.json"]);
     same("scenario.json", SCENARIO, forms(), &["replay", "1", "--scenario", "scenario.json"]);
     same("scenario.json", SCENARIO, forms(), &["debug", "scenario.json"]);
 }
@@ -163,7 +163,7 @@ fn capsules_are_replayed_in_every_encoding() {
 #[ignore = "slow"]
 fn standard_input_is_read_in_every_form() {
     let directory = save("plain", "scenario.json", SCENARIO.as_bytes());
-    for (command, content) in [("judge", EVENTS), ("import", LOG), ("check-history", HISTORY)] {
+    for (command, content) in [("check-events", EVENTS), ("import", LOG), ("check-history", HISTORY)] {
         let plain = run(&directory, &[command, "-"], content.as_bytes());
         assert_eq!(plain.0, Some(0), "{}", plain.2);
         for (form, bytes) in [encodings(content), additions(content)].concat() {
@@ -204,7 +204,7 @@ fn other_encodings_are_reported_with_a_position() {
     for (form, bytes, expected) in cases {
         let directory = save(form, "file.json", bytes);
         for command in
-            ["judge", "import", "check-history", "show", "replay", "regress", "run", "debug", "merge"]
+            ["check-events", "import", "check-history", "show", "replay", "regress", "run", "debug", "merge"]
         {
             // Traces and results may be cut off.
             if form == "latin-end" && matches!(command, "show" | "merge") {

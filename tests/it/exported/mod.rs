@@ -58,7 +58,7 @@ fn records(scenario: &Scenario, seed: u64) -> Vec<(Stamp, Record)> {
     records
 }
 
-/// Writes events to a file, and checks it as `judge` does.
+/// Writes events to a file, and checks it as `check-events` does.
 fn read_back(header: &Header, events: impl IntoIterator<Item = Event>, seed: u64) -> Judged {
     let mut file = header.to_json().to_string();
     for event in events {

@@ -1,4 +1,4 @@
-//! `seaworthy import` and `seaworthy judge` on the log of another implementation.
+//! `seaworthy import` and `seaworthy check-events` on the log of another implementation.
 
 mod libraries;
 mod zero_values;
@@ -29,7 +29,7 @@ fn log() -> Vec<String> {
     log.lines().map(ToString::to_string).collect()
 }
 
-/// Imports a log and checks its events. Returns the exit code and output of `judge`, and the messages of
+/// Imports a log and checks its events. Returns the exit code and output of `check-events`, and the messages of
 /// `import`.
 #[track_caller]
 fn import_and_judge(name: &str, log: &str) -> (Option<i32>, String, String) {
@@ -37,11 +37,11 @@ fn import_and_judge(name: &str, log: &str) -> (Option<i32>, String, String) {
     let out = path.with_extension("ndjson");
     let path = path.to_str().expect("the path is UTF-8");
     let out = out.to_str().expect("the path is UTF-8");
-    let imported = seaworthy(&["import", path, "--out", out]);
+    let imported = seaworthy(&["import", path, "--output", out]);
     let messages = text(&imported.stderr);
     assert_eq!(imported.status.code(), Some(0), "{messages}");
     assert_eq!(text(&imported.stdout), "");
-    let judged = seaworthy(&["judge", out]);
+    let judged = seaworthy(&["check-events", out]);
     assert_eq!(text(&judged.stderr), "");
     (judged.status.code(), text(&judged.stdout), messages)
 }
@@ -257,7 +257,7 @@ fn invalid_logs_are_refused_with_a_position() {
     assert!(text(&output.stderr).contains("no test \"TestC\" in which a node says anything"));
 }
 
-/// Returns the first block in the documentation of `judge` that begins with this line.
+/// Returns the first block in the documentation of `check-events` that begins with this line.
 fn block(first_line: &str) -> String {
     let page = std::fs::read_to_string(root().join("docs/formats.md")).expect("the file exists");
     let after = page.split(first_line).nth(1).expect("the block exists");
@@ -269,7 +269,7 @@ fn the_example_in_the_documentation_passes_as_shown() {
     let path = temporary("run.ndjson", block("```ndjson").as_bytes());
     let output = program()
         .current_dir(path.parent().expect("the file has a parent"))
-        .args(["judge", "run.ndjson"])
+        .args(["check-events", "run.ndjson"])
         .output()
         .expect("the program starts");
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
@@ -289,8 +289,8 @@ fn checked_events_can_be_shown_in_every_view() {
     let trace = events.with_extension("trace");
     let events = events.to_str().expect("the path is UTF-8");
     let trace = trace.to_str().expect("the path is UTF-8");
-    assert_eq!(seaworthy(&["import", LOG, "--out", events]).status.code(), Some(0));
-    let judged = seaworthy(&["judge", events, "--trace", trace, "--view", "table", "--width", "150"]);
+    assert_eq!(seaworthy(&["import", LOG, "--output", events]).status.code(), Some(0));
+    let judged = seaworthy(&["check-events", events, "--trace", trace, "--view", "table", "--width", "150"]);
     let drawn = text(&judged.stdout);
     assert_eq!(judged.status.code(), Some(0), "{}", text(&judged.stderr));
     assert!(drawn.contains("becomes leader in term 1") && drawn.contains("isolate node 2"), "{drawn}");
@@ -304,11 +304,11 @@ fn checked_events_can_be_shown_in_every_view() {
         assert_eq!(shown.status.code(), Some(0), "{format}: {}", text(&shown.stderr));
         assert!(shown.stdout.len() > 1_000, "{format}");
     }
-    let document = seaworthy(&["judge", events, "--format", "json"]);
+    let document = seaworthy(&["check-events", events, "--format", "json"]);
     let document: Value = serde_json::from_slice(&document.stdout).expect("a document");
     assert_eq!(document["verdict"], "PASS");
     assert_eq!(document["reigns"][0]["leader"], "2");
     assert_eq!(document["reigns"][1]["from_ns"], 485_981_000);
     assert_eq!(document["properties"].as_array().expect("a list").len(), Judge::SAFETY.len());
-    assert_eq!(seaworthy(&["judge", events, "--trace", "/no/such/folder/t"]).status.code(), Some(3));
+    assert_eq!(seaworthy(&["check-events", events, "--trace", "/no/such/folder/t"]).status.code(), Some(3));
 }

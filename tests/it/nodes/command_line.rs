@@ -30,7 +30,7 @@ fn an_unknown_node_is_refused_with_the_known_ones() {
 #[test]
 fn a_scenario_of_another_node_runs_on_the_built_in_one_only_on_request() {
     let path = file("of_another_node", r#""implementation": "theirs@2.0""#);
-    assert_eq!(run(&["check", &path]).0, Some(0));
+    assert_eq!(run(&["validate", &path]).0, Some(0));
     for command in ["run", "fuzz", "shrink", "debug"] {
         let (code, output) = run(&[command, &path]);
         assert!(code == Some(3) && output.contains("no node `theirs@2.0`"), "{command}: {output}");
@@ -57,7 +57,7 @@ fn invalid_names_in_a_scenario_are_refused() {
             "expected at least 1",
         ),
     ] {
-        let (code, output) = run(&["check", &file("invalid_names", fields), "--width", "1000"]);
+        let (code, output) = run(&["validate", &file("invalid_names", fields), "--width", "1000"]);
         assert!(code == Some(3) && output.contains(expected), "{output}");
     }
 }

@@ -265,16 +265,17 @@ fn judge_notes_a_leader_that_is_stored_as_a_vote() {
 {"at":4,"node":"c","event":"vote","term":4,"for":"a"}
 "#;
     let directory = directory_with("judge_notes", &[("events.ndjson", events)]);
-    let text = printed(&directory, "judge events.ndjson", 0);
+    let text = printed(&directory, "check-events events.ndjson", 0);
     assert!(
         text.contains("note vote_after_durable_vote (legal): node \"c\" voted") && text.contains("at line 6"),
         "{text}"
     );
     let json: serde_json::Value =
-        serde_json::from_str(&printed(&directory, "judge events.ndjson --format json", 0)).unwrap();
+        serde_json::from_str(&printed(&directory, "check-events events.ndjson --format json", 0)).unwrap();
     assert_eq!(json["notes"][0]["line"], 6);
     assert!(
-        printed(&directory, "judge events.ndjson --strict", 1).contains("durable_vote is violated at line 6")
+        printed(&directory, "check-events events.ndjson --strict", 1)
+            .contains("durable_vote is violated at line 6")
     );
 }
 

@@ -153,9 +153,7 @@ fn a_saved_reproduction_has_the_verdict_of_what_was_shrunk() {
         assert!(code == 1 && printed.contains("FAIL"), "{file}: {printed}");
         assert_omits(&printed, &["PASS"]);
     }
-    // The old flag makes a scenario that expects the violation, and so does the reproduction of that
-    // scenario.
-    call(&format!("shrink {capsule} --save old.json"));
-    call("shrink old.json --output again.json");
-    assert_eq!([call("run old.json").0, call("run again.json").0], [0, 0]);
+    // The reproduction of a scenario that expects the violation expects it too.
+    call("shrink example:vote_not_persisted --output again.json");
+    assert_eq!(call("run again.json").0, 0);
 }

@@ -111,5 +111,5 @@ fn a_waived_property_fails_the_run_if_the_user_asks_for_it() {
         assert_omits(&report, &["waived"]);
         assert!(printed(&directory, line, 1).contains("reproduced"), "{report}");
     }
-    assert!(printed(&directory, "replay found", 1).contains("1 of 1 capsule failed"));
+    assert!(printed(&directory, "regress found", 1).contains("1 of 1 capsule failed"));
 }

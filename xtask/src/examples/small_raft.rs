@@ -42,7 +42,7 @@ fn the_bug_is_found_and_reproduced(program: &Program) -> Result<()> {
 fn an_injected_bug_is_not_blamed(program: &Program) -> Result<()> {
     let options = "--seed 1 --runs 1000 --capsules $TMP/own --no-shrink --mutation tamper_vote_forgotten";
     program.fails(&format!("fuzz --node small-with-bug {options}"))?.prints("the node's own")?;
-    program.fails("replay $TMP/own").map(drop)
+    program.fails("regress $TMP/own").map(drop)
 }
 
 fn results_belong_to_one_node(program: &Program) -> Result<()> {

@@ -26,7 +26,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
 
     for program in &programs {
         for directory in ["$TMP/capsules", "tests/capsules"] {
-            let ran = program.passes(&format!("replay {directory}"))?;
+            let ran = program.passes(&format!("regress {directory}"))?;
             job.say(format!("{} capsules replay: {directory}", ran.lines("ok").count()));
         }
     }

@@ -30,8 +30,8 @@ pub(crate) struct Explore {
     #[arg(value_parser = value_parser!(u32).range(1..=1_000_000_000))]
     pub(crate) budget: u32,
     /// Write the scenario of a violation to this file [default: NAME-DIGEST.json]
-    #[arg(long = "output", alias = "save", value_name = "FILE")]
-    pub(crate) save: Option<PathBuf>,
+    #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,

@@ -70,8 +70,8 @@ pub(crate) struct Import {
     #[arg(value_name = "LOG")]
     pub(crate) log: PathBuf,
     /// Write the events to this file instead of printing them
-    #[arg(long = "output", alias = "out", value_name = "FILE")]
-    pub(crate) out: Option<PathBuf>,
+    #[arg(long, value_name = "FILE")]
+    pub(crate) output: Option<PathBuf>,
     /// Test to convert, if the log has several
     #[arg(long, value_name = "NAME")]
     pub(crate) test: Option<String>,

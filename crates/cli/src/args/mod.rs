@@ -117,7 +117,6 @@ pub(crate) enum Command {
     /// Step through a run in both directions, and try changes
     Debug(Debug),
     /// Find the errors in scenario files without running them
-    #[command(name = "validate", alias = "check")]
     Validate(Validate),
     /// List the scenarios in a directory, or the examples
     List(List),
@@ -128,7 +127,6 @@ pub(crate) enum Command {
     /// Check whether a history of client calls is linearizable
     CheckHistory(CheckHistory),
     /// Check the events that any Raft implementation has logged
-    #[command(name = "check-events", alias = "judge")]
     CheckEvents(CheckEvents),
     /// Convert a log of Go's Raft tests to events
     Import(Import),

@@ -48,21 +48,18 @@ impl SubjectArgs {
     }
 }
 
-const ONE_RUN: &str = "For one seed or capsule";
+const ONE_RUN: &str = "For a seed or a capsule";
 
 const ONE_SEED: &str = "For a seed";
 
 #[derive(Args, Debug)]
 pub(crate) struct Replay {
     /// Seed of a run, or a capsule; to check a fix, use `regress`
-    #[arg(required = true, value_name = "SEED|CAPSULE")]
-    pub(crate) what: Vec<SeedOrCapsule>,
+    #[arg(value_name = "SEED|CAPSULE")]
+    pub(crate) what: SeedOrCapsule,
     /// Output format
     #[arg(long, value_enum, default_value_t = Format::Text, env = "SEAWORTHY_FORMAT", hide_env = true)]
     pub(crate) format: Format,
-    /// Runs `regress --junit` instead.
-    #[arg(long, value_name = "FILE", hide = true)]
-    pub(crate) junit: Option<PathBuf>,
     #[arg(long, help = VIEWS, value_enum, default_value_t = View::Auto)]
     #[arg(env = "SEAWORTHY_VIEW", hide_env = true)]
     #[arg(help_heading = ONE_RUN)]
@@ -77,12 +74,11 @@ pub(crate) struct Replay {
     #[arg(long, value_name = "FILE", help_heading = ONE_RUN)]
     pub(crate) strace: Option<PathBuf>,
     /// Write the scenario of the run to this file
-    #[arg(long = "output", alias = "save", value_name = "FILE")]
-    #[arg(conflicts_with = "scenario", help_heading = ONE_RUN)]
-    pub(crate) save: Option<PathBuf>,
+    #[arg(long, value_name = "FILE", conflicts_with = "scenario", help_heading = ONE_RUN)]
+    pub(crate) output: Option<PathBuf>,
     /// Follow the events that a capsule has recorded as closely as possible, even if its seed still gives
     /// the same run
-    #[arg(long, alias = "nearly", help_heading = ONE_RUN)]
+    #[arg(long, help_heading = ONE_RUN)]
     pub(crate) approximate: bool,
     /// Scenario of the run [default: drawn from the seed, as by `fuzz`]
     #[arg(long, value_name = "FILE", help_heading = ONE_SEED)]
@@ -103,13 +99,12 @@ pub(crate) struct Replay {
 }
 
 impl Replay {
-    /// Returns the capsules and the directories among the arguments.
-    pub(crate) fn paths(&self) -> Vec<PathBuf> {
-        let path = |what: &SeedOrCapsule| match what {
+    /// Returns the capsule to replay; none for a seed.
+    pub(crate) const fn capsule(&self) -> Option<&PathBuf> {
+        match &self.what {
             SeedOrCapsule::Seed(_) => None,
-            SeedOrCapsule::Capsule(path) => Some(path.clone()),
-        };
-        self.what.iter().filter_map(path).collect()
+            SeedOrCapsule::Capsule(path) => Some(path),
+        }
     }
 }
 
@@ -117,7 +112,6 @@ impl Replay {
 #[derive(Clone, Debug)]
 pub(crate) enum SeedOrCapsule {
     Seed(Seed),
-    /// A capsule, or a directory of them.
     Capsule(PathBuf),
 }
 
@@ -131,7 +125,7 @@ impl FromStr for SeedOrCapsule {
             Err(_) if text.contains(['/', '.', '\\', ':']) || Path::new(text).exists() => {
                 Ok(Self::Capsule(text.into()))
             }
-            Err(error) => Err(format!("{error}; no capsule or directory has this name either")),
+            Err(error) => Err(format!("{error}; no capsule has this name either")),
         }
     }
 }
@@ -144,9 +138,6 @@ pub(crate) struct Shrink {
     /// Write the minimal reproduction to this scenario file instead of printing it
     #[arg(long, value_name = "FILE")]
     pub(crate) output: Option<PathBuf>,
-    /// Like --output, but the scenario expects the violation, so that `run` passes
-    #[arg(long, value_name = "FILE", hide = true, conflicts_with = "output")]
-    pub(crate) save: Option<PathBuf>,
     /// For a capsule: do not search for the client-visible impact of the broken rule, such as a lost write
     #[arg(long)]
     pub(crate) no_harm: bool,

@@ -130,8 +130,10 @@ fn save<'a>(
     output: &mut Output,
 ) -> Result<SavedFinding<'a>, Failure> {
     let Finding { scenario, outcome, violation, .. } = finding;
-    let path =
-        args.save.clone().unwrap_or_else(|| format!("{}-{:016x}.json", scenario.name, outcome.digest).into());
+    let path = args
+        .output
+        .clone()
+        .unwrap_or_else(|| format!("{}-{:016x}.json", scenario.name, outcome.digest).into());
     let text = scenario.to_text();
 
     let problem = match Scenario::parse("the scenario", &text) {

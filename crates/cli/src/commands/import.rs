@@ -19,7 +19,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
         external::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
 
     let events = &imported.events;
-    match &args.out {
+    match &args.output {
         None => {
             let mut text = Vec::new();
             write(events, &mut text)?;

@@ -1,7 +1,6 @@
 //! One module for each command. A command reads its arguments, calls the library, and prints the result.
 //!
-//! No command imports another one, and no shared module imports a command. `suite` is no command: it has the
-//! steps that `regress` and `replay` share.
+//! No command imports another one, and no shared module imports a command.
 
 mod check_events;
 mod check_history;
@@ -28,7 +27,6 @@ mod schema;
 mod score;
 mod show;
 mod shrink;
-mod suite;
 mod validate;
 
 use crate::args::Command;

@@ -1,12 +1,53 @@
 //! `seaworthy regress`: checks whether the failures of capsules are fixed.
 
-use super::suite::Suite;
-use crate::args::Regress;
+use crate::args::{Format, Regress};
+use crate::conclusion::Conclusion;
+use crate::conclusion::suite::SuiteCheck;
 use crate::context::Context;
+use crate::input::files;
+use crate::nodes::Nodes;
+use crate::reports::junit::{self, Package};
+use crate::reports::suite;
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
+use seaworthy_campaign::Watch;
 
 pub(crate) fn regress(args: &Regress, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let Regress { files, junit, format, node, nearby } = args;
-    Suite { files, junit: junit.as_deref(), format: *format, node, nearby }.run(context, output)
+    junit::reporting(args.junit.as_deref(), Package::Regress, context, output, |junit, output| {
+        check_all(args, junit, context, output)
+    })
+}
+
+fn check_all(
+    args: &Regress,
+    junit: &mut junit::Report,
+    context: &Context,
+    output: &mut Output,
+) -> Result<Conclusion, Failure> {
+    if args.node.use_files.is_some() {
+        let message = "a regression suite tests today's build: for --use-files, give `replay` one capsule";
+        return Err(Failure::new(Exit::Usage, message));
+    }
+
+    let paths = files::find_capsules(&args.files)?;
+    let nodes = Nodes::for_any_file(&args.node, context, output)?;
+    let mut check = SuiteCheck::new(&nodes, &args.nearby, args.format == Format::Text);
+    let mut rows = Vec::new();
+    for path in &paths {
+        let watch = Watch::start();
+        let result = check.check(path, output);
+        suite::add_to_junit(junit, path, &result, watch.elapsed());
+        match args.format {
+            Format::Text => suite::print_row(path, &result, output)?,
+            Format::Json => rows.push(suite::json_row(path, &result)),
+        }
+    }
+
+    let (conclusion, counts) = check.conclude();
+    match args.format {
+        Format::Json => context.print_json(suite::document(&conclusion, counts, &rows), output)?,
+        Format::Text if output.quiet && !conclusion.needs_attention() => {}
+        Format::Text => output.line(&suite::summary(&conclusion, counts))?,
+    }
+    Ok(conclusion)
 }

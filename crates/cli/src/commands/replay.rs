@@ -1,6 +1,5 @@
-//! `seaworthy replay`: replays a seed or a capsule exactly. A [`Suite`] replays several capsules.
+//! `seaworthy replay`: replays a seed or a capsule exactly.
 
-use super::suite::Suite;
 use crate::args::{Format, NearbyOptions, Replay as Args, SeedOrCapsule};
 use crate::conclusion;
 use crate::context::Context;
@@ -41,20 +40,18 @@ const NO_TRIAL: &str = "if the failure was in a trial, add the --trial of its `r
 
 pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
     let usage = |message: &str| Err(Failure::new(Exit::Usage, message));
-    let paths = args.paths();
 
-    match (&args.what[..], &paths[..]) {
-        ([SeedOrCapsule::Seed(_)], _) if args.approximate => {
+    match &args.what {
+        SeedOrCapsule::Seed(_) if args.approximate => {
             usage("--approximate needs a capsule: a seed has no recorded schedule")
         }
-        ([SeedOrCapsule::Seed(_)], _) if args.junit.is_some() => {
-            usage("--junit needs capsules; `run` takes it for a seed")
+        SeedOrCapsule::Seed(seed) => replay_seed(seed.0, args, context, output),
+        SeedOrCapsule::Capsule(path) if path.is_dir() => {
+            usage(&format!("{} is a directory: `regress` checks all capsules in it", shown(path)))
         }
-        ([SeedOrCapsule::Seed(seed)], _) => replay_seed(seed.0, args, context, output),
-        (all, paths) if all.len() > paths.len() => {
-            usage("a seed must be the only argument; `fuzz --seeds A..B` runs many")
-        }
-        (_, [path]) if args.overrides.is_used() && FileKind::of(path) == Some(FileKind::Scenario) => {
+        SeedOrCapsule::Capsule(path)
+            if args.overrides.is_used() && FileKind::of(path) == Some(FileKind::Scenario) =>
+        {
             usage(&format!("{} is a scenario: use `run`, with the same options", shown(path)))
         }
         _ if args.trial.is_some() => usage("--trial needs a seed: a capsule has its own scenario"),
@@ -68,21 +65,7 @@ pub(crate) fn replay(args: &Args, context: &Context, output: &mut Output) -> Res
                  and --strict need a seed: a capsule has its own",
             )
         }
-        (_, [path]) if !path.is_dir() && args.junit.is_none() => replay_capsule(path, args, context, output),
-        _ if args.trace.is_some() || args.html.is_some() || args.save.is_some() || args.approximate => {
-            usage("--trace, --html, --output and --approximate need one capsule, not a regression suite")
-        }
-        _ if args.strace.is_some() => usage("--strace needs one capsule, not a regression suite"),
-        (_, paths) => {
-            let suite = Suite {
-                files: paths,
-                junit: args.junit.as_deref(),
-                format: args.format,
-                node: &args.node,
-                nearby: &NearbyOptions::default(),
-            };
-            suite.run(context, output)
-        }
+        SeedOrCapsule::Capsule(path) => replay_capsule(path, args, context, output),
     }
 }
 
@@ -93,7 +76,7 @@ fn prepare<'a>(
     args: &'a Args,
     output: &mut Output,
 ) -> Result<Play<'a>, Failure> {
-    if let Some(path) = &args.save {
+    if let Some(path) = &args.output {
         // Keeps the limit, so that a livelock is one in the saved scenario too. On a server, the limit for
         // floods must stay in force instead.
         let events_max = if abilities(&subject.scenario).is_opaque {

@@ -150,8 +150,7 @@ fn find_reproduction(
 }
 
 /// Writes the minimal reproduction to its file, or prints it if there is none or it cannot be written. With
-/// `expect`, it has the verdict of the run that was shrunk. Only `--save` makes it expect the violation in
-/// any case, as earlier versions did.
+/// `expect`, it has the verdict of the run that was shrunk.
 fn print_reproduction(
     capsule: &Capsule,
     expect: Expect,
@@ -160,10 +159,9 @@ fn print_reproduction(
     output: &mut Output,
 ) -> Result<(), Failure> {
     let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
-    let expect = if args.save.is_some() { scenario.expect } else { expect };
     let text = Scenario { expect, ..scenario.clone() }.to_text();
 
-    let Some(path) = args.output.as_ref().or(args.save.as_ref()) else {
+    let Some(path) = &args.output else {
         return Ok(output.raw(printable(&text).as_bytes())?);
     };
     if let Err(failure) = write_scenario(path, &text) {

@@ -117,22 +117,14 @@ impl<'a> Paths<'a> {
                     args.output.as_ref(),
                 )
             }
-            Command::Replay(args) => {
-                let inputs = files::find_capsules(&args.paths()).unwrap_or_default();
-                let paths =
-                    Self { inputs, ..paths }.node(&args.node).junit(args.junit.as_ref(), Package::Regress);
-                let paths = paths.input(args.scenario.as_ref()).output_of(
-                    Contents::Trace,
-                    "--trace",
-                    args.trace.as_ref(),
-                );
-                let paths = paths.output("--strace", args.strace.as_ref());
-                paths.output("--html", args.html.as_ref()).output_of(
-                    Contents::SomeScenario,
-                    "--output",
-                    args.save.as_ref(),
-                )
-            }
+            Command::Replay(args) => paths
+                .input(args.capsule())
+                .node(&args.node)
+                .input(args.scenario.as_ref())
+                .output_of(Contents::Trace, "--trace", args.trace.as_ref())
+                .output("--strace", args.strace.as_ref())
+                .output("--html", args.html.as_ref())
+                .output_of(Contents::SomeScenario, "--output", args.output.as_ref()),
             Command::Score(args) => {
                 let mut inputs = [files::find(&args.files).unwrap_or_default(), args.load.clone()].concat();
                 inputs.extend(args.node_command.iter().flat_map(|text| files_named_in(text, Path::new(""))));
@@ -142,13 +134,12 @@ impl<'a> Paths<'a> {
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
                 .node(&args.run.node)
-                .output_of(Contents::SomeScenario, "--output", args.output.as_ref())
-                .output_of(Contents::SomeScenario, "--save", args.save.as_ref()),
+                .output_of(Contents::SomeScenario, "--output", args.output.as_ref()),
             Command::Explore(args) => paths
                 .input(Some(&args.file))
                 .input(args.run.scenario.as_ref())
                 .node(&args.run.node)
-                .output_of(Contents::SomeScenario, "--output", args.save.as_ref()),
+                .output_of(Contents::SomeScenario, "--output", args.output.as_ref()),
             Command::Diff(args) => {
                 let paths = paths.input(Some(&args.one)).input(Some(&args.other));
                 paths.output("--html", args.html.as_ref())
@@ -159,7 +150,7 @@ impl<'a> Paths<'a> {
             Command::Import(args) => paths.input(Some(&args.log)).output_of(
                 Contents::ImportedEvents,
                 "--output",
-                args.out.as_ref(),
+                args.output.as_ref(),
             ),
             Command::Regress(args) => {
                 let inputs = if args.junit.is_some() {
