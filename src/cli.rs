@@ -1,8 +1,8 @@
 //! Starts the command line, and gives it the files of this package.
 
 pub use seaworthy_cli::{
-    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ServerError, ServerTable,
-    Template, limits,
+    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Progress, ServerError, ServerTable, Template,
+    limits,
 };
 
 use seaworthy_cli::{Bundle, Edition, Files, run};
@@ -75,14 +75,8 @@ pub fn main_with(implementations: impl IntoIterator<Item = crate::node::Implemen
 
 /// Runs the program `seaworthy-go`.
 #[must_use]
-pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
-    run(Edition::Go(go, Some(loaders)), &BUNDLE)
-}
-
-/// Runs that program without servers in Go and the coverage of Go packages.
-#[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
-    run(Edition::Go(go, None), &BUNDLE)
+    run(Edition::Go(go), &BUNDLE)
 }
 
 /// Runs the program.

@@ -10,7 +10,9 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug)]
 pub struct Go {
     /// Builds the package in a directory.
-    pub load: fn(&Path, Option<Lab>, Progress<'_>) -> Result<GoNode, String>,
+    pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
+    /// Builds a server in Go, and the client in a directory.
+    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
     /// Returns the text of a first adapter for the package in a directory.
     pub adapter: fn(&Path) -> Result<String, String>,
     /// The path and the text of each file of the Go module `seaworthy`.
@@ -19,15 +21,6 @@ pub struct Go {
 
 /// Where a program reports the blocks that run, if the user has asked for that.
 pub type Counting<'a> = Option<&'a Arc<CodeCoverage>>;
-
-/// Builds packages and servers, also with code coverage.
-#[derive(Clone, Copy, Debug)]
-pub struct Loaders {
-    /// Takes the place of [`Go::load`].
-    pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
-    /// Builds a server in Go, and the client in a directory.
-    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
-}
 
 /// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]
@@ -66,12 +59,12 @@ pub enum Edition {
     /// `seaworthy`, or a user's program with its command line.
     Plain,
     /// `seaworthy-go`.
-    Go(Go, Option<Loaders>),
+    Go(Go),
 }
 
 impl Edition {
     pub(crate) const fn has_go(self) -> bool {
-        matches!(self, Self::Go(..))
+        matches!(self, Self::Go(_))
     }
 
     /// Returns the name under which this program is installed.
@@ -86,20 +79,12 @@ impl Edition {
 
     /// Returns the support for Go, or says that `what` needs another program.
     pub(crate) fn go(self, what: &str) -> Result<Go, Failure> {
-        let Self::Go(go, _) = self else { return Err(Self::needs_go(what)) };
-        Ok(go)
-    }
-
-    /// Does the same for servers in Go and code coverage.
-    pub(crate) fn loaders(self, what: &str) -> Result<Loaders, Failure> {
-        let Self::Go(_, Some(loaders)) = self else { return Err(Self::needs_go(what)) };
-        Ok(loaders)
-    }
-
-    fn needs_go(what: &str) -> Failure {
+        if let Self::Go(go) = self {
+            return Ok(go);
+        }
         let advice = "to build it, see `seaworthy manual install`";
         let message = format!("{what}: Go packages need the program `seaworthy-go`\n{advice}");
-        Failure::new(Exit::Usage, message)
+        Err(Failure::new(Exit::Usage, message))
     }
 }
 

@@ -58,7 +58,7 @@ mod terminal;
 
 pub use bundle::{Bundle, Files};
 pub use code_coverage::{CodeBlock, CodeCoverage};
-pub use edition::{Counting, Edition, Go, GoNode, Lab, Loaders, Progress};
+pub use edition::{Counting, Edition, Go, GoNode, Lab, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
 pub use seaworthy_server::{ServerError, ServerTable, Template};

@@ -1,7 +1,7 @@
-//! The program. Everything is in the library.
+//! The program. Its code is in the Go engine.
 
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    seaworthy_go::main()
+    seaworthy_go_engine::main()
 }

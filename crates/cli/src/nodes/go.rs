@@ -30,10 +30,7 @@ pub(crate) fn load(
     output: &mut Output,
 ) -> Result<Started, Failure> {
     let progress = &mut |line: &str| output.info(&escaped(line));
-    let built = match context.edition.loaders(what) {
-        Ok(loaders) => (loaders.package)(directory, lab, context.counting(), progress),
-        Err(_) => (context.edition.go(what)?.load)(directory, lab, progress),
-    };
+    let built = (context.edition.go(what)?.package)(directory, lab, context.counting(), progress);
     let GoNode { node, digest } = built.map_err(|why| failure(what, &why))?;
     Ok(Started { node, program: None, package_digest: Some(digest) })
 }

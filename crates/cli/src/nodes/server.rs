@@ -34,7 +34,7 @@ pub(super) fn load(
             let native = &NativeTable { text: Some(text), ..native.clone() };
             load_program(&project.resolve("."), &client, table, native, context.counting(), progress)
         }
-        None => (context.edition.loaders(what)?.server)(&client, table, context.counting(), progress),
+        None => (context.edition.go(what)?.server)(&client, table, context.counting(), progress),
     };
 
     let GoNode { node, digest } = loaded.map_err(|error| failure(what, project, error, output))?;

@@ -27,7 +27,7 @@ mod server;
 
 use cache::Cache;
 use guest::{Course, Guest, Options};
-use seaworthy::cli::{Counting, Go, GoNode, Lab, Loaders, Progress};
+use seaworthy::cli::{Counting, Go, GoNode, Lab, Progress};
 use seaworthy_go_build::BuildError;
 use seaworthy_program::Module;
 use std::fs::File;
@@ -44,20 +44,12 @@ const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 #[must_use]
 pub fn main() -> ExitCode {
     let adapter = |directory: &Path| guest::adapter::first(directory, &Cache::open()?).map_err(String::from);
-    let loaders = Loaders { package: load_package, server: server::load };
-    seaworthy::cli::main_with_loaders(Go { load, adapter, module: guest::MODULE }, loaders)
+    let go = Go { package: load_package, server: server::load, adapter, module: guest::MODULE };
+    seaworthy::cli::main_with_go(go)
 }
 
 /// Builds the Go package in a directory, and returns its node. `part` is what to test of a solution of the
-/// Raft lab.
-///
-/// # Errors
-///
-/// If the package cannot be built or started. The text says what to do.
-pub fn load(directory: &Path, part: Option<Lab>, progress: Progress<'_>) -> Result<GoNode, String> {
-    load_package(directory, part, None, progress)
-}
-
+/// Raft lab. The text of an error says what to do.
 fn load_package(
     directory: &Path,
     part: Option<Lab>,

@@ -196,10 +196,12 @@ mod tests {
         }
     }
 
-    const GO: Edition = Edition::Go(
-        crate::Go { load: |_, _, _| Err(String::new()), adapter: |_| Err(String::new()), module: &[] },
-        None,
-    );
+    const GO: Edition = Edition::Go(crate::Go {
+        package: |_, _, _, _| unreachable!("the help builds nothing"),
+        server: |_, _, _, _| unreachable!("the help builds nothing"),
+        adapter: |_| unreachable!("the help builds nothing"),
+        module: &[],
+    });
 
     /// Returns what the program prints for `-h` or `--help`: for itself, and for each command.
     fn helps(edition: Edition, flag: &str) -> Vec<String> {

@@ -24,7 +24,7 @@ pub(super) fn init(
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     if language.is_none() && is_package(folder, server, edition) {
-        edition.loaders(&format!("--server {}", quoted(server)))?;
+        edition.go(&format!("--server {}", quoted(server)))?;
         return for_package(folder, server, output);
     }
     for_program(folder, server, language.unwrap_or(Language::Python), output)
