@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// protocol is the version of the client protocol. See `seaworthy manual client-protocol`.
+// protocol is the version of the client protocol. See `seaworthy manual clients`.
 const protocol = 1
 
 type lock = sync.Mutex

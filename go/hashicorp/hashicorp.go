@@ -15,7 +15,7 @@
 //		})
 //	}
 //
-// See `seaworthy-go manual hashicorp`.
+// See `seaworthy-go manual go`.
 package hashicorp
 
 import (

@@ -14,7 +14,7 @@ type Declaration struct {
 	Settings map[string][]string `json:"settings,omitempty"`
 	// Operations names the calls that an application may make at any time. The search mixes them in as [Administer].
 	Operations []string `json:"operations,omitempty"`
-	// Drills names those of `seaworthy manual service` that the node passes, such as "requests". The search draws them.
+	// Drills names those of `seaworthy manual steps` that the node passes, such as "requests". The search draws them.
 	Drills []string `json:"drills,omitempty"`
 }
 

@@ -83,7 +83,7 @@ type Program struct {
 	EndsHeartbeats bool
 	// StartsElections says that every voter starts an election when it hears from no node. It needs Status.
 	StartsElections bool
-	// Drills names those of `seaworthy-go manual service` that the Raft passes, such as "transfer". The search draws them.
+	// Drills names those of `seaworthy-go manual steps` that the Raft passes, such as "transfer". The search draws them.
 	Drills []string
 	// Settings are choices that scenarios can make, and that the search varies.
 	Settings []Setting
@@ -91,7 +91,7 @@ type Program struct {
 	Bugs []Bug
 }
 
-// Files is a kind of file system. `seaworthy-go manual disks` describes what a crash keeps.
+// Files is a kind of file system. `seaworthy-go manual fault-model` describes what a crash keeps.
 type Files int
 
 // The kinds of file system.

@@ -149,7 +149,6 @@ fn messages_name_pages_that_the_program_has_and_no_file_of_the_repository() {
         page.starts_with("# What a pass means\n") && page.contains("](seaworthy manual go#stalls)"),
         "{page}"
     );
-    assert_eq!(printed(&empty, "manual judge", 0), printed(&empty, "manual formats", 0));
     assert_eq!(printed(&empty, "manual client-protocol", 0), printed(&empty, "manual clients", 0));
     assert!(printed(&empty, "manual cheks", 2).contains("checks"));
 

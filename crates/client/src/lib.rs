@@ -25,7 +25,7 @@
 //! write: it could take effect twice. An operation is cancelled at its time limit. A panic ends the run
 //! without a verdict. Print logs with `eprintln!`. If your library blocks, use [`Blocking`].
 //!
-//! The crate speaks the protocol of `seaworthy manual client-protocol`. A new operation is a method in
+//! The crate speaks the protocol of `seaworthy manual clients`. A new operation is a method in
 //! `client.rs`, and its fields are in `protocol.rs`.
 
 #![expect(

@@ -7,111 +7,15 @@ use crate::{Exit, Failure};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::escaped;
 
-/// Old page names, and the pages that replace them.
-const MOVED: [(&str, &str); 48] = [
-    ("aimed-search", "campaigns"),
-    ("capsules", "fuzzing"),
-    ("check-events", "formats"),
-    ("check-history", "formats"),
-    ("client-protocol", "clients"),
-    ("clusters", "fuzzing"),
-    ("comparison", "README"),
-    ("contributing/courses", "labs"),
-    ("contributing/harm", "contributing/design"),
-    ("contributing/historic-bugs", "performance"),
-    ("contributing/measurements", "performance"),
-    ("contributing/mutation-testing", "contributing/design"),
-    ("contributing/scoreboard", "contributing/design"),
-    ("contributing/search", "contributing/design"),
-    ("disks", "fault-model"),
-    ("explore", "campaigns"),
-    ("figure-8", "debugger"),
-    ("gdb", "debugger"),
-    ("go-files", "go"),
-    ("go-network", "go"),
-    ("go-reference", "library-reference"),
-    ("go-system", "go"),
-    ("go-time", "library-reference"),
-    ("hashicorp", "go"),
-    ("history-format", "formats"),
-    ("how-it-works", "contributing/design"),
-    ("idle-steps", "checks"),
-    ("images", "server-setup"),
-    ("judge", "formats"),
-    ("network", "fault-model"),
-    ("operations", "steps"),
-    ("operator", "server-setup"),
-    ("other-protocols", "test-reference"),
-    ("other-rafts", "findings"),
-    ("other-rafts/courses", "labs"),
-    ("other-rafts/etcd", "findings"),
-    ("other-rafts/hashicorp", "findings"),
-    ("other-rafts/noraft-and-pysyncobj", "findings"),
-    ("other-rafts/openraft", "findings"),
-    ("other-rafts/raft-rs", "findings"),
-    ("playground", "README"),
-    ("queues", "clients"),
-    ("report", "debugger"),
-    ("roles", "server-setup"),
-    ("scorecard", "campaigns"),
-    ("server-assertions", "server-checks"),
-    ("service", "steps"),
-    ("views", "debugger"),
-];
-
-/// Sections that moved apart from the rest of their page: the old page, the old anchor, and the new page.
-const MOVED_SECTIONS: [(&str, &str, &str); 39] = [
-    ("campaigns", "file-format", "formats"),
-    ("campaigns", "the-output-of-explain", "formats"),
-    ("contributing/courses", "elibenraft", "library-reference"),
-    ("contributing/design", "the-simulated-environment", "fault-model"),
-    ("disks", "losses-in-reports", "server-checks"),
-    ("go-reference", "an-ordered-journal", "fault-model"),
-    ("go-reference", "checks-of-whole-servers", "server-checks"),
-    ("go-reference", "clocks", "fault-model"),
-    ("go-reference", "configuration-files", "fault-model"),
-    ("go-reference", "crashes-and-exits", "server-checks"),
-    ("go-reference", "faults", "fault-model"),
-    ("go-reference", "faults-of-connections", "fault-model"),
-    ("go-reference", "the-end-of-a-run", "server-checks"),
-    ("go-reference", "the-model-of-the-store", "server-checks"),
-    ("go-reference", "what-a-crash-keeps", "fault-model"),
-    ("go-reference", "what-a-kill-keeps", "fault-model"),
-    ("go-system", "limits", "library-reference"),
-    ("go-system", "network", "library-reference"),
-    ("go-system", "time-and-loops", "library-reference"),
-    ("native", "no-verdict", "server-checks"),
-    ("queues", "the-end-of-a-run", "server-checks"),
-    ("queues", "what-is-checked", "server-checks"),
-    ("server-reference", "declarations", "clients"),
-    ("server-reference", "modules-of-a-python-client", "clients"),
-    ("server-reference", "operations", "clients"),
-    ("server-reference", "the-client", "clients"),
-    ("server-reference", "your-own-client-library", "clients"),
-    ("servers", "in-cargo-test", "server-tests"),
-    ("servers", "invariants", "server-tests"),
-    ("servers", "limits", "server-reference"),
-    ("servers", "scenarios", "server-reference"),
-    ("servers", "settings-and-bugs", "server-reference"),
-    ("servers", "the-client", "clients"),
-    ("servers", "the-go-engine", "server-reference"),
-    ("servers", "the-table", "server-reference"),
-    ("servers", "two-versions", "server-reference"),
-    ("servers", "what-is-checked", "server-checks"),
-    ("servers", "your-own-operations", "server-tests"),
-    ("views", "records-in-traces", "formats"),
-];
+/// The names by which two death messages cite the manual, and their pages. Signatures quote those messages,
+/// so their words cannot change.
+const CITED_AS: [(&str, &str); 2] = [("client-protocol", "clients"), ("go-system", "go")];
 
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
-fn current_name(link: &str) -> &str {
-    let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+fn page_name(link: &str) -> &str {
+    let file = link.split_once('#').map_or(link, |(file, _)| file);
     let name = file.trim_start_matches("../").trim_start_matches("docs/").trim_end_matches(".md");
-    for (old, section, new) in MOVED_SECTIONS {
-        if old == name && section == anchor {
-            return new;
-        }
-    }
-    MOVED.into_iter().find(|(old, _)| *old == name).map_or(name, |(_, new)| new)
+    CITED_AS.into_iter().find(|(cited, _)| *cited == name).map_or(name, |(_, page)| page)
 }
 
 fn text_of<'a>(pages: &'a [Page], page: &str) -> Option<&'a str> {
@@ -139,7 +43,7 @@ pub(crate) fn manual(page: Option<&str>, output: &mut Output) -> Result<Exit, Fa
         return Ok(Exit::Clean);
     };
 
-    let wanted = current_name(page);
+    let wanted = page_name(page);
     let Some(text) = text_of(&pages, wanted) else {
         let similar = did_you_mean(wanted, pages.iter().map(|(name, _)| name.as_str()));
         return Err(Failure::new(
@@ -163,51 +67,18 @@ mod tests {
     use crate::bundle::tests::CHECKOUT;
 
     #[test]
-    fn every_old_name_leads_to_a_page() {
+    fn the_names_in_death_messages_lead_to_pages() {
         let pages = CHECKOUT.pages().unwrap();
-        for (old, new) in MOVED {
-            assert!(text_of(&pages, old).is_none() && text_of(&pages, new).is_some(), "{old}");
-        }
-        for (old, section, new) in MOVED_SECTIONS {
-            let rest = current_name(old);
-            assert!(text_of(&pages, rest).is_some() && text_of(&pages, new).is_some(), "{old}#{section}");
-            assert_ne!(rest, new, "{old}#{section} needs no entry");
-        }
-    }
-
-    /// Page names that users' scripts, comments and saved reports may contain. Never remove one.
-    const PUBLISHED: &str = "\
-        README SUMMARY aimed-search campaigns capsules check-events check-history checks ci \
-        client-operations client-protocol comparison contributing/courses contributing/design \
-        contributing/harm contributing/historic-bugs contributing/measurements \
-        contributing/mutation-testing contributing/scoreboard contributing/search debugger disks explore \
-        figure-8 findings fuzzing gdb glossary go go-reference go-system hashicorp images install labs \
-        library-reference native network node-protocol operations operator other-protocols other-rafts \
-        performance playground project-file queues roles rules scenario-reference scorecard \
-        server-assertions server-checks server-reference server-tests servers service steps test-reference \
-        testing-your-code tutorial views your-raft";
-
-    #[test]
-    fn every_published_name_leads_to_a_page() {
-        let pages = CHECKOUT.pages().unwrap();
-        for name in PUBLISHED.split_whitespace() {
-            assert!(text_of(&pages, current_name(name)).is_some(), "add `{name}` to `MOVED`");
+        for (cited, _) in CITED_AS {
+            assert!(text_of(&pages, cited).is_none(), "{cited} needs no entry");
+            assert!(text_of(&pages, page_name(cited)).is_some(), "{cited}");
         }
     }
 
     #[test]
-    fn an_anchor_leads_to_another_page_only_if_its_section_has_moved() {
-        for (link, page) in [
-            ("servers", "servers"),
-            ("../steps.md#drills", "steps"),
-            ("servers#fix-the-bug", "servers"),
-            ("servers#the-client", "clients"),
-            ("docs/go-reference.md#clocks", "fault-model"),
-            ("go-system#files", "go"),
-            ("go-system#limits", "library-reference"),
-            ("judge#limits", "formats"),
-        ] {
-            assert_eq!(current_name(link), page, "{link}");
+    fn a_link_leads_to_its_page() {
+        for link in ["page", "page#section", "../page.md#section", "docs/page.md"] {
+            assert_eq!(page_name(link), "page", "{link}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //go:build seaworthy
 
 // This file lets Seaworthy run your state machine on hashicorp/raft. No other build includes it.
-// Replace each panic, and run `seaworthy-go fuzz` in this directory. See `seaworthy-go manual hashicorp`.
+// Replace each panic, and run `seaworthy-go fuzz` in this directory. See `seaworthy-go manual go`.
 
 package yours
 
