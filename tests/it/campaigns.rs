@@ -409,20 +409,6 @@ fn results_of_another_campaign_are_refused_with_the_difference() {
 
 #[test]
 #[ignore = "slow"]
-fn the_number_of_jobs_does_not_change_the_coverage() {
-    let with = |jobs| document(&["--runs", "60", "--seed", "9", "--coverage", "--jobs", jobs]);
-    let one = with("1");
-    assert_eq!(one, with("3"));
-    assert!(one["coverage"]["reached"].as_u64() > one["coverage"]["dangerous"].as_u64(), "{one}");
-    assert!(one["coverage"]["dangerous"].as_u64() > Some(100), "{one}");
-    let without = document(&["--runs", "60", "--seed", "9"]);
-    assert_eq!((&without["tally"], &without["coverage"]), (&one["tally"], &Value::Null));
-    let text = String::from_utf8(fuzz(&["--runs", "60", "--seed", "9", "--coverage"]).stdout);
-    assert!(text.expect("the output is UTF-8").contains(" of them dangerous"));
-}
-
-#[test]
-#[ignore = "slow"]
 fn a_campaign_can_use_a_single_strategy() {
     let race = document(&["--runs", "30", "--seed", "9", "--strategy", "race"]);
     assert_eq!(race["strategy"], "race");

@@ -234,7 +234,7 @@ fn the_slurm_script_refuses_each_option_that_the_page_excepts() {
 
     for option in options {
         let value = match option {
-            "--store-files" | "--no-capsule" | "--coverage" => "",
+            "--store-files" | "--no-capsule" => "",
             "--seeds" => "0..2",
             "--time" => "1s",
             _ => "1",

@@ -44,8 +44,6 @@ pub struct Plan<'a> {
     pub counts_kinds: bool,
     /// The failures that the project accepts.
     pub accepted: &'a Accepted,
-    /// Whether to count the protocol states that the runs reach.
-    pub counts_states: bool,
     /// Ends the campaign when it is set.
     pub stop: &'a StopFlag,
 }

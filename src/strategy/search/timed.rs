@@ -96,7 +96,6 @@ impl<M> Search<M> {
             failures_max: 1,
             counts_kinds: false,
             accepted: &Accepted::default(),
-            counts_states: false,
             stop: &StopFlag::default(),
         };
         let test = Test {

@@ -109,9 +109,8 @@ impl<'c, 'a> Collector<'c, 'a> {
     }
 
     /// Adds a chunk to the results, which then have the counts `total`. Returns the chunk.
-    fn keep(&mut self, ChunkWork { chunk, added, states, examples, .. }: ChunkWork, total: Count) -> Chunk {
+    fn keep(&mut self, ChunkWork { chunk, added, examples, .. }: ChunkWork, total: Count) -> Chunk {
         self.summary.chunks += 1;
-        self.summary.states.add(&states);
         self.summary.examples.merge(examples, self.search.plan.accepted);
         self.total = total;
         self.search.counter.add_chunk(added, total);

@@ -48,7 +48,6 @@ use counter::RunCounter;
 use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
 use seaworthy_failure::parallel::{Flow, complete};
-use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
 use seaworthy_runner::Unavailable;
@@ -63,8 +62,6 @@ const UNPOISONED: &str = "no thread panics with this lock";
 pub struct Summary {
     /// The number of chunks that it ran.
     pub chunks: u64,
-    /// The protocol states that they reached, if those were counted.
-    pub states: States,
     /// Whether it has ended because the node cannot start.
     pub cannot_start: bool,
     /// The recorded runs that its report will show.
@@ -149,7 +146,6 @@ pub(crate) struct ChunkWork {
     chunk: Chunk,
     /// The runs and trials that this command has made.
     added: Count,
-    states: States,
     examples: Examples,
     /// The planner after it has chosen the next trial. It joins the chunk with the result of that trial.
     planner: Option<TrialPlanner>,

@@ -12,7 +12,6 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
-use seaworthy_fuzz::{Coverage, States};
 use seaworthy_node::watchdog;
 use seaworthy_runner::{Limits, Outcome, Run, Unavailable};
 use seaworthy_scenario::{End, Scenario, Seed};
@@ -23,8 +22,6 @@ pub(crate) struct MadeRun {
     limits: Limits,
     outcome: Result<Outcome, Unavailable>,
     recordings: Recordings,
-    /// The states that it reached, if they are counted.
-    states: Option<States>,
     /// Its injection points, if trials follow.
     points: Option<InjectionPoints>,
     took: Duration,
@@ -38,7 +35,6 @@ pub(crate) struct FinishedRun {
     outcome: Outcome,
     failed: Option<FailedRun>,
     recordings: Recordings,
-    states: Option<States>,
     points: Option<InjectionPoints>,
 }
 
@@ -118,7 +114,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Adds the next run to its chunk.
     pub(crate) fn add_run(&self, work: &mut ChunkWork, run: Result<FinishedRun, Unavailable>) {
         let Search { plan, abilities, counter, .. } = self.search;
-        let FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points } = match run {
+        let FinishedRun { seed, scenario, limits, outcome, failed, recordings, points } = match run {
             Ok(run) => run,
             Err(error) => {
                 work.error = Some(error);
@@ -131,9 +127,6 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         work.is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
 
         let chunk = &mut work.chunk;
-        if let Some(reached) = &states {
-            work.states.add(reached);
-        }
         if let Some(points) = &points {
             let trials = chunk.trials.get_or_insert_default();
             let mut planner = core::mem::take(&mut trials.aiming);
@@ -181,14 +174,8 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let recordings = Recordings::default();
 
         let plain = || Run::unchecked(&scenario).limits(limits);
-        let mut states = None;
         let mut points = None;
-        let outcome = if plan.counts_states {
-            let mut coverage = Coverage::new(scenario.nodes);
-            let result = plain().observer(&mut coverage).run_for_report();
-            states = Some(coverage.states());
-            result
-        } else if plan.campaign.has_trials && self.front_end.allows_trials() {
+        let outcome = if plan.campaign.has_trials && self.front_end.allows_trials() {
             TrialRunner::default().run(&scenario, limits, 0).map(|run| {
                 points = Some(TrialPlanner::points_of(run.observed(&scenario)));
                 run.record(&scenario, limits, &recordings)
@@ -207,11 +194,11 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             clock.note_duration(outcome, took);
             self.search.note_made(Some(number), None, &scenario, limits, outcome, || recordings.clone());
         }
-        Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took })
+        Ok(MadeRun { scenario, limits, outcome, recordings, points, took })
     }
 
     fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {
-        let MadeRun { scenario, limits, outcome, recordings, states, points, .. } = run;
+        let MadeRun { scenario, limits, outcome, recordings, points, .. } = run;
         let _watching = self.search.clock.abandon_when(self.abandons_runs());
         let seed = self.search.plan.seed_of(number);
         let note_error =
@@ -223,6 +210,6 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             Label { run: number, trial: None, is_sampled: number == 0 || determinism::is_sampled(seed) };
         let failed =
             self.confirm(label, &scenario, limits, &mut outcome, &recordings).inspect_err(note_error)?;
-        Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points })
+        Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, points })
     }
 }

@@ -27,7 +27,6 @@ fn with_plan<T>(check: impl FnOnce(Plan<'_>) -> T) -> T {
         failures_max: 2,
         counts_kinds: false,
         accepted: &accepted(&[entry(1, KNOWN)]),
-        counts_states: false,
         stop: &StopFlag::default(),
     })
 }

@@ -114,7 +114,6 @@ impl Listener {
             failures_max: self.failures_max,
             counts_kinds: false,
             accepted: &Accepted::default(),
-            counts_states: false,
             stop: &StopFlag::default(),
         };
         let mut results = CampaignResults::new(self.campaign.clone(), bound);

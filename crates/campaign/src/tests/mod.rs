@@ -159,7 +159,6 @@ impl Search {
             failures_max: self.failures_max,
             counts_kinds: false,
             accepted,
-            counts_states: false,
             stop: &self.stop,
         }
     }

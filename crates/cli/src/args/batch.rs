@@ -77,9 +77,6 @@ pub(crate) struct Fuzz {
     /// Make only random runs of a Linux server, and no trials (runs that inject one targeted fault)
     #[arg(long)]
     pub(crate) no_trials: bool,
-    /// Count the protocol states that are reached; costs time and memory
-    #[arg(long, conflicts_with = "results")]
-    pub(crate) coverage: bool,
     /// Write which code of a server or of a Go program has run, and which has not
     #[arg(long, value_name = "FILE", conflicts_with = "results")]
     pub(crate) cover_profile: Option<PathBuf>,

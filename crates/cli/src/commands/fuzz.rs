@@ -106,7 +106,6 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         failures_max: args.max_fail.unwrap_or_else(|| default_failures_max(counts_kinds, args.time)),
         counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
-        counts_states: args.coverage,
         stop: &interrupt::listen(),
     };
     let canary = find_canary(args.strategy, &campaign, output)?;
@@ -188,8 +187,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let mut warnings = Vec::from_iter(flaws.map(Warning::OfResults));
     warnings.extend(announcer.finish(&results).into_iter().map(Warning::Dropped));
     warnings.extend(abandoned(&summary.overlong, &replay));
-    let measured =
-        Measured { canary, states: args.coverage.then_some(&summary.states), profile: profile.as_ref() };
+    let measured = Measured { canary, profile: profile.as_ref() };
     let is_shard = args.shard_count > 1;
     let searched = Searched { results: &results, extent, is_shard, warnings, baseline: earlier, measured };
 
@@ -340,9 +338,8 @@ fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
 
     shape_chunks(campaign, campaign.abilities(), !args.no_trials);
     check_bound(args, campaign.runs_per_chunk())?;
-    if args.strategy != Strategy::Portfolio || args.coverage {
-        let message =
-            "--strategy and --coverage need a node that shows its Raft: leave them out for a server";
+    if args.strategy != Strategy::Portfolio {
+        let message = "--strategy needs a node that shows its Raft: leave it out for a server";
         return Err(Failure::new(Exit::Usage, message));
     }
     Ok(SERVER_TIME_DEFAULT)

@@ -35,10 +35,7 @@ const GROUPS: [(&str, &[&str]); 4] = [
         "Faults and checks",
         &["mutation", "beyond-model", "check-anyway", "check-steps", "strict", "no-accept"],
     ),
-    (
-        "Output",
-        &["view", "format", "junit", "output", "svg", "export", "capsules", "coverage", "cover-profile"],
-    ),
+    ("Output", &["view", "format", "junit", "output", "svg", "export", "capsules", "cover-profile"]),
     ("Saved scorecards", &["load", "no-run", "label"]),
 ];
 

@@ -28,7 +28,7 @@ use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
-use seaworthy_fuzz::{States, Strategy, Tally, some_names};
+use seaworthy_fuzz::{Strategy, Tally, some_names};
 use seaworthy_runner::{CaveatKind, Caveats};
 use seaworthy_scenario::Scenario;
 use std::path::Path;
@@ -54,8 +54,6 @@ pub(crate) struct Searched<'a> {
 pub(crate) struct Measured<'a> {
     /// The run that found the canary; none if there was none.
     pub(crate) canary: Option<u64>,
-    /// The protocol states that were reached, if they were counted.
-    pub(crate) states: Option<&'a States>,
     /// The code that has run, if it was counted.
     pub(crate) profile: Option<&'a Profile<'a>>,
 }

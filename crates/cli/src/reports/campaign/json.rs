@@ -83,9 +83,6 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "baseline": concluded.compared.as_ref().map(Compared::json),
         "tally": Tally { recognition: None, ..tally.clone() },
         "situations": tally.estimate(),
-        "coverage": measured.states.map(|states| json!({
-            "reached": states.reached.len(),
-            "dangerous": states.dangerous.len(),
-        })),
+        "coverage": null,
     })
 }

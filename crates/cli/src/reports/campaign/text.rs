@@ -11,7 +11,6 @@ use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_fuzz::States;
 use seaworthy_runner::CaveatKind;
 use seaworthy_scenario::Expect;
 use seaworthy_text::escaped;
@@ -113,9 +112,6 @@ fn print_pass(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Res
     let mut notes = warning_lines(campaign, output.verbose);
     notes.extend(report::recognition(campaign.recognition.as_ref()));
     notes.extend(tally.activity_lines());
-    notes.extend(campaign.measured.states.map(|States { reached, dangerous }| {
-        format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
-    }));
     notes.extend(reach::lines(results, output));
     for note in notes {
         output.line(&format!("  {note}"))?;
