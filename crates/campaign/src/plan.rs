@@ -8,7 +8,6 @@ use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun};
 use seaworthy_fuzz::trials::RUNS_PER_CHUNK;
 use seaworthy_fuzz::{Scope, run_seed};
 use seaworthy_node::{Abilities, Declaration};
-use seaworthy_scenario::Seed;
 use sim_core::order::set_of;
 
 /// Where the seeds of the runs come from.
@@ -65,13 +64,13 @@ pub enum Ending {
 
 /// Fits the chunks of a campaign to a node with these abilities. Trials follow the runs of a chunk if the
 /// user `wants_trials`, and the node and the seeds allow them.
-pub fn shape_chunks(campaign: &mut Campaign, abilities: Abilities, wants_trials: bool) {
+pub fn shape_chunks(campaign: &mut Campaign, seeds: Seeds, abilities: Abilities, wants_trials: bool) {
     if !abilities.is_opaque {
         return;
     }
 
     campaign.chunk_runs = NonZeroU8::new(RUNS_PER_CHUNK);
-    let draws_seeds_and_steps = campaign.scenario.is_none() && campaign.seeds.parse::<Seed>().is_ok();
+    let draws_seeds_and_steps = campaign.scenario.is_none() && matches!(seeds, Seeds::DerivedFrom(_));
     campaign.has_trials = wants_trials && draws_seeds_and_steps && abilities.shares_starts;
 }
 

@@ -82,13 +82,14 @@ impl<M> Search<M> {
         let seed = campaign_seed();
         let node = self.node();
         let mut campaign = Campaign::new(Seed(seed).to_string(), self.scope.strategy.to_string(), None, None);
-        shape_chunks(&mut campaign, node.map(Declaration::abilities).unwrap_or_default(), true);
+        let seeds = Seeds::DerivedFrom(seed);
+        shape_chunks(&mut campaign, seeds, node.map(Declaration::abilities).unwrap_or_default(), true);
 
         let plan = Plan {
             campaign: &campaign,
             node,
             scope: &self.scope,
-            seeds: Seeds::DerivedFrom(seed),
+            seeds,
             shard: Shard::WHOLE,
             bound: None,
             time_limit: Some(TimeLimit { time, overtime: Overtime::FirstRun }),

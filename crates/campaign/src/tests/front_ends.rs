@@ -189,18 +189,19 @@ fn a_front_end_learns_which_run_cannot_be_made() {
 
 #[test]
 fn only_a_server_with_checkpoints_and_drawn_runs_gets_trials() {
-    let shape = |seeds: &str, scenario, is_opaque, shares_starts, wants_trials| {
-        let mut campaign = Campaign::new(seeds.into(), String::new(), scenario, None);
+    let shape = |seeds, scenario, is_opaque, shares_starts, wants_trials| {
+        let mut campaign = Campaign::new(String::new(), String::new(), scenario, None);
         let mut abilities = Abilities::default();
         abilities.is_opaque = is_opaque;
         abilities.shares_starts = shares_starts;
-        shape_chunks(&mut campaign, abilities, wants_trials);
+        shape_chunks(&mut campaign, seeds, abilities, wants_trials);
         (campaign.runs_per_chunk(), campaign.has_trials)
     };
-    assert_eq!(shape("0x1", None, true, true, true), (4, true));
-    assert_eq!(shape("0x1", None, true, true, false), (4, false));
-    assert_eq!(shape("0x1", None, true, false, true), (4, false));
-    assert_eq!(shape("0x1..0x9", None, true, true, true), (4, false));
-    assert_eq!(shape("0x1", Some(Scenario::new("written", 3)), true, true, true), (4, false));
-    assert_eq!(shape("0x1", None, false, true, true), (256, false));
+    let derived = Seeds::DerivedFrom(1);
+    assert_eq!(shape(derived, None, true, true, true), (4, true));
+    assert_eq!(shape(derived, None, true, true, false), (4, false));
+    assert_eq!(shape(derived, None, true, false, true), (4, false));
+    assert_eq!(shape(Seeds::CountedFrom(1), None, true, true, true), (4, false));
+    assert_eq!(shape(derived, Some(Scenario::new("written", 3)), true, true, true), (4, false));
+    assert_eq!(shape(derived, None, false, true, true), (256, false));
 }

@@ -74,7 +74,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
 
     let mut campaign = define(args, seed, range.as_ref(), scenario, &nodes)?;
-    let usual_time = set_pace(&mut campaign, args)?;
+    let seeds = range.map_or(Seeds::DerivedFrom(seed), |range| Seeds::CountedFrom(range.start));
+    let usual_time = set_pace(&mut campaign, seeds, args)?;
     let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
     let searching = replay_by_seed(replay.clone());
     check_first_run(&campaign, args.strategy, seed)?;
@@ -98,7 +99,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         campaign: &campaign,
         node: node.as_ref().map(Implementation::declaration),
         scope: &Scope::default(),
-        seeds: range.map_or(Seeds::DerivedFrom(seed), |range| Seeds::CountedFrom(range.start)),
+        seeds,
         shard,
         bound,
         time_limit: bound.is_none().then_some(TimeLimit { time, overtime: Overtime::Grace }),
@@ -331,12 +332,12 @@ fn define(
 
 /// Shapes the chunks of a campaign for its kind of cluster, and returns its usual duration. Fails if an
 /// option does not apply to that kind.
-fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
+fn set_pace(campaign: &mut Campaign, seeds: Seeds, args: &Fuzz) -> Result<Span, Failure> {
     if !campaign.is_of_opaque_node() {
         return Ok(TIME_DEFAULT);
     }
 
-    shape_chunks(campaign, campaign.abilities(), !args.no_trials);
+    shape_chunks(campaign, seeds, campaign.abilities(), !args.no_trials);
     check_bound(args, campaign.runs_per_chunk())?;
     if args.strategy != Strategy::Portfolio {
         let message = "--strategy needs a node that shows its Raft: leave it out for a server";
