@@ -62,7 +62,6 @@ mod misnamed;
 #[cfg(unix)]
 mod node_command;
 mod nodes;
-mod old_names;
 mod other_viewers;
 mod output_files;
 mod plain_pages;

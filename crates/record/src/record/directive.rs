@@ -202,13 +202,6 @@ impl Cause {
         }
     }
 
-    /// Returns whether the cause breaks only leases.
-    #[inline]
-    #[must_use]
-    pub const fn is_of_leases(self) -> bool {
-        matches!(self, Self::Leases | Self::LeaseOptions | Self::UnevenLeases)
-    }
-
     /// Returns whether the cause is a disk that has lost durable data.
     #[doc(hidden)]
     #[inline]

@@ -39,13 +39,6 @@ impl Reports {
     pub const fn without(self, kinds: &[EventKind]) -> Self {
         Self(self.0 & !Self::of(kinds).0)
     }
-
-    /// Returns the kinds that both sets have: what a cluster of two kinds of node reports.
-    #[inline]
-    #[must_use]
-    pub const fn intersection(self, other: Self) -> Self {
-        Self(self.0 & other.0)
-    }
 }
 
 impl FromIterator<EventKind> for Reports {

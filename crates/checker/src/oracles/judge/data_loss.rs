@@ -100,12 +100,6 @@ impl Judge {
         core::mem::take(&mut self.losses.unreported)
     }
 
-    /// Returns whether [`Judge::take_data_losses`] would return a node.
-    #[must_use]
-    pub fn has_data_losses(&self) -> bool {
-        !self.losses.unreported.is_empty()
-    }
-
     /// Returns the first committed entry that was lost after a fault outside the model, or with
     /// [`Cause::CheckOnly`]. One that no node has any more shows only at the end of the run.
     #[must_use]

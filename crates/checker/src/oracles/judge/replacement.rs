@@ -20,12 +20,8 @@ use sim_core::ProcessId;
 impl Judge {
     /// Returns whether the cluster has removed a node that is down, and no longer relies on the contents of
     /// its disk. The caller must make sure that none of its promises is still in flight.
-    #[must_use]
-    pub fn has_released(&self, node: ProcessId) -> bool {
-        self.has_released_without(node, &[], false)
-    }
-
-    /// Returns the same, if the `absent` nodes stay down until `node` has the committed log again.
+    ///
+    /// The `absent` nodes stay down until `node` has the committed log again.
     /// `is_blank` says that it starts without a configuration, and receives none from before its removal.
     #[must_use]
     pub fn has_released_without(&self, node: ProcessId, absent: &[ProcessId], is_blank: bool) -> bool {
