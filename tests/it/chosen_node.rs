@@ -97,7 +97,9 @@ fn a_command_lists_the_choices_if_the_raft_is_unclear() {
         (folder("go", &[("seaworthy.go", "")]), "seaworthy-go"),
         (folder("entries", &[("seaworthy.toml", entry)]), "--node-command"),
     ] {
-        assert!(printed(&directory, "fuzz --runs 1", 2).contains(choice));
+        for command in ["fuzz --runs 1", "check-node"] {
+            assert!(printed(&directory, command, 2).contains(choice), "{command}");
+        }
         printed(&directory, "fuzz --seed 1 --runs 1 --node builtin", 0);
     }
 }

@@ -7,7 +7,6 @@ use crate::context::Context;
 use crate::edition::program;
 use crate::node_check::{Check, Design, Report, Step, Verdict};
 use crate::nodes::Nodes;
-use crate::nodes::implied::Implied;
 use crate::terminal::output::{Output, print_result};
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{self, Replay};
@@ -115,9 +114,7 @@ fn next_command(design: &Design, skipped: &[String], replay: &Replay) -> String 
 }
 
 pub(crate) fn check_node(args: &CheckNode, context: &Context, output: &mut Output) -> Result<Exit, Failure> {
-    let mut nodes = Nodes::new(&args.node, context, output)?;
-    // Above a project, a released command line checks the built-in node. It gets a warning.
-    nodes.implied = Implied::find_here(&nodes.project, context.edition);
+    let nodes = Nodes::new(&args.node, context, output)?;
     let node = nodes.declaration()?;
     let implementation = named_implementation(&node.label())?;
     let arguments = nodes.arguments(node.label_in_files().as_deref());

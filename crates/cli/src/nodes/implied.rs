@@ -49,7 +49,7 @@ impl Implied {
     }
 
     /// Does the same, but ignores the projects below the current directory.
-    pub(crate) fn find_here(project: &Project, edition: Edition) -> Self {
+    fn find_here(project: &Project, edition: Edition) -> Self {
         let all: Vec<&NamedNode> = project.nodes.iter().collect();
         let servers_here = server::all_in(project, Path::new("."));
         let has_server = all.iter().any(|node| node.server().is_some());
