@@ -1,4 +1,5 @@
-//! Writes our own runs as event files, and checks that `check-events` finds the same violations as the simulator.
+//! Writes our own runs as event files, and checks that `check-events` finds the same violations as the
+//! simulator.
 
 use crate::support::{can_run, example_scenarios};
 use seaworthy::execute::{Limits, run};

@@ -29,8 +29,8 @@ fn log() -> Vec<String> {
     log.lines().map(ToString::to_string).collect()
 }
 
-/// Imports a log and checks its events. Returns the exit code and output of `check-events`, and the messages of
-/// `import`.
+/// Imports a log and checks its events. Returns the exit code and output of `check-events`, and the messages
+/// of `import`.
 #[track_caller]
 fn import_and_judge(name: &str, log: &str) -> (Option<i32>, String, String) {
     let path = temporary(&format!("{name}.txt"), log.as_bytes());
