@@ -1,6 +1,6 @@
 //! Starts the command line, and gives it the files of this package.
 
-use seaworthy_cli::{Bundle, Edition, Files, Go, Loaders, run};
+use seaworthy_cli::{Bundle, Edition, Files, Go, run};
 use std::process::ExitCode;
 
 /// Lists files of `templates/` with their texts.
@@ -70,12 +70,6 @@ pub fn main(implementations: impl IntoIterator<Item = seaworthy_node::Implementa
 
 /// Runs the program `seaworthy-go`.
 #[must_use]
-pub fn main_with_loaders(go: Go, loaders: Loaders) -> ExitCode {
-    run(Edition::Go(go, Some(loaders)), &BUNDLE)
-}
-
-/// Runs that program without servers in Go and the coverage of Go packages.
-#[must_use]
 pub fn main_with_go(go: Go) -> ExitCode {
-    run(Edition::Go(go, None), &BUNDLE)
+    run(Edition::Go(go), &BUNDLE)
 }

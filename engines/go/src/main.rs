@@ -1,4 +1,4 @@
-//! The program. Everything is in the library.
+//! The program. Its code is in the Go engine.
 
 use std::process::ExitCode;
 

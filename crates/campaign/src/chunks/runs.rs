@@ -12,7 +12,6 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
-use seaworthy_fuzz::{Coverage, States};
 use seaworthy_node::watchdog;
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::{Limits, Run, Unavailable};
@@ -24,8 +23,6 @@ pub(crate) struct MadeRun {
     limits: Limits,
     outcome: Result<Outcome, Unavailable>,
     recordings: Recordings,
-    /// The states that it reached, if they are counted.
-    states: Option<States>,
     /// Its injection points, if trials follow.
     points: Option<InjectionPoints>,
     took: Duration,
@@ -39,7 +36,6 @@ pub(crate) struct FinishedRun {
     outcome: Outcome,
     failed: Option<FailedRun>,
     recordings: Recordings,
-    states: Option<States>,
     points: Option<InjectionPoints>,
 }
 
@@ -119,7 +115,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
     /// Adds the next run to its chunk.
     pub(crate) fn add_run(&self, work: &mut ChunkWork, run: Result<FinishedRun, Unavailable>) {
         let Search { plan, abilities, counter, .. } = self.search;
-        let FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points } = match run {
+        let FinishedRun { seed, scenario, limits, outcome, failed, recordings, points } = match run {
             Ok(run) => run,
             Err(error) => {
                 work.error = Some(error);
@@ -132,9 +128,6 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         work.is_rejected = self.pass_on(ended, failed.as_ref()) == Flow::Stop;
 
         let chunk = &mut work.chunk;
-        if let Some(reached) = &states {
-            work.states.add(reached);
-        }
         if let Some(points) = &points {
             let trials = chunk.trials.get_or_insert_default();
             let mut planner = core::mem::take(&mut trials.aiming);
@@ -182,14 +175,8 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
         let recordings = Recordings::default();
 
         let plain = || Run::unchecked(&scenario).limits(limits);
-        let mut states = None;
         let mut points = None;
-        let outcome = if plan.counts_states {
-            let mut coverage = Coverage::new(scenario.nodes);
-            let result = plain().observer(&mut coverage).run_for_report();
-            states = Some(coverage.states());
-            result
-        } else if plan.campaign.has_trials && self.front_end.allows_trials() {
+        let outcome = if plan.campaign.has_trials && self.front_end.allows_trials() {
             TrialRunner::default().run(&scenario, limits, 0).map(|run| {
                 points = Some(TrialPlanner::points_of(run.observed(&scenario)));
                 run.record(&scenario, limits, &recordings)
@@ -208,11 +195,11 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             clock.note_duration(outcome, took);
             self.search.note_made(Some(number), None, &scenario, limits, outcome, || recordings.clone());
         }
-        Ok(MadeRun { scenario, limits, outcome, recordings, states, points, took })
+        Ok(MadeRun { scenario, limits, outcome, recordings, points, took })
     }
 
     fn finish_run(&self, number: u64, run: MadeRun) -> Result<FinishedRun, Unavailable> {
-        let MadeRun { scenario, limits, outcome, recordings, states, points, .. } = run;
+        let MadeRun { scenario, limits, outcome, recordings, points, .. } = run;
         let _watching = self.search.clock.abandon_when(self.abandons_runs());
         let seed = self.search.plan.seed_of(number);
         let note_error =
@@ -224,6 +211,6 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
             Label { run: number, trial: None, is_sampled: number == 0 || determinism::is_sampled(seed) };
         let failed =
             self.confirm(label, &scenario, limits, &mut outcome, &recordings).inspect_err(note_error)?;
-        Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, states, points })
+        Ok(FinishedRun { seed, scenario, limits, outcome, failed, recordings, points })
     }
 }

@@ -74,7 +74,8 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let seed = args.seed.or(of_file).map_or_else(Watch::new_seed, |seed| seed.0);
 
     let mut campaign = define(args, seed, range.as_ref(), scenario, &nodes)?;
-    let usual_time = set_pace(&mut campaign, args)?;
+    let seeds = range.map_or(Seeds::DerivedFrom(seed), |range| Seeds::CountedFrom(range.start));
+    let usual_time = set_pace(&mut campaign, seeds, args)?;
     let replay = campaign::replay_of(&campaign, args.strategy, args.scenario.as_deref(), &nodes);
     let searching = replay_by_seed(replay.clone());
     check_first_run(&campaign, args.strategy, seed)?;
@@ -98,7 +99,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         campaign: &campaign,
         node: node.as_ref().map(Implementation::declaration),
         scope: &Scope::default(),
-        seeds: range.map_or(Seeds::DerivedFrom(seed), |range| Seeds::CountedFrom(range.start)),
+        seeds,
         shard,
         bound,
         time_limit: bound.is_none().then_some(TimeLimit { time, overtime: Overtime::Grace }),
@@ -106,7 +107,6 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
         failures_max: args.max_fail.unwrap_or_else(|| default_failures_max(counts_kinds, args.time)),
         counts_kinds,
         accepted: &campaign::accepted(&campaign, &nodes, &args.report),
-        counts_states: args.coverage,
         stop: &interrupt::listen(),
     };
     let canary = find_canary(args.strategy, &campaign, output)?;
@@ -188,8 +188,7 @@ fn run_campaign(args: &Fuzz, context: &Context, output: &mut Output) -> Result<E
     let mut warnings = Vec::from_iter(flaws.map(Warning::OfResults));
     warnings.extend(announcer.finish(&results).into_iter().map(Warning::Dropped));
     warnings.extend(abandoned(&summary.overlong, &replay));
-    let measured =
-        Measured { canary, states: args.coverage.then_some(&summary.states), profile: profile.as_ref() };
+    let measured = Measured { canary, profile: profile.as_ref() };
     let is_shard = args.shard_count > 1;
     let searched = Searched { results: &results, extent, is_shard, warnings, baseline: earlier, measured };
 
@@ -333,16 +332,15 @@ fn define(
 
 /// Shapes the chunks of a campaign for its kind of cluster, and returns its usual duration. Fails if an
 /// option does not apply to that kind.
-fn set_pace(campaign: &mut Campaign, args: &Fuzz) -> Result<Span, Failure> {
+fn set_pace(campaign: &mut Campaign, seeds: Seeds, args: &Fuzz) -> Result<Span, Failure> {
     if !campaign.is_of_opaque_node() {
         return Ok(TIME_DEFAULT);
     }
 
-    shape_chunks(campaign, campaign.abilities(), !args.no_trials);
+    shape_chunks(campaign, seeds, campaign.abilities(), !args.no_trials);
     check_bound(args, campaign.runs_per_chunk())?;
-    if args.strategy != Strategy::Portfolio || args.coverage {
-        let message =
-            "--strategy and --coverage need a node that shows its Raft: leave them out for a server";
+    if args.strategy != Strategy::Portfolio {
+        let message = "--strategy needs a node that shows its Raft: leave it out for a server";
         return Err(Failure::new(Exit::Usage, message));
     }
     Ok(SERVER_TIME_DEFAULT)

@@ -11,11 +11,9 @@ use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_fuzz::States;
-use seaworthy_outcome::CaveatKind;
-use seaworthy_record::text::escaped;
 use seaworthy_scenario::Expect;
 use std::io;
+use seaworthy_outcome::CaveatKind;
 
 pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
     if let Some(compared) = &campaign.compared {
@@ -113,9 +111,6 @@ fn print_pass(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Res
     let mut notes = warning_lines(campaign, output.verbose);
     notes.extend(report::recognition(campaign.recognition.as_ref()));
     notes.extend(tally.activity_lines());
-    notes.extend(campaign.measured.states.map(|States { reached, dangerous }| {
-        format!("{} protocol states reached, {} of them dangerous", reached.len(), dangerous.len())
-    }));
     notes.extend(reach::lines(results, output));
     for note in notes {
         output.line(&format!("  {note}"))?;
