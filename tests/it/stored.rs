@@ -9,7 +9,7 @@ const SCENARIO: &str = r#"{ "name": "plain", "nodes": 3, "steps": [] }"#;
 fn a_folder_has_the_scenarios_that_run_finds() {
     let folder =
         directory_with("stored/listed", &[("b.jsonc", SCENARIO), ("a.schema.json", ""), ("a.html", "")]);
-    let utf16: Vec<u8> = SCENARIO.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf16: Vec<u8> = format!("\u{feff}{SCENARIO}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     std::fs::create_dir(folder.join("a")).unwrap();
     std::fs::write(folder.join("a/z.json"), utf16).unwrap();
 

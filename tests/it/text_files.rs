@@ -66,12 +66,7 @@ fn encodings(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("mark", marked.clone().into_bytes()),
         ("utf16le", utf16(&marked, u16::to_le_bytes)),
         ("utf16be", utf16(&marked, u16::to_be_bytes)),
-        ("utf16le-without-mark", utf16(text, u16::to_le_bytes)),
-        ("utf16be-without-mark", utf16(text, u16::to_be_bytes)),
         ("crlf", text.replace('\n', "\r\n").into_bytes()),
-        ("cr", text.replace('\n', "\r").into_bytes()),
-        ("cr-then-lf", (text.trim_end().replace('\n', "\r") + "\n").into_bytes()),
-        ("utf16-cr", utf16(&marked.replace('\n', "\r"), u16::to_be_bytes)),
         ("utf16-crlf", utf16(&marked.replace('\n', "\r\n"), u16::to_le_bytes)),
         ("end", text.trim_end().as_bytes().to_vec()),
     ]
@@ -183,22 +178,18 @@ fn other_encodings_are_reported_with_a_position() {
     let latin =
         |text: &str| text.chars().map(|c| u8::try_from(u32::from(c)).unwrap_or(b'?')).collect::<Vec<u8>>();
     let cases: [(&str, &[u8], &str); 8] = [
-        ("jepsen", b"JEPSEN\0\0\0\x01\0\0\xc0", "this is Jepsen's binary file of a test"),
-        ("binary", b"\xc0\xed\0\x01", "line 1, column 1: byte 0xc0 is not UTF-8: this is a binary file"),
-        ("gzip", b"\x1f\x8b\x08\0\0\0", "this is a gzip file, expected text: unpack it first"),
-        ("zip", b"PK\x03\x04\x14\0", "this is a zip file"),
-        ("utf32", b"\xff\xfe\0\0{\0\0\0", "this text is in UTF-32: save it as UTF-8"),
-        (
-            "latin",
-            &latin("\n{\"é\": 1}"),
-            "line 2, column 3: byte 0xe9 is not UTF-8: if the file has an older encoding",
-        ),
+        ("gzip", b"\x1f\x8b\x08\0\0\0", "line 1, column 2: byte 0x8b is not UTF-8: expected text in UTF-8"),
+        ("utf32", b"\xff\xfe\0\0{\0\0\0", "line 1, column 1: found the control character U+0000"),
+        ("utf16le-without-mark", b"{\0}\0", "line 1, column 2: found the control character U+0000"),
+        ("utf16be-without-mark", b"\0{\0}", "line 1, column 1: found the control character U+0000"),
+        ("cr", b"{\r}\r", "line 1, column 3: no line feed follows the carriage return"),
+        ("latin", &latin("\n{\"é\": 1}"), "line 2, column 3: byte 0xe9 is not UTF-8"),
         (
             "latin-end",
             &latin("\n{} é"),
             "line 2, column 4: ends within a character: the file is cut off or not UTF-8",
         ),
-        ("half", b"\xff\xfe{\0\0\xdc}\0", "line 1, column 2: byte 0x00 is not UTF-16LE"),
+        ("half", b"\xff\xfe{\0\0\xdc}\0", "line 1, column 2: found invalid UTF-16"),
     ];
 
     for (form, bytes, expected) in cases {

@@ -1,15 +1,16 @@
 //! Reads the files of users as text.
 //!
-//! Owns what editors and Windows do to a text: byte-order marks, UTF-16 and line ends. Text is decoded while
-//! it is read, so a file of gigabytes is never in memory as a whole.
+//! Reads UTF-8, and UTF-16 with a byte-order mark. Text is decoded while it is read, so a file of gigabytes
+//! is never in memory as a whole.
 
-mod encoding;
+mod checks;
 #[cfg(test)]
 mod tests;
 
-use encoding::{DecodeProgress, Encoding, may_be_mark};
+use checks::Checks;
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use std::fs::File;
-use std::io::{self, BufRead, ErrorKind, Read};
+use std::io::{self, BufRead, Cursor, Read};
 use std::path::Path;
 
 /// The number of bytes that are decoded at a time.
@@ -60,36 +61,19 @@ fn whole(source: impl Read, length: u64, most: u64) -> io::Result<String> {
 }
 
 /// Text from any source, as UTF-8 without a byte-order mark.
+///
+/// Reading returns all the text before a flaw, and then an error with its line and column. The error's kind
+/// is `UnexpectedEof` if UTF-8 ends within a character, and otherwise `InvalidData`.
 pub struct Text {
-    source: Box<dyn Read>,
-    encoding: Encoding,
-    /// The bytes that were read, and the range that is not decoded yet.
+    decoder: Box<dyn Read>,
+    checks: Option<Checks>,
+    /// Decoded bytes: consumed up to `used`, checked up to `checked`, and present up to `filled`.
     bytes: Vec<u8>,
-    rest: core::ops::Range<usize>,
-    /// Whether `rest` has no whole character.
-    needs_bytes: bool,
-    text: String,
-    /// The number of bytes of `text` that were consumed.
     used: usize,
-    /// The position after `text`: the line and the number of characters in it, both from 0.
-    line: usize,
-    column: usize,
-    ended: bool,
-    line_ends: LineEnds,
-    /// Whether bytes that are no character are replaced instead of refused.
-    replaces: bool,
-    wrong: Option<(ErrorKind, String)>,
-}
-
-/// What ends the lines of a text. After the first line feed, a carriage return alone is part of its line, as
-/// in a progress bar.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum LineEnds {
-    /// There was no line feed yet.
-    Unknown,
-    /// The same, and the last character was a carriage return.
-    AfterReturn,
-    Feeds,
+    checked: usize,
+    filled: usize,
+    /// Whether the source has ended. A terminal would wait for input again if it were read after that.
+    has_ended: bool,
 }
 
 impl Text {
@@ -97,151 +81,69 @@ impl Text {
     ///
     /// # Errors
     ///
-    /// If the file cannot be read, or is no text.
+    /// If the file cannot be read.
     pub fn open(path: &Path) -> io::Result<Self> {
         Self::new(Box::new(open_file(path)?))
     }
 
-    /// Reads the first bytes, and recognizes the encoding by them.
+    /// Begins to read a source.
     ///
     /// # Errors
     ///
-    /// If the source cannot be read, or is no text.
+    /// If the source cannot be read.
     pub fn new(mut source: Box<dyn Read>) -> io::Result<Self> {
-        let mut bytes = vec![0; CHUNK];
-        let mut length = 0;
-        loop {
-            let read = read_some(&mut source, &mut bytes[length..])?;
-            length += read;
-            // The user may be typing: wait for more only if the meaning of these bytes depends on it.
-            if read == 0 || !may_be_mark(&bytes[..length]) {
-                break;
-            }
-        }
+        // The decoder does not say which mark it has found.
+        let mut start = Vec::new();
+        Read::take(&mut source, 2).read_to_end(&mut start)?;
+        let is_utf16 = matches!(start[..], [0xff, 0xfe] | [0xfe, 0xff]);
 
-        let (encoding, mark_length) = Encoding::of(&bytes[..length])?;
+        let source = Cursor::new(start).chain(source);
+        let decoder = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(source);
         Ok(Self {
-            source,
-            encoding,
-            bytes,
-            rest: mark_length..length,
-            needs_bytes: false,
-            // A character of two bytes in UTF-16 may have three in UTF-8.
-            text: String::with_capacity(CHUNK * 2),
+            decoder: Box::new(decoder),
+            checks: Some(Checks::new(is_utf16)),
+            bytes: vec![0; CHUNK],
             used: 0,
-            line: 0,
-            column: 0,
-            ended: length == 0,
-            line_ends: LineEnds::Unknown,
-            replaces: false,
-            wrong: None,
+            checked: 0,
+            filled: 0,
+            has_ended: false,
         })
     }
 
-    /// Replaces bytes that are no character, so that what is typed by hand ends no session.
+    /// Refuses nothing, for a caller that replaces invalid bytes with [`String::from_utf8_lossy`].
     #[must_use]
     pub fn replacing(self) -> Self {
-        Self { replaces: true, ..self }
+        Self { checks: None, ..self }
     }
 
-    /// Decodes the next bytes into `text`.
-    fn decode(&mut self) -> io::Result<()> {
-        if let Some((kind, what)) = &self.wrong {
-            return Err(io::Error::new(*kind, what.clone()));
-        }
-
-        let is_last = self.needs_bytes && self.read_more()? == 0;
-        self.text.clear();
+    /// Decodes more bytes. Of the others it keeps only the unchecked ones, which begin a character.
+    fn read_more(&mut self) -> io::Result<()> {
+        self.bytes.copy_within(self.checked..self.filled, 0);
+        self.filled -= self.checked;
+        self.checked = 0;
         self.used = 0;
 
-        let DecodeProgress { valid, invalid } =
-            self.encoding.decode(&self.bytes[self.rest.clone()], &mut self.text);
-        self.rest.start += valid;
-        self.needs_bytes = invalid.is_none();
-        self.end_lines_at_returns();
-        self.advance_position();
-
-        let is_cut_off = is_last && !self.rest.is_empty();
-        let invalid = if is_cut_off { Some(self.rest.len()) } else { invalid };
-        match invalid {
-            Some(length) if self.replaces => {
-                self.text.push('\u{fffd}');
-                self.rest.start += length;
-            }
-            Some(_) => self.wrong = Some(self.malformed(is_last)),
-            None => {}
-        }
-
-        self.ended = is_last && self.wrong.is_none();
+        let read = self.decoder.read(&mut self.bytes[self.filled..])?;
+        self.filled += read;
+        self.has_ended = read == 0;
         Ok(())
-    }
-
-    /// Reads more bytes after those that are not decoded yet, and returns their number.
-    fn read_more(&mut self) -> io::Result<usize> {
-        self.bytes.copy_within(self.rest.clone(), 0);
-        self.rest = 0..self.rest.len();
-
-        let read = read_some(&mut self.source, &mut self.bytes[self.rest.end..])?;
-        self.rest.end += read;
-        Ok(read)
-    }
-
-    /// Moves the position to the end of `text`.
-    fn advance_position(&mut self) {
-        match memchr::memrchr(b'\n', self.text.as_bytes()) {
-            Some(last) => {
-                self.line += memchr::memchr_iter(b'\n', self.text.as_bytes()).count();
-                self.column = self.text[last + 1..].chars().count();
-            }
-            None => self.column += self.text.chars().count(),
-        }
-    }
-
-    /// Turns the carriage returns before the first line feed into line feeds, unless they lead up to it.
-    fn end_lines_at_returns(&mut self) {
-        if self.line_ends == LineEnds::Feeds || self.text.is_empty() {
-            return;
-        }
-        let feed = self.text.find('\n');
-        if feed == Some(0) && self.line_ends == LineEnds::AfterReturn {
-            self.text.remove(0);
-            self.line_ends = LineEnds::Feeds;
-            return;
-        }
-        self.line_ends = match feed {
-            Some(_) => LineEnds::Feeds,
-            None if self.text.ends_with('\r') => LineEnds::AfterReturn,
-            None => LineEnds::Unknown,
-        };
-        let end = feed.map_or(self.text.len(), |feed| self.text[..feed].trim_end_matches('\r').len());
-        let lines = self.text[..end].replace('\r', "\n");
-        self.text.replace_range(..end, &lines);
-    }
-
-    /// Describes the bytes at the start of `rest`, which are no character.
-    fn malformed(&self, is_last: bool) -> (ErrorKind, String) {
-        let position = format!("line {}, column {}", self.line + 1, self.column + 1);
-        let name = self.encoding.name();
-        if is_last {
-            let what = format!("{position}: ends within a character: the file is cut off or not {name}");
-            return (ErrorKind::UnexpectedEof, what);
-        }
-        let byte = self.bytes[self.rest.start];
-        let hint = match self.encoding == Encoding::Utf8 {
-            true if self.bytes[..self.rest.end].contains(&0) => ": this is a binary file, expected text",
-            true => ": if the file has an older encoding, such as Windows-1252, save it as UTF-8",
-            false => "",
-        };
-        (ErrorKind::InvalidData, format!("{position}: byte {byte:#04x} is not {name}{hint}"))
     }
 }
 
 impl BufRead for Text {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
-        while self.used == self.text.len() && !self.ended {
-            self.decode()?;
+        while self.used == self.checked {
+            let unchecked = &self.bytes[self.checked..self.filled];
+            self.checked += match &mut self.checks {
+                Some(checks) => checks.accept(unchecked, self.has_ended)?,
+                None => unchecked.len(),
+            };
+            if self.used < self.checked || self.has_ended {
+                break;
+            }
+            self.read_more()?;
         }
-        Ok(&self.text.as_bytes()[self.used..])
+        Ok(&self.bytes[self.used..self.checked])
     }
 
     fn consume(&mut self, amount: usize) {
@@ -254,14 +156,5 @@ impl Read for Text {
         let read = self.fill_buf()?.read(buffer)?;
         self.consume(read);
         Ok(read)
-    }
-}
-
-fn read_some(source: &mut impl Read, buffer: &mut [u8]) -> io::Result<usize> {
-    loop {
-        match source.read(buffer) {
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            read => return read,
-        }
     }
 }
