@@ -7,6 +7,7 @@ pub mod file;
 
 use core::ops::RangeInclusive;
 use std::borrow::Cow;
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 /// Characters that reorder text, or that are invisible.
@@ -35,6 +36,9 @@ const JOINERS: [char; 4] = ['\u{200c}', '\u{200d}', '\u{fe0e}', '\u{fe0f}'];
 
 /// The most accents on one letter. More can cover the lines around it.
 const MARKS_MAX: usize = 3;
+
+/// The narrowest lines that can spare a column for an indent.
+const INDENTED_WIDTH_MIN: usize = 12;
 
 /// Returns the number of columns of a character in text that [`inert`] returned.
 pub fn columns(c: char) -> usize {
@@ -163,62 +167,25 @@ fn changes_width(before: &str, c: char) -> bool {
 /// are broken between words, and long words anywhere. The second line of a phrase is indented, so that it
 /// does not look like a new phrase.
 pub fn wrap(phrases: &[String], width: usize) -> Vec<String> {
+    let options = Options::new(width)
+        .wrap_algorithm(WrapAlgorithm::FirstFit)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation)
+        .subsequent_indent(if width >= INDENTED_WIDTH_MIN { " " } else { "" });
     let mut lines: Vec<String> = Vec::new();
-    let mut used = 0;
 
     for phrase in phrases {
         let long = self::width(phrase);
         match lines.last_mut() {
-            Some(line) if used + 2 + long <= width => {
+            Some(line) if self::width(line) + 2 + long <= width => {
                 line.push_str("; ");
                 line.push_str(phrase);
-                used += 2 + long;
             }
-            _ if long <= width => {
-                lines.push(phrase.clone());
-                used = long;
-            }
-            _ => used = break_up(phrase, width, &mut lines),
+            _ if long <= width => lines.push(phrase.clone()),
+            _ => lines.extend(textwrap::wrap(phrase, &options).into_iter().map(Cow::into_owned)),
         }
     }
     lines
-}
-
-/// Breaks a phrase that does not fit into one line. Returns the width of the last line.
-fn break_up(phrase: &str, width: usize, lines: &mut Vec<String>) -> usize {
-    let indent = usize::from(width >= 12);
-    let mut line = String::new();
-    let mut used = 0;
-    let next = |line: &mut String, lines: &mut Vec<String>| {
-        let full = core::mem::replace(line, " ".repeat(indent));
-        lines.push(full.trim_end().to_string());
-        indent
-    };
-
-    // Whether the line holds more than its indent.
-    let mut begun = false;
-    for word in phrase.split(' ') {
-        let long = self::width(word);
-        let gap = usize::from(begun);
-        if begun && used + gap + long > width {
-            used = next(&mut line, lines);
-        } else if begun {
-            line.push(' ');
-            used += 1;
-        }
-
-        for c in word.chars() {
-            if used + columns(c) > width {
-                used = next(&mut line, lines);
-            }
-            line.push(c);
-            used += columns(c);
-        }
-        begun = true;
-    }
-
-    lines.push(line);
-    used
 }
 
 /// Adds spaces to `out` until `used` columns are `width`.

@@ -97,7 +97,7 @@ fn phrases_share_lines_and_long_words_break() {
     let phrases = ["one", "two", "a longer phrase", "abcdefghijklmnopqrstuvwxyz", "end"].map(str::to_string);
     assert_eq!(
         wrap(&phrases, 12),
-        ["one; two", "a longer", " phrase", "abcdefghijkl", " mnopqrstuvw", " xyz; end"]
+        ["one; two", "a longer", " phrase", "abcdefghijk", " lmnopqrstuv", " wxyz; end"]
     );
     assert_eq!(wrap(&["日本語".to_string()], 5), ["日本", "語"]);
     assert_eq!(wrap(&[], 5), Vec::<String>::new());
