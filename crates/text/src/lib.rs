@@ -102,13 +102,21 @@ pub fn quoted(text: &str, ascii: bool) -> String {
     format!("\"{}\"", inert(&text.replace('\\', "\\\\").replace('"', "\\\""), ascii))
 }
 
+/// Returns the first `most` characters of a text, followed by `mark` if it has more.
+#[must_use]
+pub fn shortened<'a>(text: &'a str, most: usize, mark: &str) -> Cow<'a, str> {
+    // `unicode-truncate` counts columns, so it would not limit a text of invisible characters, and it would
+    // change the stored messages that quote a text. It also needs `itertools`, which has 15,000 lines.
+    match text.char_indices().nth(most) {
+        Some((end, _)) => Cow::Owned(format!("{}{mark}", &text[..end])),
+        None => Cow::Borrowed(text),
+    }
+}
+
 /// Returns the first 60 characters of a text from a file for an error, with an ellipsis if it has more.
 #[must_use]
 pub fn short(text: &str) -> Cow<'_, str> {
-    match text.char_indices().nth(60) {
-        Some((end, _)) => Cow::Owned(format!("{}…", &text[..end])),
-        None => Cow::Borrowed(text),
-    }
+    shortened(text, 60, "…")
 }
 
 /// Returns a moment of a run, given in nanoseconds, as all output shows it: `571.368ms`. The rest is cut off,
@@ -222,6 +230,12 @@ mod tests {
             assert_eq!(escaped(text), shown);
             assert_eq!(escaped(shown), shown);
         }
+    }
+
+    #[test]
+    fn a_text_is_shortened_by_characters() {
+        assert_eq!(shortened("東京e\u{301}", 4, "…"), "東京e\u{301}");
+        assert_eq!(shortened("東京e\u{301}", 3, "…"), "東京e…");
     }
 
     #[test]

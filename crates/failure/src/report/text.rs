@@ -12,7 +12,7 @@ use seaworthy_checker::violation::{Hindrance, RuleId, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Verdict};
 use seaworthy_scenario::{Origin, Scenario};
-use seaworthy_text::{escaped, time};
+use seaworthy_text::{escaped, shortened, time};
 use seaworthy_view::{self as view, Records};
 
 /// Returns the verdict of a run and its replay line as text.
@@ -199,9 +199,5 @@ pub fn finding(violation: &Violation) -> Vec<String> {
 
 /// Returns a text as one line of at most 400 characters that is safe to print.
 pub fn clipped(text: &str) -> String {
-    let clean = escaped(text.trim_end());
-    match clean.char_indices().nth(400) {
-        Some((end, _)) => format!("{}…", &clean[..end]),
-        None => clean,
-    }
+    shortened(&escaped(text.trim_end()), 400, "…").into_owned()
 }

@@ -3,7 +3,7 @@
 
 use super::CheckedHistory;
 use seaworthy_checker::linear::{Action, Operation, OperationId, Order, OrderEnd, Outcome, Value, Verdict};
-use seaworthy_text::{time, width};
+use seaworthy_text::{shortened, time, width};
 use sim_core::VirtualTime;
 use sim_core::order::{map_of, set_of, sort};
 use std::collections::BTreeSet;
@@ -71,11 +71,12 @@ pub(super) fn room(text: &str) -> usize {
 
 /// Returns a text without its middle if it is long: appended values differ at their end.
 pub(super) fn clipped(text: &str, most: usize) -> String {
-    let letters: Vec<char> = text.chars().collect();
-    if letters.len() <= most {
+    let length = text.chars().count();
+    if length <= most {
         return text.to_string();
     }
-    letters[..most / 3].iter().chain(&['…']).chain(&letters[letters.len() - most * 2 / 3..]).collect()
+    let end: String = text.chars().skip(length - most * 2 / 3).collect();
+    format!("{}{end}", shortened(text, most / 3, "…"))
 }
 
 pub(super) fn value(value: Option<&Value>) -> String {

@@ -12,7 +12,7 @@ use crate::text::many;
 use seaworthy_checker::record::{
     Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
-use seaworthy_text::{escaped, width};
+use seaworthy_text::{escaped, shortened, width};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeSet;
 
@@ -67,9 +67,7 @@ pub(crate) fn stall_in_words(stall: &Stall) -> String {
 
 /// Returns the beginning of a printed line.
 pub(crate) fn clipped(line: &str) -> String {
-    line.char_indices()
-        .nth(PRINTED_MAX)
-        .map_or_else(|| line.to_string(), |(end, _)| format!("{}...", &line[..end]))
+    shortened(line, PRINTED_MAX, "...").into_owned()
 }
 
 /// Returns a frame in words: "raft.go:312 in (*Raft).runLeader".

@@ -5,7 +5,7 @@
 
 use crate::export::logs::printable;
 use seaworthy_failure::words::counted;
-use seaworthy_text::escaped;
+use seaworthy_text::{escaped, shortened};
 
 /// The usual size at which a section ends, in bytes.
 pub(super) const SECTION_MAX: usize = 32 << 10;
@@ -79,8 +79,8 @@ pub(super) fn code(text: &str) -> String {
 
 /// Returns at most `count` characters of a text, and says how many more it has.
 pub(super) fn clipped(text: &str, count: usize) -> String {
-    let Some((end, _)) = text.char_indices().nth(count) else { return text.to_string() };
-    format!("{} [{} left out]", &text[..end], counted(text[end..].chars().count(), "character"))
+    let left_out = counted(text.chars().count().saturating_sub(count), "character");
+    shortened(text, count, &format!(" [{left_out} left out]")).into_owned()
 }
 
 /// Splits a text at its line breaks. A carriage return stays visible.
