@@ -104,7 +104,7 @@ impl Canvas {
     }
 
     fn line(&mut self, x: usize, class: &str, text: &str) {
-        let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+        let text = html_escape::encode_text(text);
         // XML does not allow these two characters.
         let text = text.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}");
         self.body += &format!("<text x=\"{x}\" y=\"{}\" class=\"{class}\">{text}</text>\n", self.y);

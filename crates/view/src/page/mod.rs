@@ -140,14 +140,10 @@ impl Records<'_> {
     }
 }
 
-/// Escapes text for use between tags.
+/// Escapes text for use between tags, or in an attribute with either quote.
 pub(crate) fn escaped(text: &str) -> String {
     // HTML does not allow control characters.
-    seaworthy_text::escaped(text)
-        .replace('&', "&amp;")
-        .replace('<', "&lt;")
-        .replace('>', "&gt;")
-        .replace('"', "&quot;")
+    html_escape::encode_quoted_attribute(&seaworthy_text::escaped(text)).into_owned()
 }
 
 /// Escapes JSON so that no tag can start or end in it, and that it is safe to print: `<` occurs only in its

@@ -255,3 +255,8 @@ fn a_state_is_that_after_the_record_and_of_the_nodes_alone() {
     assert_eq!(none["record"], Value::Null);
     assert_eq!(none["nodes"][0]["up"], Value::Bool(false));
 }
+
+#[test]
+fn escaped_text_ends_no_attribute() {
+    assert_eq!(super::escaped("<'&\">"), "&lt;&#x27;&amp;&quot;&gt;");
+}
