@@ -2,6 +2,9 @@
 //!
 //! The simulated TCP counts segments and sends no acknowledgements, so this module derives the sequence
 //! numbers. A packet acknowledges what its sender has received. Its comment names its records.
+//!
+//! The module writes its three kinds of blocks itself, in about 40 lines. `pcap-file` 3.0 would add five
+//! crates to the first build, among them a second `syn`, version 1, which has 44,000 lines.
 
 use etherparse::{PacketBuilder, TcpHeader, TcpOptionElement};
 use seaworthy_checker::record::Record;
