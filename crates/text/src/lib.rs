@@ -85,18 +85,6 @@ pub fn literal(text: &str) -> String {
     format!("\"{}\"", escaped(&inside))
 }
 
-/// Returns a text as a string of TOML that is safe to print.
-#[must_use]
-pub fn toml_string(text: &str) -> String {
-    let spell = |c: char| match c {
-        '"' | '\\' => format!("\\{c}"),
-        '\n' => "\\n".to_string(),
-        c if c.is_control() || escaped(&c.to_string()) != c.to_string() => format!("\\U{:08X}", u32::from(c)),
-        c => c.to_string(),
-    };
-    format!("\"{}\"", text.chars().map(spell).collect::<String>())
-}
-
 /// Escapes `text` like [`inert`], and encloses it in quotation marks.
 pub fn quoted(text: &str, ascii: bool) -> String {
     format!("\"{}\"", inert(&text.replace('\\', "\\\\").replace('"', "\\\""), ascii))

@@ -11,14 +11,14 @@ pub use runs::AcceptedRuns;
 
 use crate::evidence::{self, Demands, Mismatch};
 use crate::failed_run;
-use crate::toml::toml_line;
+use crate::toml::{toml_line, toml_string};
 use seaworthy_checker::violation::{Property, RuleId, Signature};
 use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::{Outcome, Unavailable};
-use seaworthy_text::{escaped, toml_string};
+use seaworthy_text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 

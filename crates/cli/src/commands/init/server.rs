@@ -9,8 +9,8 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
-use seaworthy_text::toml_string;
 use std::path::{Component, Path, PathBuf};
+use toml_writer::ToTomlValue;
 
 /// The directory of the client, below that of the project file.
 const CLIENT: &str = "seaworthy";
@@ -55,7 +55,7 @@ fn for_package(folder: &Path, main: &str, output: &mut Output) -> Result<Exit, F
     let names = main.split('/').filter(|name| !matches!(*name, "" | "."));
     let mut from_client = if is_local { vec![".."] } else { Vec::new() };
     from_client.extend(names);
-    let keys = template("server/package.toml").replace("\"PACKAGE\"", &toml_string(&from_client.join("/")));
+    let keys = template("server/package.toml").replace("\"PACKAGE\"", &from_client.join("/").to_toml_value());
     write_files(folder, &keys, vec![copy("client.go")], output)?;
 
     if !is_local && !output.quiet {
@@ -86,7 +86,7 @@ fn for_program(
     };
     let keys = template("server/program.toml")
         .replace("# CLIENT", client)
-        .replace("\"PROGRAM\"", &toml_string(&from_project(folder, server)));
+        .replace("\"PROGRAM\"", &from_project(folder, server).to_toml_value());
     write_files(folder, &keys, files, output)?;
 
     let word = |path: PathBuf| quoted(&argument(path.strip_prefix(".").unwrap_or(&path)));

@@ -8,7 +8,6 @@ use seaworthy_checker::violation::Signature;
 use seaworthy_failure::campaign_results::{Evidence, EvidenceKind, FailedRun};
 use seaworthy_scenario::Seed;
 use seaworthy_text::escaped;
-use seaworthy_text::toml_string;
 use std::path::Path;
 
 const STALE: &str = "read_safety: stale_read";
@@ -201,8 +200,9 @@ proptest! {
         prop_assert!(parse(&entry).unwrap_err().contains("the reason is empty"));
         let project = parse(&entry.replace("\nreason = \"\"", "\nreason = 'known'")).unwrap();
         prop_assert!(project.accepted(&["a"], Some(&text), false).accepts(&run));
-        let string = toml_string(&text).replace('\\', "");
-        prop_assert_eq!(escaped(&string), string);
+        for line in entry.lines() {
+            prop_assert_eq!(escaped(line), line);
+        }
     }
 
     #[test]
