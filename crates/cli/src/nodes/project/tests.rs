@@ -5,10 +5,10 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::campaign_results::{Evidence, EvidenceKind, FailedRun};
-use seaworthy_record::text::{escaped, toml_string};
 use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use std::path::Path;
+use seaworthy_record::text::{escaped, toml_string};
 
 const STALE: &str = "read_safety: stale_read";
 const NO_LEADER: &str = "convergence: no_progress elect in end";
@@ -200,8 +200,9 @@ proptest! {
         prop_assert!(parse(&entry).unwrap_err().contains("the reason is empty"));
         let project = parse(&entry.replace("\nreason = \"\"", "\nreason = 'known'")).unwrap();
         prop_assert!(project.accepted(&["a"], Some(&text), false).accepts(&run));
-        let string = toml_string(&text).replace('\\', "");
-        prop_assert_eq!(escaped(&string), string);
+        for line in entry.lines() {
+            prop_assert_eq!(escaped(line), line);
+        }
     }
 
     #[test]
