@@ -40,7 +40,7 @@ pub(crate) mod external {
 pub(crate) mod oracles {
     use crate::cluster_state::ClusterState;
     use crate::oracles::{CommittedLog, Judge};
-    pub use crate::oracles::{CommittedLog as Canon, Violations as Found, reference as audit};
+    pub use crate::oracles::{CommittedLog as Canon, Violations as Found};
     use crate::violation::Property;
     use sim_core::ProcessId;
 
@@ -69,9 +69,4 @@ pub(crate) mod oracles {
             self.take_data_losses()
         }
     }
-}
-
-/// Old names in `oracles::testing`.
-pub(crate) mod testing {
-    pub use crate::oracles::testing::run as story;
 }

@@ -175,35 +175,52 @@ impl Observer<MessageFacts, Note> for Coverage {
 mod tests {
     use super::*;
     use crate::{LIMITS, draw, run_seed};
-    use seaworthy_checker::oracles::testing::run;
+    use seaworthy_checker::record::{Hash64, Role};
     use seaworthy_runner::Run;
+    use sim_core::{ProcessId, VirtualTime};
 
-    fn of(history: &[(Stamp, Record)], nodes: u16) -> States {
-        let mut coverage = Coverage::new(nodes);
-        for (stamp, record) in history {
-            coverage.observe(*stamp, record);
+    /// Returns the states of three nodes that start and then write these notes.
+    fn of(notes: &[(u16, Note)]) -> States {
+        let stamp = Stamp { number: 1, at: VirtualTime::ZERO };
+        let mut coverage = Coverage::new(3);
+        for node in 0..3 {
+            coverage.observe(stamp, &Record::Booted { process: ProcessId(node), life: 1 });
+        }
+        for (node, note) in notes {
+            coverage.observe(stamp, &Record::Noted { process: ProcessId(*node), note: note.clone() });
         }
         coverage.states()
     }
 
+    /// Returns the notes of an election that `leader` wins with the vote of `voter`.
+    fn election(leader: u16, term: u64, voter: u16) -> Vec<(u16, Note)> {
+        let candidate = ProcessId(leader);
+        vec![
+            (leader, Note::Role { role: Role::Candidate, term }),
+            (leader, Note::Vote { term, candidate }),
+            (voter, Note::Vote { term, candidate }),
+            (leader, Note::Role { role: Role::Leader, term }),
+        ]
+    }
+
     #[test]
     fn renumbering_the_nodes_does_not_change_the_states() {
-        let states = |one: u16, other: u16| {
-            let run = run(3).boot_all().elect(one, 1, &[other]).lead(one, "a").commit(one, 1);
-            of(&run.history, 3)
+        let states = |leader: u16, voter: u16| {
+            let mut notes = election(leader, 1, voter);
+            notes.push((leader, Note::Append { index: 1, term: 1, command: Hash64(7) }));
+            notes.push((leader, Note::Commit { index: 1 }));
+            of(&notes)
         };
-        assert_eq!(states(0, 1).reached.len(), states(2, 0).reached.len());
         assert_eq!(states(0, 1), states(2, 0));
-        let more = run(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").commit(0, 2);
-        assert!(of(&more.history, 3).reached.len() > 3);
+        assert!(states(0, 1).reached.len() > of(&election(0, 1, 1)).reached.len());
     }
 
     #[test]
     fn two_leaders_are_dangerous_and_one_is_not() {
-        let one = run(3).boot_all().elect(0, 1, &[1]);
-        let two = one.clone().elect(1, 2, &[2]);
-        assert!(of(&one.history, 3).dangerous.is_empty());
-        assert!(!of(&two.history, 3).dangerous.is_empty());
+        let mut notes = election(0, 1, 1);
+        assert!(of(&notes).dangerous.is_empty());
+        notes.extend(election(1, 2, 2));
+        assert!(!of(&notes).dangerous.is_empty());
     }
 
     #[test]

@@ -13,15 +13,12 @@
 //! | [`violation`] | properties, rules, whether every Raft needs them, facts, and the texts made from them |
 //! | [`record`] | what nodes report and what the runner directs, in terms that fit any Raft |
 //! | [`inference`] | the rules that derive the reports which a node leaves out |
-//! | `reference` | slow, obvious versions of the oracles, which share only the records with them |
 
 mod compat;
 pub mod inference;
 mod named_enum;
 pub mod raft;
 pub mod record;
-#[doc(hidden)]
-pub mod reference;
 pub mod violation;
 
 pub use violation::needs::{Lack, Needs, Reports};

@@ -43,8 +43,7 @@
 //!    `violation/needs.rs`, and its rules to `violation/facts.rs`.
 //! 2. Write its file in this directory, starting from `commit_monotonic.rs`, and add its row to the table in
 //!    `mod.rs`. If no [`Moment`] covers its record, add one, and its `show!` in `judge/`.
-//! 3. Add its slow version to `reference/` of `seaworthy-record`, and moves that break it to
-//!    `random_history/illegal_moves.rs`.
+//! 3. Add its slow version to `reference/`, and moves that break it to `random_history/illegal_moves.rs`.
 //! 4. If data loss can break it, list it in the runner's `NEEDS_DISKS`. If the late records of a Go program
 //!    can, list it in `connect.rs` of `seaworthy-go-host`.
 //! 5. Add its rows to `docs/formats.md` and `docs/library-reference.md`.
@@ -79,13 +78,15 @@ mod outside;
 #[cfg(test)]
 mod random_history;
 mod read_safety;
+#[cfg(test)]
+mod reference;
 mod service_calls;
 mod snapshot_consistency;
 mod specification;
 mod state_machine_safety;
 mod state_order;
-#[doc(hidden)]
-pub mod testing;
+#[cfg(test)]
+pub(crate) mod testing;
 mod violations;
 
 pub use committed_log::{Applied, Committed, CommittedLog};
@@ -97,9 +98,7 @@ pub use seaworthy_record::{Lack, Needs, Reports};
 pub use violations::Violations;
 
 #[doc(hidden)]
-pub use crate::compat::oracles::{Canon, Found, audit};
-#[doc(hidden)]
-pub use seaworthy_record::reference;
+pub use crate::compat::oracles::{Canon, Found};
 
 use crate::cluster_state::ClusterState;
 use crate::record::Record;

@@ -6,8 +6,7 @@ use crate::violation::{Property, Violation};
 use sim_core::Observer as _;
 
 impl Run {
-    #[inline]
-    pub fn judge(&self) -> Judge {
+    pub(crate) fn judge(&self) -> Judge {
         let mut judge = Judge::new(self.nodes());
         for (stamp, record) in &self.history {
             judge.observe(*stamp, record);
@@ -17,8 +16,7 @@ impl Run {
 
     /// Asserts that no property is violated, and that the reference agrees.
     #[track_caller]
-    #[inline]
-    pub fn holds(self) -> Self {
+    pub(crate) fn holds(self) -> Self {
         assert_eq!(self.judge().violations(), []);
         for property in SAFETY {
             let breach = reference::first_breach(property, &self.history, self.nodes());
@@ -29,8 +27,7 @@ impl Run {
 
     /// Asserts that the property is not violated, and that the reference agrees.
     #[track_caller]
-    #[inline]
-    pub fn keeps(self, property: Property) -> Self {
+    pub(crate) fn keeps(self, property: Property) -> Self {
         let judge = self.judge();
         assert_eq!(judge.violations().iter().find(|violation| violation.property == property), None);
         assert_eq!(reference::first_breach(property, &self.history, self.nodes()), None);
@@ -39,8 +36,7 @@ impl Run {
 
     /// Asserts that the last record is the first to violate the property, and that the reference agrees.
     #[track_caller]
-    #[inline]
-    pub fn breaks(self, property: Property) -> Violation {
+    pub(crate) fn breaks(self, property: Property) -> Violation {
         let last = self.history.len() as u64;
         let judge = self.judge();
         let violation = judge.violations().iter().find(|violation| violation.property == property);
@@ -60,8 +56,7 @@ impl Run {
 
     /// Asserts that the last record violates the property, and that no other property is violated.
     #[track_caller]
-    #[inline]
-    pub fn breaks_only(self, property: Property) -> Violation {
+    pub(crate) fn breaks_only(self, property: Property) -> Violation {
         assert_eq!(self.judge().violations().iter().map(|v| v.property).collect::<Vec<_>>(), [property]);
         self.breaks(property)
     }

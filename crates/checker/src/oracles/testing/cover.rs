@@ -6,16 +6,14 @@ use sim_core::WriteId;
 
 impl Run {
     /// Makes the cluster report its configurations, and begin with these voters.
-    #[inline]
-    pub fn begin(mut self, ids: &[u16]) -> Self {
+    pub(crate) fn begin(mut self, ids: &[u16]) -> Self {
         self.initial = Some(voters(ids));
         (0..self.nodes()).fold(self, Self::tell_members)
     }
 
     /// Returns the configuration that the node's log implies up to an index, and the index of its entry;
     /// `None` if the cluster reports none.
-    #[inline]
-    pub fn members_in(&self, node: u16, upto: u64) -> Option<(u64, Members)> {
+    pub(crate) fn members_in(&self, node: u16, upto: u64) -> Option<(u64, Members)> {
         let initial = self.initial.clone()?;
         let node = self.node(node);
         let is_in_log = |(index, prefix, _): &&(u64, Hash64, Members)| {
@@ -29,8 +27,7 @@ impl Run {
     }
 
     /// Makes the node report its configuration, if the cluster reports them.
-    #[inline]
-    pub fn tell_members(self, node: u16) -> Self {
+    pub(crate) fn tell_members(self, node: u16) -> Self {
         match self.members_in(node, u64::MAX) {
             Some((index, members)) => self.note(node, Note::Members { index, members: Box::new(members) }),
             None => self,
@@ -38,16 +35,14 @@ impl Run {
     }
 
     /// Makes a leader append a configuration, durably.
-    #[inline]
-    pub fn configure(self, node: u16, members: Members) -> Self {
+    pub(crate) fn configure(self, node: u16, members: Members) -> Self {
         let run = self.configure_note(node, members);
         let last = run.node(node).log.last_index();
         run.persist_log(node, last).durable(node)
     }
 
     /// Makes a leader append a configuration, in memory only.
-    #[inline]
-    pub fn configure_note(self, node: u16, members: Members) -> Self {
+    pub(crate) fn configure_note(self, node: u16, members: Members) -> Self {
         let term = self.node(node).term;
         let name = format!("{members:?}");
         let mut run = self.append(node, term, &name);
@@ -58,8 +53,7 @@ impl Run {
     }
 
     /// Takes a snapshot of what the node has applied.
-    #[inline]
-    pub fn snapshot(self, node: u16) -> Self {
+    pub(crate) fn snapshot(self, node: u16) -> Self {
         let of = self.node(node);
         let index = of.applied;
         let state = of.state;
@@ -70,27 +64,23 @@ impl Run {
         self.takes(node, SnapshotFacts { index, term, log, state, members, joint_entry: None })
     }
 
-    #[inline]
-    pub fn takes(self, node: u16, facts: SnapshotFacts) -> Self {
+    pub(crate) fn takes(self, node: u16, facts: SnapshotFacts) -> Self {
         self.note(node, Note::Snapshot(Box::new(facts)))
     }
 
     /// Applies all committed entries and covers them by a durable snapshot.
-    #[inline]
-    pub fn cover(self, node: u16) -> Self {
+    pub(crate) fn cover(self, node: u16) -> Self {
         let count = self.node(node).commit - self.node(node).applied;
         (0..count).fold(self, |run, _| run.apply(node)).snapshot(node).save_snapshot(node).settle(node)
     }
 
     /// Returns the snapshot in a node's memory.
-    #[inline]
-    pub fn facts(&self, node: u16) -> SnapshotFacts {
+    pub(crate) fn facts(&self, node: u16) -> SnapshotFacts {
         self.node(node).snapshot.as_deref().unwrap().clone()
     }
 
     /// Issues a write of the snapshot in memory.
-    #[inline]
-    pub fn save_snapshot(self, node: u16) -> Self {
+    pub(crate) fn save_snapshot(self, node: u16) -> Self {
         let index = self.facts(node).index;
         let run = self.persist(node, None, None);
         let write = WriteId(run.writes_issued);
@@ -98,42 +88,36 @@ impl Run {
     }
 
     /// Installs a snapshot, in memory only.
-    #[inline]
-    pub fn installs(self, node: u16, facts: SnapshotFacts) -> Self {
+    pub(crate) fn installs(self, node: u16, facts: SnapshotFacts) -> Self {
         self.note(node, Note::Installed(Box::new(facts)))
     }
 
     /// Installs a snapshot in memory, and issues its write.
-    #[inline]
-    pub fn install(self, node: u16, facts: SnapshotFacts) -> Self {
+    pub(crate) fn install(self, node: u16, facts: SnapshotFacts) -> Self {
         self.installs(node, facts).tell_members(node).save_snapshot(node)
     }
 
     /// Drops the beginning of the log, in memory only.
-    #[inline]
-    pub fn compacts(self, node: u16, base: u64) -> Self {
+    pub(crate) fn compacts(self, node: u16, base: u64) -> Self {
         self.note(node, Note::Compacted { base })
     }
 
     /// Issues a write that drops the beginning of the log on the disk.
-    #[inline]
-    pub fn save_compaction(self, node: u16, base: u64) -> Self {
+    pub(crate) fn save_compaction(self, node: u16, base: u64) -> Self {
         let run = self.persist(node, None, None);
         let write = WriteId(run.writes_issued);
         run.note(node, Note::PersistCompacted { write, base })
     }
 
     /// Drops the beginning of the log in memory and on disk, and completes all pending writes.
-    #[inline]
-    pub fn compact(self, node: u16, base: u64) -> Self {
+    pub(crate) fn compact(self, node: u16, base: u64) -> Self {
         self.compacts(node, base).save_compaction(node, base).settle(node)
     }
 }
 
 /// Returns a run of three nodes. 0, which leads term 2, and 1 have committed and applied two entries, covered
 /// them by snapshots, and compacted them up to `upto`. 2 has nothing.
-#[inline]
-pub fn compacted(upto: u64) -> Run {
+pub(crate) fn compacted(upto: u64) -> Run {
     let run = run(3).boot_all().elect(0, 2, &[1]).lead(0, "a").lead(0, "b").replicate(0, 1, 2);
     let run = run.commit(0, 2).receive(0, 1, 2).commit(1, 2);
     [0, 1].into_iter().fold(run, |run, node| run.cover(node).compact(node, upto)).holds()

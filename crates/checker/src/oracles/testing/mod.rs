@@ -2,16 +2,11 @@
 //!
 //! A run tracks the state of its nodes, so a test names only what matters to it. It does not stop a test from
 //! breaking the rules of Raft.
-//!
-//! Every function is `#[inline]`, so that only the test programs that call it compile it.
-#![expect(clippy::unwrap_used, reason = "helpers of tests, where a panic is a failure")]
 
 mod checks;
 mod cover;
 
-#[doc(hidden)]
-pub use crate::compat::testing::story;
-pub use cover::compacted;
+pub(crate) use cover::compacted;
 
 use super::Judge;
 use crate::cluster_state::{ClusterState, NodeState};
@@ -21,13 +16,13 @@ use sim_core::{MessageId, PanicReport, ProcessId, Stamp, VirtualTime, WriteId};
 use std::collections::VecDeque;
 
 /// The properties that have an oracle.
-pub const SAFETY: [Property; Judge::SAFETY.len()] = Judge::SAFETY;
+pub(crate) const SAFETY: [Property; Judge::SAFETY.len()] = Judge::SAFETY;
 
 /// A run in the making, with one record per millisecond.
 #[derive(Clone, Debug)]
-pub struct Run {
-    pub history: Vec<(Stamp, Record)>,
-    pub mirror: ClusterState,
+pub(crate) struct Run {
+    pub(crate) history: Vec<(Stamp, Record)>,
+    pub(crate) mirror: ClusterState,
     writes_issued: u64,
     /// The initial configuration, if the cluster reports configurations.
     initial: Option<Members>,
@@ -38,8 +33,7 @@ pub struct Run {
 }
 
 /// Creates a run of `nodes` nodes that have not started.
-#[inline]
-pub fn run(nodes: u16) -> Run {
+pub(crate) fn run(nodes: u16) -> Run {
     Run {
         history: Vec::new(),
         mirror: ClusterState::new(nodes),
@@ -51,64 +45,53 @@ pub fn run(nodes: u16) -> Run {
 }
 
 /// Returns the hash of a command, made from its name.
-#[inline]
-pub fn command(name: &str) -> Hash64 {
+pub(crate) fn command(name: &str) -> Hash64 {
     Hash64::of_command(name.as_bytes())
 }
 
 /// Returns how a violation describes the entry with this term and command.
-#[cfg(test)]
 pub(crate) fn entry(term: u64, name: &str) -> String {
     format!("an entry of term {term} with hash {}", command(name))
 }
 
 /// Returns a configuration of these voters.
-#[inline]
-pub fn voters(ids: &[u16]) -> Members {
+pub(crate) fn voters(ids: &[u16]) -> Members {
     Members { voters: ids.iter().copied().map(ProcessId).collect(), ..Members::default() }
 }
 
 /// Returns a joint configuration that replaces the voters `outgoing` by `ids`.
-#[inline]
-pub fn joint(ids: &[u16], outgoing: &[u16]) -> Members {
+pub(crate) fn joint(ids: &[u16], outgoing: &[u16]) -> Members {
     Members { outgoing: voters(outgoing).voters, ..voters(ids) }
 }
 
 /// Messages in the short form that tests use.
-#[inline]
-pub const fn request_vote(term: u64, last_index: u64, last_term: u64) -> MessageFacts {
+pub(crate) const fn request_vote(term: u64, last_index: u64, last_term: u64) -> MessageFacts {
     MessageFacts::RequestVote { term, last_index, last_term, transfer: false }
 }
 
-#[inline]
-pub const fn grant(term: u64) -> MessageFacts {
+pub(crate) const fn grant(term: u64) -> MessageFacts {
     MessageFacts::RequestVoteResponse { term, granted: true }
 }
 
-#[inline]
-pub const fn heartbeat(term: u64, commit: u64) -> MessageFacts {
+pub(crate) const fn heartbeat(term: u64, commit: u64) -> MessageFacts {
     MessageFacts::AppendEntries { term, prev_index: 0, prev_term: 0, entries: 0, commit }
 }
 
-#[inline]
-pub const fn accepted(term: u64, match_index: u64) -> MessageFacts {
+pub(crate) const fn accepted(term: u64, match_index: u64) -> MessageFacts {
     MessageFacts::AppendEntriesAccepted { term, match_index }
 }
 
 /// Single records.
 impl Run {
-    #[inline]
-    pub fn nodes(&self) -> u16 {
+    pub(crate) fn nodes(&self) -> u16 {
         u16::try_from(self.mirror.nodes.len()).unwrap()
     }
 
-    #[inline]
-    pub fn node(&self, node: u16) -> &NodeState {
+    pub(crate) fn node(&self, node: u16) -> &NodeState {
         &self.mirror.nodes[usize::from(node)]
     }
 
-    #[inline]
-    pub fn record(mut self, record: Record) -> Self {
+    pub(crate) fn record(mut self, record: Record) -> Self {
         let number = self.history.len() as u64 + 1;
         let stamp = Stamp { number, at: VirtualTime::from_nanos(number * 1_000_000) };
         self.mirror.apply(stamp, &record);
@@ -116,13 +99,11 @@ impl Run {
         self
     }
 
-    #[inline]
-    pub fn note(self, node: u16, note: Note) -> Self {
+    pub(crate) fn note(self, node: u16, note: Note) -> Self {
         self.record(Record::Noted { process: ProcessId(node), note })
     }
 
-    #[inline]
-    pub fn send(self, from: u16, to: u16, facts: MessageFacts) -> Self {
+    pub(crate) fn send(self, from: u16, to: u16, facts: MessageFacts) -> Self {
         let kind = facts.kind();
         let from = ProcessId(from);
         let to = ProcessId(to);
@@ -130,27 +111,23 @@ impl Run {
         self.record(Record::Sent { id, facts, bytes: 100 })
     }
 
-    #[inline]
-    pub fn boot_all(self) -> Self {
+    pub(crate) fn boot_all(self) -> Self {
         (0..self.nodes()).fold(self, Self::boot)
     }
 
     /// Starts a node with the state on its disk.
-    #[inline]
-    pub fn boot(self, node: u16) -> Self {
+    pub(crate) fn boot(self, node: u16) -> Self {
         self.boot_keeping(node, 0)
     }
 
     /// Starts a node whose disk kept the oldest `kept` pending writes.
-    #[inline]
-    pub fn boot_keeping(self, node: u16, kept: usize) -> Self {
+    pub(crate) fn boot_keeping(self, node: u16, kept: usize) -> Self {
         let life = self.node(node).life + 1;
         self.record(Record::Booted { process: ProcessId(node), life }).find_keeping(node, kept)
     }
 
     /// Does the same, but the node must repair what it found by a write, which is pending.
-    #[inline]
-    pub fn boot_mending(mut self, node: u16, kept: usize) -> Self {
+    pub(crate) fn boot_mending(mut self, node: u16, kept: usize) -> Self {
         let life = self.node(node).life + 1;
         self.writes_issued += 1;
         let write = WriteId(self.writes_issued);
@@ -160,7 +137,6 @@ impl Run {
             .find_keeping(node, kept)
     }
 
-    #[inline]
     fn find_keeping(self, node: u16, kept: usize) -> Self {
         let disk = self.node(node).disk_after(kept);
         let last = disk.log.last_index();
@@ -171,16 +147,14 @@ impl Run {
         run.find(node, disk.term, disk.vote, last, hash, snapshot).tell_members(node)
     }
 
-    #[inline]
-    pub fn boot_with(self, node: u16, last_index: u64, last_hash: Hash64) -> Self {
+    pub(crate) fn boot_with(self, node: u16, last_index: u64, last_hash: Hash64) -> Self {
         let disk = self.node(node).durable.clone();
         let snapshot = disk.snapshot.as_deref().cloned();
         self.boot_finding(node, disk.term, disk.vote, last_index, last_hash, snapshot)
     }
 
     /// Starts a node that reports this state.
-    #[inline]
-    pub fn boot_finding(
+    pub(crate) fn boot_finding(
         self,
         node: u16,
         term: u64,
@@ -194,7 +168,6 @@ impl Run {
         run.find(node, term, vote, last_index, last_hash, snapshot)
     }
 
-    #[inline]
     fn find(
         self,
         node: u16,
@@ -209,13 +182,11 @@ impl Run {
     }
 
     /// Completes all pending writes of a node.
-    #[inline]
-    pub fn settle(self, node: u16) -> Self {
+    pub(crate) fn settle(self, node: u16) -> Self {
         (0..self.pending(node)).fold(self, |run, _| run.durable(node))
     }
 
-    #[inline]
-    pub fn crash(mut self, node: u16) -> Self {
+    pub(crate) fn crash(mut self, node: u16) -> Self {
         let lost = std::mem::take(&mut self.writes[usize::from(node)]);
         let writes_lost = u32::try_from(lost.len()).unwrap();
         self.record(Record::Crashed {
@@ -226,13 +197,11 @@ impl Run {
         })
     }
 
-    #[inline]
-    pub fn restart(self, node: u16) -> Self {
+    pub(crate) fn restart(self, node: u16) -> Self {
         self.crash(node).boot(node)
     }
 
-    #[inline]
-    pub fn panic(mut self, node: u16) -> Self {
+    pub(crate) fn panic(mut self, node: u16) -> Self {
         self.writes[usize::from(node)].clear();
         let report = PanicReport {
             message: "no progress for 3".to_string(),
@@ -242,40 +211,33 @@ impl Run {
         self.record(Record::Panicked { process: ProcessId(node), report: Box::new(report), synced_lost: 0 })
     }
 
-    #[inline]
-    pub fn term(self, node: u16, term: u64) -> Self {
+    pub(crate) fn term(self, node: u16, term: u64) -> Self {
         self.note(node, Note::Term { term })
     }
 
-    #[inline]
-    pub fn role(self, node: u16, role: Role, term: u64) -> Self {
+    pub(crate) fn role(self, node: u16, role: Role, term: u64) -> Self {
         self.note(node, Note::Role { role, term })
     }
 
-    #[inline]
-    pub fn vote(self, node: u16, term: u64, candidate: u16) -> Self {
+    pub(crate) fn vote(self, node: u16, term: u64, candidate: u16) -> Self {
         self.note(node, Note::Vote { term, candidate: ProcessId(candidate) })
     }
 
-    #[inline]
-    pub fn append_at(self, node: u16, index: u64, term: u64, name: &str) -> Self {
+    pub(crate) fn append_at(self, node: u16, index: u64, term: u64, name: &str) -> Self {
         self.note(node, Note::Append { index, term, command: command(name) })
     }
 
     /// Appends an entry after the last one.
-    #[inline]
-    pub fn append(self, node: u16, term: u64, name: &str) -> Self {
+    pub(crate) fn append(self, node: u16, term: u64, name: &str) -> Self {
         let index = self.node(node).log.last_index() + 1;
         self.append_at(node, index, term, name)
     }
 
-    #[inline]
-    pub fn truncate(self, node: u16, from: u64) -> Self {
+    pub(crate) fn truncate(self, node: u16, from: u64) -> Self {
         self.note(node, Note::Truncate { from })
     }
 
-    #[inline]
-    pub fn persist(
+    pub(crate) fn persist(
         mut self,
         node: u16,
         hard: Option<(u64, Option<ProcessId>)>,
@@ -288,28 +250,24 @@ impl Run {
     }
 
     /// Issues a write of the term and vote in memory.
-    #[inline]
-    pub fn persist_hard(self, node: u16) -> Self {
+    pub(crate) fn persist_hard(self, node: u16) -> Self {
         let hard = (self.node(node).term, self.node(node).vote);
         self.persist(node, Some(hard), None)
     }
 
     /// Issues a write of the log in memory from `first` on.
-    #[inline]
-    pub fn persist_log(self, node: u16, first: u64) -> Self {
+    pub(crate) fn persist_log(self, node: u16, first: u64) -> Self {
         let count = (self.node(node).log.last_index() + 1).saturating_sub(first);
         self.persist(node, None, Some((first, count)))
     }
 
     /// Returns the number of pending writes of a node.
-    #[inline]
-    pub fn pending(&self, node: u16) -> usize {
+    pub(crate) fn pending(&self, node: u16) -> usize {
         self.writes[usize::from(node)].len()
     }
 
     /// Completes the oldest pending write of a node, if there is one.
-    #[inline]
-    pub fn durable(mut self, node: u16) -> Self {
+    pub(crate) fn durable(mut self, node: u16) -> Self {
         match self.writes[usize::from(node)].pop_front() {
             Some(write) => self.record(Record::WriteDurable { process: ProcessId(node), write }),
             None => self,
@@ -317,27 +275,23 @@ impl Run {
     }
 
     /// Makes the oldest pending write of a node fail.
-    #[inline]
-    pub fn write_fails(mut self, node: u16) -> Self {
+    pub(crate) fn write_fails(mut self, node: u16) -> Self {
         let write = self.writes[usize::from(node)].pop_front().unwrap();
         let error = sim_core::DiskError::Device;
         self.record(Record::WriteFailed { process: ProcessId(node), write, error })
     }
 
     /// Completes the youngest pending write of a node, before all the others.
-    #[inline]
-    pub fn durable_youngest(mut self, node: u16) -> Self {
+    pub(crate) fn durable_youngest(mut self, node: u16) -> Self {
         let write = self.writes[usize::from(node)].pop_back().unwrap();
         self.record(Record::WriteDurable { process: ProcessId(node), write })
     }
 
-    #[inline]
-    pub fn commit(self, node: u16, index: u64) -> Self {
+    pub(crate) fn commit(self, node: u16, index: u64) -> Self {
         self.note(node, Note::Commit { index })
     }
 
-    #[inline]
-    pub fn apply_with(self, node: u16, index: u64, term: u64, name: &str, state: u64) -> Self {
+    pub(crate) fn apply_with(self, node: u16, index: u64, term: u64, name: &str, state: u64) -> Self {
         self.note(
             node,
             Note::Apply {
@@ -351,17 +305,15 @@ impl Run {
     }
 
     /// Applies the next entry of the node's log. The state after it is the hash of the log.
-    #[inline]
-    pub fn apply(self, node: u16) -> Self {
+    pub(crate) fn apply(self, node: u16) -> Self {
         self.apply_doing(node, [Effect::Carried])
     }
 
     /// Applies the next entries of the node's log, with these effects.
-    pub fn apply_doing<const N: usize>(self, node: u16, effects: [Effect; N]) -> Self {
+    pub(crate) fn apply_doing<const N: usize>(self, node: u16, effects: [Effect; N]) -> Self {
         effects.into_iter().fold(self, |run, effect| run.apply_next(node, effect))
     }
 
-    #[inline]
     fn apply_next(self, node: u16, effect: Effect) -> Self {
         let index = self.node(node).applied + 1;
         let cell = *self.node(node).log.get(index).unwrap();
@@ -375,8 +327,7 @@ impl Run {
 /// Steps of Raft that consist of several records.
 impl Run {
     /// Makes a node ask all others for their votes.
-    #[inline]
-    pub fn candidate(self, node: u16, term: u64) -> Self {
+    pub(crate) fn candidate(self, node: u16, term: u64) -> Self {
         let run = self.candidacy(node, term).vote(node, term, node).persist_hard(node).durable(node);
         let log = &run.node(node).log;
         let facts = request_vote(term, log.last_index(), log.last_term());
@@ -384,14 +335,12 @@ impl Run {
     }
 
     /// Makes a node a candidate, without sending anything.
-    #[inline]
-    pub fn candidacy(self, node: u16, term: u64) -> Self {
+    pub(crate) fn candidacy(self, node: u16, term: u64) -> Self {
         self.term(node, term).role(node, Role::Candidate, term)
     }
 
     /// Makes a voter enter the term if necessary, and send its vote.
-    #[inline]
-    pub fn votes(self, voter: u16, term: u64, candidate: u16) -> Self {
+    pub(crate) fn votes(self, voter: u16, term: u64, candidate: u16) -> Self {
         self.decides(voter, term, candidate).persist_hard(voter).durable(voter).send(
             voter,
             candidate,
@@ -400,28 +349,24 @@ impl Run {
     }
 
     /// Makes a voter decide in memory, without writing or sending anything.
-    #[inline]
-    pub fn decides(self, voter: u16, term: u64, candidate: u16) -> Self {
+    pub(crate) fn decides(self, voter: u16, term: u64, candidate: u16) -> Self {
         let run = self.follows(voter, term);
         run.vote(voter, term, candidate)
     }
 
-    #[inline]
-    pub fn follows(self, node: u16, term: u64) -> Self {
+    pub(crate) fn follows(self, node: u16, term: u64) -> Self {
         let run = if self.node(node).term < term { self.term(node, term) } else { self };
         if run.node(node).role == Role::Follower { run } else { run.role(node, Role::Follower, term) }
     }
 
     /// Makes a node leader by the votes of `voters`.
-    #[inline]
-    pub fn elect(self, node: u16, term: u64, voters: &[u16]) -> Self {
+    pub(crate) fn elect(self, node: u16, term: u64, voters: &[u16]) -> Self {
         let run = self.candidate(node, term);
         voters.iter().fold(run, |run, voter| run.votes(*voter, term, node)).role(node, Role::Leader, term)
     }
 
     /// Makes a leader append an entry of its term, durably.
-    #[inline]
-    pub fn lead(self, node: u16, name: &str) -> Self {
+    pub(crate) fn lead(self, node: u16, name: &str) -> Self {
         let term = self.node(node).term;
         let run = self.append(node, term, name);
         let last = run.node(node).log.last_index();
@@ -429,8 +374,7 @@ impl Run {
     }
 
     /// Makes a follower copy the leader's log up to `upto`, durably, and confirm it.
-    #[inline]
-    pub fn replicate(self, leader: u16, follower: u16, upto: u64) -> Self {
+    pub(crate) fn replicate(self, leader: u16, follower: u16, upto: u64) -> Self {
         let run = self.receive(leader, follower, upto).durable(follower).durable(follower);
         let term = run.node(leader).term;
         let last = upto;
@@ -438,8 +382,7 @@ impl Run {
     }
 
     /// Does the same in memory, without sending a confirmation.
-    #[inline]
-    pub fn receive(self, leader: u16, follower: u16, upto: u64) -> Self {
+    pub(crate) fn receive(self, leader: u16, follower: u16, upto: u64) -> Self {
         let term = self.node(leader).term;
         let leaders = self.node(leader).log.clone();
         let commit = self.node(leader).commit;

@@ -384,25 +384,40 @@ impl Observer<MessageFacts, Note> for StatsCollector {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_checker::oracles::testing::story;
+    use sim_core::MessageId;
 
-    fn watch(records: &[(Stamp, Record)]) -> StatsCollector {
+    const STAMP: Stamp = Stamp { number: 1, at: VirtualTime::ZERO };
+
+    /// Returns a collector that has observed these notes, each of the node with that number.
+    fn watch(notes: &[(u16, Note)]) -> StatsCollector {
         let mut collector = StatsCollector::default();
-        for (stamp, record) in records.iter() {
-            collector.observe(*stamp, record);
+        for (node, note) in notes {
+            collector.observe(STAMP, &Record::Noted { process: ProcessId(*node), note: note.clone() });
         }
         collector
+    }
+
+    /// Returns the record of a message from node 0.
+    fn sent(to: ProcessId, facts: MessageFacts) -> Record {
+        let kind = facts.kind();
+        let id = MessageId { from: ProcessId(0), to, kind, copy: 0, ordinal: 0, epoch: facts.term() };
+        Record::Sent { id, facts, bytes: 100 }
     }
 
     #[test]
     fn a_configuration_change_counts_once_when_first_committed_and_not_if_truncated() {
         let members = |index| Note::Members { index, members: Box::new(Members::voters(2)) };
-        let run = story(3).boot_all().elect(0, 1, &[1]).lead(0, "a").lead(0, "b").lead(0, "c");
-        let run = run.note(0, members(0)).note(0, members(2)).note(1, members(2)).commit(0, 1);
-        assert_eq!(watch(&run.history).stats.changes, 0);
-        let truncated = run.clone().note(0, members(0)).commit(0, 3);
-        assert_eq!(watch(&truncated.history).stats.changes, 0);
-        let collector = watch(&run.commit(0, 2).commit(1, 3).history);
+        let commit = |index| Note::Commit { index };
+        let leads = Note::Role { role: Role::Leader, term: 1 };
+        let mut notes = vec![(0, leads), (0, members(0)), (0, members(2)), (1, members(2)), (0, commit(1))];
+        assert_eq!(watch(&notes).stats.changes, 0);
+
+        let mut truncated = notes.clone();
+        truncated.extend([(0, members(0)), (0, commit(3))]);
+        assert_eq!(watch(&truncated).stats.changes, 0);
+
+        notes.extend([(0, commit(2)), (1, commit(3))]);
+        let collector = watch(&notes);
         assert_eq!(collector.stats.changes, 1);
         assert_eq!(collector.stats.elections, 1);
     }
@@ -427,13 +442,12 @@ mod tests {
             MessageFacts::AppendEntries { term: 1, prev_index: 0, prev_term: 0, entries: 0, commit: 0 };
         let entry =
             MessageFacts::AppendEntries { term: 1, prev_index: 0, prev_term: 0, entries: 1, commit: 0 };
-        let run = story(3).send(0, 1, beat).send(0, 1, entry).send(0, 2, entry);
         let mut collector = StatsCollector::default();
         assert!(!collector.interest().has(RecordKind::Sent));
         collector.listen(vec![ProcessId(0), ProcessId(1)]);
         assert!(collector.interest().has(RecordKind::Sent));
-        for (stamp, record) in run.history.iter() {
-            collector.observe(*stamp, record);
+        for (to, facts) in [(1, beat), (1, entry), (2, entry)] {
+            collector.observe(STAMP, &sent(ProcessId(to), facts));
         }
         assert_eq!(collector.heard(), 1);
         assert!(!collector.interest().has(RecordKind::Sent));

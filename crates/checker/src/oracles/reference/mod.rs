@@ -2,8 +2,8 @@
 //!
 //! Each property is written down as the Raft paper states it: over whole logs and the whole past, in plain
 //! collections. The oracles and this module share only the records, and the rule that nothing below the floor
-//! is checked. So a mistake goes unnoticed only if it is made twice. The cost is quadratic or worse: use it
-//! in tests, and for a second opinion on a violation.
+//! is checked. So a mistake goes unnoticed only if it is made twice. The cost is quadratic or worse, so
+//! only tests use it.
 
 mod log;
 mod membership;
@@ -21,11 +21,8 @@ use world::{Node, World};
 ///
 /// Properties that are not safety properties ([`Property::Convergence`], [`Property::Expectation`]) are never
 /// violated here. Neither is [`Property::Linearizability`], which is about whole histories: the tests of
-/// the checker's `linear` have its slow version.
-#[must_use]
-// No program of ours calls it. An inline function is compiled only for a crate that does.
-#[inline]
-pub fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16) -> Option<u64> {
+/// `linear` have its slow version.
+pub(super) fn first_breach(property: Property, history: &[(Stamp, Record)], nodes: u16) -> Option<u64> {
     let mut world = World::new(nodes);
     let mut past = Past::default();
     for (stamp, record) in history {
