@@ -2,7 +2,7 @@
 
 pub use seaworthy_cli::{
     CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ServerError, ServerTable,
-    Template, limits,
+    Template,
 };
 
 use seaworthy_cli::{Bundle, Edition, Files, run};

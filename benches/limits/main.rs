@@ -13,6 +13,9 @@
 #[cfg(unix)]
 mod inputs;
 #[cfg(unix)]
+#[path = "../../tests/it/manual/limits.rs"]
+mod limits;
+#[cfg(unix)]
 mod measure;
 #[cfg(unix)]
 mod page;

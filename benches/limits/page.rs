@@ -1,8 +1,9 @@
 //! The rows of the two sections, and their text.
 
 use crate::inputs::Inputs;
+use crate::limits::rows;
 use crate::measure::{self, Cost, ONE};
-use seaworthy::cli::limits::{grouped, rows};
+use seaworthy_failure::words::grouped;
 use std::io;
 use std::process::ExitCode;
 

@@ -252,7 +252,7 @@ fn every_command_in_the_documentation_is_valid() {
 #[test]
 fn the_table_of_limits_is_current() {
     let page = read("docs/performance.md");
-    for (command, limit) in seaworthy::cli::limits::rows() {
+    for (command, limit) in crate::manual::limits::rows() {
         assert!(
             page.contains(&format!("| {command} | {limit} |")),
             "`cargo bench --bench limits` writes: {limit}"

@@ -56,6 +56,7 @@ mod junit;
 mod linear;
 mod liveness_check;
 mod liveness_failures;
+mod manual;
 mod marks;
 mod merging;
 mod misnamed;

@@ -148,9 +148,8 @@ fn no_code_asks_whether_a_node_is_a_program() {
 }
 
 /// The modules of `crates/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 15] = [
+const CLI_LAYERS: [&str; 14] = [
     "commands",
-    "limits",
     "reports",
     "conclusion",
     "failures",

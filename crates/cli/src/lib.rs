@@ -13,7 +13,6 @@
 //! | module | job |
 //! |---|---|
 //! | `commands` | one module for each command |
-//! | [`limits`] | the limits of the commands, for the manual |
 //! | `reports` | formats a conclusion or a run for the terminal, as JSON, JUnit or HTML, or as annotations |
 //! | `conclusion` | decides the verdict, the exit code and the warnings of a command |
 //! | `failures` | replays, saves and shrinks failures, and searches for their impact |
@@ -50,7 +49,6 @@ mod edition;
 mod exit;
 mod failures;
 mod input;
-pub mod limits;
 mod node_check;
 mod nodes;
 mod reports;
@@ -61,6 +59,7 @@ pub use code_coverage::{CodeBlock, CodeCoverage};
 pub use edition::{Counting, Edition, Go, GoNode, Lab, Loaders, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
+pub use input::trace::LINE_MAX as TRACE_LINE_MAX;
 pub use seaworthy_server::{ServerError, ServerTable, Template};
 
 use args::{Cli, help};

@@ -34,7 +34,6 @@
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `unused/` | finds the keys that have no effect |
-//! | `reference/` | writes the reference page |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
 
@@ -57,7 +56,6 @@ mod path;
 mod program;
 mod raft;
 mod read;
-mod reference;
 mod resolved;
 mod schema;
 mod seed;
@@ -93,10 +91,10 @@ pub use read::SIZE_MAX;
 pub use read::{
     DocumentError, ExtraCheck, Spelling, document, index_of_step, line_of_step, parse_document, without_mark,
 };
-pub use reference::{LibraryFile, reference};
 pub use resolved::resolved;
-pub use schema::schema;
+pub use schema::{ALSO_KEYWORD, documented_schema, schema};
 pub use seaworthy_text::diagnostics::{FileError as ScenarioError, Problem};
+pub use steps::STEP_GROUPS;
 #[doc(hidden)]
 pub use steps::checker::Finding;
 pub use steps::checker::SPAN_MAX;
@@ -138,3 +136,4 @@ pub use test_code::{AttachedTest, Attachments, SimplerCalls};
 pub use texts::Texts;
 #[doc(hidden)]
 pub use unused::{RaftKey, changed_fields};
+pub use write::{FIELD_ORDER, one_line};

@@ -6,7 +6,7 @@ use schemars::transform::{RecursiveTransform, Transform};
 use serde_json::{Map, Value, json};
 
 /// A keyword of a field in [`documented_schema`]: its other name.
-pub(crate) const ALSO: &str = "also";
+pub const ALSO_KEYWORD: &str = "also";
 
 /// A keyword of a field there: the definition whose variants may take its place (`inline.rs`).
 const INLINE: &str = "inline";
@@ -22,7 +22,8 @@ pub fn schema() -> Value {
 }
 
 /// Returns the schema with one name for each field, from which the reference is written.
-pub(crate) fn documented_schema() -> Value {
+#[must_use]
+pub fn documented_schema() -> Value {
     let mut schema = schemars::schema_for!(Scenario);
     RecursiveTransform(limit).transform(&mut schema);
     RecursiveTransform(join_lines).transform(&mut schema);
@@ -35,7 +36,7 @@ fn add_other_names(object: &mut Schema, definitions: &Value) {
     let mut others: Vec<(String, Map<String, Value>)> = Vec::new();
     for (name, field) in fields.iter_mut() {
         let Value::Object(field) = field else { continue };
-        if let Some(Value::String(other)) = field.remove(ALSO) {
+        if let Some(Value::String(other)) = field.remove(ALSO_KEYWORD) {
             others.push((name.clone(), Map::from_iter([(other, field.clone().into())])));
         } else if let Some(Value::String(definition)) = field.remove(INLINE) {
             others.push((name.clone(), variants(&definitions[definition])));

@@ -8,7 +8,7 @@ use serde_json::{Map, Value};
 use std::io;
 
 /// The fields of a file, in the best order for reading.
-pub(super) const ORDER: [&str; 32] = [
+pub const FIELD_ORDER: [&str; 32] = [
     "name",
     "shows",
     "nodes",
@@ -56,9 +56,10 @@ impl Scenario {
         keep_unusual(&mut fields, "network", &NetworkOptions::default());
         keep_unusual(&mut fields, "storage", &StorageOptions::default());
 
-        let rest: Vec<String> = fields.keys().filter(|key| !ORDER.contains(&key.as_str())).cloned().collect();
+        let rest: Vec<String> =
+            fields.keys().filter(|key| !FIELD_ORDER.contains(&key.as_str())).cloned().collect();
         let mut lines = Vec::new();
-        for key in rest.iter().map(String::as_str).chain(ORDER) {
+        for key in rest.iter().map(String::as_str).chain(FIELD_ORDER) {
             let Some(value) = fields.get(key) else { continue };
             let written = match value {
                 Value::Array(steps) if key == "steps" && !steps.is_empty() => {
@@ -94,7 +95,7 @@ fn keep_unusual(fields: &mut Map<String, Value>, key: &str, usual: &impl Seriali
 }
 
 /// Returns a value on one line, with a space after each comma and colon.
-pub(super) fn one_line(value: &impl Serialize) -> String {
+pub fn one_line(value: &impl Serialize) -> String {
     let mut bytes = Vec::new();
     let mut serializer = Serializer::with_formatter(&mut bytes, SpacedFormatter);
     value.serialize(&mut serializer).expect("a value can be written");

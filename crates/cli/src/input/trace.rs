@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 /// The number of bytes that a thread parses at a time.
 const PART: usize = 1 << 19;
 
-/// The longest line in bytes. The first line holds a scenario.
-pub(crate) const LINE_MAX: usize = 64 << 20;
+/// The longest line of a trace in bytes. The first line holds a scenario.
+pub const LINE_MAX: usize = 64 << 20;
 
 /// The last line of a complete trace.
 #[derive(Deserialize)]

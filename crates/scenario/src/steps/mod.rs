@@ -117,7 +117,7 @@ macro_rules! steps {
         const VERBS: &[&str] = &[$($($verb),+),+];
 
         /// The verbs, in the groups of the reference.
-        pub(crate) const GROUPS: &[(&str, &[&str])] = &[$(($group, &[$($verb),+])),+];
+        pub const STEP_GROUPS: &[(&str, &[&str])] = &[$(($group, &[$($verb),+])),+];
 
         impl Step {
             /// Returns its verb in scenario files.

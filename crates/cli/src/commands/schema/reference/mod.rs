@@ -8,13 +8,9 @@ mod groups;
 mod tests;
 mod words;
 
-use crate::schema::documented_schema;
-use crate::shortest::shortest;
-use crate::steps::GROUPS;
-use crate::write::one_line;
-use crate::{Predicate, Scenario, Step};
 use examples::Examples;
 use groups::{Group, title};
+use seaworthy_scenario::{Predicate, STEP_GROUPS, Scenario, Step, documented_schema, one_line, shortest};
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
 use words::{
@@ -65,18 +61,17 @@ Everything that a file leaves out has a default, which the tables show.
 
 /// A file with examples.
 #[derive(Clone, Debug)]
-pub struct LibraryFile {
+pub(super) struct LibraryFile {
     /// The path in links to it.
-    pub path: String,
+    pub(super) path: String,
     /// Its text.
-    pub text: String,
+    pub(super) text: String,
     /// The scenario in it.
-    pub scenario: Scenario,
+    pub(super) scenario: Scenario,
 }
 
 /// Returns the reference. Without example files there are no examples.
-#[must_use]
-pub fn reference(library: &[LibraryFile]) -> String {
+pub(super) fn reference(library: &[LibraryFile]) -> String {
     let schema = documented_schema();
     let Some(definitions) = schema.get("$defs").and_then(Value::as_object) else {
         unreachable!("the types of a scenario have names");
@@ -139,7 +134,7 @@ impl<'a> Page<'a> {
             "Each step is an object with one key, its verb. Steps run in order; time passes only where a \
              step says so.",
         );
-        self.entries("Step", GROUPS, &sections);
+        self.entries("Step", STEP_GROUPS, &sections);
         self.text.push_str("\n## Predicates\n\n");
         self.paragraph(
             "A predicate is a condition that `until`, `assert`, `always` and `if` test. It is about the \
@@ -184,7 +179,7 @@ impl<'a> Page<'a> {
     fn contents(&mut self, settings: &[&str], values: &[&str]) {
         let links = |names: &[&str]| names.iter().map(|name| link(name)).collect::<Vec<_>>().join(", ");
         self.text.push_str(&format!("\n- [The file](#the-file): {}\n", links(settings)));
-        for (title, groups) in [("Steps", GROUPS), ("Predicates", groups::PREDICATES)] {
+        for (title, groups) in [("Steps", STEP_GROUPS), ("Predicates", groups::PREDICATES)] {
             self.text.push_str(&format!("- [{title}](#{})\n", title.to_lowercase()));
             for (heading, names) in groups {
                 let links = names.iter().map(|name| format!("[`{name}`](#{name})"));

@@ -1,10 +1,8 @@
 //! Examples of steps, predicates and options, taken from scenario files.
 
-use crate::reference::LibraryFile;
-use crate::reference::words::{alternatives, fields, properties, referred};
-use crate::shortest::shortest;
-use crate::write::one_line;
-use crate::{Predicate, Step};
+use super::LibraryFile;
+use super::words::{alternatives, fields, properties, referred};
+use seaworthy_scenario::{Predicate, Step, one_line, shortest};
 use serde::Serialize;
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;

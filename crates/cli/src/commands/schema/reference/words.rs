@@ -1,7 +1,7 @@
 //! Describes a schema in words: the kind of a value, and tables of its fields or forms.
 
-use crate::reference::groups::{rank, title};
-use crate::schema::ALSO;
+use super::groups::{rank, title};
+use seaworthy_scenario::ALSO_KEYWORD;
 use serde_json::{Map, Value};
 use sim_core::text::{DURATION, PERCENTAGE};
 
@@ -155,7 +155,8 @@ pub(super) fn fields_table(schema: &Value, given: Option<ExampleFinder<'_>>) -> 
         let must = if is_required(schema, name) { ", required" } else { "" };
         let example = given.map(|given| format!(" `{}` |", cell(&given(name, field).unwrap_or_default())));
         let example = example.unwrap_or_default();
-        let also = field.get(ALSO).and_then(Value::as_str).map(|other| format!(" Also written `{other}`."));
+        let also =
+            field.get(ALSO_KEYWORD).and_then(Value::as_str).map(|other| format!(" Also written `{other}`."));
         let meaning = description(field) + &also.unwrap_or_default();
         format!("| `{name}` | {}{must} |{example} {} |\n", kind(field), cell(&meaning))
     };

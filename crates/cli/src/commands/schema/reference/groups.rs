@@ -1,7 +1,6 @@
 //! What the reference needs beyond the schema: the order of predicates and fields, and their titles.
 
-use crate::steps::GROUPS;
-use crate::write::ORDER;
+use seaworthy_scenario::{FIELD_ORDER, STEP_GROUPS};
 
 /// A heading, and the names below it.
 pub(super) type Group = (&'static str, &'static [&'static str]);
@@ -37,7 +36,7 @@ pub(super) const PREDICATES: &[Group] = &[
 
 /// Returns the groups of the definition `Step` or `Predicate`.
 pub(super) fn of(kind: &str) -> &'static [Group] {
-    if kind == "Step" { GROUPS } else { PREDICATES }
+    if kind == "Step" { STEP_GROUPS } else { PREDICATES }
 }
 
 /// Fields in the best order for reading, whatever they belong to. Others come last.
@@ -131,7 +130,7 @@ const FIELDS: &[&str] = &[
 
 /// Returns the rank of a field in the order.
 pub(super) fn rank(field: &str) -> usize {
-    FIELDS.iter().chain(&ORDER).position(|name| *name == field).unwrap_or(usize::MAX)
+    FIELDS.iter().chain(&FIELD_ORDER).position(|name| *name == field).unwrap_or(usize::MAX)
 }
 
 /// Returns the title of a definition: its name in words, unless a step or a predicate has the same.

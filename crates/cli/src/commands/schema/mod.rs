@@ -1,10 +1,12 @@
 //! `seaworthy schema`: prints the scenario format.
 
+mod reference;
+
 use crate::args::{Schema, SchemaFormat};
 use crate::input::files::{find, parse, read_text};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_scenario::{self as scenario, LibraryFile};
+use reference::{LibraryFile, reference};
 
 pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure> {
     if args.format == SchemaFormat::Json && args.examples.is_some() {
@@ -24,9 +26,9 @@ pub(crate) fn schema(args: &Schema, output: &mut Output) -> Result<Exit, Failure
 
     match args.format {
         SchemaFormat::Json => {
-            output.json(&serde_json::to_string_pretty(&scenario::schema()).unwrap_or_default())?;
+            output.json(&serde_json::to_string_pretty(&seaworthy_scenario::schema()).unwrap_or_default())?;
         }
-        SchemaFormat::Markdown => output.raw(scenario::reference(&library).as_bytes())?,
+        SchemaFormat::Markdown => output.raw(reference(&library).as_bytes())?,
     }
     Ok(Exit::Clean)
 }

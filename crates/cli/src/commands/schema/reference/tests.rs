@@ -19,7 +19,7 @@ fn every_step_and_every_predicate_has_its_place() {
     for kind in ["Step", "Predicate"] {
         let mut placed: Vec<&str> = groups::of(kind).iter().flat_map(|(_, names)| *names).copied().collect();
         placed.sort_unstable();
-        assert_eq!(placed, names(kind), "crates/scenario/src/reference/groups.rs says where each stands");
+        assert_eq!(placed, names(kind), "groups.rs says where each stands");
     }
 }
 

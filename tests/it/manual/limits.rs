@@ -1,23 +1,20 @@
-//! The limits of each command, for the page docs/performance.md.
-
-pub use seaworthy_failure::words::grouped;
-
-use crate::input::trace;
+//! The limits of each command, for the page docs/performance.md. The benchmark `limits` prints them.
 
 use seaworthy_checker::external;
 use seaworthy_checker::linear;
+use seaworthy_cli::TRACE_LINE_MAX;
 use seaworthy_debug::RECORDS_MAX;
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX};
 use seaworthy_failure::report::page::KEPT_MAX;
 use seaworthy_failure::stored::CAPSULE_MAX;
+use seaworthy_failure::words::grouped;
 use seaworthy_kv::Workload;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{NODES_MAX, SIZE_MAX, STEPS_MAX};
 use sim_core::ProcessId;
 
 /// Returns the limits: the commands, and what they refuse more of.
-#[must_use]
-pub fn rows() -> Vec<(&'static str, String)> {
+pub(crate) fn rows() -> Vec<(&'static str, String)> {
     let number = |number: u64| grouped(number);
     let count = |count: usize| grouped(count as u64);
     vec![
@@ -46,7 +43,7 @@ pub fn rows() -> Vec<(&'static str, String)> {
         ),
         ("`debug`", format!("{} records at a time; `goto` loads others", count(RECORDS_MAX))),
         ("`replay`, `explain`, `shrink`", format!("a capsule of {}", bytes(CAPSULE_MAX))),
-        ("`show`, `diff`", format!("a line of {}; no limit on the trace", bytes(trace::LINE_MAX as u64))),
+        ("`show`, `diff`", format!("a line of {}; no limit on the trace", bytes(TRACE_LINE_MAX as u64))),
         (
             "`fuzz --results`, `merge`",
             format!(
