@@ -1,9 +1,6 @@
 //! Old names, kept for programs that use them. No other code of this package may use them.
 
-#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use crate::parallel as campaign;
-#[doc(hidden)]
-pub use crate::{campaign_results as ledger, fingerprint as chain, point_of_no_return as inevitable};
+pub use crate::{fingerprint as chain, point_of_no_return as inevitable};
 #[doc(hidden)]
 pub use seaworthy_checker::{cluster_state as mirror, external as foreign};

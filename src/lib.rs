@@ -62,19 +62,13 @@ pub use sim_core;
 pub use listed::{debug, execute, score, text, view};
 #[doc(hidden)]
 pub use seaworthy_checker::cluster_state;
-#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use seaworthy_failure::parallel;
-#[doc(hidden)]
-pub use seaworthy_failure::{campaign_results, fingerprint, harm, point_of_no_return, report, stored};
+pub use seaworthy_failure::{fingerprint, harm, point_of_no_return, report, stored};
 #[doc(hidden)]
 pub use seaworthy_runner::adapter;
 
-#[cfg(feature = "cli")]
 #[doc(hidden)]
-pub use compat::campaign;
-#[doc(hidden)]
-pub use compat::{chain, foreign, inevitable, ledger, mirror};
+pub use compat::{chain, foreign, inevitable, mirror};
 
 /// The example scenarios, as `build.rs` has listed them.
 static EXAMPLES: stored::Examples<'_> = include!(concat!(env!("OUT_DIR"), "/examples.rs"));

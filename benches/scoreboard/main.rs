@@ -56,10 +56,10 @@ mod scoreboard {
     use crate::search::{Field, Found, percentile, row, shown};
     use seaworthy::adapter::Mutation;
     use seaworthy::fuzz::{LIMITS, Strategy};
-    use seaworthy::parallel::{Flow, in_order};
     use seaworthy::scenario::{Scenario, Step};
     use seaworthy::shrink::{Shrunk, shrink};
     use seaworthy::violation::Property;
+    use seaworthy_campaign::parallel::{Flow, in_order};
     use std::collections::BTreeMap;
     use std::path::Path;
     use std::process::ExitCode;

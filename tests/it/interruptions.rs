@@ -132,7 +132,7 @@ fn killed_campaigns_can_be_resumed_to_the_same_report() {
     wait_for_more_than(before, &directory);
     send("KILL", &child);
     child.wait_with_output().expect("it ends");
-    let runs = seaworthy::campaign_results::CHUNK * lines(&directory) as u64 + 100;
+    let runs = seaworthy_campaign::results::CHUNK * lines(&directory) as u64 + 100;
     let mut rest = report(resumable(&directory, runs));
     // The results remember how many runs were planned.
     assert_eq!(rest["holes"].as_array_mut().map(|holes| core::mem::take(holes).len()), Some(1));

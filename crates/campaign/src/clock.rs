@@ -2,8 +2,8 @@
 
 #![expect(clippy::disallowed_types, reason = "a campaign may be bounded by wall time; no run ever sees it")]
 
+use crate::parallel::Unwanted;
 use core::time::Duration;
-use seaworthy_failure::parallel::Unwanted;
 use seaworthy_fuzz::run_seed;
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Outcome, Unavailable, Watcher, Watching};

@@ -6,8 +6,8 @@
 //! chunk. One that differs shows that the seed does not decide the run, so its result could not be stable.
 
 use crate::Accepted;
+use crate::results::FailedRun;
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
 use seaworthy_runner::Outcome;
 use std::collections::{BTreeMap, BTreeSet};

@@ -1,7 +1,7 @@
 //! Confirms a failed run of a search, and describes it for the results.
 
 use crate::evidence;
-use seaworthy_failure::campaign_results::{Evidence, FailedRun};
+use crate::results::{Evidence, FailedRun};
 use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;

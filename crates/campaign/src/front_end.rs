@@ -1,7 +1,7 @@
 //! What a campaign needs from the command line or from a Rust test, besides the options of its plan.
 
 use crate::NewFailure;
-use seaworthy_failure::parallel::Flow;
+use crate::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::{Limits, Outcome, Unavailable};

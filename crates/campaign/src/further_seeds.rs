@@ -4,10 +4,10 @@
 //! missed its bug. A line does not say which failure it had, so any failure counts.
 
 use crate::failure::confirmed_run;
+use crate::parallel::Flow;
 use crate::{NewFailure, OnFailure};
 use seaworthy_checker::violation::Violation;
 use seaworthy_failure::fingerprint::further_seeds;
-use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
@@ -68,7 +68,7 @@ impl FurtherSeeds<'_> {
         let seeds = further_seeds(self.scenario.seed.0);
         let mut tried = TriedSeeds::default();
         let run = |index| Some(self.run(seeds.start + index));
-        seaworthy_failure::parallel::in_order(seeds.end - seeds.start, threads, run, |_, run| {
+        crate::parallel::in_order(seeds.end - seeds.start, threads, run, |_, run| {
             let flow = self.add(&mut tried, run);
             on_progress(&tried);
             flow

@@ -1,8 +1,8 @@
 //! Searches for failures of Raft clusters with many runs, for the command line and for Rust tests.
 //!
 //! Owns which runs are made, when a search ends, and which failures are accepted. `seaworthy-fuzz` draws the
-//! scenarios, and `seaworthy-failure` shrinks a failure and defines the stored files. Must not know flags, a
-//! terminal or proptest. Only the feature `cli` starts threads or writes files.
+//! scenarios, and `seaworthy-failure` shrinks a failure and saves its capsule. Must not know flags, a
+//! terminal or proptest. Without the feature `cli`, a search starts no thread and writes no file.
 //!
 //! Programs use this crate through `seaworthy`. Its own items may change in any release.
 
@@ -10,6 +10,8 @@
 // |---|---|
 // | `plan.rs`, `front_end.rs` | the options of a campaign; what it needs from the command line or a test |
 // | `chunks/` | the loop of a campaign: random runs, trials, and what happens to a finished chunk |
+// | `results/` | the definition of a campaign, its results and their file |
+// | `parallel/` | runs work on several threads, and returns the results in order |
 // | `clock.rs`, `shard.rs` | when it ends; which chunks it runs |
 // | `trial_runner.rs` | makes the runs and trials from which the targeted search learns |
 // | `failure.rs`, `evidence/`, `examples.rs` | describe a failed run, and keep the shortest of each kind |
@@ -17,7 +19,7 @@
 // | `start.rs` | whether a node can start at all |
 // | `further_seeds.rs`, `regression.rs` | whether the failure of a replay line or a capsule is fixed |
 // | `idle_steps.rs` | whether a step of a written scenario does nothing with every seed |
-// | `command_line/` | threads, results files, ranges of seeds and baselines |
+// | `command_line/` | campaigns and nearby runs on threads, ranges of seeds and baselines |
 //
 // The front ends differ only in the options that they set, and in their `FrontEnd`:
 //
@@ -48,8 +50,10 @@ mod failure;
 mod front_end;
 mod further_seeds;
 mod idle_steps;
+pub mod parallel;
 mod plan;
 mod regression;
+pub mod results;
 mod shard;
 mod start;
 #[cfg(all(test, feature = "cli"))]
@@ -63,7 +67,7 @@ pub use clock::{Overtime, StopFlag, TimeLimit, Watch};
 #[cfg(feature = "cli")]
 pub use command_line::{
     FirstRuns, ReplayedFailure, RunsWithoutVerdict, SHOWN_MAX, SavedSummary, Sweep, Threaded, comparison,
-    scenario_of,
+    scenario_of, search_nearby_in_parallel,
 };
 pub use examples::Examples;
 pub use failure::{NewFailure, OnFailure, failed_run};

@@ -1,10 +1,10 @@
 //! The options of a campaign: which runs it makes, and when it has enough.
 
 use crate::clock::{StopFlag, TimeLimit};
+use crate::results::{Campaign, CampaignResults, FailedRun};
 use crate::shard::PendingChunks;
 use crate::{Accepted, Shard};
 use core::num::NonZeroU8;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun};
 use seaworthy_fuzz::trials::RUNS_PER_CHUNK;
 use seaworthy_fuzz::{Scope, run_seed};
 use seaworthy_node::{Abilities, Declaration};

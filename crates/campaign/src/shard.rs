@@ -1,6 +1,6 @@
 //! The chunks that a shard of a campaign still has to run.
 
-use seaworthy_failure::campaign_results::{CHUNKS_MAX, CampaignResults};
+use crate::results::{CHUNKS_MAX, CampaignResults};
 
 /// A part of a campaign: every chunk whose number modulo `count` is `index`.
 #[derive(Clone, Copy, Debug)]

@@ -1,6 +1,6 @@
 //! Finds out whether a node can start at all. If it cannot, a search would only repeat one error.
 
-use seaworthy_failure::campaign_results::Campaign;
+use crate::results::Campaign;
 use seaworthy_node::Declaration;
 use seaworthy_runner::{Run, adapt};
 use seaworthy_scenario::{End, Scenario, Seed};

@@ -6,12 +6,6 @@ use crate::capsule::{Capsule, Replayed, Schedule};
 use seaworthy_runner::{Limits, Outcome, Unavailable};
 use seaworthy_scenario::Scenario;
 
-pub(crate) mod in_campaign_results {
-    pub use crate::campaign_results::{
-        CampaignResults as Ledger, FailedRun as Found, ResultsError as LedgerError,
-    };
-}
-
 pub(crate) mod in_capsule {
     pub use crate::capsule::MinimalReproduction as Story;
 }

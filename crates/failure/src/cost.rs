@@ -45,14 +45,14 @@ pub(crate) enum Meter {
     Costly {
         nodes: u64,
     },
-    #[cfg(feature = "campaigns")]
+    #[cfg(feature = "cli")]
     Child(child::Meter),
 }
 
 impl Meter {
     /// Starts to count for the node of a scenario.
     pub(crate) fn of(scenario: &Scenario) -> Self {
-        #[cfg(feature = "campaigns")]
+        #[cfg(feature = "cli")]
         if scenario
             .implementation
             .as_deref()
@@ -87,7 +87,7 @@ impl Meter {
             Self::Costly { nodes } => {
                 outcome.stats.events * COSTLY_EVENT + *nodes * COSTLY_START + hangs * COSTLY_HANG
             }
-            #[cfg(feature = "campaigns")]
+            #[cfg(feature = "cli")]
             Self::Child(child) => child.cost(outcome),
         }
     }
@@ -98,7 +98,7 @@ fn breaches(outcome: &Outcome) -> impl Iterator<Item = &Violation> {
     outcome.violations.iter().chain(&outcome.tolerated)
 }
 
-#[cfg(feature = "campaigns")]
+#[cfg(feature = "cli")]
 #[expect(clippy::disallowed_types, reason = "only the wall clock can tell that a process is slow")]
 mod child {
     use seaworthy_process::Loss;

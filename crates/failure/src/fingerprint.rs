@@ -188,16 +188,18 @@ impl FromStr for Fingerprint {
 }
 
 /// Serializes values as text.
-pub(crate) mod as_text {
+pub mod as_text {
     use core::fmt::Display;
     use core::str::FromStr;
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
-    pub(crate) fn serialize<V: Display, S: Serializer>(value: &V, serializer: S) -> Result<S::Ok, S::Error> {
+    /// Writes a value as it is displayed.
+    pub fn serialize<V: Display, S: Serializer>(value: &V, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(value)
     }
 
-    pub(crate) fn deserialize<'de, V: FromStr<Err = String>, D: Deserializer<'de>>(
+    /// Parses a value from a string.
+    pub fn deserialize<'de, V: FromStr<Err = String>, D: Deserializer<'de>>(
         deserializer: D,
     ) -> Result<V, D::Error> {
         let text = std::borrow::Cow::<'de, str>::deserialize(deserializer)?;

@@ -4,12 +4,11 @@
 //! crate `seaworthy-campaign` searches for such runs.
 //!
 //! Owns what the commands and the tests of users do with a failure. Must not know the command line or a
-//! terminal. Only `parallel` starts threads, and only the feature `campaigns` uses the wall clock and child
-//! processes.
+//! terminal. It starts no thread, and only the feature `cli` uses the wall clock and child processes.
 
 // | module | contents |
 // |---|---|
-// | `campaign_results/`, `fingerprint.rs` | the results and digests that are kept |
+// | `fingerprint.rs` | the digest of a run, with its checkpoints |
 // | `replay/` | one run with its records |
 // | `determinism.rs` | two runs of one seed; which verdicts need a replay |
 // | `recordings.rs` | the replay that confirms a verdict, and the records that all analyses share |
@@ -25,8 +24,6 @@
 // To add a way to simplify a failure, write its module in `shrink/simplify/`. List it in `mod.rs` there, and
 // in `shrink/phases.rs` if it also suits nodes that own their timers.
 
-#[doc(hidden)]
-pub mod campaign_results;
 pub mod capsule;
 mod compat;
 mod cost;
@@ -39,12 +36,10 @@ pub mod fingerprint;
 #[doc(hidden)]
 pub mod harm;
 #[doc(hidden)]
-pub mod parallel;
-#[doc(hidden)]
 pub mod point_of_no_return;
 #[doc(hidden)]
 pub mod recordings;
-#[cfg(feature = "campaigns")]
+#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub mod replay;
 #[doc(hidden)]

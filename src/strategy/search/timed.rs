@@ -20,12 +20,12 @@ use core::panic::Location;
 use core::time::Duration;
 use proptest::prelude::*;
 use proptest::test_runner::{RngSeed, TestRunner};
+use seaworthy_campaign::parallel::Flow;
+use seaworthy_campaign::results::{Campaign, CampaignResults, OverlongRun};
 use seaworthy_campaign::{
     Accepted, DrawnRun, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit,
     shape_chunks,
 };
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, OverlongRun};
-use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use std::path::Path;
 

@@ -1,13 +1,13 @@
 //! Every kind of warning is in every form of report.
 
 use crate::support::{directory_with, passes, play, printed, root, scenario, text};
-use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
 use seaworthy::execute::{Caveat, CaveatFacts, CaveatKind, Outcome};
 use seaworthy::fuzz::Tally;
 use seaworthy::record::Recognition;
 use seaworthy::report;
 use seaworthy::strategy::{StateMachine, check_machine};
 use seaworthy::violation::{Facts, Property, Violation};
+use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::path::{Path, PathBuf};

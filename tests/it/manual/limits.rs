@@ -1,10 +1,10 @@
 //! The limits of each command, for the page docs/performance.md. The benchmark `limits` prints them.
 
+use seaworthy_campaign::results::{CHUNK, CHUNKS_MAX};
 use seaworthy_checker::external;
 use seaworthy_checker::linear;
 use seaworthy_cli::TRACE_LINE_MAX;
 use seaworthy_debug::RECORDS_MAX;
-use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX};
 use seaworthy_failure::report::page::KEPT_MAX;
 use seaworthy_failure::stored::CAPSULE_MAX;
 use seaworthy_failure::words::grouped;
@@ -49,7 +49,7 @@ pub(crate) fn rows() -> Vec<(&'static str, String)> {
             format!(
                 "{} runs in a campaign, and a line of {}; no limit on the file",
                 number(CHUNKS_MAX * CHUNK),
-                bytes(seaworthy_failure::campaign_results::file::LINE_MAX)
+                bytes(seaworthy_campaign::results::file::LINE_MAX)
             ),
         ),
         (

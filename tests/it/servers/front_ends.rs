@@ -3,9 +3,9 @@
 use super::Project;
 use super::trials::{results, with_lock_file};
 use crate::support::text;
-use seaworthy::campaign_results::{CampaignResults, FailedRun};
 use seaworthy::execute::{Watcher, Watching};
 use seaworthy::prelude::*;
+use seaworthy_campaign::results::{CampaignResults, FailedRun};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

@@ -3,7 +3,7 @@
 use super::Project;
 use crate::support::root;
 use seaworthy::fuzz::trials::InjectionPoints;
-use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_campaign::results::CampaignResults;
 use test_host::{bulk, needs};
 
 /// Makes the store hold a lock file for a moment of each start, and assert that none is left. That comes

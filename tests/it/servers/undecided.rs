@@ -2,9 +2,9 @@
 
 use super::Project;
 use crate::support::{play, scenario};
-use seaworthy::campaign_results::{Campaign, CampaignResults, Chunk};
 use seaworthy::execute::{Caveat, CaveatFacts, Outcome};
 use seaworthy::fuzz::Tally;
+use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
 use serde_json::json;
 use test_host::{assert_omits, needs, skips_until_night};
 

@@ -2,11 +2,11 @@
 
 use proptest::prelude::*;
 use seaworthy::fuzz::{LIMITS, Warnings, draw, run_seed};
-use seaworthy::parallel::{Flow, in_order};
 use seaworthy::record::{Directive, Hash64, MessageFacts, Note, Record};
 use seaworthy::scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
 use seaworthy::violation::{RuleId, Violation};
 use seaworthy::{Outcome, Run, Scenario, Verdict};
+use seaworthy_campaign::parallel::{Flow, in_order};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
 use test_host::bulk;

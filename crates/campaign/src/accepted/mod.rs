@@ -11,9 +11,9 @@ pub use runs::AcceptedRuns;
 
 use crate::evidence::{self, Demands, Mismatch};
 use crate::failed_run;
+use crate::results::{CampaignResults, FailedRun};
 use crate::toml::toml_line;
 use seaworthy_checker::violation::{Property, RuleId, Signature};
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::Strategy;

@@ -4,8 +4,8 @@
 //! of it also occurs in runs that fail for another reason.
 
 use super::{Accepted, Finding, Pattern, Rate, signatures};
+use crate::results::{CampaignResults, FailedRun};
 use seaworthy_checker::violation::{Property, Signature};
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
 use seaworthy_failure::words::{counted, runs_and_trials};
 use seaworthy_runner::{Caveats, ExampleRun};
 use seaworthy_scenario::Seed;

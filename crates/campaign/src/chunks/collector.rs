@@ -2,8 +2,8 @@
 
 use super::decision::{Decision, Facts, Fate, decide};
 use super::{ChunkWork, Count, Search, Summary, UNPOISONED};
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
-use seaworthy_failure::parallel::Flow;
+use crate::parallel::Flow;
+use crate::results::{CampaignResults, Chunk};
 use seaworthy_runner::Unavailable;
 
 /// Stores a chunk, which is in the results already. A campaign that cannot store its chunks stops.

@@ -3,11 +3,11 @@
 use super::{Search, UNPOISONED, Worker};
 use crate::clock::Clock;
 use crate::failure::finding_of;
+use crate::parallel::Flow;
+use crate::results::{FailedRun, Message};
 use crate::{DrawnRun, EndedRun, FrontEnd, NewFailure, Plan};
 use seaworthy_checker::violation::{Hindrance, Violation};
-use seaworthy_failure::campaign_results::{FailedRun, Message};
 use seaworthy_failure::determinism;
-use seaworthy_failure::parallel::Flow;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_runner::internals::require_verdict;

@@ -1,7 +1,7 @@
 //! Counts the runs of a campaign for its progress, also those of chunks that are not finished.
 
 use crate::Plan;
-use seaworthy_failure::campaign_results::CampaignResults;
+use crate::results::CampaignResults;
 use std::sync::{Mutex, MutexGuard};
 
 /// Passes the numbers of runs and of new failures to a callback, from any thread.

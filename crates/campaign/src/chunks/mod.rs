@@ -40,14 +40,14 @@ pub use strays::StrayFailure;
 
 use crate::clock::Clock;
 use crate::examples::ConfirmedKinds;
+use crate::parallel::{Flow, complete};
+use crate::results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
 use crate::shard::PendingChunks;
 use crate::start::StartCheck;
 use crate::{Examples, FrontEnd, Plan, Watch};
 use core::time::Duration;
 use counter::RunCounter;
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
-use seaworthy_failure::parallel::{Flow, complete};
 use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;

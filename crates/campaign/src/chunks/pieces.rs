@@ -15,8 +15,8 @@ use super::runs::MadeRun;
 use super::trials::MadeTrial;
 use super::{ChunkWork, Worker};
 use crate::FrontEnd;
+use crate::parallel::{Next, Series, Unwanted};
 use crate::trial_runner::TrialRunner;
-use seaworthy_failure::parallel::{Next, Series, Unwanted};
 use seaworthy_fuzz::trials::NextTrial;
 use seaworthy_runner::Unavailable;
 

@@ -3,13 +3,13 @@
 use super::confirm::Label;
 use super::{ChunkWork, Search, Worker};
 use crate::clock::{Clock, Watch};
+use crate::parallel::{Flow, Unwanted};
+use crate::results::{FailedRun, MEASURED_RUNS_MAX, OverlongRun, RunFigures};
 use crate::trial_runner::TrialRunner;
 use crate::{DrawnRun, EndedRun, FrontEnd};
 use core::ops::Range;
 use core::time::Duration;
-use seaworthy_failure::campaign_results::{FailedRun, MEASURED_RUNS_MAX, OverlongRun, RunFigures};
 use seaworthy_failure::determinism;
-use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::{Recordings, Tape};
 use seaworthy_fuzz::trials::{InjectionPoints, TrialPlanner};
 use seaworthy_fuzz::{Coverage, States};

@@ -6,9 +6,9 @@
 use super::confirm::require_steady_host;
 use super::{Search, UNPOISONED};
 use crate::failure::{failed_run, finding_of};
+use crate::results::{CampaignResults, FailedRun, Message};
 use crate::{Accepted, Examples};
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Message};
 use seaworthy_failure::determinism::failure_of;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;

@@ -3,12 +3,12 @@
 use super::confirm::Label;
 use super::{ChunkWork, Search, Worker};
 use crate::clock::{Clock, Watch};
+use crate::parallel::{Flow, Unwanted};
+use crate::results::OverlongRun;
 use crate::trial_runner::{TapedRun, TrialRunner};
 use crate::{DrawnRun, EndedRun, FrontEnd, Shard};
 use core::time::Duration;
-use seaworthy_failure::campaign_results::OverlongRun;
 use seaworthy_failure::determinism;
-use seaworthy_failure::parallel::{Flow, Unwanted};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::{NextTrial, Share, TrialContext};
 use seaworthy_fuzz::{limits_for, run_seed};

@@ -9,8 +9,8 @@
 //! wave has fewer chunks than there are threads, several threads work on each chunk (`pieces.rs`).
 
 use crate::Shard;
+use crate::results::{CampaignResults, Chunk};
 use core::ops::Range;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_fuzz::trials::{InjectionPoints, Share};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -1,6 +1,6 @@
 //! The scenario of one run of a campaign. It depends only on the campaign and the seed of the run.
 
-use seaworthy_failure::campaign_results::Campaign;
+use crate::results::Campaign;
 use seaworthy_failure::replay::Overrides;
 use seaworthy_fuzz::{LIMITS, Strategy, draw_by, draw_for, limits_for};
 use seaworthy_node::watchdog;

@@ -2,9 +2,9 @@
 
 use super::scenario_of;
 use crate::StopFlag;
+use crate::results::{Campaign, FailedRun};
 use seaworthy_checker::violation::Violation;
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::campaign_results::{Campaign, FailedRun};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;

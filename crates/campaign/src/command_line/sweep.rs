@@ -1,15 +1,15 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
 use crate::failure::{confirmed_run, finding_of};
+use crate::parallel::{Flow, in_order};
+use crate::results::FailedRun;
 use crate::start::StartCheck;
 use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure};
 use core::ops::Range;
 use indexmap::IndexMap;
 use seaworthy_checker::record::Recognition;
 use seaworthy_checker::violation::Property;
-use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_runner::build::abilities;

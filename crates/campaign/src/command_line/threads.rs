@@ -4,12 +4,12 @@
 use super::scenario_of;
 use crate::chunks::{ChunkWork, Collector, Search, Worker};
 use crate::failure::finding_of;
+use crate::parallel::{Flow, Unwanted, complete, in_order, in_series};
+use crate::results::file::{FileError, ResultsFile};
+use crate::results::{CampaignResults, Chunk};
 use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, StrayFailure, Summary, Watch};
 use seaworthy_checker::violation::Violation;
-use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
-use seaworthy_failure::parallel::{Flow, Unwanted, complete, in_order, in_series};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;

@@ -1,10 +1,10 @@
 //! Collects what led up to the first violation of a failed run.
 
 use super::event::{Event, EventFinder};
+use crate::results::{Evidence, EvidenceKind};
 use seaworthy_checker::cluster_state::ClusterState;
 use seaworthy_checker::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
 use seaworthy_checker::violation::{RuleId, Violation};
-use seaworthy_failure::campaign_results::{Evidence, EvidenceKind};
 use seaworthy_failure::determinism;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_node::{Program, Setting};

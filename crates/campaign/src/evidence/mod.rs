@@ -9,9 +9,9 @@ mod tests;
 pub use collect::{ADMINISTER, CLOCK_JUMP, OPTIONS, collect, without_numbers};
 pub use event::Event;
 
+use crate::results::{Evidence, EvidenceKind};
 use crate::toml::toml_line;
 use seaworthy_checker::record::Frame;
-use seaworthy_failure::campaign_results::{Evidence, EvidenceKind};
 use sim_core::Span;
 use sim_core::order::sort_by_key;
 

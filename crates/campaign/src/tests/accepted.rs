@@ -4,9 +4,9 @@ use super::stored::{
     NO_VERDICT, STALE, TERM, accepted, accepted_in, campaign, entry, entry_after, failed, results,
 };
 use crate::accepted::{Finding, Pattern};
+use crate::results::{Campaign, CampaignResults, Chunk, Evidence, FailedRun, Trials};
 use crate::{Accepted, AcceptedRuns, Rate};
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, Chunk, Evidence, FailedRun, Trials};
 use seaworthy_fuzz::Strategy;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};

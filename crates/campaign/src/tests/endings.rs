@@ -5,9 +5,9 @@ use super::stored::{NO_VERDICT, STALE, TERM, accepted, campaign, entry, failed, 
 use super::{RESTART, Search, scenario};
 use crate::Ending::{Complete, DoneEarlier, EmptyShard, Interrupted, NoTime};
 use crate::chunks;
+use crate::results::{Chunk, FailedRun};
 use crate::shard::PendingChunks;
 use crate::{Plan, Seeds, Shard, StopFlag, Watch};
-use seaworthy_failure::campaign_results::{Chunk, FailedRun};
 use seaworthy_fuzz::Scope;
 use std::sync::Arc;
 

@@ -3,8 +3,8 @@
 use super::engine::Fake;
 use super::{RESTART, run, scenario};
 use crate::failed_run;
-use seaworthy_failure::campaign_results::EvidenceKind::{self, After, AfterAnywhere, ChangedSetting, Step};
-use seaworthy_failure::campaign_results::FailedRun;
+use crate::results::EvidenceKind::{self, After, AfterAnywhere, ChangedSetting, Step};
+use crate::results::FailedRun;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;

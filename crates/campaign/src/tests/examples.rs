@@ -5,7 +5,7 @@ use super::stored::{STALE, TERM, accepted, entry, entry_after, failed};
 use super::{IDLE, scenario};
 use crate::Examples;
 use crate::examples::ConfirmedKinds;
-use seaworthy_failure::campaign_results::{Evidence, FailedRun};
+use crate::results::{Evidence, FailedRun};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_runner::Limits;
 

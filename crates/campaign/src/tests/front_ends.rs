@@ -2,14 +2,14 @@
 
 use super::Search;
 use super::engine::Fake;
+use crate::parallel::Flow;
+use crate::results::{Campaign, CampaignResults};
 use crate::{
     Accepted, DrawnRun, EndedRun, FrontEnd, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, TimeLimit,
     scenario_of, shape_chunks,
 };
 use core::cell::Cell;
 use core::time::Duration;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
-use seaworthy_failure::parallel::Flow;
 use seaworthy_fuzz::{Scope, Strategy};
 use seaworthy_node::Abilities;
 use seaworthy_runner::{Limits, Unavailable};

@@ -5,12 +5,12 @@ use super::stored::{entry_after, failed};
 use super::{IDLE, RESTART, Search, scenario, sweep};
 use crate::accepted::Finding;
 use crate::chunks::{self, Collector, Piece, Worker};
+use crate::parallel::{Flow, Series, Unwanted};
+use crate::results::{CampaignResults, Chunk, EvidenceKind, OverlongRun};
 use crate::tests::front_ends::Listener;
 use crate::trial_runner::TrialRunner;
 use crate::{Accepted, Watch};
 use seaworthy_checker::violation::Hindrance;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, EvidenceKind, OverlongRun};
-use seaworthy_failure::parallel::{Flow, Series, Unwanted};
 use seaworthy_fuzz::Scope;
 use seaworthy_scenario::Seed;
 

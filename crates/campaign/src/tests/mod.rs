@@ -21,6 +21,7 @@ mod stored;
 mod sweeps;
 mod threads;
 
+use crate::results::{Campaign, CampaignResults};
 use crate::{
     Accepted, Count, Ending, NewFailure, Overtime, Plan, Seeds, Shard, StopFlag, Summary, Sweep, Threaded,
     TimeLimit, Watch,
@@ -29,7 +30,6 @@ use core::cell::Cell;
 use core::num::NonZeroU8;
 use core::ops::Range;
 use core::time::Duration;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults};
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report::Replay;
 use seaworthy_fuzz::{Scope, Strategy};

@@ -2,9 +2,9 @@
 
 use super::engine::Fake;
 use super::{IDLE, RESTART, Search, run, runs_in, scenario};
+use crate::results::CampaignResults;
 use crate::{Ending, StopFlag};
 use core::time::Duration;
-use seaworthy_failure::campaign_results::CampaignResults;
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{Destination, save};

@@ -3,8 +3,8 @@
 use crate::Accepted;
 use crate::accepted::{Finding, Pattern};
 use crate::evidence::Demands;
+use crate::results::{Campaign, CampaignResults, Chunk, EvidenceKind, FailedRun};
 use core::num::NonZeroU8;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, Chunk, EvidenceKind, FailedRun};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Strategy;
 use seaworthy_runner::IdleSteps;

@@ -5,11 +5,11 @@ use super::front_ends::Listener;
 use super::stops::stop_after;
 use super::{Search, runs_in};
 use crate::chunks::{self, ChunkWork, Collector, Made, Piece, Worker};
+use crate::parallel::{Flow, Next, Queue, Report, Series, Unwanted};
+use crate::results::{CampaignResults, Chunk, FailedRun};
 use crate::trial_runner::TrialRunner;
 use crate::{Accepted, StopFlag, Watch};
 use core::cell::Cell;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun};
-use seaworthy_failure::parallel::{Flow, Next, Queue, Report, Series, Unwanted};
 use std::collections::BTreeMap;
 
 /// Returns a campaign with trials, on a server with file sites.

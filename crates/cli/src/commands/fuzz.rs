@@ -18,12 +18,12 @@ use crate::terminal::progress::{Progress, rate};
 use crate::{Exit, Failure};
 use core::ops::Range;
 use core::time::Duration;
+use seaworthy_campaign::results::file::build_digest;
+use seaworthy_campaign::results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use seaworthy_campaign::{
     AbandonedRun, CANNOT_START, Count, Ending, FirstRuns, NewFailure, Overtime, Plan, SavedSummary, Seeds,
     Shard, Threaded, TimeLimit, Watch, scenario_of, shape_chunks,
 };
-use seaworthy_failure::campaign_results::file::build_digest;
-use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX, Campaign, CampaignResults};
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::{Scope, Strategy};

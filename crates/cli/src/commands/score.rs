@@ -8,7 +8,7 @@ use crate::nodes::project::Project;
 use crate::nodes::{self, go};
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::parallel::{Flow, in_order};
+use seaworthy_campaign::parallel::{Flow, in_order};
 use seaworthy_failure::report::quoted;
 use seaworthy_node::Implementation;
 use seaworthy_process::Program;

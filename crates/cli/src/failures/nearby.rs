@@ -8,7 +8,7 @@ use crate::nodes::Nodes;
 use crate::terminal::output::Output;
 use crate::terminal::progress::Progress;
 use core::fmt::Display;
-use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck};
+use seaworthy_campaign::{Accepted, NearbyRuns, RegressionCheck, search_nearby_in_parallel};
 use seaworthy_failure::capsule::{self, Answer, Capsule, NearbySearch, Replayed};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::{Replay, Tool, page};
@@ -96,7 +96,7 @@ pub(crate) fn search_in_parallel(
 
     let progress = Progress::of_search(Some(runs), output);
     let line = progress.line();
-    capsule.search_nearby_in_parallel(runs, options.jobs.count(), |runs| line.at(runs, None, 0))
+    search_nearby_in_parallel(capsule, runs, options.jobs.count(), |runs| line.at(runs, None, 0))
 }
 
 /// Returns the lines that explain and debug the failure that the `replay` of a capsule has found.

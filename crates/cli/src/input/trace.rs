@@ -3,8 +3,8 @@
 use crate::Failure;
 use crate::args::processors;
 use crate::input::text_file::{Lines, Text, open_lines};
+use seaworthy_campaign::parallel::{Flow, in_order};
 use seaworthy_checker::record::{MessageFacts, Note, Record, parse_line};
-use seaworthy_failure::parallel::{Flow, in_order};
 use serde::Deserialize;
 use sim_core::old_marks::OldMarks;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};

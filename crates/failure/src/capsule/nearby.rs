@@ -76,7 +76,7 @@ pub struct NearbySearch {
 
 impl NearbySearch {
     /// Adds the next run, with its other failure.
-    fn add(&mut self, run: Nearby, other: Option<OtherFailure>) {
+    pub fn add(&mut self, run: Nearby, other: Option<OtherFailure>) {
         self.runs += 1;
         self.others.extend(other);
 
@@ -165,7 +165,7 @@ impl Capsule {
     }
 
     /// Does the same, and also returns the run if it has another failure that counts.
-    fn try_nearby(&self, number: u64) -> Result<(Nearby, Option<OtherFailure>), Unavailable> {
+    pub fn try_nearby(&self, number: u64) -> Result<(Nearby, Option<OtherFailure>), Unavailable> {
         let scenario = self.nearby(number).derived();
         let outcome = if self.lacks_verdict() {
             let outcome = self.replay_without_verdict(&scenario, &Recordings::default())?.outcome;
@@ -290,35 +290,6 @@ impl Capsule {
             story.end = self.scenario.end.clone();
         }
         Some(story)
-    }
-}
-
-#[cfg(feature = "campaigns")]
-impl Capsule {
-    /// Searches as [`Self::search_nearby`] does, on several threads. `on_progress` gets the count of runs.
-    #[doc(hidden)]
-    pub fn search_nearby_in_parallel(
-        &self,
-        runs: u64,
-        threads: usize,
-        mut on_progress: impl FnMut(u64),
-    ) -> Result<NearbySearch, Unavailable> {
-        use crate::parallel::{Flow, in_order};
-
-        let mut search = NearbySearch::default();
-        let mut failure = None;
-        let run = |number| Some(self.try_nearby(number));
-        in_order(runs, threads, run, |_, result| {
-            match result {
-                Ok((run, other)) => search.add(run, other),
-                Err(error) => failure = Some(error),
-            }
-
-            on_progress(search.runs);
-            if search.found.is_some() || failure.is_some() { Flow::Stop } else { Flow::Continue }
-        });
-
-        failure.map_or(Ok(search), Err)
     }
 
     /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does

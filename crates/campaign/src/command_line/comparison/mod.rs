@@ -8,9 +8,9 @@ mod chance;
 mod tests;
 mod text;
 
+use crate::results::{Campaign, CampaignResults, FailedRun, Figure, RunFigures};
 use chance::Trend;
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Figure, RunFigures};
 use seaworthy_scenario::Seed;
 use serde::Serialize;
 use sim_core::order::map_of;

@@ -1,8 +1,8 @@
 //! Tests of comparisons between results that are written down.
 
 use super::Comparison;
+use crate::results::{Campaign, CampaignResults, Chunk, RunFigures};
 use core::ops::Range;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, Chunk, RunFigures};
 use seaworthy_scenario::Seed;
 use serde_json::json;
 

@@ -1,8 +1,8 @@
 //! A comparison in words, for every kind of report.
 
 use super::{Change, ChangedFailure, ChangedFigure, Comparison};
+use crate::results::Figure;
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::Figure;
 use seaworthy_failure::words::counted;
 use seaworthy_scenario::Seed;
 use seaworthy_text::{escaped, time};

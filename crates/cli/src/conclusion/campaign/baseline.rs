@@ -2,7 +2,7 @@
 
 use crate::args::ReportOptions;
 use seaworthy_campaign::comparison::Comparison;
-use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_campaign::results::CampaignResults;
 use seaworthy_node::BUILTIN;
 use seaworthy_text::escaped;
 

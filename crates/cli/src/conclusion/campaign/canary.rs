@@ -2,7 +2,7 @@
 
 use crate::terminal::output::Output;
 use crate::{Exit, Failure};
-use seaworthy_failure::campaign_results::Campaign;
+use seaworthy_campaign::results::Campaign;
 use seaworthy_fuzz::{CANARY, CANARY_RUNS, Strategy, canary, has_canary};
 
 /// Searches for an injected bug that every search must find, and returns the run that found it. Skipped with

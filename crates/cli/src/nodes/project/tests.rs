@@ -3,9 +3,9 @@
 use super::{Project, read};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use seaworthy_campaign::results::{Evidence, EvidenceKind, FailedRun};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_checker::violation::Signature;
-use seaworthy_failure::campaign_results::{Evidence, EvidenceKind, FailedRun};
 use seaworthy_scenario::Seed;
 use seaworthy_text::escaped;
 use seaworthy_text::toml_string;

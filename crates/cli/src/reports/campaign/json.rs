@@ -6,7 +6,7 @@ use crate::conclusion::campaign::{CampaignConclusion, Compared};
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::reports::warnings::with_conclusion;
 use seaworthy_campaign::IdleFinding;
-use seaworthy_failure::campaign_results::FailedRun;
+use seaworthy_campaign::results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};

@@ -3,7 +3,7 @@
 use super::SEEDS_SHOWN;
 use crate::failures::kind::FailureKind;
 use crate::terminal::output::Output;
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun, Group};
+use seaworthy_campaign::results::{CampaignResults, FailedRun, Group};
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::runs_and_trials;
 use seaworthy_scenario::Seed;

@@ -8,15 +8,13 @@ mod chunk;
 mod evidence;
 mod features;
 mod figures;
-#[cfg(feature = "campaigns")]
+#[cfg(feature = "cli")]
 pub mod file;
 mod loose_ends;
 mod read;
 #[cfg(test)]
 mod tests;
 
-#[doc(hidden)]
-pub use crate::compat::in_campaign_results::{Found, Ledger, LedgerError};
 pub use chunk::{Chunk, FailedRun, Message, Trials};
 pub use evidence::{Evidence, EvidenceKind};
 pub use features::CommonFeature;
@@ -24,10 +22,10 @@ pub use figures::{Figure, MEASURED_RUNS_MAX, RunFigures};
 pub use loose_ends::OverlongRun;
 pub use read::{Reader, ResultsError};
 
-use crate::SIM_VERSION;
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
 use seaworthy_checker::violation::{Property, Signature};
+use seaworthy_failure::SIM_VERSION;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
 use seaworthy_scenario::Scenario;

@@ -1,11 +1,11 @@
 //! Tests of reading and merging results.
 
 use super::{CHUNK, Campaign, CampaignResults, Chunk, FailedRun, Reader};
-use crate::SIM_VERSION;
-use crate::fingerprint::Fingerprint;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use seaworthy_checker::violation::Property;
+use seaworthy_failure::SIM_VERSION;
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Tally;
 use seaworthy_scenario::Seed;
 

@@ -1,9 +1,9 @@
 //! The results of one chunk: its runs, and the trials that follow them.
 
 use super::{Evidence, RunFigures};
-use crate::fingerprint::Fingerprint;
-use crate::words::full_seed;
 use seaworthy_checker::violation::{Property, Signature};
+use seaworthy_failure::fingerprint::Fingerprint;
+use seaworthy_failure::words::full_seed;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_runner::IdleSteps;
@@ -55,7 +55,7 @@ pub struct FailedRun {
     /// The number of the record at which it failed, or 0 if it has no verdict.
     pub record: u64,
     /// The digest of the run, as `replay` takes it.
-    #[serde(with = "crate::fingerprint::as_text")]
+    #[serde(with = "seaworthy_failure::fingerprint::as_text")]
     pub digest: Fingerprint,
 }
 

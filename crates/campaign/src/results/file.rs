@@ -1,7 +1,7 @@
 //! The results file of a campaign: chunks, appended in order. If the program is killed, it loses the chunks
 //! in progress and the finished ones that wait for them.
 
-use crate::campaign_results::{Campaign, CampaignResults, Chunk, Reader, ResultsError};
+use super::{Campaign, CampaignResults, Chunk, Reader, ResultsError};
 use core::fmt;
 use fs4::{FileExt, TryLockError};
 use same_file::Handle;
@@ -243,10 +243,15 @@ fn lock(path: &Path, file: File) -> Result<Handle, FileError> {
 /// Why the lines of a results file cannot be read.
 #[derive(Debug)]
 pub enum ReadError {
+    /// Reading has failed.
     Io(io::Error),
+    /// The first line does not begin like a results file.
     NotResults,
+    /// A line has more than [`LINE_MAX`] bytes.
     LineTooLong,
+    /// A line is not UTF-8.
     NotUtf8(core::str::Utf8Error),
+    /// A line has invalid contents.
     Invalid(ResultsError),
 }
 
@@ -267,11 +272,19 @@ impl core::error::Error for ReadError {}
 /// Why a campaign cannot use its results file. The text does not name the file.
 #[derive(Debug)]
 pub enum FileError {
+    /// Opening or writing the file has failed.
     Io(io::Error),
+    /// The lines in the file cannot be read.
     Read(ReadError),
+    /// Another command is writing to the file.
     Locked,
+    /// Another file has replaced it while the campaign ran.
     Replaced,
-    OtherCampaign { differences: Vec<String> },
+    /// The file has the results of another campaign.
+    OtherCampaign {
+        /// How that campaign differs from this one.
+        differences: Vec<String>,
+    },
 }
 
 impl fmt::Display for FileError {
