@@ -54,17 +54,17 @@ mod scoreboard {
     )]
 
     use crate::search::{Field, Found, percentile, row, shown};
-    use seaworthy_failure::parallel::{Flow, in_order};
-    use seaworthy_failure::shrink::{Shrunk, shrink};
-    use seaworthy_fuzz::{LIMITS, Strategy};
-    use seaworthy_record::violation::Property;
-    use seaworthy_runner::adapter::Mutation;
-    use seaworthy_scenario::{Scenario, Step};
+    use seaworthy_campaign::parallel::{Flow, in_order};
     use std::collections::BTreeMap;
     use std::path::Path;
     use std::process::ExitCode;
     use std::str::FromStr;
     use std::time::{Duration, Instant};
+    use seaworthy_runner::adapter::Mutation;
+    use seaworthy_fuzz::{LIMITS, Strategy};
+    use seaworthy_scenario::{Scenario, Step};
+    use seaworthy_failure::shrink::{Shrunk, shrink};
+    use seaworthy_record::violation::Property;
 
     struct Settings {
         campaigns: u64,

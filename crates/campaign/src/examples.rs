@@ -6,12 +6,12 @@
 //! chunk. One that differs shows that the seed does not decide the run, so its result could not be stable.
 
 use crate::Accepted;
-use seaworthy_failure::campaign_results::FailedRun;
+use crate::results::FailedRun;
 use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
 use seaworthy_outcome::Outcome;
-use seaworthy_record::violation::Signature;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
+use seaworthy_record::violation::Signature;
 
 /// The most records that the examples of a campaign keep together.
 const ALL_RECORDS_MAX: usize = 2 * RECORDS_MAX;

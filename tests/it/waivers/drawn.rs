@@ -2,15 +2,15 @@
 
 use proptest::prelude::*;
 use seaworthy::{Outcome, Run, Scenario, Verdict};
-use seaworthy_failure::parallel::{Flow, in_order};
-use seaworthy_fuzz::{LIMITS, draw, run_seed};
-use seaworthy_outcome::Warnings;
-use seaworthy_record::record::{Directive, Hash64, MessageFacts, Note, Record};
-use seaworthy_record::violation::{RuleId, Violation};
-use seaworthy_scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
+use seaworthy_campaign::parallel::{Flow, in_order};
 use sim_core::{Interest, Observer, RandomStream, RecordKind, Stamp};
 use std::collections::BTreeMap;
 use test_host::bulk;
+use seaworthy_fuzz::{LIMITS, draw, run_seed};
+use seaworthy_outcome::Warnings;
+use seaworthy_record::record::{Directive, Hash64, MessageFacts, Note, Record};
+use seaworthy_scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
+use seaworthy_record::violation::{RuleId, Violation};
 
 /// Faults of node `N`; `M` is another node. At each semicolon, the steps of the scenario go on.
 const FAULTS: [&str; 8] = [

@@ -11,17 +11,17 @@ pub use runs::AcceptedRuns;
 
 use crate::evidence::{self, Demands, Mismatch};
 use crate::failed_run;
-use crate::toml::{toml_line, toml_string};
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
+use crate::results::{CampaignResults, FailedRun};
+use crate::toml::toml_line;
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::Strategy;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_outcome::Outcome;
 use seaworthy_runner::Unavailable;
 use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Property, RuleId, Signature};
 
 /// The fewest failures from which a rate is proposed. An estimate from fewer could be so low that later
 /// searches fail by chance.

@@ -4,15 +4,15 @@
 //! of it also occurs in runs that fail for another reason.
 
 use super::{Accepted, Finding, Pattern, Rate, signatures};
-use seaworthy_failure::campaign_results::{CampaignResults, FailedRun};
+use crate::results::{CampaignResults, FailedRun};
 use seaworthy_failure::words::{counted, runs_and_trials};
 use seaworthy_outcome::{Caveats, ExampleRun};
 use seaworthy_record::text::escaped;
-use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeMap;
+use seaworthy_record::violation::{Property, Signature};
 
 /// The accepted failures among some runs.
 pub struct AcceptedRuns<'a> {

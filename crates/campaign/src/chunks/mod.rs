@@ -40,20 +40,21 @@ pub use strays::StrayFailure;
 
 use crate::clock::Clock;
 use crate::examples::ConfirmedKinds;
+use crate::parallel::{Flow, complete};
+use crate::results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
 use crate::shard::PendingChunks;
 use crate::start::StartCheck;
 use crate::{Examples, FrontEnd, Plan, Watch};
 use core::time::Duration;
 use counter::RunCounter;
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk, FailedRun, OverlongRun, ResultsError};
-use seaworthy_failure::parallel::{Flow, complete};
+use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
-use seaworthy_record::violation::Signature;
 use seaworthy_runner::Unavailable;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use waves::Waves;
+use seaworthy_record::violation::Signature;
 
 const UNPOISONED: &str = "no thread panics with this lock";
 

@@ -1,21 +1,21 @@
 //! The runs of one scenario with one seed or a range of them, and their sums.
 
 use crate::failure::{confirmed_run, finding_of};
+use crate::parallel::{Flow, in_order};
+use crate::results::FailedRun;
 use crate::start::StartCheck;
 use crate::{Accepted, AcceptedRuns, IdleFinding, NewFailure, OnFailure};
 use core::ops::Range;
 use indexmap::IndexMap;
-use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_failure::parallel::{Flow, in_order};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_outcome::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Verdict};
-use seaworthy_record::record::Recognition;
-use seaworthy_record::violation::Property;
 use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
 use sim_core::Digest;
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
 
 /// At most this many failed runs are reported in full.
 pub const SHOWN_MAX: usize = 5;

@@ -4,21 +4,21 @@
 use super::scenario_of;
 use crate::chunks::{ChunkWork, Collector, Search, Worker};
 use crate::failure::finding_of;
+use crate::parallel::{Flow, Unwanted, complete, in_order, in_series};
+use crate::results::file::{FileError, ResultsFile};
+use crate::results::{CampaignResults, Chunk};
 use crate::{Count, DrawnRun, EndedRun, FrontEnd, NewFailure, OnFailure, Plan, StrayFailure, Summary, Watch};
-use seaworthy_failure::campaign_results::file::{FileError, ResultsFile};
-use seaworthy_failure::campaign_results::{CampaignResults, Chunk};
 use seaworthy_failure::determinism::Nondeterminism;
-use seaworthy_failure::parallel::{Flow, Unwanted, complete, in_order, in_series};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
 use seaworthy_outcome::Outcome;
 use seaworthy_process::{Pipeline, Program};
-use seaworthy_record::violation::Violation;
 use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 use std::path::PathBuf;
 use std::sync::Arc;
+use seaworthy_record::violation::Violation;
 
 /// The number of runs that are made twice, to see that another node is deterministic. More would catch rarer
 /// nondeterminism, but delay the start of the campaign.

@@ -9,11 +9,11 @@ mod tests;
 pub use collect::{ADMINISTER, CLOCK_JUMP, OPTIONS, collect, without_numbers};
 pub use event::Event;
 
+use crate::results::{Evidence, EvidenceKind};
 use crate::toml::toml_line;
-use seaworthy_failure::campaign_results::{Evidence, EvidenceKind};
-use seaworthy_record::record::Frame;
 use sim_core::Span;
 use sim_core::order::sort_by_key;
+use seaworthy_record::record::Frame;
 
 /// The most names of one kind in a proposed entry. More would hide fewer other bugs, but also match fewer
 /// runs of the same bug.

@@ -3,8 +3,7 @@
 use crate::Failure;
 use crate::args::processors;
 use crate::input::text_file::{Lines, Text, open_lines};
-use seaworthy_failure::parallel::{Flow, in_order};
-use seaworthy_record::record::{MessageFacts, Note, Record, parse_line};
+use seaworthy_campaign::parallel::{Flow, in_order};
 use serde::Deserialize;
 use sim_core::old_marks::OldMarks;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
@@ -12,12 +11,13 @@ use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
+use seaworthy_record::record::{MessageFacts, Note, Record, parse_line};
 
 /// The number of bytes that a thread parses at a time.
 const PART: usize = 1 << 19;
 
-/// The longest line in bytes. The first line holds a scenario.
-pub(crate) const LINE_MAX: usize = 64 << 20;
+/// The longest line of a trace in bytes. The first line holds a scenario.
+pub const LINE_MAX: usize = 64 << 20;
 
 /// The last line of a complete trace.
 #[derive(Deserialize)]

@@ -8,13 +8,13 @@ mod chance;
 mod tests;
 mod text;
 
+use crate::results::{Campaign, CampaignResults, FailedRun, Figure, RunFigures};
 use chance::Trend;
-use seaworthy_failure::campaign_results::{Campaign, CampaignResults, FailedRun, Figure, RunFigures};
-use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use serde::Serialize;
 use sim_core::order::map_of;
 use std::collections::BTreeMap;
+use seaworthy_record::violation::Signature;
 
 /// How a campaign differs from its baseline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

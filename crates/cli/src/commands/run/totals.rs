@@ -8,13 +8,13 @@ use crate::conclusion::scenarios::ScenarioList;
 use crate::reports::play::next_command;
 use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
+use seaworthy_campaign::results::FailedRun;
 use seaworthy_campaign::{Accepted, AcceptedRuns, Sweep};
-use seaworthy_failure::campaign_results::FailedRun;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_record::record::Recognition;
 use serde_json::{Value, json};
 use std::io;
+use seaworthy_record::record::Recognition;
 
 /// The results of all scenarios so far.
 #[derive(Default)]

@@ -4,12 +4,12 @@ use super::Extent;
 use crate::conclusion::Warning;
 use crate::failures::kind::{FailureKind, KINDS_EXAMINED_MAX};
 use crate::failures::provisional::DroppedFailure;
-use seaworthy_failure::campaign_results::{CampaignResults, OverlongRun};
+use seaworthy_campaign::results::{CampaignResults, OverlongRun};
 use seaworthy_failure::determinism::ADVICE;
 use seaworthy_failure::report::Replay;
 use seaworthy_record::text::escaped;
-use seaworthy_record::violation::Violation;
 use std::collections::BTreeMap;
+use seaworthy_record::violation::Violation;
 
 /// Returns the extent of a campaign that is otherwise complete, if a run may never end or a death has no run.
 pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay) -> Extent {

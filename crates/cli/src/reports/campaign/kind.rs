@@ -7,18 +7,18 @@ use crate::failures::saving::SavedCapsule;
 use crate::reports::play::verdict;
 use crate::reports::{capsules, impact};
 use crate::terminal::output::{Output, print_result};
+use seaworthy_campaign::results::Campaign;
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::campaign_results::Campaign;
 use seaworthy_failure::capsule::stored_files;
 use seaworthy_failure::report::{self, Conditions};
 use seaworthy_failure::words::shown;
 use seaworthy_outcome::Verdict;
 use seaworthy_record::text::escaped;
-use seaworthy_record::violation::Violation;
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_view::Records;
 use serde_json::{Value, json};
 use std::io;
+use seaworthy_record::violation::Violation;
 
 impl FailureKind<'_> {
     /// Returns the logs and the steps of its run, if that has no verdict.

@@ -1,9 +1,9 @@
 //! The cluster between two records. It is copied for every record.
 
 use super::log::{Entry, Log};
-use crate::record::{Hash64, Members, Note, Record, Role, SnapshotFacts};
 use sim_core::{ProcessId, WriteId};
 use std::collections::BTreeMap;
+use seaworthy_record::record::{Hash64, Members, Note, Record, Role, SnapshotFacts};
 
 #[derive(Clone, Default)]
 pub(super) struct Disk {

@@ -8,7 +8,7 @@ mod chunk;
 mod evidence;
 mod features;
 mod figures;
-#[cfg(feature = "campaigns")]
+#[cfg(feature = "cli")]
 pub mod file;
 mod loose_ends;
 mod read;
@@ -22,17 +22,17 @@ pub use figures::{Figure, MEASURED_RUNS_MAX, RunFigures};
 pub use loose_ends::OverlongRun;
 pub use read::{Reader, ResultsError};
 
-use crate::SIM_VERSION;
 use core::num::NonZeroU8;
 use loose_ends::LooseEnds;
+use seaworthy_failure::SIM_VERSION;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
-use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeMap;
+use seaworthy_record::violation::{Property, Signature};
 
 /// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
 /// that were waiting to be written in order. Smaller chunks would lose less, but enlarge the results file.

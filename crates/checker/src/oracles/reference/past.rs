@@ -2,9 +2,9 @@
 
 use super::world::World;
 use super::{places_found, vote_of};
-use crate::record::{Effect, Hash64, Note, ReadKind, Record, Role};
 use sim_core::ProcessId;
 use std::collections::BTreeMap;
+use seaworthy_record::record::{Effect, Hash64, Note, ReadKind, Record, Role};
 
 /// Everything before the current record.
 #[derive(Default)]

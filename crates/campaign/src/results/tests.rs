@@ -1,13 +1,13 @@
 //! Tests of reading and merging results.
 
 use super::{CHUNK, Campaign, CampaignResults, Chunk, FailedRun, Reader};
-use crate::SIM_VERSION;
-use crate::fingerprint::Fingerprint;
 use proptest::collection::vec;
 use proptest::prelude::*;
+use seaworthy_failure::SIM_VERSION;
+use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Tally;
-use seaworthy_record::violation::Property;
 use seaworthy_scenario::Seed;
+use seaworthy_record::violation::Property;
 
 fn campaign(seed: &str) -> Campaign {
     Campaign::new(seed.to_string(), "portfolio".to_string(), None, None)

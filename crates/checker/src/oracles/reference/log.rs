@@ -1,6 +1,6 @@
 //! A log as a plain list. Its hashes are computed from the beginning each time.
 
-use crate::record::{Hash64, SnapshotFacts};
+use seaworthy_record::record::{Hash64, SnapshotFacts};
 
 /// An entry: its term and the hash of its command.
 pub(super) type Entry = (u64, Hash64);

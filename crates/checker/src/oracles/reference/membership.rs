@@ -1,7 +1,7 @@
 //! The reference for config safety.
 
 use super::world::{Node, World};
-use crate::record::{Members, Note, Role};
+use seaworthy_record::record::{Members, Note, Role};
 
 pub(super) fn is_broken(world: &World, node: &Node, note: &Note) -> bool {
     match note {
