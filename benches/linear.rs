@@ -23,7 +23,7 @@ mod random;
 
 use compare::{Source, Tally, compare, compare_long};
 use random::{DrawnHistory, Shape, draw};
-use seaworthy::linear::{BUDGET_DEFAULT, Verdict, certify, check, check_by_search};
+use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, certify, check, check_by_search};
 use sim_core::RandomStream;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};

@@ -34,9 +34,9 @@ mod arguments;
 use arguments::{Arguments, USAGE};
 use raft_node::{Config, Membership, Options, Payload};
 use seaworthy::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
-use seaworthy::linear::Operation;
 use seaworthy::oracles::{Judge, MessageLimits, SendLimits};
 use seaworthy::record::{Action, Bytes, Call, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Return};
+use seaworthy_record::history::Operation;
 use sim_core::{
     Digest, DiskQuality, DiskView, Effects, Encode, Fault, InFlight, Label, Latency, LinkQuality, Observer,
     Process, ProcessId, Settings, Simulation, Span, TimerId, VirtualTime, WriteId,
@@ -211,7 +211,7 @@ impl Totals {
         self.digest ^= sim.digest();
         if let Some(judge) = &sim.observer().judge {
             assert!(judge.violations().is_empty(), "{:?}", judge.violations());
-            let done = |operation: &&Operation| operation.outcome == seaworthy::linear::Outcome::Done;
+            let done = |operation: &&Operation| operation.outcome == seaworthy_record::history::Outcome::Done;
             self.operations += judge.clients().history().operations().iter().filter(done).count();
             self.committed += judge.cluster().nodes.iter().map(|node| node.applied).min().unwrap_or(0);
         }

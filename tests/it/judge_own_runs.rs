@@ -2,11 +2,14 @@
 
 use crate::support::{can_run, example_scenarios};
 use seaworthy::execute::{Limits, run};
-use seaworthy::external::{Covered, Event, EventKind, Events, FoundOnDisk, Header, What, judge};
 use seaworthy::oracles::Judge;
 use seaworthy::record::{Hash64, Note, Record, SnapshotFacts};
 use seaworthy::scenario::Scenario;
 use seaworthy::violation::Property;
+use seaworthy_checker::external::judge;
+use seaworthy_cli::readers::events::EventReader;
+use seaworthy_record::events::{Covered, Event, Events, FoundOnDisk, Header, What};
+use seaworthy_record::raft::EventKind;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -170,8 +173,10 @@ fn judge_finds_the_same_violations_as_the_simulator() {
             file += "\n";
             file += &event.to_json(&events.header).to_string();
         }
-        let read =
-            Events::read(file.as_bytes()).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let reader = EventReader::new(file.as_bytes()).expect("the header is valid");
+        let header = reader.header().clone();
+        let list = reader.map(|event| event.unwrap_or_else(|error| panic!("{}: {error}", path.display())));
+        let read = Events { header, list: list.collect() };
         let plain =
             |events: &Events| -> Vec<Event> { events.list.iter().map(|(_, event)| event.clone()).collect() };
         assert_eq!(plain(&read), plain(&events), "{}", path.display());

@@ -31,11 +31,6 @@ pub(crate) mod cluster_state {
     }
 }
 
-/// Old names in `external`.
-pub(crate) mod external {
-    pub use crate::external::{Leaders as Reigns, Leadership as Reign};
-}
-
 /// Old names in `oracles`.
 pub(crate) mod oracles {
     use crate::cluster_state::ClusterState;

@@ -18,6 +18,7 @@
 //! | `conclusion` | decides the verdict, the exit code and the warnings of a command |
 //! | `failures` | replays, saves and shrinks failures, and searches for their impact |
 //! | `input` | reads what the arguments name |
+//! | [`readers`] | reads history files, event files and the logs of Go tests |
 //! | `nodes` | chooses and starts the Raft implementation; the project file |
 //! | `context` | the edition, and the nodes that a command has started |
 //! | `terminal` | output, progress and signals |
@@ -53,6 +54,7 @@ mod input;
 pub mod limits;
 mod node_check;
 mod nodes;
+pub mod readers;
 mod reports;
 mod terminal;
 

@@ -3,9 +3,8 @@
 pub use seaworthy_failure::words::grouped;
 
 use crate::input::trace;
+use crate::readers::{self, history};
 
-use seaworthy_checker::external;
-use seaworthy_checker::linear;
 use seaworthy_debug::RECORDS_MAX;
 use seaworthy_failure::campaign_results::{CHUNK, CHUNKS_MAX};
 use seaworthy_failure::report::page::KEPT_MAX;
@@ -60,15 +59,15 @@ pub fn rows() -> Vec<(&'static str, String)> {
             format!(
                 "{} nodes, and a line of {}; no limit on the file",
                 number(ProcessId::COUNT_MAX.into()),
-                bytes(external::LINE_MAX as u64)
+                bytes(readers::LINE_MAX as u64)
             ),
         ),
         (
             "`check-history`",
             format!(
                 "a file of {}, and an event of {}",
-                bytes(linear::SIZE_MAX as u64),
-                bytes(linear::LINE_MAX as u64)
+                bytes(history::SIZE_MAX as u64),
+                bytes(history::LINE_MAX as u64)
             ),
         ),
     ]

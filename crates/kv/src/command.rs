@@ -33,7 +33,7 @@ impl fmt::Display for Key {
 }
 
 /// What a command does.
-// Separate from the checker's `record::Action` and `linear::Action`, which have neither keys nor sessions,
+// Separate from `record::Action` and `history::Action`, which have neither keys nor sessions,
 // and whose public `Cas` variants and value types differ from each other too.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {

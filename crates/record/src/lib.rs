@@ -13,10 +13,16 @@
 //! | [`violation`] | properties, rules, whether every Raft needs them, facts, and the texts made from them |
 //! | [`record`] | what nodes report and what the runner directs, in terms that fit any Raft |
 //! | [`inference`] | the rules that derive the reports which a node leaves out |
+//! | [`history`] | histories of client calls, and their values |
+//! | [`events`] | the events that any Raft implementation can write, and the reader of one such line |
+//! | [`json`] | the fields of one event of a history or an event file, with their positions |
 //! | `reference` | slow, obvious versions of the oracles, which share only the records with them |
 
 mod compat;
+pub mod events;
+pub mod history;
 pub mod inference;
+pub mod json;
 mod named_enum;
 pub mod raft;
 pub mod record;

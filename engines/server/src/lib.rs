@@ -133,12 +133,9 @@ pub use machine::{Machine, MachineHost, stalls};
 pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 #[doc(hidden)]
-pub use seaworthy_checker::{
-    external::{EventKind, Header},
-    record::DeclaredEvents,
-};
-#[doc(hidden)]
 pub use seaworthy_program::coverage;
+#[doc(hidden)]
+pub use seaworthy_record::{events::Header, raft::EventKind, record::DeclaredEvents};
 pub use seaworthy_runner::WarningKind;
 pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use table::{

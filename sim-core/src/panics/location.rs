@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 35] = [
+const PACKAGES: [(&str, &str); 34] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "engines/native/binary/"),
@@ -18,7 +18,6 @@ const PACKAGES: [(&str, &str); 35] = [
     ("seaworthy-fuzz", "crates/fuzz/"),
     ("seaworthy-go-build", "engines/go/go-build/"),
     ("seaworthy-go-host", "engines/go/go-host/"),
-    ("seaworthy-import", "crates/import/"),
     ("seaworthy-kernel", "engines/native/kernel/"),
     ("seaworthy-kv", "crates/kv/"),
     ("seaworthy-linux", "engines/linux/"),

@@ -1,7 +1,7 @@
 //! Makes one line of a correct run false.
 
-use seaworthy::foreign::{Event, What};
 use seaworthy::record::Role;
+use seaworthy_record::events::{Event, What};
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
 

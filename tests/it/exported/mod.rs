@@ -8,9 +8,12 @@ mod go_log;
 
 use crate::judge_own_runs::events_of;
 use seaworthy::execute::{Limits, run};
-use seaworthy::foreign::{Event, EventReader, Events, Header, Judged, import, judge_while_reading};
 use seaworthy::record::Record;
 use seaworthy::scenario::Scenario;
+use seaworthy_checker::external::{Judged, judge_while_reading};
+use seaworthy_cli::readers::events::EventReader;
+use seaworthy_cli::readers::test_logs;
+use seaworthy_record::events::{Event, Events, Header};
 use sim_core::{Stamp, Stream};
 
 fn runs() -> u64 {
@@ -65,8 +68,9 @@ fn read_back(header: &Header, events: impl IntoIterator<Item = Event>, seed: u64
         file += "\n";
         file += &event.to_json(header).to_string();
     }
-    let mut reader = EventReader::new(file.as_bytes()).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-    judge_while_reading(&mut reader, (), |_| {}).unwrap_or_else(|error| panic!("seed {seed}: {error}"))
+    let reader = EventReader::new(file.as_bytes()).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+    let header = reader.header().clone();
+    judge_while_reading(&header, reader, (), |_, _| {}).unwrap_or_else(|error| panic!("seed {seed}: {error}"))
 }
 
 fn plain(events: &Events) -> impl Iterator<Item = Event> {
@@ -109,7 +113,7 @@ fn runs_exported_as_go_logs_pass_and_a_false_line_is_found() {
         let scenario = scenario(seed);
         let Some(mut lines) = go_log::lines(&scenario, &records(&scenario, seed)) else { continue };
         let check = |lines: &[String]| {
-            let imported = import::read(lines.join("\n").as_bytes(), "go.log", None);
+            let imported = test_logs::read(lines.join("\n").as_bytes(), "go.log", None);
             let imported = imported.unwrap_or_else(|error| panic!("seed {seed}: {error}"));
             assert_eq!(imported.examples, [], "seed {seed}");
             read_back(&imported.events.header, plain(&imported.events), seed)

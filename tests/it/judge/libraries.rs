@@ -2,8 +2,8 @@
 
 use crate::facts::Document;
 use crate::support::{program, root, text};
-use seaworthy::external::{Events, Header};
 use seaworthy::node::Difference;
+use seaworthy_cli::readers::events::EventReader;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::Stdio;
@@ -381,7 +381,7 @@ fn every_difference_is_read_and_written_or_refused_with_its_reason() {
             continue;
         }
         file.passes();
-        let header: Header = Events::read(file.text().as_bytes()).unwrap().header;
+        let header = EventReader::new(file.text().as_bytes()).unwrap().header().clone();
         assert!(header.differs(difference));
         assert_eq!(header.to_json()["differences"], json!([difference.name()]));
     }

@@ -1,7 +1,7 @@
 //! Checks linearizability by its definition: tries every order. Shares no code with the checks that it
 //! verifies.
 
-use seaworthy::linear::{Action, History, Operation, OperationId, Outcome, Value};
+use seaworthy_record::history::{Action, History, Operation, OperationId, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Returns whether each key of the history has a linearization. Accepts at most 16 operations per key.

@@ -3,9 +3,8 @@
 use super::brute_force;
 use super::history_file::read_back;
 use super::random::{DrawnHistory, Shape, draw};
-use seaworthy::linear::{
-    Action, History, OperationId, Outcome, Verdict, certify, check, check_by_search, check_by_zones,
-};
+use seaworthy_checker::linear::{Verdict, certify, check, check_by_search, check_by_zones};
+use seaworthy_record::history::{Action, History, OperationId, Outcome};
 use sim_core::Stream;
 
 /// How many histories of each kind were compared.

@@ -1,7 +1,8 @@
 //! Jepsen's values are equal exactly when Clojure's `=` says so, however they are spelled.
 
 use super::cli::{reports, run};
-use seaworthy::linear::{Action, History, Model, Value};
+use seaworthy_cli::readers::history::parse;
+use seaworthy_record::history::{Action, History, Model, Value};
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
 use test_host::bulk;
@@ -79,7 +80,7 @@ fn spell(form: &Form, stream: &mut Stream) -> String {
 }
 
 fn parsed(text: &str) -> History {
-    History::parse("history", text.as_bytes(), &Model::kv()).unwrap_or_else(|error| panic!("{error}\n{text}"))
+    parse("history", text.as_bytes(), &Model::kv()).unwrap_or_else(|error| panic!("{error}\n{text}"))
 }
 
 /// Reads a value as the one that a cas expects, in each of Jepsen's notations for EDN.
@@ -162,7 +163,7 @@ fn a_token_that_only_begins_like_a_number_is_a_word_in_columns() {
         }
 
         let edn = format!("{{:process 0, :type :invoke, :f :write, :value {word}}}");
-        let error = History::parse("history", edn.as_bytes(), &Model::kv()).expect_err("it is no EDN");
+        let error = parse("history", edn.as_bytes(), &Model::kv()).expect_err("it is no EDN");
         assert!(error.message().contains("expected a number"), "{error}");
     }
 

@@ -4,7 +4,8 @@ use super::brute_force;
 use super::cli::{reports, run};
 use super::random::{DrawnHistory, Shape, draw};
 use crate::support::root;
-use seaworthy::linear::{Model, Verdict, check, check_by_search, check_by_zones};
+use seaworthy_checker::linear::{Verdict, check, check_by_search, check_by_zones};
+use seaworthy_record::history::Model;
 use sim_core::Stream;
 use test_host::bulk;
 

@@ -1,7 +1,8 @@
 //! Writes random histories in every supported format, and reads them back.
 
 use super::random::{DrawnHistory, Shape, draw};
-use seaworthy::linear::{Action, History, Model, Operation, Outcome, Value};
+use seaworthy_cli::readers::history::parse;
+use seaworthy_record::history::{Action, History, Model, Operation, Outcome, Value};
 use serde_json::{Value as Json, json};
 use sim_core::Stream;
 
@@ -142,7 +143,7 @@ fn histories_are_read_back_from_every_format() {
         for format in FORMATS {
             let drawn = history(&mut stream, format);
             let text = written(&drawn.history, format);
-            let read = History::parse("history", text.as_bytes(), &Model::kv());
+            let read = parse("history", text.as_bytes(), &Model::kv());
             let read = read.unwrap_or_else(|error| panic!("{index} {format:?}: {error}\n{text}"));
             assert_eq!(
                 operations(&read, format),
@@ -216,7 +217,7 @@ fn damaged_files_never_panic() {
             text.replace_range(start..end, PIECES[stream.index(PIECES.len())]);
         }
         for model in [Model::kv(), Model::register()] {
-            match History::parse("history", text.as_bytes(), &model) {
+            match parse("history", text.as_bytes(), &model) {
                 Ok(history) => valid += usize::from(!history.operations().is_empty()),
                 Err(error) => {
                     assert!(error.line() > 0 && error.render(false, 80).contains("error"), "{text}")

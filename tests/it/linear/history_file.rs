@@ -1,13 +1,13 @@
 //! Writes a history as a file, and reads it like the program does.
 
-use seaworthy::linear::{Action, History, Model, Operation, Outcome, Value};
+use seaworthy_cli::readers::history::parse;
+use seaworthy_record::history::{Action, History, Model, Operation, Outcome, Value};
 use serde_json::{Value as Json, json};
 
 /// Writes the history as a file and returns what the program reads from it, which must be the same.
 pub(crate) fn read_back(history: &History, model: &Model) -> History {
     let file = lines(history);
-    let read =
-        History::parse("history", file.as_bytes(), model).unwrap_or_else(|error| panic!("{error}\n{file}"));
+    let read = parse("history", file.as_bytes(), model).unwrap_or_else(|error| panic!("{error}\n{file}"));
     assert_eq!(read.operations(), history.operations(), "{file}");
     read
 }

@@ -4,9 +4,9 @@
 use super::brute_force::is_linearizable;
 use super::formats::{Format, written};
 use super::random::{Shape, draw};
-use seaworthy::linear::{
-    Action, BUDGET_DEFAULT, History, Model, Outcome, Value, Verdict, check, other_initial,
-};
+use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, check, other_initial};
+use seaworthy_cli::readers::history::parse;
+use seaworthy_record::history::{Action, History, Model, Outcome, Value};
 use sim_core::Stream;
 use std::collections::BTreeSet;
 use test_host::bulk;
@@ -52,7 +52,7 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
         };
         let text = written(&draw(&shape, stream).history, Format::Edn);
         let model = Model::kv();
-        let mut history = History::parse("history", text.as_bytes(), &model).unwrap();
+        let mut history = parse("history", text.as_bytes(), &model).unwrap();
 
         let passes = |initial: Option<&Value>| is_linearizable(&history, initial);
         let if_absent = passes(None);

@@ -3,7 +3,8 @@
 use super::brute_force::is_linearizable;
 use super::compare::draw_small;
 use super::random::DrawnHistory;
-use seaworthy::linear::{History, Operation, Order, OrderEnd, Outcome, check, orders};
+use seaworthy_checker::linear::{Order, OrderEnd, check, orders};
+use seaworthy_record::history::{History, Operation, Outcome};
 use sim_core::Stream;
 use test_host::bulk;
 

@@ -1,7 +1,7 @@
 //! Random histories: clients of an object that executes each operation at one instant, and sometimes gives
 //! wrong answers.
 
-use seaworthy::linear::{Action, History, Model, Outcome, Value};
+use seaworthy_record::history::{Action, History, Model, Outcome, Value};
 use sim_core::{Stream, VirtualTime};
 
 /// The parameters of a random history.

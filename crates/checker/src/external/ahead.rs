@@ -1,6 +1,6 @@
 //! Events that are read before they are checked.
 
-use crate::external::{Event, EventError};
+use seaworthy_record::events::{Event, EventError};
 use std::collections::VecDeque;
 
 /// Reads events, and can look ahead.

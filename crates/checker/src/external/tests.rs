@@ -2,6 +2,20 @@
 
 use super::*;
 use crate::violation::Property;
+use seaworthy_record::events::coverage::How;
+use seaworthy_record::events::{Event, EventError, Events, FORMAT, Header, VERSION};
+use seaworthy_record::raft::EventKind;
+
+/// Reads a file whose first line is the header.
+fn read(file: &str) -> Result<Events, EventError> {
+    let mut lines = file.lines();
+    let header = Header::read(lines.next().expect("there is a header"), 1)?;
+    let mut list = Vec::new();
+    for (number, line) in (2..).zip(lines) {
+        list.push((number, Event::read(line, number, &header)?));
+    }
+    Ok(Events { header, list })
+}
 
 /// Checks a file with the nodes `a`, `b` and `c` that records these kinds of event. A line has the node, the
 /// event and its other fields: `a append "index":1`.
@@ -21,7 +35,7 @@ fn judged(kinds: &str, lines: &[&str]) -> Result<Judged, EventError> {
         let event = event.expect("an event");
         file += &format!("\n{{\"at\":{at},\"node\":\"{node}\",\"event\":\"{event}\"{rest}}}");
     }
-    judge(&Events::read(file.as_bytes())?, ())
+    judge(&read(&file)?, ())
 }
 
 #[track_caller]
@@ -325,10 +339,10 @@ fn long(entries: u64, configurations: bool) -> String {
 #[test]
 fn events_are_checked_while_they_are_read() {
     let file = long(400, false);
-    let events = Events::read(file.as_bytes()).expect("it can be read");
+    let events = read(&file).expect("it can be read");
     let at_once = judge(&events, ()).expect("it can be checked");
-    let mut reader = EventReader::new(file.as_bytes()).expect("it has a header");
-    let streamed = judge_while_reading(&mut reader, (), |_| {}).expect("it can be checked");
+    let list = events.list.iter().cloned().map(Ok);
+    let streamed = judge_while_reading(&events.header, list, (), |_, _| {}).expect("it can be checked");
     assert_eq!(at_once.digest, streamed.digest);
     assert_eq!(at_once.records, streamed.records);
     assert_eq!(streamed.violations.len(), 0);
@@ -336,20 +350,8 @@ fn events_are_checked_while_they_are_read() {
 }
 
 #[test]
-fn a_last_line_that_was_cut_off_counts_as_absent() {
-    let file = long(3, false);
-    let cut = &file[..file.len() - 9];
-    let mut reader = EventReader::new(cut.as_bytes()).expect("it has a header");
-    let judged = judge_while_reading(&mut reader, (), |_| {}).expect("it can be checked");
-    assert!(reader.is_cut_off());
-    assert_eq!(judged.events + 2, file.lines().count() as u64);
-    let error = Events::read(format!("{cut}\n").as_bytes()).expect_err("the line is complete");
-    assert!(error.message.starts_with("found ") && error.line == file.lines().count() as u64, "{error}");
-}
-
-#[test]
 fn a_configuration_in_every_entry_is_checked() {
-    let events = Events::read(long(300, true).as_bytes()).expect("it can be read");
+    let events = read(&long(300, true)).expect("it can be read");
     let judged = judge(&events, ()).expect("it can be checked");
     assert_eq!(judged.violations, []);
     assert!(matches!(how(&judged, Property::ConfigSafety), How::Judged { times: 900.., .. }));

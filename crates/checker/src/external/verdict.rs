@@ -5,16 +5,14 @@
 //! event that caused it.
 
 use crate::external::ahead::Lookahead;
-use crate::external::{
-    Checked, Event, EventError, EventKind, EventReader, Events, Header, How, Leaders, What, inert_name,
-};
 use crate::oracles::Converter;
 use crate::record::{MessageFacts, Note};
 use crate::violation::{Remarks, Violation};
-use seaworthy_import::events::coverage;
-use seaworthy_import::events::initial_state::{InitialDisks, disk_without_log, has_log};
+use seaworthy_record::events::coverage::{Checked, How};
+use seaworthy_record::events::initial_state::{InitialDisks, disk_without_log, has_log};
+use seaworthy_record::events::{Event, EventError, Events, Header, Leaders, What, coverage, inert_name};
+use seaworthy_record::raft::EventKind;
 use sim_core::{Observer, VirtualTime};
-use std::io::BufRead;
 
 /// The result of checking an events file.
 #[derive(Clone, Debug)]
@@ -80,24 +78,23 @@ pub fn judge(events: &Events, watcher: impl Observer<MessageFacts, Note>) -> Res
 }
 
 /// Checks events while they are read, as [`judge`] does. Memory grows only with what the logs of the nodes
-/// hold. `found` learns the number of the record that violated a property.
+/// hold. `broke` receives the number of the record of each violation, and its line.
 ///
 /// # Errors
 ///
-/// The first line that is invalid, or whose event cannot have happened at its position.
-pub fn judge_while_reading<R: BufRead>(
-    reader: &mut EventReader<R>,
+/// The first error of `events`, or the first event that cannot have happened at its position.
+pub fn judge_while_reading(
+    header: &Header,
+    events: impl Iterator<Item = Result<(u64, Event), EventError>>,
     watcher: impl Observer<MessageFacts, Note>,
-    mut found: impl FnMut(u64),
+    broke: impl FnMut(u64, u64),
 ) -> Result<Judged, EventError> {
-    let header = reader.header().clone();
-    check(&header, reader.by_ref(), watcher, |_| {}, |record, _| found(record))
-        .map_err(|error| reader.located(error))
+    check(header, events, watcher, |_| {}, broke)
 }
 
 /// Checks events. `began` receives the number of the first record of each event. `broke` receives the
 /// number of the record of each violation, and its line.
-pub(super) fn check(
+fn check(
     header: &Header,
     events: impl Iterator<Item = Result<(u64, Event), EventError>>,
     watcher: impl Observer<MessageFacts, Note>,

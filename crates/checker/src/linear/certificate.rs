@@ -6,9 +6,8 @@
 //! O(n) if the operations are in order already.
 
 use crate::linear::model::step;
-use crate::linear::{Action, History, Model, Operation, OperationId, Outcome, Value};
 use core::fmt;
-use seaworthy_import::history::held;
+use seaworthy_record::history::{Action, History, Model, Operation, OperationId, Outcome, Value, held};
 use std::collections::BTreeMap;
 
 /// By operation: where it took effect. For a put, append, delete or cas, this is the log index at which it

@@ -1,8 +1,9 @@
 //! Explains why a history is not linearizable, by a few conflicting operations.
 
 use crate::linear::part::Item;
-use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Value};
-use seaworthy_import::history::{asked, held};
+use seaworthy_record::history::{
+    Action, History, Moment, Operation, OperationId, Outcome, Value, asked, held,
+};
 use seaworthy_text::{pad, time, width};
 use sim_core::VirtualTime;
 use sim_core::order::sort;

@@ -1,8 +1,8 @@
 //! Finds an initial value with which a history that failed may be linearizable.
 
 use crate::linear::part::Null;
-use crate::linear::{Checked, Decided, Found, History, Model, Operation, Value, Verdict};
-use seaworthy_import::history::initial_candidates;
+use crate::linear::{Checked, Decided, Found, Verdict};
+use seaworthy_record::history::{History, Model, Operation, Value, initial_candidates};
 
 /// An initial value that a history allows, although it was checked with absent keys.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use crate::linear::explain::{self, Explanation};
 use crate::linear::part::{Item, NEVER, Part, until};
 use crate::linear::search::{Progress, Search, relevant, shrink};
 use crate::linear::zones::{self, Conflict, Zones};
-use crate::linear::{Model, OperationId, Value};
+use seaworthy_record::history::{Model, OperationId, Value};
 use sim_core::order::sort;
 
 /// One key may take this fraction of the remaining budget, however many keys follow.

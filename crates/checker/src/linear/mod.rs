@@ -7,7 +7,8 @@
 //! (tier 2) decides the rest, or reports that it could not.
 //!
 //! ```
-//! use seaworthy_checker::linear::{Action, History, Model, Outcome, Verdict, check};
+//! use seaworthy_checker::linear::{Verdict, check};
+//! use seaworthy_record::history::{Action, History, Model, Outcome};
 //! use sim_core::VirtualTime;
 //!
 //! let mut history = History::default();
@@ -19,14 +20,12 @@
 //! let Verdict::Violation(explanation) = check(&history, &Model::kv(), 1_000).verdict else { panic!() };
 //! assert!(explanation.why.contains("get #3 returned nothing, although it began after put #1"));
 //! assert_eq!(history.operations()[explanation.fits_nowhere.0].process, 2);
-//! # Ok::<(), seaworthy_checker::linear::Misfit>(())
+//! # Ok::<(), seaworthy_record::history::Misfit>(())
 //! ```
 
 mod certificate;
 mod explain;
 mod initial;
-#[cfg(test)]
-mod jepsen_tests;
 mod locate;
 mod model;
 mod order;
@@ -41,15 +40,12 @@ pub use certificate::{Inconsistency, Positions, certify};
 pub use explain::Explanation;
 pub use initial::{OtherInitial, other_initial};
 pub use order::{Order, OrderEnd, orders};
-pub use seaworthy_import::history::{
-    Action, Assumed, Disorder, History, HistoryError, LINE_MAX, Misfit, Model, Moment, Operation,
-    OperationId, Outcome, SIZE_MAX, Value,
-};
 #[doc(hidden)]
 pub use service::{ServiceCall, ServiceVerdict, Specification, check_service};
 
 use part::{Null, Part};
 use search::Decision;
+use seaworthy_record::history::{Assumed, History, Model, Outcome, Value};
 use zones::{Conflict, Zones};
 
 /// The default budget of a search in a short history, in steps: a fraction of a second.

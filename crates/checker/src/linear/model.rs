@@ -2,7 +2,7 @@
 //!
 //! Must not share code with a replicated state machine, which is checked against it.
 
-use crate::linear::{Action, Outcome, Value};
+use seaworthy_record::history::{Action, Outcome, Value};
 
 /// Executes `action` on a cell.
 /// Returns whether the cell can answer with `outcome`; if not, the cell is unchanged.

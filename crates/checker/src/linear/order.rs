@@ -3,7 +3,8 @@
 use crate::linear::model::step;
 use crate::linear::part::{Null, Part, parts};
 use crate::linear::search::{Progress, Search, relevant};
-use crate::linear::{Checked, History, Model, OperationId, Value, Verdict};
+use crate::linear::{Checked, Verdict};
+use seaworthy_record::history::{History, Model, OperationId, Value};
 
 /// The valid order of the calls on one key that gets furthest in time.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@
 //! A part leaves out the operations that restrict no order: calls that failed, and reads without a known
 //! result.
 
-use crate::linear::{Action, Assumed, History, Model, Outcome, Value};
+use seaworthy_record::history::{Action, Assumed, History, Model, Outcome, Value};
 use sim_core::order::sort_by_key;
 use std::collections::BTreeMap;
 

@@ -1,9 +1,7 @@
 //! Short histories for tests, written as chains of calls.
 
-use crate::linear::{
-    Action, Explanation, History, Model, OperationId, Outcome, Value, Verdict, check, check_by_search,
-    check_by_zones,
-};
+use crate::linear::{Explanation, Verdict, check, check_by_search, check_by_zones};
+use seaworthy_record::history::{Action, History, Model, OperationId, Outcome, Value};
 use sim_core::VirtualTime;
 
 /// A history of the key `x` in a store, and the initial value.

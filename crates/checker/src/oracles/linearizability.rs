@@ -23,10 +23,11 @@ use super::Violations;
 use super::call_order::CallOrder;
 use super::service_calls::ServiceCalls;
 use crate::cluster_state::ClusterKind;
-use crate::linear::{self, BUDGET_DEFAULT, History, Model, ServiceCall, Verdict, check_with_certificate};
+use crate::linear::{self, BUDGET_DEFAULT, ServiceCall, Verdict, check_with_certificate};
 use crate::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
 use crate::violation::{Facts, Property};
 use core::hash::{Hash, Hasher};
+use seaworthy_record::history::{self, History, Model};
 use sim_core::Stamp;
 use sim_core::order::map_of;
 use sim_core::small_map::SmallSet;
@@ -66,34 +67,34 @@ enum Source {
     Revisions,
 }
 
-pub(super) fn value(bytes: &Bytes) -> linear::Value {
-    linear::Value::from(&bytes.0[..])
+pub(super) fn value(bytes: &Bytes) -> history::Value {
+    history::Value::from(&bytes.0[..])
 }
 
-pub(super) fn maybe(bytes: Option<&Bytes>) -> Option<linear::Value> {
+pub(super) fn maybe(bytes: Option<&Bytes>) -> Option<history::Value> {
     bytes.map(value)
 }
 
-fn action(action: &Action) -> linear::Action {
+fn action(action: &Action) -> history::Action {
     match action {
-        Action::Get => linear::Action::Get,
-        Action::Put(new) => linear::Action::Put(value(new)),
+        Action::Get => history::Action::Get,
+        Action::Put(new) => history::Action::Put(value(new)),
         Action::Cas(expected, new) => {
-            linear::Action::Cas { expected: maybe(expected.as_ref()), new: value(new) }
+            history::Action::Cas { expected: maybe(expected.as_ref()), new: value(new) }
         }
-        Action::Append(more) => linear::Action::Append(value(more)),
-        Action::Delete => linear::Action::Delete,
+        Action::Append(more) => history::Action::Append(value(more)),
+        Action::Delete => history::Action::Delete,
         Action::Execute(_) | Action::Query(_) => unreachable!("these calls are not in the history"),
     }
 }
 
-fn outcome(outcome: &Outcome) -> linear::Outcome {
+fn outcome(outcome: &Outcome) -> history::Outcome {
     match outcome {
-        Outcome::Read(read) => linear::Outcome::Read(maybe(read.as_ref())),
-        Outcome::Done | Outcome::Length(_) | Outcome::Deleted(_) => linear::Outcome::Done,
-        Outcome::Mismatch(saw) => linear::Outcome::Mismatch(maybe(saw.as_ref())),
-        Outcome::Refused => linear::Outcome::Failed,
-        Outcome::Unknown | Outcome::Answer { .. } => linear::Outcome::Unknown,
+        Outcome::Read(read) => history::Outcome::Read(maybe(read.as_ref())),
+        Outcome::Done | Outcome::Length(_) | Outcome::Deleted(_) => history::Outcome::Done,
+        Outcome::Mismatch(saw) => history::Outcome::Mismatch(maybe(saw.as_ref())),
+        Outcome::Refused => history::Outcome::Failed,
+        Outcome::Unknown | Outcome::Answer { .. } => history::Outcome::Unknown,
     }
 }
 
@@ -124,7 +125,7 @@ impl Hash for Linearizability {
         (positions, commands, local_readers, invalid_history, order, service, backup).hash(state);
 
         let operations = history.operations();
-        for linear::Operation { process, key, action, call: _, end, outcome } in operations {
+        for history::Operation { process, key, action, call: _, end, outcome } in operations {
             let calls_before =
                 end.map(|end| operations.partition_point(|other| other.call.number < end.number));
             (process, key, action, calls_before, outcome).hash(state);
@@ -179,7 +180,7 @@ impl Linearizability {
             Note::Return(back) if self.order.end(back) || self.service.end(stamp.number, back) => {}
 
             Note::Call(call) => {
-                let key = linear::Value::from(call.key_text().as_bytes());
+                let key = history::Value::from(call.key_text().as_bytes());
                 self.history.number_next(stamp.number);
                 match self.history.call(call.client, key, action(&call.action), stamp.at) {
                     Ok(_) => self.positions.push(None),
@@ -256,7 +257,7 @@ impl Linearizability {
     /// Returns the highest index up to `end` of a write that its client knows to be done, or 0.
     pub(super) fn last_acknowledged(&self, end: u64) -> u64 {
         let calls = self.history.operations().iter().zip(&self.positions);
-        let done = calls.filter(|(operation, _)| operation.outcome == linear::Outcome::Done);
+        let done = calls.filter(|(operation, _)| operation.outcome == history::Outcome::Done);
         done.filter_map(|(_, index)| *index).filter(|index| *index <= end).max().unwrap_or(0)
     }
 
@@ -355,20 +356,20 @@ mod tests {
         let history = judge.clients().history().operations();
         let called: Vec<_> =
             history.iter().map(|it| (it.process, it.action.clone(), it.outcome.clone())).collect();
-        let put = |text: &str| linear::Action::Put(text.into());
-        let read = linear::Outcome::Read(Some("b".into()));
+        let put = |text: &str| history::Action::Put(text.into());
+        let read = history::Outcome::Read(Some("b".into()));
         assert_eq!(
             called,
             [
-                (1, put("a"), linear::Outcome::Done),
-                (2, put("b"), linear::Outcome::Done),
-                (3, linear::Action::Get, read)
+                (1, put("a"), history::Outcome::Done),
+                (2, put("b"), history::Outcome::Done),
+                (3, history::Action::Get, read)
             ]
         );
-        let key = linear::Value::from("k5");
+        let key = history::Value::from("k5");
         assert!(history.iter().all(|operation| operation.key == key));
         let (stamp, _) = run.history.last().unwrap();
-        assert_eq!(history[2].end, Some(linear::Moment { number: stamp.number, at: stamp.at }));
+        assert_eq!(history[2].end, Some(history::Moment { number: stamp.number, at: stamp.at }));
         assert_eq!(history[2].call.number, stamp.number - 1);
     }
 
@@ -400,34 +401,34 @@ mod tests {
     #[test]
     fn invalid_calls_and_returns_are_reported() {
         let run = calls(calls(two_puts(), 3, put("c"), ReadKind::Log), 3, put("d"), ReadKind::Log);
-        let busy = linear::Misfit::Busy { process: 3, since: run.history.len() as u64 - 1 };
+        let busy = history::Misfit::Busy { process: 3, since: run.history.len() as u64 - 1 };
         assert_eq!(concludes(&run), Some((busy.to_string(), None)));
         let run = returns(two_puts(), 9, Outcome::Done, None);
-        assert_eq!(concludes(&run), Some((linear::Misfit::NotCalled { process: 9 }.to_string(), None)));
+        assert_eq!(concludes(&run), Some((history::Misfit::NotCalled { process: 9 }.to_string(), None)));
         assert_eq!(concludes(&Run::boot_all(crate::oracles::testing::run(2))), None);
     }
 
     #[test]
     fn actions_and_outcomes_are_converted() {
-        let some = Some(linear::Value::from("x"));
+        let some = Some(history::Value::from("x"));
         let none = None;
-        let is = |from: Action, to: linear::Action| assert_eq!(action(&from), to);
-        is(Action::Get, linear::Action::Get);
-        is(put("x"), linear::Action::Put("x".into()));
-        is(Action::Append(bytes("x")), linear::Action::Append("x".into()));
-        is(Action::Delete, linear::Action::Delete);
-        is(Action::Cas(None, bytes("y")), linear::Action::Cas { expected: none.clone(), new: "y".into() });
+        let is = |from: Action, to: history::Action| assert_eq!(action(&from), to);
+        is(Action::Get, history::Action::Get);
+        is(put("x"), history::Action::Put("x".into()));
+        is(Action::Append(bytes("x")), history::Action::Append("x".into()));
+        is(Action::Delete, history::Action::Delete);
+        is(Action::Cas(None, bytes("y")), history::Action::Cas { expected: none.clone(), new: "y".into() });
         let full = Action::Cas(Some(bytes("x")), bytes("y"));
-        is(full, linear::Action::Cas { expected: some.clone(), new: "y".into() });
-        let is = |from: Outcome, to: linear::Outcome| assert_eq!(outcome(&from), to);
-        is(Outcome::Read(Some(bytes("x"))), linear::Outcome::Read(some.clone()));
-        is(Outcome::Read(None), linear::Outcome::Read(none.clone()));
-        is(Outcome::Mismatch(Some(bytes("x"))), linear::Outcome::Mismatch(some));
-        is(Outcome::Mismatch(None), linear::Outcome::Mismatch(none));
-        is(Outcome::Done, linear::Outcome::Done);
-        is(Outcome::Length(3), linear::Outcome::Done);
-        is(Outcome::Deleted(true), linear::Outcome::Done);
-        is(Outcome::Refused, linear::Outcome::Failed);
-        is(Outcome::Unknown, linear::Outcome::Unknown);
+        is(full, history::Action::Cas { expected: some.clone(), new: "y".into() });
+        let is = |from: Outcome, to: history::Outcome| assert_eq!(outcome(&from), to);
+        is(Outcome::Read(Some(bytes("x"))), history::Outcome::Read(some.clone()));
+        is(Outcome::Read(None), history::Outcome::Read(none.clone()));
+        is(Outcome::Mismatch(Some(bytes("x"))), history::Outcome::Mismatch(some));
+        is(Outcome::Mismatch(None), history::Outcome::Mismatch(none));
+        is(Outcome::Done, history::Outcome::Done);
+        is(Outcome::Length(3), history::Outcome::Done);
+        is(Outcome::Deleted(true), history::Outcome::Done);
+        is(Outcome::Refused, history::Outcome::Failed);
+        is(Outcome::Unknown, history::Outcome::Unknown);
     }
 }

@@ -184,7 +184,8 @@ pub trait Oracle {
     /// The property decides that: [`Property::lacks`] does not read this constant.
     ///
     /// ```
-    /// use seaworthy_checker::{external::EventKind, oracles::Reports, violation::Property};
+    /// use seaworthy_checker::{oracles::Reports, violation::Property};
+    /// use seaworthy_record::raft::EventKind;
     ///
     /// let reported = Reports::ALL.without(&[EventKind::Role, EventKind::Commit]);
     /// assert_eq!(Property::CommitLegality.lacks(reported).unwrap().to_string(), "role, commit");

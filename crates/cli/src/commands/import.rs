@@ -2,11 +2,12 @@
 
 use crate::args::Import;
 use crate::input::text_file::open_lines;
+use crate::readers::test_logs::{self, Imported};
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
-use seaworthy_checker::external::import::Imported;
-use seaworthy_checker::external::{self, Events};
+use seaworthy_checker::external;
 use seaworthy_failure::words::counted;
+use seaworthy_record::events::Events;
 use seaworthy_text::escaped;
 use std::io::{BufWriter, Write};
 
@@ -15,8 +16,7 @@ pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure
     let bad = |error: &dyn core::fmt::Display| Failure::new(Exit::BadInput, format!("{path}: {error}"));
     let source = open_lines(&args.log).map_err(|error| bad(&error))?;
     let name = args.log.file_name().map_or_else(|| path.clone(), |name| name.to_string_lossy().into_owned());
-    let imported =
-        external::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
+    let imported = test_logs::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
 
     let events = &imported.events;
     match &args.out {

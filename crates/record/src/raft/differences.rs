@@ -2,7 +2,7 @@
 //!
 //! To add one, add its row below, its row in `docs/node-protocol.md`, and its constant in `go/node/`. Its
 //! effect belongs in an oracle or in `seaworthy-fit`. If it cannot apply to an event file, refuse it in
-//! `events/header.rs` of `seaworthy-import`. If a run can show it, add a probe to `node_check/design/` of
+//! `events/header.rs` of this crate. If a run can show it, add a probe to `node_check/design/` of
 //! `seaworthy-cli`, and a switch to `examples/designs`.
 
 use crate::named_enum;

@@ -8,10 +8,10 @@ use crate::adapter::{
 };
 use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
-use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, GuestSettings};
+use seaworthy_record::raft::EventKind;
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::collections::BTreeMap;

@@ -20,10 +20,10 @@ use crate::adapter::{Configuration, Durable, NodeConfig, NodeId, ProcessConfig, 
 use crate::observers::Cluster;
 use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::{DiskState, NodeState};
-use seaworthy_checker::external::EventKind;
 use seaworthy_checker::record::{InitialDisk, Members};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Abilities, Declaration};
+use seaworthy_record::raft::EventKind;
 use seaworthy_scenario::{File, Scenario, UnusedKeys};
 use sim_core::{FileId, ProcessId};
 use std::sync::Arc;

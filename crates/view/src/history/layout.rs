@@ -2,7 +2,8 @@
 //! room.
 
 use super::CheckedHistory;
-use seaworthy_checker::linear::{Action, Operation, OperationId, Order, OrderEnd, Outcome, Value, Verdict};
+use seaworthy_checker::linear::{Order, OrderEnd, Verdict};
+use seaworthy_record::history::{Action, Operation, OperationId, Outcome, Value};
 use seaworthy_text::{time, width};
 use sim_core::VirtualTime;
 use sim_core::order::{map_of, set_of, sort};

@@ -11,12 +11,11 @@ mod tests;
 use crate::cuts::Cut;
 use crate::document::Document;
 use crate::records::Records;
-use seaworthy_checker::linear::{
-    BUDGET_DEFAULT, Checked, History, Model, OperationId, Order, OrderEnd, Verdict, budget, check, orders,
-};
+use seaworthy_checker::linear::{BUDGET_DEFAULT, Checked, Order, OrderEnd, Verdict, budget, check, orders};
 use seaworthy_checker::oracles::Linearizability;
 use seaworthy_checker::record::{Note, Record, Role};
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::history::{History, Model, OperationId};
 use sim_core::Fault;
 use std::collections::BTreeMap;
 

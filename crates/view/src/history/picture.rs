@@ -4,8 +4,9 @@ use super::CheckedHistory;
 use super::layout::{Bar, Layout, clipped, label, room, value};
 use crate::page::escaped;
 use crate::text::many;
-use seaworthy_checker::linear::{Order, OrderEnd, Outcome, Value, Verdict};
+use seaworthy_checker::linear::{Order, OrderEnd, Verdict};
 use seaworthy_checker::record::wording::joined;
+use seaworthy_record::history::{Outcome, Value};
 use seaworthy_text::time;
 use sim_core::VirtualTime;
 

@@ -2,7 +2,7 @@
 
 use super::layout::{Layout, room};
 use super::*;
-use seaworthy_checker::linear::{Action, Outcome};
+use seaworthy_record::history::{Action, Outcome};
 use sim_core::{Stream, VirtualTime};
 
 /// Returns a history in which `clients` clients put and get, and whose last read is stale.

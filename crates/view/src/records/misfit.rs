@@ -1,10 +1,11 @@
 //! Finds the call that fits nowhere, among the calls that a violation names.
 
 use super::Records;
-use seaworthy_checker::linear::{BUDGET_DEFAULT, Model, Verdict, check};
+use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, check};
 use seaworthy_checker::oracles::Linearizability;
 use seaworthy_checker::record::{ClientNote, Note, Outcome, Record, Response};
 use seaworthy_checker::violation::{Property, Violation};
+use seaworthy_record::history::Model;
 use sim_core::Stamp;
 use sim_core::order::{set_of, sort_by_key};
 

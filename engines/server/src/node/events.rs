@@ -3,9 +3,9 @@
 use super::blame_table;
 use crate::machine::MachineHost;
 use crate::server::EventLines;
-use seaworthy_checker::external::{FoundOnDisk, Header, What};
 use seaworthy_checker::record::{Members, Note, ProgramNote};
 use seaworthy_linux::Host as _;
+use seaworthy_record::events::{FoundOnDisk, Header, What};
 use seaworthy_runner::adapter::program::{Fx, Notebook, admit_event, page};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};

@@ -13,8 +13,8 @@ pub(crate) use relevant::relevant;
 pub(crate) use shrink::shrink;
 pub(crate) use wgl::{Progress, Search};
 
-use crate::linear::Value;
 use crate::linear::part::Part;
+use seaworthy_record::history::Value;
 
 /// The result of searching some parts.
 #[derive(Clone, Debug, PartialEq, Eq)]

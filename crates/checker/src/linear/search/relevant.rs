@@ -4,7 +4,7 @@
 //! of any order, so removing it does not change the verdict.
 
 use crate::linear::part::{Item, NEVER};
-use crate::linear::{Action, Value};
+use seaworthy_record::history::{Action, Value};
 
 /// The maximum number of bytes that are searched for appended values. Keeping a write that could be removed
 /// does not change the verdict either.

@@ -5,10 +5,10 @@
 //! removed if no operation can have observed them. So the remaining operations are impossible because the
 //! whole history is.
 
-use crate::linear::Value;
 use crate::linear::part::{Item, NEVER};
 use crate::linear::search::relevant::relevant;
 use crate::linear::search::wgl::{Progress, Search};
+use seaworthy_record::history::Value;
 
 /// The rest of an impossible history.
 #[derive(Clone, Debug)]

@@ -1,7 +1,7 @@
 //! The possible values of a key as small numbers, and the effect of each operation on them.
 
 use crate::linear::part::Item;
-use crate::linear::{Action, Outcome, Value};
+use seaworthy_record::history::{Action, Outcome, Value};
 use std::collections::BTreeMap;
 
 /// The number of a state.

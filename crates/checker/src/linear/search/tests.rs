@@ -1,7 +1,8 @@
 //! Tests of histories that only the search can decide, of its budget, and of its explanations.
 
 use crate::linear::testing::{Script, script};
-use crate::linear::{Action, History, Model, Outcome, Verdict, check, check_by_search};
+use crate::linear::{Verdict, check, check_by_search};
+use seaworthy_record::history::{Action, History, Model, Outcome};
 use sim_core::VirtualTime;
 
 #[test]

@@ -7,10 +7,10 @@
 //! A write that never returned can be left out of any order, unless the next operation depends on it. So it
 //! is executed only if such an operation can come next. Otherwise each timeout would double the work.
 
-use crate::linear::Value;
 use crate::linear::part::{Item, NEVER};
 use crate::linear::search::configs::{Configs, OperationSet};
 use crate::linear::search::states::{Effect, StateId, States};
+use seaworthy_record::history::Value;
 
 /// An event in the list of those that are not executed yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Replaces values by small numbers.
 
 use crate::linear::part::Item;
-use crate::linear::{Action, Outcome, Value};
+use seaworthy_record::history::{Action, Outcome, Value};
 
 /// The number of a value, in the order of the bytes.
 pub(super) type ValueId = u32;

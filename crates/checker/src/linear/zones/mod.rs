@@ -17,8 +17,8 @@ mod origin;
 #[cfg(test)]
 mod tests;
 
-use crate::linear::Value;
 use crate::linear::part::Item;
+use seaworthy_record::history::Value;
 use sim_core::order::sort;
 
 /// The result for a part.

@@ -3,8 +3,7 @@
 use crate::linear::part::{Item, NEVER};
 use crate::linear::zones::Stop;
 use crate::linear::zones::intern::{ABSENT, Table, ValueId, Writer, at};
-use crate::linear::{Action, Outcome, Value};
-use seaworthy_import::history::held;
+use seaworthy_record::history::{Action, Outcome, Value, held};
 
 /// A state of the key, named by the item that wrote it. The number of items stands for the initial value.
 /// Every state that matters occurs once.

@@ -1,9 +1,11 @@
 //! Says how a correct Raft can have caused a failure: by an undeclared difference, or by its reports.
 
 use super::source::Source;
+use super::undeclared::Undeclared;
+use crate::readers::events::EventReader;
 use seaworthy_checker::cluster_state::Difference;
-use seaworthy_checker::external::{EventReader, Header, Undeclared};
 use seaworthy_checker::violation::{Facts, Violation};
+use seaworthy_record::events::Header;
 use serde_json::json;
 
 /// Returns the differences that would explain the first failure in a file.

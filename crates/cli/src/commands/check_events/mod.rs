@@ -2,17 +2,19 @@
 
 mod advice;
 mod source;
+mod undeclared;
 
 use crate::args::{CheckEvents, Format, View};
+use crate::readers::events::EventReader;
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
 use core::cell::Cell;
-use seaworthy_checker::external::{
-    self, Cause, Checked, EventReader, Header, How, Judged, Undeclared, inert_name,
-};
+use seaworthy_checker::external::{self, Cause, Judged};
 use seaworthy_checker::record::{MessageFacts, Note, Record};
 use seaworthy_checker::violation::Violation;
 use seaworthy_failure::words::counted;
+use seaworthy_record::events::coverage::{Checked, How};
+use seaworthy_record::events::{Header, inert_name};
 use seaworthy_text::{escaped, time};
 use seaworthy_view::{Heading, table};
 use serde_json::{Value, json};
@@ -23,6 +25,7 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
+use undeclared::Undeclared;
 
 /// The number of records to draw before and after a violation.
 const AROUND: u64 = 60;
@@ -82,8 +85,9 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
     let draws = args.view != View::None && args.format == Format::Text && !output.quiet;
     let violation = Cell::new(None);
     let mut recorder = Recorder { kept: draws.then(VecDeque::new), violation: &violation, trace };
-    let broke = |record| violation.set(violation.get().or(Some(record)));
-    let judged = external::judge_while_reading(&mut reader, &mut recorder, broke);
+    let broke = |record, _| violation.set(violation.get().or(Some(record)));
+    let judged = external::judge_while_reading(&header, reader.by_ref(), &mut recorder, broke);
+    let judged = judged.map_err(|error| reader.located(error));
     let is_cut_off = reader.is_cut_off();
 
     let has_failed = !judged.as_ref().is_ok_and(|judged| judged.violations.is_empty());

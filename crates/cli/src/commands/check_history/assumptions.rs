@@ -1,12 +1,13 @@
 //! What a verdict assumes or leaves out, and what would change it.
 
 use super::moment;
-use seaworthy_checker::linear::{
-    Action, Assumed, Checked, Disorder, Explanation, History, Model, Operation, OperationId, OtherInitial,
-    Outcome, Value, Verdict, check, other_initial,
-};
+use crate::readers::history::value_named;
+use seaworthy_checker::linear::{Checked, Explanation, OtherInitial, Verdict, check, other_initial};
 use seaworthy_failure::report::quoted;
 use seaworthy_failure::words::counted;
+use seaworthy_record::history::{
+    Action, Assumed, Disorder, History, Model, Operation, OperationId, Outcome, Value,
+};
 use seaworthy_text::{escaped, short};
 use serde_json::{Value as Json, json};
 
@@ -79,7 +80,7 @@ impl<'a> Assumptions<'a> {
     /// Returns the text that names a value after `--initial`.
     fn spelled(&self, value: &Value) -> String {
         let plain = String::from_utf8_lossy(value.bytes()).into_owned();
-        if self.history.value_named(&plain) == *value { plain } else { value.edn().unwrap_or(plain) }
+        if value_named(self.history, &plain) == *value { plain } else { value.edn().unwrap_or(plain) }
     }
 
     /// Returns a note if the call that fits nowhere saw a value that was written with another type.

@@ -5,14 +5,13 @@ mod page;
 
 use crate::args::{CheckHistory, Format, ModelName};
 use crate::input::text_file::open_lines;
+use crate::readers::history::{SIZE_MAX, parse, value_named};
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
 use assumptions::Assumptions;
-use seaworthy_checker::linear::{
-    Action, Checked, Explanation, History, Model, Moment, Operation, OperationId, Outcome, SIZE_MAX, Value,
-    Verdict, check,
-};
+use seaworthy_checker::linear::{Checked, Explanation, Verdict, check};
 use seaworthy_failure::words::counted;
+use seaworthy_record::history::{Action, History, Model, Moment, Operation, OperationId, Outcome, Value};
 use serde_json::{Value as Json, json};
 use std::io::Read;
 use std::path::Path;
@@ -59,7 +58,7 @@ pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<
     let mut documents = Vec::new();
     for (name, history) in &histories {
         let model = match &args.initial {
-            Some(initial) => model.clone().starting_with(history.value_named(initial)),
+            Some(initial) => model.clone().starting_with(value_named(&history, initial)),
             None => model.clone(),
         };
         let checked = check(history, &model, args.budget);
@@ -115,7 +114,7 @@ fn read(path: &Path, model: &Model, output: &Output) -> Result<History, Failure>
     let limit = u64::try_from(SIZE_MAX).unwrap_or(u64::MAX).saturating_add(1);
     let taken = open_lines(path).and_then(|lines| lines.take(limit).read_to_end(&mut bytes));
     taken.map_err(|error| Failure::new(Exit::BadInput, format!("{name}: {error}")).about(path))?;
-    History::parse(&name, &bytes, model).map_err(|error| {
+    parse(&name, &bytes, model).map_err(|error| {
         let rendered = error.render(output.error_color, output.width);
         Failure::new(Exit::BadInput, format!("{name}\n{}", rendered.trim_end())).about(path)
     })

@@ -2,7 +2,8 @@
 
 use super::assumptions::Assumptions;
 use super::{idle, text};
-use seaworthy_checker::linear::{Checked, History, Model, Verdict};
+use seaworthy_checker::linear::{Checked, Verdict};
+use seaworthy_record::history::{History, Model};
 use seaworthy_view::{Content, Document};
 
 pub(super) fn page(

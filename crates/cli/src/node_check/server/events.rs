@@ -1,8 +1,9 @@
 //! Finds the mistakes in the Raft events that a server prints.
 
-use seaworthy_checker::external::{EventKind, Header, What};
 use seaworthy_checker::record::{DeclaredEvents, ProgramNote, Record};
 use seaworthy_checker::violation::{Hindrance, Violation};
+use seaworthy_record::events::{Header, What};
+use seaworthy_record::raft::EventKind;
 use sim_core::Stamp;
 
 /// Returns whether the events are to blame for a violation. These runs have no faults, so a Raft that breaks

@@ -10,8 +10,9 @@ use super::converter::Converter;
 use crate::cluster_state::{Difference, DiskState};
 use crate::oracles::{Judge, Reports};
 use crate::record::{DeclaredEvents, Members};
-use seaworthy_import::events::initial_state::InitialDisks;
-use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What};
+use seaworthy_record::events::initial_state::InitialDisks;
+use seaworthy_record::events::{Event, FoundOnDisk, Header, What};
+use seaworthy_record::raft::EventKind;
 use sim_core::{ProcessId, VirtualTime};
 use std::sync::Arc;
 

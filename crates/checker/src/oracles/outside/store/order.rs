@@ -6,9 +6,10 @@
 use super::model::{Model, Ranks};
 use super::search::{DeadEnd, Found, Problem, State, Step};
 use super::{Access, Kind, state_text};
-use crate::linear::{self, BUDGET_DEFAULT, History, Verdict};
+use crate::linear::{self, BUDGET_DEFAULT, Verdict};
 use crate::oracles::linearizability::{describe, maybe, value};
 use crate::record::{Bytes, Pair};
+use seaworthy_record::history::{self, History};
 use sim_core::order::{map_of, set_of, sort_by_key};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -224,7 +225,7 @@ impl<'a> Selection<'a> {
             }
         }
 
-        Some(match linear::check(&history, &linear::Model::kv(), budget).verdict {
+        Some(match linear::check(&history, &history::Model::kv(), budget).verdict {
             Verdict::Linearizable => Decision::Fits,
             Verdict::Undecided { .. } => Decision::Undecided,
             Verdict::Violation(explanation) => {
@@ -249,8 +250,8 @@ fn row(access: &Access) -> String {
 }
 
 /// Returns an access to one key as a call of a history. A swap whose read does not count is a put.
-fn plain_call(access: &Access, is_read: bool) -> (linear::Action, linear::Outcome) {
-    use linear::{Action, Outcome};
+fn plain_call(access: &Access, is_read: bool) -> (history::Action, history::Outcome) {
+    use history::{Action, Outcome};
     let found = access.reads.first().and_then(|(_, found)| maybe(found.as_ref()));
     let done = if access.answered.is_some() { Outcome::Done } else { Outcome::Unknown };
 

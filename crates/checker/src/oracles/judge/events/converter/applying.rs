@@ -4,8 +4,9 @@ use super::{Converter, begins_in_the_middle};
 use crate::cluster_state::Difference;
 use crate::inference::Evidence;
 use crate::record::{MessageFacts, Note};
-use seaworthy_import::events::initial_state::hash;
-use seaworthy_import::events::{EventKind, What};
+use seaworthy_record::events::What;
+use seaworthy_record::events::initial_state::hash;
+use seaworthy_record::raft::EventKind;
 use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {

@@ -19,9 +19,10 @@ use crate::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use crate::oracles::Judge;
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
 use core::ops::Range;
-use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, hash};
-use seaworthy_import::events::message_matching::{MessageMatcher, Received};
-use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_record::events::initial_state::{InitialDisks, Prefixes, hash};
+use seaworthy_record::events::message_matching::{MessageMatcher, Received};
+use seaworthy_record::events::{Event, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_record::raft::EventKind;
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };

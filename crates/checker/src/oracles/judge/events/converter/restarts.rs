@@ -3,8 +3,9 @@
 use super::{Converter, NodeTracker};
 use crate::cluster_state::DiskState;
 use crate::record::{MessageFacts, Note, Record, SnapshotFacts};
-use seaworthy_import::events::initial_state::{facts_of, initial, unknown_log};
-use seaworthy_import::events::{EventKind, FoundOnDisk};
+use seaworthy_record::events::FoundOnDisk;
+use seaworthy_record::events::initial_state::{facts_of, initial, unknown_log};
+use seaworthy_record::raft::EventKind;
 use sim_core::{Observer, ProcessId, VirtualTime};
 use std::sync::Arc;
 

@@ -2,8 +2,8 @@
 
 use super::{Converter, ENDS_MAX};
 use crate::record::{Hash64, MessageFacts, Note};
-use seaworthy_import::events::Covered;
-use seaworthy_import::events::initial_state::facts_of;
+use seaworthy_record::events::Covered;
+use seaworthy_record::events::initial_state::facts_of;
 use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
