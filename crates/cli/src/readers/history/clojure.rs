@@ -8,7 +8,7 @@ use crate::readers::history::atoms;
 use crate::readers::history::edn::Scanner;
 use core::ops::Range;
 use seaworthy_record::history::{Value, edn_string};
-use seaworthy_record::json::{Flaw, Within};
+use seaworthy_record::json::{self, Flaw, Within};
 use seaworthy_text::short;
 use std::borrow::Cow;
 
@@ -127,13 +127,8 @@ impl<'t> Parser<'t> {
         match self.notation {
             Notation::Edn | Notation::Columns => self.scanner.string(),
             Notation::Json => {
-                let mut json = seaworthy_record::json::Scanner::new(
-                    self.text,
-                    self.scanner.at..self.text.len(),
-                    Within::Line,
-                );
-                let (text, range) = json.text()?;
-                self.scanner.at = range.end;
+                let (text, end) = json::string(self.text, self.scanner.at)?;
+                self.scanner.at = end;
                 // The colon after the name of a field.
                 self.scanner.skip(b':')?;
                 Ok(text)

@@ -6,7 +6,7 @@
 
 use core::ops::Range;
 use seaworthy_record::json::{
-    Controls, DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, quoted, unexpected,
+    DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, unexpected,
 };
 use seaworthy_text::short;
 use std::borrow::Cow;
@@ -199,7 +199,7 @@ impl<'t> Scanner<'t> {
                     open.pop();
                 }
                 Some(b'"') => {
-                    quoted(self.text, &mut self.at, self.end, Controls::Allowed)?;
+                    self.skip_string()?;
                 }
                 Some(b'\\') => {
                     // The character may be a bracket.
@@ -248,9 +248,33 @@ impl<'t> Scanner<'t> {
         Ok(())
     }
 
+    /// Skips a string. Returns its range, and whether it contains escapes.
+    fn skip_string(&mut self) -> Result<(Range<usize>, bool), Flaw> {
+        let start = self.at;
+        let mut escapes = false;
+        loop {
+            self.at += 1;
+            match self.peek() {
+                Some(b'"') => break,
+                Some(b'\\') => {
+                    escapes = true;
+                    self.at += 1;
+                }
+                Some(_) => {}
+                None => {
+                    let message = "found a text without an end: expected a closing `\"`";
+                    return Err(Flaw::new(start..start + 1, message));
+                }
+            }
+        }
+
+        self.at += 1;
+        Ok((start..self.at, escapes))
+    }
+
     /// Reads a string.
     pub(super) fn string(&mut self) -> Result<Cow<'t, str>, Flaw> {
-        let (range, escapes) = quoted(self.text, &mut self.at, self.end, Controls::Allowed)?;
+        let (range, escapes) = self.skip_string()?;
         let inside = &self.text[range.start + 1..range.end - 1];
         if !escapes {
             return Ok(Cow::Borrowed(inside));

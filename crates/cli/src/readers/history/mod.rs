@@ -1,6 +1,6 @@
 //! Reads history files: our own format and those of Jepsen, as described in `docs/formats.md`.
 //!
-//! Owns the formats. `source` finds the events with a scanner for each notation (`json`, `edn`, `columns`),
+//! Owns the formats. `source` finds the events with a reader for each notation (`json`, `edn`, `columns`),
 //! `layout` finds the keys, `event` owns the meaning of the fields, and `values` that of keys and values.
 
 mod atoms;

@@ -240,27 +240,29 @@ impl<'t> Events<'t> {
     fn next_object(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {
         let end = self.text.len();
         self.at = content(self.text, self.at);
-        let mut scanner = json::Scanner::new(self.text, self.at..end, Within::File);
 
         if let Some(closing) = self.closing {
-            let is_over = scanner.skip(closing);
-            if !is_over && self.begun {
-                scanner.expect(b',', "a comma or the closing bracket of the array")?;
-                scanner.at = content(self.text, scanner.at);
-            }
-            if is_over {
+            let next = self.text.as_bytes().get(self.at).copied();
+            if next == Some(closing) {
                 self.closing = None;
-                self.at = content(self.text, scanner.at);
+                self.at = content(self.text, self.at + 1);
                 return self.nothing_more();
+            }
+            if self.begun {
+                if next != Some(b',') {
+                    let expected = "a comma or the closing bracket of the array";
+                    return Err(json::unexpected(self.text, self.at..end, Within::File, expected));
+                }
+                self.at = content(self.text, self.at + 1);
             }
         } else if self.at == end {
             return Ok(None);
         }
 
-        let start = scanner.at;
-        let fields = scanner.event(EVENT)?;
-        self.at = scanner.at;
-        self.raw(fields, start..self.at)
+        let start = self.at;
+        let (fields, after) = json::event(self.text, start..end, Within::File, EVENT)?;
+        self.at = after;
+        self.raw(fields, start..after)
     }
 
     fn next_map(&mut self) -> Result<Option<RawEvent<'t>>, Flaw> {

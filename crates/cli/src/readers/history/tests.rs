@@ -100,11 +100,7 @@ fn an_error_names_what_was_found_and_what_was_expected() {
             13,
             "found an object: expected the id of a process, a whole number",
         ),
-        (
-            r#"{"error": {"é": [}]}"#,
-            18,
-            "found `}`: expected text in quotes, a number, true, false, null, a list or an object",
-        ),
+        (r#"{"error": {"é": [}]}"#, 18, "found `}`: expected text in quotes, a whole number, a list or null"),
         (
             r#"{"error": {"a": 1"#,
             18,
@@ -116,7 +112,7 @@ fn an_error_names_what_was_found_and_what_was_expected() {
         (
             r#"{"error": {"a": [1, 01]}}"#,
             21,
-            "found `01`: expected text in quotes, a number, true, false, null, a list or an object",
+            "found `01`: expected text in quotes, a whole number, a list or null",
         ),
         (
             r#"{"error": {"a": "\u12x4"}}"#,
@@ -301,7 +297,7 @@ fn files_that_are_no_text_or_too_long_are_refused() {
         "test:1:1: found a line of 10000000 bytes: expected at most 1048576 (1 MiB)"
     );
     let deep = format!(r#"{{"value": {}"#, "[".repeat(1_000_000));
-    assert!(shown(deep.as_bytes()).contains("found the end of the line: expected text in quotes, a number"));
+    assert!(shown(deep.as_bytes()).contains("found the end of the line: expected a comma or the closing"));
     assert!(shown(b"// nothing\n").contains("found no event"));
 }
 
