@@ -133,7 +133,7 @@ pub use machine::{Machine, MachineHost, stalls};
 pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
 #[doc(hidden)]
-pub use seaworthy_checker::external::{EventKind, Header};
+pub use seaworthy_record::{events::Header, raft::EventKind};
 #[doc(hidden)]
 pub use seaworthy_linux::coverage;
 pub use seaworthy_outcome::WarningKind;

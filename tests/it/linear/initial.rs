@@ -4,12 +4,12 @@
 use super::brute_force::is_linearizable;
 use super::formats::{Format, written};
 use super::random::{Shape, draw};
-use seaworthy_checker::linear::{
-    Action, BUDGET_DEFAULT, History, Model, Outcome, Value, Verdict, check, other_initial,
-};
+use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, check, other_initial};
+use seaworthy_record::history::{Action, History, Model, Outcome, Value};
 use sim_core::Stream;
 use std::collections::BTreeSet;
 use test_host::bulk;
+use seaworthy_record::readers::history::parse;
 
 /// Returns every beginning of every value in a history, and a value that is not in it.
 fn every_initial(history: &History) -> BTreeSet<Value> {
@@ -52,7 +52,7 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
         };
         let text = written(&draw(&shape, stream).history, Format::Edn);
         let model = Model::kv();
-        let mut history = History::parse("history", text.as_bytes(), &model).unwrap();
+        let mut history = parse("history", text.as_bytes(), &model).unwrap();
 
         let passes = |initial: Option<&Value>| is_linearizable(&history, initial);
         let if_absent = passes(None);

@@ -8,6 +8,7 @@ mod fits_nowhere;
 mod formats;
 mod history_file;
 mod initial;
+mod jepsen_verdicts;
 mod orders;
 mod random;
 mod texts;

@@ -1,8 +1,7 @@
 //! The limits of each command, for the page docs/performance.md. The benchmark `limits` prints them.
 
 use seaworthy_campaign::results::{CHUNK, CHUNKS_MAX};
-use seaworthy_checker::external;
-use seaworthy_checker::linear;
+use seaworthy_record::readers::{self, history};
 use seaworthy_cli::TRACE_LINE_MAX;
 use seaworthy_debug::RECORDS_MAX;
 use seaworthy_failure::report::page::KEPT_MAX;
@@ -57,15 +56,15 @@ pub(crate) fn rows() -> Vec<(&'static str, String)> {
             format!(
                 "{} nodes, and a line of {}; no limit on the file",
                 number(ProcessId::COUNT_MAX.into()),
-                bytes(external::LINE_MAX as u64)
+                bytes(readers::LINE_MAX as u64)
             ),
         ),
         (
             "`check-history`",
             format!(
                 "a file of {}, and an event of {}",
-                bytes(linear::SIZE_MAX as u64),
-                bytes(linear::LINE_MAX as u64)
+                bytes(history::SIZE_MAX as u64),
+                bytes(history::LINE_MAX as u64)
             ),
         ),
     ]

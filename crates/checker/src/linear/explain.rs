@@ -1,12 +1,13 @@
 //! Explains why a history is not linearizable, by a few conflicting operations.
 
 use crate::linear::part::Item;
-use crate::linear::{Action, History, Moment, Operation, OperationId, Outcome, Value};
-use seaworthy_import::history::{asked, held};
-use seaworthy_record::text::{pad, time, width};
+use seaworthy_record::history::{
+    Action, History, Moment, Operation, OperationId, Outcome, Value, asked, held,
+};
 use sim_core::VirtualTime;
 use sim_core::order::sort;
 use sim_core::small_map::SmallMap;
+use seaworthy_record::text::{pad, time, width};
 
 /// Operations that cannot be ordered.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,19 +4,19 @@ use crate::args::Import;
 use crate::input::text_file::open_lines;
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
-use seaworthy_checker::external::import::Imported;
-use seaworthy_checker::external::{self, Events};
+use seaworthy_checker::external;
 use seaworthy_failure::words::counted;
-use seaworthy_record::text::escaped;
+use seaworthy_record::events::Events;
 use std::io::{BufWriter, Write};
+use seaworthy_record::text::escaped;
+use seaworthy_record::readers::test_logs::{self, Imported};
 
 pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure> {
     let path = source_name(&args.log);
     let bad = |error: &dyn core::fmt::Display| Failure::new(Exit::BadInput, format!("{path}: {error}"));
     let source = open_lines(&args.log).map_err(|error| bad(&error))?;
     let name = args.log.file_name().map_or_else(|| path.clone(), |name| name.to_string_lossy().into_owned());
-    let imported =
-        external::import::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
+    let imported = test_logs::read(source, &name, args.test.as_deref()).map_err(|error| bad(&error))?;
 
     let events = &imported.events;
     match &args.output {

@@ -9,12 +9,12 @@ use crate::driver::cluster_kind::ClusterKind;
 use crate::kind::{Files, NodeKind, Recovered, no_previous};
 use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::NodeState;
-use seaworthy_checker::external::EventKind;
 use seaworthy_node::{Declaration, Implementation, Storage, TimeoutRange};
-use seaworthy_record::record::Members;
+use seaworthy_record::raft::EventKind;
 use seaworthy_scenario::{File, Name, Scenario, UnusedKeys};
 use sim_core::{FileId, Span};
 use std::sync::Arc;
+use seaworthy_record::record::Members;
 
 /// A program that its engine is ready to run.
 pub trait ForeignProgram: Send + Sync {

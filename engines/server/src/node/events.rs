@@ -3,13 +3,13 @@
 use super::blame_table;
 use crate::machine::MachineHost;
 use crate::server::EventLines;
-use seaworthy_checker::external::{FoundOnDisk, Header, What};
 use seaworthy_linux::Host as _;
-use seaworthy_record::record::{Members, Note, ProgramNote};
+use seaworthy_record::events::{FoundOnDisk, Header, What};
 use seaworthy_runner::adapter::program::{Fx, Notebook, admit_event, page};
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
 use std::sync::Arc;
+use seaworthy_record::record::{Members, Note, ProgramNote};
 
 /// The nodes of a run that print events, as of their last start.
 #[derive(Clone, Default)]

@@ -1,10 +1,12 @@
 //! Says how a correct Raft can have caused a failure: by an undeclared difference, or by its reports.
 
 use super::source::Source;
+use super::undeclared::Undeclared;
 use seaworthy_checker::cluster_state::Difference;
-use seaworthy_checker::external::{EventReader, Header, Undeclared};
-use seaworthy_record::violation::{Facts, Violation};
+use seaworthy_record::events::Header;
 use serde_json::json;
+use seaworthy_record::violation::{Facts, Violation};
+use seaworthy_record::readers::events::EventReader;
 
 /// Returns the differences that would explain the first failure in a file.
 pub(super) fn find_undeclared(source: &Source<'_>, is_strict: bool) -> Option<Undeclared> {

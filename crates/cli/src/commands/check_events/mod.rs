@@ -2,18 +2,16 @@
 
 mod advice;
 mod source;
+mod undeclared;
 
 use crate::args::{CheckEvents, Format, View};
 use crate::terminal::output::{Output, source_name};
 use crate::{Exit, Failure};
 use core::cell::Cell;
-use seaworthy_checker::external::{
-    self, Cause, Checked, EventReader, Header, How, Judged, Undeclared, inert_name,
-};
+use seaworthy_checker::external::{self, Cause, Judged};
 use seaworthy_failure::words::counted;
-use seaworthy_record::record::{MessageFacts, Note, Record};
-use seaworthy_record::text::{escaped, time};
-use seaworthy_record::violation::Violation;
+use seaworthy_record::events::coverage::{Checked, How};
+use seaworthy_record::events::{Header, inert_name};
 use seaworthy_view::{Heading, table};
 use serde_json::{Value, json};
 use sim_core::trace::{self, End, TraceWriter};
@@ -23,6 +21,11 @@ use std::collections::VecDeque;
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
+use undeclared::Undeclared;
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::violation::Violation;
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::readers::events::EventReader;
 
 /// The number of records to draw before and after a violation.
 const AROUND: u64 = 60;
@@ -82,8 +85,9 @@ pub(crate) fn check_events(args: &CheckEvents, output: &mut Output) -> Result<Ex
     let draws = args.view != View::None && args.format == Format::Text && !output.quiet;
     let violation = Cell::new(None);
     let mut recorder = Recorder { kept: draws.then(VecDeque::new), violation: &violation, trace };
-    let broke = |record| violation.set(violation.get().or(Some(record)));
-    let judged = external::judge_while_reading(&mut reader, &mut recorder, broke);
+    let broke = |record, _| violation.set(violation.get().or(Some(record)));
+    let judged = external::judge_while_reading(&header, reader.by_ref(), &mut recorder, broke);
+    let judged = judged.map_err(|error| reader.located(error));
     let is_cut_off = reader.is_cut_off();
 
     let has_failed = !judged.as_ref().is_ok_and(|judged| judged.violations.is_empty());

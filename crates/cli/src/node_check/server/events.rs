@@ -1,9 +1,10 @@
 //! Finds the mistakes in the Raft events that a server prints.
 
-use seaworthy_checker::external::{EventKind, Header, What};
+use seaworthy_record::events::{Header, What};
+use seaworthy_record::raft::EventKind;
+use sim_core::Stamp;
 use seaworthy_record::record::{DeclaredEvents, ProgramNote, Record};
 use seaworthy_record::violation::{Hindrance, Violation};
-use sim_core::Stamp;
 
 /// Returns whether the events are to blame for a violation. These runs have no faults, so a Raft that breaks
 /// its rules in them is less likely than a line that is printed at the wrong place.

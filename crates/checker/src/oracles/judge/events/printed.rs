@@ -8,13 +8,14 @@
 
 use super::converter::Converter;
 use crate::cluster_state::{Difference, DiskState};
-use crate::oracles::Judge;
-use seaworthy_import::events::initial_state::InitialDisks;
-use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What};
-use seaworthy_record::Reports;
-use seaworthy_record::record::{DeclaredEvents, Members};
+use seaworthy_record::events::initial_state::InitialDisks;
+use seaworthy_record::events::{Event, FoundOnDisk, Header, What};
+use seaworthy_record::raft::EventKind;
 use sim_core::{ProcessId, VirtualTime};
 use std::sync::Arc;
+use crate::oracles::Judge;
+use seaworthy_record::Reports;
+use seaworthy_record::record::{DeclaredEvents, Members};
 
 /// The kinds that some node prints before the first commit, if they are declared.
 const BEFORE_COMMIT: Reports = Reports::of(&[EventKind::Role, EventKind::Append, EventKind::Persist]);

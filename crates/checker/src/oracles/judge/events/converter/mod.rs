@@ -17,11 +17,10 @@ mod snapshots;
 use crate::cluster_state::{Differences, DiskState, LogState, NodeState};
 use crate::oracles::Judge;
 use core::ops::Range;
-use seaworthy_import::events::initial_state::{InitialDisks, Prefixes, hash};
-use seaworthy_import::events::message_matching::{MessageMatcher, Received};
-use seaworthy_import::events::{Event, EventKind, FoundOnDisk, Header, What, coverage, inert_name};
-use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, Rules};
-use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
+use seaworthy_record::events::initial_state::{InitialDisks, Prefixes, hash};
+use seaworthy_record::events::message_matching::{MessageMatcher, Received};
+use seaworthy_record::events::{Event, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_record::raft::EventKind;
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };

@@ -1,10 +1,10 @@
 //! Converts snapshots and compactions. An event names only the last entry that a snapshot covers.
 
 use super::{Converter, ENDS_MAX};
-use seaworthy_import::events::Covered;
-use seaworthy_import::events::initial_state::facts_of;
-use seaworthy_record::record::{Hash64, MessageFacts, Note};
+use seaworthy_record::events::Covered;
+use seaworthy_record::events::initial_state::facts_of;
 use sim_core::{Observer, ProcessId, VirtualTime};
+use seaworthy_record::record::{Hash64, MessageFacts, Note};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
     /// Returns the hash of the log that ends with an entry. The committed log comes first: a leader that goes
