@@ -58,7 +58,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
         }
         // `dist` tries the optimised programs.
         let mut install = shell(&format!("{line} --quiet --debug"));
-        if line.ends_with("crates/wasm") {
+        if line.ends_with("engines/go") {
             install_quickly(job, &mut install)?;
             job.run(&mut shell("seaworthy-go --quiet run example:figure_8 --node builtin"))?;
             continue;
