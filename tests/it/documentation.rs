@@ -264,10 +264,9 @@ fn the_table_of_limits_is_current() {
 fn the_exit_codes_are_those_of_the_help() {
     let help = text(&program().arg("--help").output().expect("the program starts").stdout);
     let (_, help) = help.split_once("Exit codes:").expect("the help has exit codes");
-    let page = read("docs/ci.md");
-    let (_, section) =
-        page.split_once("| code | meaning | JUnit |\n|---|---|---|\n").expect("the table exists");
-    // A row is | code | meaning | JUnit |.
+    let page = read("docs/checks.md");
+    let (_, section) = page.split_once("| JUnit | verdict |\n|---|---|---|---|\n").expect("the table exists");
+    // A row is | code | meaning | JUnit | verdict |.
     let rows = section.lines().take_while(|line| line.starts_with('|'));
     let documented: Vec<&str> =
         rows.flat_map(|row| row.split('|').skip(1).take(2)).flat_map(str::split_whitespace).collect();

@@ -1,7 +1,7 @@
 //! A benchmark with known answers: how soon the default search finds published bugs of released servers.
 //!
 //! Each campaign has a folder with its program, its examples, its results and their times. A folder that is
-//! complete is only scored again. docs/performance.md has the table, and says how each entry is recognised.
+//! complete is only scored again. `README.md` has the table, and says how each entry is recognised.
 
 mod campaign;
 mod causes;

@@ -59,8 +59,8 @@ fn bytes_of(words: &[u64]) -> Vec<u8> {
 }
 
 #[test]
-fn each_entry_has_its_scenario_its_nodes_and_its_rows_in_the_manual() {
-    let manual = read("docs/performance.md").unwrap();
+fn each_entry_has_its_scenario_its_nodes_and_its_rows_in_the_tables() {
+    let scores = read("xtask/src/tasks/native/known_bugs/README.md").unwrap();
     let readme = read("examples/native/README.md").unwrap();
     for version in VERSIONS {
         for entry in version.entries {
@@ -68,7 +68,7 @@ fn each_entry_has_its_scenario_its_nodes_and_its_rows_in_the_manual() {
             let nodes = format!("`--node {}`, and passes with `--node {}`", version.node, entry.fixed);
             assert!(read(format!("examples/native/{path}")).unwrap().contains(&nodes), "{path}");
             assert!(readme.contains(&path), "{path}");
-            assert!(manual.contains(&format!("| {} | {} |", version.title, entry.number())), "{path}");
+            assert!(scores.contains(&format!("| {} | {} |", version.title, entry.number())), "{path}");
         }
     }
 }
