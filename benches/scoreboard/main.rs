@@ -25,7 +25,7 @@
 //! | `second_fresh`, `second_held_out` | Bugs in storage, snapshots, sessions, flow control and operations |
 //!
 //! A model wrote the last four sets without reading the search, and `tests/bugs/` holds their scenarios. No
-//! set is a blind test: `docs/contributing/design.md` says where the search was tuned, and what it misses.
+//! set is a blind test: `DESIGN.md` says where the search was tuned, and what it misses.
 //!
 //! Sizes are compared with the shortest known reproduction that violates the same property, of these or of
 //! the shrunk scenario in `scenarios/mutations/`. All results except the times are the same on every machine.

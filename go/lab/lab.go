@@ -1,7 +1,7 @@
 // Package lab takes the place of the tester in the Raft lab of MIT 6.5840, earlier 6.824.
 //
 // Nobody needs to import it: seaworthy-go recognises the lab, and connects this package to the course's labrpc and Persister.
-// See `seaworthy-go manual labs`.
+// See `seaworthy-go manual go`.
 package lab
 
 import (

@@ -316,7 +316,7 @@ impl Server {
     }
 
     /// Checks Raft's inner properties on the events that the server prints after `prefix`. `tells` names
-    /// their kinds, such as `role`, `append` and `commit`. `docs/server-events.md` explains them.
+    /// their kinds, such as `role`, `append` and `commit`. `docs/server-reference.md` explains them.
     pub fn events(self, prefix: &str, tells: &[&str], differences: &[Difference]) -> Self {
         let tells = Vec::from_iter(tells.iter().map(|kind| toml_string(kind))).join(", ");
         let differences = Vec::from_iter(differences.iter().map(|it| toml_string(it.name()))).join(", ");

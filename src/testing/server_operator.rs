@@ -57,7 +57,7 @@ impl<const N: usize> From<[&str; N]> for ServerCommand {
     }
 }
 
-/// The hooks of a [`Server`]: commands that run on its nodes. `seaworthy manual server-setup` explains them.
+/// The hooks of a [`Server`]: commands that run on its nodes. See `seaworthy manual server-reference`.
 ///
 /// ```
 /// # use seaworthy::prelude::*;

@@ -5,7 +5,7 @@ use super::server_operator::ServerOperator;
 use std::path::Path;
 
 /// The nodes of a [`Server`] that have one role. They take each key that the role does not set from that
-/// server. `seaworthy manual server-setup` explains the keys.
+/// server. `seaworthy manual server-reference` explains the keys.
 ///
 /// ```
 /// # use seaworthy::prelude::*;

@@ -1,6 +1,6 @@
 //! Tests your server in the simulator. Change the arguments to its flags, and `Api` to its interface.
 //!
-//! `seaworthy manual server-tests` has the further operations, your own commands, and invariants.
+//! `seaworthy manual test-reference` has the further operations, your own commands, and invariants.
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 

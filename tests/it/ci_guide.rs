@@ -1,6 +1,5 @@
-//! Sets up CI and a nightly campaign with the commands of `docs/ci.md`, and runs the shards of
-//! `docs/campaigns.md`. Only the lengths of campaigns are changed. `cargo xtask install slurm` runs the
-//! commands that need Cargo or Slurm.
+//! Sets up CI, a nightly campaign and shards with the commands of `docs/ci.md`. Only the lengths of campaigns
+//! are changed. `cargo xtask install slurm` runs the commands that need Cargo or Slurm.
 
 use crate::campaigns::OTHER_SEED;
 use crate::support::{program, rest_after, root, text};
@@ -171,19 +170,13 @@ fn the_rehearsal_shows_the_real_output_and_fills_the_regression_folder() {
 
 #[test]
 #[ignore = "slow"]
-fn the_shards_for_kubernetes_and_ssh_give_the_same_results() {
+fn the_shards_pass_only_together_and_a_finished_one_has_nothing_to_run() {
     needs!("bash");
     let project = Project::new("shards");
-    let recipe = |heading| changed(&block("campaigns.md", heading, "sh"), "10000000", "260");
-    let pod = changed(&recipe("Kubernetes"), "\"/results/", "\"pod");
-    for (index, code) in [(0, 0), (1, 0), (1, 4)] {
-        project.run(&format!("JOB_COMPLETION_INDEX={index}\n{pod}"), code);
-    }
-    // A directory stands for each host.
-    let hosts = r#"ssh() { mkdir "$1"; cd "$1"; shift; "$@"; }; scp() { cp "${1/://}" "$2"; }"#;
-    project.run(&format!("{hosts}\n{}", recipe("Plain ssh")), 0);
-    let merged = |files: &str| project.run(&format!("seaworthy merge {files}*.ndjson --format json"), 0);
-    assert_eq!(merged("pod"), merged("shard"));
+    let recipe = changed(&block("ci.md", "Many machines", "sh"), "100000", "260");
+    project.run(&recipe, 0);
+    project.run("seaworthy merge part0.ndjson", 6);
+    project.run(recipe.lines().next().expect("the recipe has a command"), 4);
 }
 
 #[test]
@@ -226,7 +219,7 @@ fn a_slurm_task_with_nothing_to_run_succeeds_unless_its_shard_has_failed() {
 fn the_slurm_script_refuses_each_option_that_the_page_excepts() {
     needs!("bash");
     let project = Project::new("exceptions");
-    let page = fs::read_to_string(root().join("docs/campaigns.md")).expect("the page exists");
+    let page = fs::read_to_string(root().join("docs/ci.md")).expect("the page exists");
     let (_, table) = page.split_once("| option | what to do instead |\n|---|---|\n").expect("it has a table");
     let cells = table.lines().map_while(|row| row.split('|').nth(1));
     let options = Vec::from_iter(cells.flat_map(|cell| cell.split('`').filter(|it| it.starts_with("--"))));

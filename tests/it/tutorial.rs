@@ -93,28 +93,11 @@ fn the_tutorial_is_a_transcript_from_an_empty_directory_in_which_each_step_fits_
     let directory = directory_with("tutorial", &[]);
     let width = format!("seaworthy() {{ command seaworthy \"$@\" --width {}; }}", SCREEN.0);
     let count = examples(&page).len();
-    assert!(count >= 10, "the commands are not found");
+    assert!(count >= 5, "the commands are not found");
 
     for index in 0..count {
         let old = page.clone();
         let example = examples(&old).swap_remove(index);
-        if example.line.contains("cargo test") {
-            // This compiles the library again, which takes minutes. Its seeds are random, so the page has
-            // only parts.
-            if !skips_until_night("the `cargo test` of the tutorial") {
-                let target = format!(
-                    "export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0",
-                    env!("CARGO_TARGET_TMPDIR")
-                );
-                // Each command has its own shell, and the reader stays in the package after `cd`.
-                let package = if example.line.starts_with("cd ") { "." } else { "raft-tests" };
-                let printed = example.run(&target, &directory.join(package));
-                example.assert_shown(&printed);
-                assert_fits_a_screen(&printed[printed.find("running 1 test").unwrap()..]);
-            }
-            continue;
-        }
-
         let printed = example.run(&width, &directory);
         assert_fits_a_screen(&printed);
         page = example.with_output(&old, &printed);
@@ -156,7 +139,25 @@ fn the_page_about_fuzzing_shows_the_real_output() {
 
 #[test]
 fn the_page_about_rust_tests_shows_the_real_output() {
-    run_examples("docs/testing-your-code.md", &directory_with("rust_tests_page", &[]));
+    let page = std::fs::read_to_string(root().join("docs/testing-your-code.md")).unwrap();
+    let directory = directory_with("rust_tests_page", &[]);
+    let target =
+        format!("export CARGO_TARGET_DIR='{}/tutorial-target' RUST_BACKTRACE=0", env!("CARGO_TARGET_TMPDIR"));
+    let commands = examples(&page);
+    let (init, tests) = commands.split_first().expect("the commands are found");
+    init.assert_shown(&init.run("", &directory));
+
+    // The other commands compile the library again, which takes minutes.
+    if skips_until_night("the `cargo test` of the guide to Rust tests") {
+        return;
+    }
+    for example in tests {
+        // Each command has its own shell, and the reader stays in the package after `cd`.
+        let package = if example.line.starts_with("cd ") { "." } else { "raft-tests" };
+        let printed = example.run(&target, &directory.join(package));
+        example.assert_shown(&printed);
+        assert_fits_a_screen(&printed[printed.find("running 1 test").unwrap()..]);
+    }
 }
 
 #[test]
@@ -202,9 +203,7 @@ pub(crate) fn run_examples(path: &str, directory: &Path) {
 
 /// Like [`run_examples`], but runs only the command lines that `is_selected` accepts.
 fn run_selected_examples(path: &str, directory: &Path, is_selected: fn(&str) -> bool) {
-    let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the page exists");
-    let page = read(path);
-    let tutorial = read("docs/tutorial.md");
+    let page = std::fs::read_to_string(root().join(path)).expect("the page exists");
     let mut selected = examples(&page);
     selected.retain(|example| is_selected(example.line));
     assert!(!selected.is_empty(), "the commands of {path} are not found");
@@ -212,15 +211,6 @@ fn run_selected_examples(path: &str, directory: &Path, is_selected: fn(&str) -> 
     for example in selected {
         if path == "README.md" && example.line.contains("cargo test") {
             // The task `one-build` runs this one, and compares its output.
-            continue;
-        }
-        if example.line.contains("cargo test") {
-            // This compiles for minutes, so a page may show only what the test of the tutorial runs.
-            let is_same = |tested: &Example<'_>| {
-                let command = tested.line.split("  #").next().unwrap_or(tested.line);
-                example.line.contains(command) && tested.code == example.code && tested.lines == example.lines
-            };
-            assert!(examples(&tutorial).iter().any(is_same), "the tutorial lacks `{}`", example.line);
             continue;
         }
 

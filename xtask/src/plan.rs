@@ -133,7 +133,7 @@ static TASKS: &[Task] = &[
     task("deny", When::Night, lints::deny, "cargo-deny: licenses, sources, advisories"),
     task("workflows", When::Night, lints::workflows, "actionlint"),
     task("dist", When::Night, dist::run, "write the release archive for this machine to target/dist"),
-    task("slurm", When::Night, slurm::run, "docs/campaigns.md on a private Slurm").with(Priority::Alone),
+    task("slurm", When::Night, slurm::run, "docs/ci.md on a private Slurm").with(Priority::Alone),
     task("page-speed", When::Night, pages::speed, "a long HTML report is fast").with(Priority::Alone),
     task("first-build", When::Night, first_build::run, "the cost of the README's commands from cold")
         .with(Priority::Alone),

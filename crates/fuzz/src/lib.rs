@@ -35,10 +35,10 @@
 // | `tally/`, `coverage.rs` | what the runs have reached |
 //
 // The weights, odds and budgets are judgements, unless a comment derives them. Their comments say what they
-// trade off. `docs/contributing/design.md` explains how to measure a change.
+// trade off. `DESIGN.md` explains how to measure a change.
 //
 // To add a strategy, write its module. Add its row and its shares in `strategy.rs`, and its arm in
-// `portfolio.rs` and in `fault_kinds/mod.rs`. Describe it in `docs/contributing/design.md`.
+// `portfolio.rs` and in `fault_kinds/mod.rs`. Describe it in `DESIGN.md`.
 
 mod aimed;
 mod backlog;

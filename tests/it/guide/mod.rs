@@ -16,11 +16,11 @@ fn code_in_the_guides_is_tested() {
     let small = ["templates/rust/main.rs", "templates/rust/adapter.rs", "templates/tokio/adapter.rs"];
     let of_example = ["main", "locks", "client"]
         .map(|name| read(&format!("examples/native/openraft/tests/simulation/{name}.rs")));
+    let of_template = read("templates/server/test.rs");
     for (page, programs, count) in [
         ("README.md", read("templates/first_test.rs"), 1),
         ("docs/testing-your-code.md", here.join("\n"), 5),
-        ("docs/test-reference.md", here.join("\n"), 1),
-        ("docs/server-tests.md", of_example.join("\n") + &read("templates/server/test.rs"), 3),
+        ("docs/test-reference.md", here.join("\n") + &of_example.join("\n") + &of_template, 4),
         ("docs/applications.md", read("integrations/openraft/tests/stores/guide.rs"), 4),
         ("docs/your-raft.md", small.map(read).join("\n"), 4),
     ] {

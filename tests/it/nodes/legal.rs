@@ -330,10 +330,10 @@ fn the_manual_says_what_needs_each_rule() {
         }
     }
 
-    let page = std::fs::read_to_string(root().join("docs/rules.md")).unwrap();
+    let page = std::fs::read_to_string(root().join("docs/checks.md")).unwrap();
     let (introduction, _) = page.split_once("| rules | a note if").unwrap();
     assert_current(
-        "docs/rules.md",
+        "docs/checks.md",
         &format!("{introduction}{notes}\n## Rules without an exception\n\n{always}"),
     );
 }

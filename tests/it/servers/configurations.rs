@@ -101,7 +101,9 @@ fn a_file_that_cannot_be_used_is_refused() {
 fn the_configurations_of_the_reference_are_valid() {
     needs!(native_engine);
     let page = std::fs::read_to_string(root().join("docs/server-reference.md")).unwrap();
-    let blocks = page.split("```").filter_map(|block| block.strip_prefix("toml\n"));
+    // The later sections show other tables of the same name.
+    let (basics, _) = page.split_once("\n## Container images\n").unwrap();
+    let blocks = basics.split("```").filter_map(|block| block.strip_prefix("toml\n"));
     let project = Project::new("guide", "");
     project
         .write("seaworthy.toml", &String::from_iter(blocks.filter(|block| block.contains("\nprogram = "))));

@@ -1,4 +1,4 @@
-//! Runs the Slurm commands of docs/campaigns.md on a private cluster of two nodes, disturbs two tasks, and
+//! Runs the Slurm commands of docs/ci.md on a private cluster of two nodes, disturbs two tasks, and
 //! compares the merged reports with those of one undisturbed process.
 //!
 //! This program starts again inside new namespaces. Their only network is a loopback device of their own, and
@@ -119,8 +119,8 @@ fn start_cluster() -> Result<()> {
 /// Submits the jobs of the page with three shards. Returns the ids of the three tasks and of the job that
 /// merges.
 fn submit(runs: &str) -> Result<([String; 3], String)> {
-    let page = read("docs/campaigns.md")?;
-    let (_, rest) = page.split_once("\narray=").context("docs/campaigns.md submits no array")?;
+    let page = read("docs/ci.md")?;
+    let (_, rest) = page.split_once("\narray=").context("docs/ci.md submits no array")?;
     let commands = rest.split("```").next().unwrap_or(rest).replace("0-15", "0-2").replace("10000000", runs);
     let printed = shell(&format!("array={commands}echo \"$array\""))?;
     let array = printed.lines().last().unwrap_or_default();

@@ -10,7 +10,7 @@ use std::ops::RangeInclusive;
 
 macro_rules! events {
     ($($event:ident $name:literal)*) => {
-        /// Something that happens to a node. `docs/project-file.md` describes each.
+        /// Something that happens to a node. `docs/campaigns.md` describes each.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Event {
             $(#[doc = concat!("The event `", $name, "`.")] $event,)*

@@ -18,7 +18,7 @@ pub(crate) struct NodeArgs {
     /// Directory of a Go package to build and run [default: the current one]
     #[arg(long, value_name = "DIR", help_heading = "Raft implementation", conflicts_with = "node_command")]
     pub(crate) go: Option<PathBuf>,
-    /// Test a solution of the Raft lab up to this part; see `seaworthy manual labs` [default: the last part
+    /// Test a solution of the Raft lab up to this part; see `seaworthy manual go` [default: the last part
     /// that has code]
     #[arg(long, value_name = "PART", help_heading = "Raft implementation")]
     #[arg(conflicts_with_all = ["node", "node_command"])]

@@ -26,7 +26,7 @@ mod overlay;
 mod server;
 
 use cache::Cache;
-use guest::{Course, Guest, Options};
+use guest::{Course, Guest, Options, SEE_MANUAL};
 use seaworthy::cli::{Counting, Go, GoNode, Lab, Loaders, Progress};
 use seaworthy_go_build::BuildError;
 use seaworthy_program::Module;
@@ -37,8 +37,6 @@ use std::sync::Arc;
 
 /// A digest of the sources and dependencies that decide the machine code of a program.
 const COMPILER_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/compiler.digest"));
-
-const SEE_LABS: &str = "see `seaworthy-go manual labs`";
 
 /// Runs the program.
 #[must_use]
@@ -68,7 +66,9 @@ fn load_package(
     let course = Course::find(directory, part, &cache, &mut || ())?;
     match &course {
         Some(course) => progress(&course.describe()),
-        None if part.is_some() => return Err(format!("--lab needs a solution of the Raft lab\n{SEE_LABS}")),
+        None if part.is_some() => {
+            return Err(format!("--lab needs a solution of the Raft lab\n{SEE_MANUAL}"));
+        }
         None => {}
     }
 
@@ -92,8 +92,7 @@ fn load_package(
         progress("this package has no adapter, so hashicorp/raft runs with Seaworthy's state machine");
     }
     let node = seaworthy_go_host::implementation(module);
-    let manual = if course.is_some() { SEE_LABS } else { guest::SEE_MANUAL };
-    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{manual}"))?, digest })
+    Ok(GoNode { node: node.map_err(|why| format!("{why}\n{SEE_MANUAL}"))?, digest })
 }
 
 /// The machine code of a program.

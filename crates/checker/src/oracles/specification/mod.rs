@@ -30,7 +30,7 @@
 //! A broken rule [does not end the run](Violations::defer).
 //!
 //! To add a rule, add its row and its words to `violation/conformance*.rs` of `seaworthy-record`, its runs to
-//! `tests/`, and its row to `docs/conformance.md`. Then run the example libraries and `designs`.
+//! `tests/`, and its row to `docs/checks.md`. Then run the example libraries and `designs`.
 
 mod clock;
 mod links;

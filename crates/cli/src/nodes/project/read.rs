@@ -224,7 +224,7 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
         return Ok(name.to_string());
     }
     Err(format!(
-        "unknown {what} `{}`: see `seaworthy manual project-file`{}",
+        "unknown {what} `{}`: see `seaworthy manual campaigns`{}",
         short(name),
         did_you_mean(name, known)
     ))

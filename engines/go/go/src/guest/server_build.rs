@@ -13,7 +13,7 @@ use seaworthy_program::go_names::{belongs_to, repository};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-const SEE_SERVERS: &str = "see `seaworthy-go manual server-reference`";
+const SEE_SERVERS: &str = "see `seaworthy-go manual library-reference`";
 const SEE_CLIENTS: &str = "see `seaworthy-go manual clients`";
 
 /// Returns the user's modules, and those of the packages that are `chosen`.

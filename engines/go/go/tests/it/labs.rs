@@ -77,7 +77,7 @@ fn a_whole_solution_of_any_year_passes_from_any_of_its_folders_and_stays_unchang
             let options = format!("--seed 1 --runs {} --no-capsule", bulk(10, 1_000));
             let ran = go(package.path().join(folder), &format!("fuzz {options}"))
                 .ends(0, &[ALL_PARTS, "on lab@0"])
-                .ends_as_in_guide(0, "labs.md", "fuzz");
+                .ends_as_in_guide(0, "go.md", "fuzz");
             ran.stdout.lines().next().map(String::from)
         };
         assert_eq!(fuzz("."), fuzz(if *year < 2025 { "src/raft" } else { "src/raft1" }));
@@ -254,7 +254,7 @@ fn a_student_sees_whether_a_fix_has_worked() {
     go(package.path(), "explain").ends(5, &["the code has changed", " regress "]);
     go(package.path(), "regress .seaworthy --nearby 30")
         .ends(0, &["ok  ", "not found in 30 nearby runs\n"])
-        .ends_as_in_guide(0, "labs.md", "regress .seaworthy");
+        .ends_as_in_guide(0, "go.md", "regress .seaworthy");
 }
 
 #[test]

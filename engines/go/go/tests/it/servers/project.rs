@@ -54,7 +54,7 @@ fn an_error_in_a_server_configuration_has_its_position_and_comes_before_the_buil
 #[test]
 fn the_server_configurations_in_the_reference_and_the_examples_are_valid() {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).expect("the file exists");
-    let page = read("docs/server-reference.md");
+    let page = read("docs/library-reference.md");
     let blocks: Vec<&str> = page.split("```").filter_map(|block| block.strip_prefix("toml\n")).collect();
     let in_go = blocks.iter().find(|block| block.contains("\nserver = ")).expect("it has a Go package");
     let examples = ["etcd", "nats"].map(|name| read(&format!("examples/{name}-server/seaworthy.toml")));
