@@ -21,7 +21,7 @@ use anyhow::{Context, Result, bail, ensure};
 use campaign::{Campaign, FailedRun};
 use entries::{Entry, VERSIONS, Version};
 use run::Run;
-use score::{Score, TABLE_HEAD};
+use score::{PAGE, Score, TABLE_HEAD, with_times};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -35,14 +35,21 @@ const PROGRAM: &str = "seaworthy";
 /// The number of seeds with which a scenario is tried.
 const SEEDS_MAX: u64 = 20;
 
-/// Runs and scores a campaign for each version, and prints the table.
+/// Runs and scores a campaign for each version, and prints the table. With the usual seed, length and
+/// program, it also writes the times to `README.md`.
 pub(crate) fn measure(job: &Job) -> Result<()> {
     let rows = RefCell::new(vec![TABLE_HEAD.to_string()]);
     let result = for_each_version(job, |version| {
         rows.borrow_mut().extend(measure_version(job, version)?);
         Ok(())
     });
-    job.say(rows.into_inner().join("\n"));
+    let rows = rows.into_inner();
+    job.say(rows.join("\n"));
+
+    let options = &job.options;
+    if options.seed.is_none() && options.minutes.is_none() && options.built.is_none() {
+        write(PAGE, with_times(&read(PAGE)?, &rows))?;
+    }
     result
 }
 

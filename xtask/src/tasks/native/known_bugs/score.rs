@@ -7,6 +7,27 @@ use anyhow::Result;
 
 pub(super) const TABLE_HEAD: &str = "| version | bug | processor seconds |\n|---|---|---|";
 
+/// The page that has the table, with further columns.
+pub(super) const PAGE: &str = "xtask/src/tasks/native/known_bugs/README.md";
+
+/// Returns the page with the times of these rows. Its other rows and columns stay.
+pub(super) fn with_times(page: &str, rows: &[String]) -> String {
+    let mut updated = String::new();
+    for line in page.lines() {
+        let mut cells = Vec::from_iter(line.split('|'));
+        for row in rows {
+            if let ["", version, bug, time, ""] = Vec::from_iter(row.split('|'))[..]
+                && cells.starts_with(&["", version, bug])
+            {
+                cells[3] = time;
+            }
+        }
+        updated += &cells.join("|");
+        updated += "\n";
+    }
+    updated
+}
+
 /// What a campaign has found.
 pub(super) struct Score {
     /// The time of each entry's first failure, in the order of the entries.

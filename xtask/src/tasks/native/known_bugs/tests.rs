@@ -3,7 +3,7 @@
 use super::campaign::{Campaign, FailedRun};
 use super::entries::{Entry, VERSIONS};
 use super::run::Run;
-use super::score::Score;
+use super::score::{PAGE, Score, TABLE_HEAD, with_times};
 use crate::job::read;
 use serde_json::{Value, json};
 
@@ -60,7 +60,7 @@ fn bytes_of(words: &[u64]) -> Vec<u8> {
 
 #[test]
 fn each_entry_has_its_scenario_its_nodes_and_its_rows_in_the_tables() {
-    let scores = read("xtask/src/tasks/native/known_bugs/README.md").unwrap();
+    let scores = read(PAGE).unwrap();
     let readme = read("examples/native/README.md").unwrap();
     for version in VERSIONS {
         for entry in version.entries {
@@ -71,6 +71,13 @@ fn each_entry_has_its_scenario_its_nodes_and_its_rows_in_the_tables() {
             assert!(scores.contains(&format!("| {} | {} |", version.title, entry.number())), "{path}");
         }
     }
+}
+
+#[test]
+fn a_measurement_replaces_only_the_times_of_its_own_rows() {
+    let page = "Text\n\n| a 1 | 10 | 402 | a panic |\n| a 1 | 101 | 402 | no service |\n";
+    let rows = [TABLE_HEAD, "| a 1 | 10 | not in 600 |"].map(String::from);
+    assert_eq!(with_times(page, &rows), page.replacen("402", "not in 600", 1));
 }
 
 #[test]
