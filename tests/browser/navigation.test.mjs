@@ -172,7 +172,7 @@ testReport("the caption is that of the moment shown", "scenarios/tour/07_the_sam
 
 test("a trace of the first release opens", { skip }, async () => {
   const path = join(folder, "released.html");
-  writeFileSync(path, seaworthy(["show", "tests/released/files/trace.ndjson", "--format", "html"]));
+  writeFileSync(path, seaworthy(["show", "tests/promises/stored/traces/failed_step_v7.ndjson", "--format", "html"]));
   const { page, seen } = await open(path);
   assert.ok((await selectedEvent(page)) > 1);
   assert.equal(await page.locator(".curve").count(), 0);

@@ -201,7 +201,7 @@ fn an_absent_constant_needs_another_use() {
 fn no_assertion_passes_after_any_rewording() {
     let mut sources = texts(&[".rs"]);
     sources.retain(|(path, text)| text.contains("#[test]") || path.contains("tests/"));
-    sources.retain(|(path, _)| !path.starts_with("tests/released") && path != "tests/it/absences.rs");
+    sources.retain(|(path, _)| !path.starts_with("tests/promises") && path != "tests/it/absences.rs");
 
     let mut found = Vec::new();
     for (path, source) in &sources {

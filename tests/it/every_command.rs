@@ -5,7 +5,7 @@ use crate::support::{directory_with, printed};
 const FILES: &[(&str, &str)] = &[
     ("calm.json", r#"{ "name": "calm", "nodes": 3, "steps": [{ "until": "single_leader" }] }"#),
     ("hasty.json", r#"{ "name": "hasty", "nodes": 3, "steps": [{ "assert": "single_leader" }] }"#),
-    ("served.json", include_str!("../released/second/files/scenarios/leader_crash.json")),
+    ("served.json", include_str!("../promises/stored/scenarios/leader_crash.json")),
     ("history.ndjson", include_str!("../histories/stale_read.ndjson")),
     ("go.txt", include_str!("logs/leader-disconnect-reconnect-5.txt")),
 ];

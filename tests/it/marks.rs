@@ -67,7 +67,8 @@ fn observers_find_a_note_in_a_marked_record() {
 
 #[test]
 fn the_marks_of_an_event_file_are_notes() {
-    let events = std::fs::read_to_string(root().join("tests/released/files/events.ndjson")).unwrap();
+    let events =
+        std::fs::read_to_string(root().join("tests/promises/stored/events/imported.ndjson")).unwrap();
     let mut events = events.replace(r#""tells":["#, r#""tells":["mark","#);
     let last: serde_json::Value = serde_json::from_str(events.lines().last().unwrap()).unwrap();
     for note in NOTES {
@@ -277,9 +278,9 @@ fn with_x_for_every_letter_of_those_texts_views_keep_their_layout() {
 #[test]
 fn old_traces_keep_their_views() {
     let mut views = String::new();
-    for trace in ["second/files/traces/waived.ndjson", "third/files/trace.ndjson"] {
+    for trace in ["waived_v14.ndjson", "backup_v19.ndjson"] {
         for view in ["auto", "table"] {
-            views += &printed(root(), &format!("show tests/released/{trace} --view {view}"), 0);
+            views += &printed(root(), &format!("show tests/promises/stored/traces/{trace} --view {view}"), 0);
         }
     }
     assert_current("tests/it/views/old_traces.txt", &views);
@@ -287,7 +288,7 @@ fn old_traces_keep_their_views() {
 
 #[test]
 fn a_program_that_parses_an_old_trace_gets_the_view_that_show_prints() {
-    let path = "tests/released/second/files/traces/waived.ndjson";
+    let path = "tests/promises/stored/traces/waived_v14.ndjson";
     let text = std::fs::read_to_string(root().join(path)).unwrap();
     let trace = Trace::<MessageFacts, Note>::parse(&text).unwrap();
     assert!(trace.lines.iter().any(|(_, record)| record.mark_kind() == Some(MarkKind::Waiver)));

@@ -102,7 +102,7 @@ fn results_of_two_builds_are_merged_with_a_warning() {
 
 /// Returns finished results of a planner that had half of today's budget.
 fn older_results() -> String {
-    include_str!("older_results.ndjson").to_string()
+    include_str!("../promises/stored/results/smaller_budget_v51.ndjson").to_string()
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn older_results_are_held_to_the_budget_of_their_planner_and_newer_ones_to_what_
 
 #[test]
 fn results_whose_trials_were_cut_short_are_incomplete() {
-    let stored = fs::read_to_string(root().join("tests/released/sixth/files/results.ndjson")).unwrap();
+    let stored = fs::read_to_string(root().join("tests/promises/stored/results/trials_v46.ndjson")).unwrap();
     let mut lines = String::new();
     for line in stored.lines() {
         let mut line: serde_json::Value = serde_json::from_str(line).unwrap();

@@ -244,7 +244,8 @@ fn no_output_replaces_a_file_that_starts_the_node() {
 #[ignore = "slow"]
 fn a_command_can_be_repeated_and_may_write_to_an_empty_file_or_a_device() {
     let directory = directory("again");
-    fs::copy(root().join("tests/released/files/go_test.txt"), directory.join("go.txt")).expect("it exists");
+    fs::copy(root().join("tests/promises/stored/logs/go_test.txt"), directory.join("go.txt"))
+        .expect("it exists");
     let failing =
         r#"{ "name": "fails", "nodes": 1, "steps": [{ "sleep": "9s" }, { "assert": { "no_leader": {} } }] }"#;
     fs::write(directory.join("fails.json"), failing).expect("it can be written");

@@ -40,10 +40,10 @@ fn an_error_begins_with_its_file() {
 fn a_capsule_gets_the_answer_of_regress() {
     use seaworthy::capsule::Standing;
 
-    let folder = crate::support::root().join("tests/released/second/files");
+    let folder = crate::support::root().join("tests/promises/stored/capsules");
     let cases = [
-        ("capsules/durable_vote.json", Standing::AsExpected, 0),
-        ("wiped_capsule.json", Standing::Unexpected, 1),
+        ("injected_bugs_v14/durable_vote.json", Standing::AsExpected, 0),
+        ("waived_v14.json", Standing::Unexpected, 1),
     ];
 
     for (name, standing, code) in cases {

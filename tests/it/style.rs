@@ -16,7 +16,7 @@ static SOURCES: LazyLock<Vec<(String, String)>> = LazyLock::new(|| {
     let blank = |found: &regex::Captures<'_>| "\"\n".repeat(found[0].matches('\n').count()) + "\"";
 
     let mut sources = texts(&[".rs"]);
-    sources.retain(|(path, _)| !path.starts_with("tests/released") && path != "tests/it/style.rs");
+    sources.retain(|(path, _)| !path.starts_with("tests/promises") && path != "tests/it/style.rs");
     for (_, text) in &mut sources {
         *text = raw_string.replace_all(text, blank).into_owned();
     }

@@ -10,7 +10,7 @@ const FROM_LEADER: &str = "its leader";
 
 const FIRST: &str = "scenarios/leader_disconnect_reconnect_5.json";
 const CAPSULE: &str = "tests/capsules/durable_vote-79a2c07a84f66631.json";
-const FILES: &str = "tests/released/files";
+const FILES: &str = "tests/promises/stored";
 
 /// Returns exit code, standard output and standard error of a command line.
 fn call(line: &str) -> (i32, String, String) {
@@ -52,22 +52,22 @@ fn every_command_respects_the_width_and_leaves_json_alone() {
         format!("run {FIRST} --seeds 0..2"),
         "fuzz --seed 1 --runs 20".to_string(),
         "fuzz --seed 1 --runs 20 --mutation vote_not_persisted --no-capsule".to_string(),
-        format!("merge {FILES}/campaign.ndjson"),
+        format!("merge {FILES}/results/passed_v7.ndjson"),
         "replay 7".to_string(),
         format!("replay {CAPSULE}"),
         format!("regress {CAPSULE}"),
         "score crates/score/src/situations/leader_crash.json --seeds 0..1".to_string(),
         "list scenarios/service".to_string(),
-        format!("judge {FILES}/two_leaders.ndjson"),
-        format!("check-history {FILES}/stale_read.ndjson"),
-        format!("show {FILES}/trace.ndjson"),
+        format!("judge {FILES}/events/two_leaders.ndjson"),
+        format!("check-history {FILES}/histories/stale_read.ndjson"),
+        format!("show {FILES}/traces/failed_step_v7.ndjson"),
     ];
     let others = [
         format!("explain {CAPSULE}"),
         format!("debug {CAPSULE}"),
         format!("check {FIRST} Cargo.toml"),
-        format!("diff {FILES}/trace.ndjson {FILES}/every_record.ndjson"),
-        format!("show {FILES}/every_record.ndjson --format timeline"),
+        format!("diff {FILES}/traces/failed_step_v7.ndjson {FILES}/traces/every_record_v7.ndjson"),
+        format!("show {FILES}/traces/every_record_v7.ndjson --format timeline"),
         "mutations".to_string(),
         "nodes".to_string(),
     ];
@@ -191,9 +191,12 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
 #[test]
 #[ignore = "slow"]
 fn a_file_for_another_command_names_that_command() {
-    for (file, right) in
-        [("trace", "show"), ("campaign", "merge"), ("events", "check-events"), ("history", "check-history")]
-    {
+    for (file, right) in [
+        ("traces/failed_step_v7", "show"),
+        ("results/passed_v7", "merge"),
+        ("events/imported", "check-events"),
+        ("histories/overlapping_calls", "check-history"),
+    ] {
         let path = format!("{FILES}/{file}.ndjson");
         for command in [
             "run",

@@ -68,7 +68,8 @@ fn a_capsule_keeps_the_origins_of_its_scenarios() {
 
 #[test]
 fn an_old_capsule_has_the_origin_in_the_name_of_its_scenario() {
-    let text = std::fs::read_to_string(root().join("tests/released/files/capsule.json")).unwrap();
+    let text =
+        std::fs::read_to_string(root().join("tests/promises/stored/capsules/durable_vote_v7.json")).unwrap();
     let origin = |name| Capsule::parse(&text.replace("fuzz_aimed", name)).unwrap().scenario.origin.0;
 
     assert_eq!(origin("fuzz_aimed"), Strategy::Aimed.origin());

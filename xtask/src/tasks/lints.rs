@@ -78,11 +78,11 @@ pub(crate) fn peers(job: &Job) -> Result<()> {
 /// Scripts that are not linted. Add none: the list only shrinks.
 const UNLINTED: &str = include_str!("../../unlinted.txt");
 
-/// Returns the files with one of these endings that are not exempt. Released files are exempt, because they
+/// Returns the files with one of these endings that are not exempt. Stored files are exempt, because they
 /// never change.
 fn linted<'a>(files: &'a str, endings: &[&str]) -> Vec<&'a str> {
     let is_exempt =
-        |file: &str| file.starts_with("tests/released/") || UNLINTED.lines().any(|line| line == file);
+        |file: &str| file.starts_with("tests/promises/stored/") || UNLINTED.lines().any(|line| line == file);
     files
         .lines()
         .filter(|file| endings.iter().any(|ending| file.ends_with(ending)) && !is_exempt(file))
@@ -172,7 +172,7 @@ mod tests {
 
     #[test]
     fn only_new_scripts_are_linted() {
-        let files = "examples/python/raft.py\ntests/released/node.py\nbenches/new.py\nnew.js\n";
+        let files = "examples/python/raft.py\ntests/promises/stored/node.py\nbenches/new.py\nnew.js\n";
         assert_eq!(linted(files, &[".py"]), ["benches/new.py"]);
     }
 }

@@ -1,3 +1,0 @@
-module example.com/released4
-
-go 1.24

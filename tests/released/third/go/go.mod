@@ -1,3 +1,0 @@
-module example.com/released
-
-go 1.24
