@@ -33,7 +33,13 @@ mod arguments;
 
 use arguments::{Arguments, USAGE};
 use raft_node::{Config, Membership, Options, Payload};
+use seaworthy_checker::oracles::Judge;
 use seaworthy_record::history::Operation;
+use seaworthy_record::raft::{MessageLimits, SendLimits};
+use seaworthy_record::record::{
+    Action, Bytes, Call, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Return,
+};
+use seaworthy_runner::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
 use sim_core::{
     Digest, DiskQuality, DiskView, Effects, Encode, Fault, InFlight, Label, Latency, LinkQuality, Observer,
     Process, ProcessId, Settings, Simulation, Span, TimerId, VirtualTime, WriteId,
@@ -41,10 +47,6 @@ use sim_core::{
 use std::collections::VecDeque;
 use std::process::ExitCode;
 use std::time::Instant;
-use seaworthy_runner::adapter::{AnyProcess, NodeConfig, ProcessConfig, Request, ServiceOptions, node_id};
-use seaworthy_checker::oracles::Judge;
-use seaworthy_record::raft::{MessageLimits, SendLimits};
-use seaworthy_record::record::{Action, Bytes, Call, Hash64, MessageFacts, Note, Outcome, ReadKind, Record, Return};
 
 fn settings() -> Settings {
     let latency = Latency::Uniform(Span::from_millis(1), Span::from_millis(5));

@@ -3,16 +3,16 @@
 
 use crate::support::{can_run, example_scenarios};
 use seaworthy_checker::external::judge;
+use seaworthy_checker::oracles::Judge;
 use seaworthy_record::events::{Covered, Event, Events, FoundOnDisk, Header, What};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::readers::events::EventReader;
+use seaworthy_record::record::{Hash64, Note, Record, SnapshotFacts};
+use seaworthy_record::violation::Property;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
-use seaworthy_runner::{Limits, run};
-use seaworthy_checker::oracles::Judge;
-use seaworthy_record::record::{Hash64, Note, Record, SnapshotFacts};
-use seaworthy_scenario::Scenario;
-use seaworthy_record::violation::Property;
-use seaworthy_record::readers::events::EventReader;
 
 /// Returns a text for a command or state in an event: equal texts for equal hashes.
 fn text(hash: Hash64) -> Box<str> {

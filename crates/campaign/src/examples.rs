@@ -9,9 +9,9 @@ use crate::Accepted;
 use crate::results::FailedRun;
 use seaworthy_failure::recordings::{RECORDS_MAX, Recordings};
 use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Signature;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
-use seaworthy_record::violation::Signature;
 
 /// The most records that the examples of a campaign keep together.
 const ALL_RECORDS_MAX: usize = 2 * RECORDS_MAX;

@@ -1,7 +1,7 @@
 //! Writes the lines of an entry for the project file.
 
-use toml_writer::{ToTomlValue, TomlStringBuilder};
 use seaworthy_record::text::escaped;
+use toml_writer::{ToTomlValue, TomlStringBuilder};
 
 /// Returns a text as a string of TOML that has one line and is safe to print.
 pub(crate) fn toml_string(text: &str) -> String {

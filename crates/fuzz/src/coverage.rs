@@ -175,9 +175,9 @@ impl Observer<MessageFacts, Note> for Coverage {
 mod tests {
     use super::*;
     use crate::{LIMITS, draw, run_seed};
+    use seaworthy_record::record::{Hash64, Role};
     use seaworthy_runner::Run;
     use sim_core::{ProcessId, VirtualTime};
-    use seaworthy_record::record::{Hash64, Role};
 
     /// Returns the states of three nodes that start and then write these notes.
     fn of(notes: &[(u16, Note)]) -> States {

@@ -28,13 +28,13 @@ mod server;
 
 use cache::Cache;
 use guest::{Course, Guest, Options, SEE_MANUAL};
+use seaworthy_cli::go_build::BuildError;
+use seaworthy_cli::{Counting, Go, GoNode, Lab, Progress};
+use sim_core::program::Module;
 use std::fs::File;
 use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
-use seaworthy_cli::{Counting, Go, GoNode, Lab, Progress};
-use seaworthy_cli::go_build::BuildError;
-use sim_core::program::Module;
 
 /// A digest of the sources and dependencies that decide the machine code of a program.
 const COMPILER_DIGEST: &str = include_str!(concat!(env!("OUT_DIR"), "/compiler.digest"));

@@ -3,17 +3,17 @@
 use crate::support::{directory_with, passes, play, printed, root, scenario, text};
 use seaworthy::strategy::{StateMachine, check_machine};
 use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
+use seaworthy_failure::report;
+use seaworthy_fuzz::Tally;
+use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome};
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::{Facts, Property, Violation};
 use serde_json::{Value, json};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 use test_host::assert_omits;
-use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome};
-use seaworthy_fuzz::Tally;
-use seaworthy_record::record::Recognition;
-use seaworthy_failure::report;
-use seaworthy_record::violation::{Facts, Property, Violation};
 
 /// A write reaches the leader and one follower. That follower loses its disk, and votes for the third node.
 const WIPED: &str = r#""raft": { "noop_on_election": true }, "steps": [LED, { "isolate": "g" }, WRITE,

@@ -1,9 +1,9 @@
 //! Makes one line of a correct run false.
 
 use seaworthy_record::events::{Event, What};
+use seaworthy_record::record::Role;
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
-use seaworthy_record::record::Role;
 
 /// What can be false, in the order in which it is tried from a random start.
 const KINDS: [&str; 4] =

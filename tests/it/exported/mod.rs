@@ -9,12 +9,12 @@ mod go_log;
 use crate::judge_own_runs::events_of;
 use seaworthy_checker::external::{Judged, judge_while_reading};
 use seaworthy_record::events::{Event, Events, Header};
-use sim_core::{Stamp, Stream};
-use seaworthy_runner::{Limits, run};
-use seaworthy_record::record::Record;
-use seaworthy_scenario::Scenario;
 use seaworthy_record::readers::events::EventReader;
 use seaworthy_record::readers::test_logs;
+use seaworthy_record::record::Record;
+use seaworthy_runner::{Limits, run};
+use seaworthy_scenario::Scenario;
+use sim_core::{Stamp, Stream};
 
 fn runs() -> u64 {
     let runs = std::env::var_os("SEAWORTHY_EXPORTED_RUNS");

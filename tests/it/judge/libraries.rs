@@ -2,11 +2,11 @@
 
 use crate::facts::Document;
 use crate::support::{program, root, text};
+use seaworthy_node::Difference;
+use seaworthy_record::readers::events::EventReader;
 use serde_json::{Value, json};
 use std::io::Write;
 use std::process::Stdio;
-use seaworthy_node::Difference;
-use seaworthy_record::readers::events::EventReader;
 
 const STILL_FAILS: &str = "fails even then";
 

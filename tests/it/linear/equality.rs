@@ -2,10 +2,10 @@
 
 use super::cli::{reports, run};
 use seaworthy_record::history::{Action, History, Model, Value};
+use seaworthy_record::readers::history::parse;
 use sim_core::Stream;
 use std::collections::{BTreeMap, BTreeSet};
 use test_host::bulk;
-use seaworthy_record::readers::history::parse;
 
 /// Each row has spellings of one value, and the first is how reports show it. Clojure 1.12 reads the values
 /// of a row as equal, and those of two rows as different, except that it rounds floats.

@@ -2,9 +2,9 @@
 
 use super::random::{DrawnHistory, Shape, draw};
 use seaworthy_record::history::{Action, History, Model, Operation, Outcome, Value};
+use seaworthy_record::readers::history::parse;
 use serde_json::{Value as Json, json};
 use sim_core::Stream;
-use seaworthy_record::readers::history::parse;
 
 /// How a history is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,8 +1,8 @@
 //! Writes a history as a file, and reads it like the program does.
 
 use seaworthy_record::history::{Action, History, Model, Operation, Outcome, Value};
-use serde_json::{Value as Json, json};
 use seaworthy_record::readers::history::parse;
+use serde_json::{Value as Json, json};
 
 /// Writes the history as a file and returns what the program reads from it, which must be the same.
 pub(crate) fn read_back(history: &History, model: &Model) -> History {

@@ -6,10 +6,10 @@ use super::formats::{Format, written};
 use super::random::{Shape, draw};
 use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, check, other_initial};
 use seaworthy_record::history::{Action, History, Model, Outcome, Value};
+use seaworthy_record::readers::history::parse;
 use sim_core::Stream;
 use std::collections::BTreeSet;
 use test_host::bulk;
-use seaworthy_record::readers::history::parse;
 
 /// Returns every beginning of every value in a history, and a value that is not in it.
 fn every_initial(history: &History) -> BTreeSet<Value> {

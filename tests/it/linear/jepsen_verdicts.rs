@@ -1,8 +1,8 @@
 //! Tests of the verdicts on histories as Jepsen writes them.
 
-use seaworthy_record::readers::history::parse;
 use seaworthy_checker::linear::{Verdict, check, check_by_search};
 use seaworthy_record::history::{Assumed, History, Model};
+use seaworthy_record::readers::history::parse;
 
 #[track_caller]
 fn read(text: &str) -> History {

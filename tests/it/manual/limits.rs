@@ -1,13 +1,13 @@
 //! The limits of each command, for the page docs/performance.md. The benchmark `limits` prints them.
 
 use seaworthy_campaign::results::{CHUNK, CHUNKS_MAX};
-use seaworthy_record::readers::{self, history};
 use seaworthy_cli::TRACE_LINE_MAX;
 use seaworthy_debug::RECORDS_MAX;
 use seaworthy_failure::report::page::KEPT_MAX;
 use seaworthy_failure::stored::CAPSULE_MAX;
 use seaworthy_failure::words::grouped;
 use seaworthy_kv::Workload;
+use seaworthy_record::readers::{self, history};
 use seaworthy_runner::Limits;
 use seaworthy_scenario::{NODES_MAX, SIZE_MAX, STEPS_MAX};
 use sim_core::ProcessId;

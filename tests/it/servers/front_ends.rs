@@ -5,11 +5,11 @@ use super::trials::{results, with_lock_file};
 use crate::support::text;
 use seaworthy::prelude::*;
 use seaworthy_campaign::results::{CampaignResults, FailedRun};
+use seaworthy_runner::{Watcher, Watching};
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use test_host::{needs, skipped};
-use seaworthy_runner::{Watcher, Watching};
 
 /// Names the project file for [`a_timed_search_reports_its_runs`].
 const PROJECT: &str = "FRONT_END_PROJECT";

@@ -3,8 +3,8 @@
 use super::Project;
 use crate::support::root;
 use seaworthy_campaign::results::CampaignResults;
-use test_host::{bulk, needs};
 use seaworthy_fuzz::trials::InjectionPoints;
+use test_host::{bulk, needs};
 
 /// Makes the store hold a lock file for a moment of each start, and assert that none is left. That comes
 /// after more file operations than a random crash counts, and after the instant of the start.

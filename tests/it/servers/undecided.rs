@@ -3,10 +3,10 @@
 use super::Project;
 use crate::support::{play, scenario};
 use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
+use seaworthy_fuzz::Tally;
+use seaworthy_outcome::{Caveat, CaveatFacts, Outcome};
 use serde_json::json;
 use test_host::{assert_omits, needs, skips_until_night};
-use seaworthy_outcome::{Caveat, CaveatFacts, Outcome};
-use seaworthy_fuzz::Tally;
 
 /// Returns a project whose `hard.json` loses a write after more concurrent ones than a search can order. Each
 /// value has two writers, so no read shows which it has seen. It takes many seconds to give up.

@@ -16,12 +16,12 @@ use crate::toml::toml_line;
 use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::Strategy;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use seaworthy_outcome::Outcome;
-use seaworthy_runner::Unavailable;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, RuleId, Signature};
+use seaworthy_runner::Unavailable;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// The fewest failures from which a rate is proposed. An estimate from fewer could be so low that later
 /// searches fail by chance.

@@ -10,10 +10,10 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::{Hindrance, Violation};
 use seaworthy_runner::internals::require_verdict;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_record::violation::{Hindrance, Violation};
 
 /// Which run or trial of a campaign an outcome belongs to.
 #[derive(Clone, Copy)]

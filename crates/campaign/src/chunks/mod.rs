@@ -50,11 +50,11 @@ use counter::RunCounter;
 use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
+use seaworthy_record::violation::Signature;
 use seaworthy_runner::Unavailable;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use waves::Waves;
-use seaworthy_record::violation::Signature;
 
 const UNPOISONED: &str = "no thread panics with this lock";
 

@@ -12,9 +12,9 @@ use seaworthy_failure::determinism::failure_of;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Signature;
 use seaworthy_runner::{Limits, Unavailable};
 use seaworthy_scenario::Scenario;
-use seaworthy_record::violation::Signature;
 
 /// A failed run that is not confirmed, and in no chunk.
 pub struct StrayFailure {

@@ -8,9 +8,9 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
 use seaworthy_outcome::Outcome;
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::Limits;
 use seaworthy_scenario::Scenario;
-use seaworthy_record::violation::Violation;
 
 /// A failure of a campaign that was made again.
 pub struct ReplayedFailure {

@@ -11,11 +11,11 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
 use seaworthy_outcome::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Verdict};
+use seaworthy_record::record::Recognition;
+use seaworthy_record::violation::Property;
 use seaworthy_runner::Unavailable;
 use seaworthy_runner::build::abilities;
 use sim_core::Digest;
-use seaworthy_record::record::Recognition;
-use seaworthy_record::violation::Property;
 
 /// At most this many failed runs are reported in full.
 pub const SHOWN_MAX: usize = 5;

@@ -14,11 +14,11 @@ use seaworthy_failure::replay::ReplayError;
 use seaworthy_fuzz::Strategy;
 use seaworthy_outcome::Outcome;
 use seaworthy_process::{Pipeline, Program};
+use seaworthy_record::violation::Violation;
 use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
 use std::path::PathBuf;
 use std::sync::Arc;
-use seaworthy_record::violation::Violation;
 
 /// The number of runs that are made twice, to see that another node is deterministic. More would catch rarer
 /// nondeterminism, but delay the start of the campaign.

@@ -7,13 +7,13 @@ use seaworthy_failure::determinism;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_node::{Program, Setting};
 use seaworthy_outcome::Outcome;
+use seaworthy_record::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
+use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_runner::internals::{is_flow, require_verdict};
 use seaworthy_runner::{Done, Limits, Unavailable, build};
 use seaworthy_scenario::{RaftOptions, Scenario, Step};
 use sim_core::{Interest, Observer, ProcessId, Stamp};
 use std::collections::BTreeMap;
-use seaworthy_record::record::{Frame, MessageFacts, Note, ProgramNote, Record, Thread};
-use seaworthy_record::violation::{RuleId, Violation};
 
 /// The options that an entry can demand. `mixed_` means on for some nodes and off for others.
 pub const OPTIONS: [&str; 8] = [

@@ -7,10 +7,10 @@ use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_outcome::IdleSteps;
 use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use seaworthy_record::violation::{Property, Signature};
 
 /// A run that has failed, or has no verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -27,12 +27,12 @@ use loose_ends::LooseEnds;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::Reach;
+use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Scenario;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 use sim_core::order::{set_of, sort_by_key};
 use std::collections::BTreeMap;
-use seaworthy_record::violation::{Property, Signature};
 
 /// The usual number of runs in a chunk. When a campaign is killed, it loses the chunks in progress and those
 /// that were waiting to be written in order. Smaller chunks would lose less, but enlarge the results file.

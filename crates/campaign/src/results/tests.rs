@@ -6,8 +6,8 @@ use proptest::prelude::*;
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Tally;
-use seaworthy_scenario::Seed;
 use seaworthy_record::violation::Property;
+use seaworthy_scenario::Seed;
 
 fn campaign(seed: &str) -> Campaign {
     Campaign::new(seed.to_string(), "portfolio".to_string(), None, None)

@@ -7,9 +7,9 @@ use crate::accepted::{Finding, Pattern};
 use crate::results::{Campaign, CampaignResults, Chunk, Evidence, FailedRun, Trials};
 use crate::{Accepted, AcceptedRuns, Rate};
 use seaworthy_fuzz::Strategy;
+use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
-use seaworthy_record::violation::Signature;
 
 const UNSERVED: &str = "availability: read_not_served read_index in drill requests";
 

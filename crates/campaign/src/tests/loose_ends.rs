@@ -11,8 +11,8 @@ use crate::tests::front_ends::Listener;
 use crate::trial_runner::TrialRunner;
 use crate::{Accepted, Watch};
 use seaworthy_fuzz::Scope;
-use seaworthy_scenario::Seed;
 use seaworthy_record::violation::Hindrance;
+use seaworthy_scenario::Seed;
 
 const LOSS: &str = "the first run violates linearizability: ";
 

@@ -10,9 +10,9 @@ use seaworthy_record::events::coverage::{Checked, How};
 use seaworthy_record::events::initial_state::{InitialDisks, disk_without_log, has_log};
 use seaworthy_record::events::{Event, EventError, Events, Header, Leaders, What, coverage, inert_name};
 use seaworthy_record::raft::EventKind;
-use sim_core::{Observer, VirtualTime};
 use seaworthy_record::record::{MessageFacts, Note};
 use seaworthy_record::violation::{Remarks, Violation};
+use sim_core::{Observer, VirtualTime};
 
 /// The result of checking an events file.
 #[derive(Clone, Debug)]

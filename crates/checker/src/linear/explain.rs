@@ -4,10 +4,10 @@ use crate::linear::part::Item;
 use seaworthy_record::history::{
     Action, History, Moment, Operation, OperationId, Outcome, Value, asked, held,
 };
+use seaworthy_record::text::{pad, time, width};
 use sim_core::VirtualTime;
 use sim_core::order::sort;
 use sim_core::small_map::SmallMap;
-use seaworthy_record::text::{pad, time, width};
 
 /// Operations that cannot be ordered.
 #[derive(Clone, Debug, PartialEq, Eq)]

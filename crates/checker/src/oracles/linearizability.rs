@@ -26,13 +26,13 @@ use crate::cluster_state::ClusterKind;
 use crate::linear::{self, BUDGET_DEFAULT, ServiceCall, Verdict, check_with_certificate};
 use core::hash::{Hash, Hasher};
 use seaworthy_record::history::{self, History, Model};
+use seaworthy_record::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
+use seaworthy_record::violation::{Facts, Property};
 use sim_core::Stamp;
 use sim_core::order::map_of;
 use sim_core::small_map::SmallSet;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use seaworthy_record::record::{Action, Bytes, Directive, Effect, Hash64, Note, Outcome, ReadKind, Record};
-use seaworthy_record::violation::{Facts, Property};
 
 /// Collects what clients saw, and checks [`Property::Linearizability`] at the end of a run.
 #[derive(Clone, Debug, Default)]

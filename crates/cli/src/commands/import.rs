@@ -7,9 +7,9 @@ use crate::{Exit, Failure};
 use seaworthy_checker::external;
 use seaworthy_failure::words::counted;
 use seaworthy_record::events::Events;
-use std::io::{BufWriter, Write};
-use seaworthy_record::text::escaped;
 use seaworthy_record::readers::test_logs::{self, Imported};
+use seaworthy_record::text::escaped;
+use std::io::{BufWriter, Write};
 
 pub(crate) fn import(args: &Import, output: &mut Output) -> Result<Exit, Failure> {
     let path = source_name(&args.log);

@@ -9,7 +9,7 @@ use seaworthy_record::text::escaped;
 
 /// The names by which two death messages cite the manual, and their pages. Signatures quote those messages,
 /// so their words cannot change.
-const CITED_AS: [(&str, &str); 2] = [("client-protocol", "clients"), ("go-system", "go")];
+const CITED_AS: [(&str, &str); 2] = [("client-protocol", "clients"), ("go-system", "library-reference")];
 
 /// Returns the name of the page that a name or a link, such as `docs/servers.md#the-client`, leads to.
 fn page_name(link: &str) -> &str {

@@ -22,9 +22,9 @@ use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
 use seaworthy_outcome::{Outcome, Verdict};
 use seaworthy_record::text::escaped;
+use seaworthy_record::violation::{Signature, Violation};
 use seaworthy_scenario::Scenario;
 use std::sync::{Mutex, PoisonError};
-use seaworthy_record::violation::{Signature, Violation};
 
 const PROVISIONAL: &str = "provisional verdict";
 const REPLAY_FOLLOWS: &str = "replaying the run to confirm its verdict";

@@ -8,11 +8,11 @@ use super::{on_node, role_counts, title};
 use crate::words::full_seed_of;
 use seaworthy_outcome::{Outcome, Verdict};
 use seaworthy_record::record::{DeathKind, Recognition};
+use seaworthy_record::text::{escaped, shortened, time};
 use seaworthy_record::violation::{Hindrance, RuleId, Violation};
 use seaworthy_runner::build::abilities;
 use seaworthy_scenario::{Origin, Scenario};
 use seaworthy_view::{self as view, Records};
-use seaworthy_record::text::{escaped, time, shortened};
 
 /// Returns the verdict of a run and its replay line as text.
 #[must_use]

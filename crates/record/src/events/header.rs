@@ -4,10 +4,10 @@ use crate::events::fields::Fields;
 use crate::events::{EventError, inert_name};
 use crate::raft::{Difference, EventKind};
 use crate::record::DeclaredEvents;
+use crate::text::short;
 use serde_json::{Map, Value, json};
 use sim_core::ProcessId;
 use std::collections::{BTreeMap, BTreeSet};
-use crate::text::short;
 
 /// The value of the field `format`.
 pub const FORMAT: &str = "seaworthy-events";

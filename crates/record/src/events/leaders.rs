@@ -2,8 +2,8 @@
 
 use crate::events::{Header, inert_name};
 use crate::record::{MessageFacts, Note, Record, Role};
-use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
 use crate::text::time;
+use sim_core::{Observer, ProcessId, Stamp, VirtualTime};
 
 /// The time during which a node led a term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

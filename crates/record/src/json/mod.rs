@@ -11,9 +11,9 @@ mod tests;
 
 pub use read::{event, object, string};
 
+use crate::text::short;
 use core::ops::Range;
 use std::borrow::Cow;
-use crate::text::short;
 
 /// A value, from JSON or from EDN.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,9 +3,9 @@
 //! The signature of a run whose server prints an invalid event quotes these messages.
 
 use super::{Flaw, Within, unexpected};
+use crate::text::short;
 use core::ops::Range;
 use serde_json::Error;
-use crate::text::short;
 
 const COLON: &str = "a colon";
 const NAME: &str = "a field name in quotes";

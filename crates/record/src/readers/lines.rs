@@ -1,7 +1,7 @@
 //! Reads the lines of an event file or a log, and refuses one that is too long.
 
-use std::io::{BufRead, ErrorKind, Read};
 use crate::events::EventError;
+use std::io::{BufRead, ErrorKind, Read};
 
 /// The maximum length of a line of an event file or a log, in bytes.
 pub const LINE_MAX: usize = 65_536;

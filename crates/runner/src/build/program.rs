@@ -11,10 +11,10 @@ use crate::unavailable::Unavailable;
 use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_node::{Declaration, Implementation, Storage, TimeoutRange};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::Members;
 use seaworthy_scenario::{File, Name, Scenario, UnusedKeys};
 use sim_core::{FileId, Span};
 use std::sync::Arc;
-use seaworthy_record::record::Members;
 
 /// A program that its engine is ready to run.
 pub trait ForeignProgram: Send + Sync {

@@ -11,11 +11,11 @@ use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Builtin, Declaration, Difference, GuestSettings};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{InitialDisk, Members};
 use seaworthy_scenario::{File, Scenario};
 use sim_core::{FileId, ProcessId};
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
-use seaworthy_record::record::{InitialDisk, Members};
 
 /// A Raft state machine inside our server.
 pub(crate) enum InServer {

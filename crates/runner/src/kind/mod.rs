@@ -23,10 +23,10 @@ use seaworthy_checker::cluster_state::{DiskState, NodeState};
 use seaworthy_kv::Machine;
 use seaworthy_node::{Abilities, Declaration};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{InitialDisk, Members};
 use seaworthy_scenario::{File, Scenario, UnusedKeys};
 use sim_core::{FileId, ProcessId};
 use std::sync::Arc;
-use seaworthy_record::record::{InitialDisk, Members};
 
 /// Returns the contents of a file of one node.
 pub type Files<'a> = &'a dyn Fn(FileId) -> &'a [u8];

@@ -12,13 +12,13 @@ use seaworthy_checker::cluster_state::NodeState;
 use seaworthy_node::{Abilities, Builtin, BuiltinSettings, Declaration, Implementation};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{Damage, Directive, Members, Record};
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{End, File, Scenario};
 use sim_core::{FileId, ProcessId, Stamp};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use seaworthy_record::record::{Damage, Directive, Members, Record};
-use seaworthy_record::violation::Property;
 
 /// The built-in node, which claims to have only a log, to notice no damage to it, never to start again, and
 /// not to report reads.

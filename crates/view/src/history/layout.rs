@@ -4,10 +4,10 @@
 use super::CheckedHistory;
 use seaworthy_checker::linear::{Order, OrderEnd, Verdict};
 use seaworthy_record::history::{Action, Operation, OperationId, Outcome, Value};
+use seaworthy_record::text::{shortened, time, width};
 use sim_core::VirtualTime;
 use sim_core::order::{map_of, set_of, sort};
 use std::collections::BTreeSet;
-use seaworthy_record::text::{time, width, shortened};
 
 /// The calls that a picture shows, unless a conflict spans more; and the most that it shows even then.
 const CALLS_USUAL: usize = 80;

@@ -14,10 +14,10 @@ use crate::records::Records;
 use seaworthy_checker::linear::{BUDGET_DEFAULT, Checked, Order, OrderEnd, Verdict, budget, check, orders};
 use seaworthy_checker::oracles::Linearizability;
 use seaworthy_record::history::{History, Model, OperationId};
-use sim_core::Fault;
-use std::collections::BTreeMap;
 use seaworthy_record::record::{Note, Record, Role};
 use seaworthy_record::violation::{Property, Violation};
+use sim_core::Fault;
+use std::collections::BTreeMap;
 
 /// The most keys of a history without a violation that are drawn on its own page, and in the report of a run.
 const KEYS_MAX: usize = 20;

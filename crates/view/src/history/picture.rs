@@ -6,9 +6,9 @@ use crate::page::escaped;
 use crate::text::many;
 use seaworthy_checker::linear::{Order, OrderEnd, Verdict};
 use seaworthy_record::history::{Outcome, Value};
-use sim_core::VirtualTime;
 use seaworthy_record::record::wording::joined;
 use seaworthy_record::text::time;
+use sim_core::VirtualTime;
 
 // In pixels.
 const ROW: usize = 34;

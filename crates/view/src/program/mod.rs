@@ -12,9 +12,9 @@ use crate::text::many;
 use seaworthy_record::record::{
     Directive, Frame, Note, Observation, ProgramNote, Recognition, Record, Role, Stall, StallKind, Thread,
 };
+use seaworthy_record::text::{escaped, shortened, width};
 use sim_core::{Span, Stamp};
 use std::collections::BTreeSet;
-use seaworthy_record::text::{escaped, shortened, width};
 
 /// The most characters of a printed line, except in full views.
 const PRINTED_MAX: usize = 200;

@@ -4,8 +4,8 @@ use super::{Change, ChangedFailure, ChangedFigure, Comparison};
 use crate::results::Figure;
 use seaworthy_failure::words::counted;
 use seaworthy_record::text::{escaped, time};
-use seaworthy_scenario::Seed;
 use seaworthy_record::violation::Signature;
+use seaworthy_scenario::Seed;
 
 impl Comparison {
     /// Returns the result in one line.

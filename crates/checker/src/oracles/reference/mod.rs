@@ -12,10 +12,10 @@ mod world;
 
 use log::{Entry, Log};
 use past::Past;
-use sim_core::{ProcessId, Stamp};
-use world::{Node, World};
 use seaworthy_record::record::{Effect, Hash64, MessageFacts, Note, Record, Reply, Role, SnapshotFacts};
 use seaworthy_record::violation::Property;
+use sim_core::{ProcessId, Stamp};
+use world::{Node, World};
 
 /// Returns the number of the record that first violates `property`.
 ///

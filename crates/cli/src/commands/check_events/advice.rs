@@ -4,9 +4,9 @@ use super::source::Source;
 use super::undeclared::Undeclared;
 use seaworthy_checker::cluster_state::Difference;
 use seaworthy_record::events::Header;
-use serde_json::json;
-use seaworthy_record::violation::{Facts, Violation};
 use seaworthy_record::readers::events::EventReader;
+use seaworthy_record::violation::{Facts, Violation};
+use serde_json::json;
 
 /// Returns the differences that would explain the first failure in a file.
 pub(super) fn find_undeclared(source: &Source<'_>, is_strict: bool) -> Option<Undeclared> {

@@ -12,6 +12,10 @@ use seaworthy_checker::external::{self, Cause, Judged};
 use seaworthy_failure::words::counted;
 use seaworthy_record::events::coverage::{Checked, How};
 use seaworthy_record::events::{Header, inert_name};
+use seaworthy_record::readers::events::EventReader;
+use seaworthy_record::record::{MessageFacts, Note, Record};
+use seaworthy_record::text::{escaped, time};
+use seaworthy_record::violation::Violation;
 use seaworthy_view::{Heading, table};
 use serde_json::{Value, json};
 use sim_core::trace::{self, End, TraceWriter};
@@ -22,10 +26,6 @@ use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
 use undeclared::Undeclared;
-use seaworthy_record::record::{MessageFacts, Note, Record};
-use seaworthy_record::violation::Violation;
-use seaworthy_record::text::{escaped, time};
-use seaworthy_record::readers::events::EventReader;
 
 /// The number of records to draw before and after a violation.
 const AROUND: u64 = 60;

@@ -7,10 +7,10 @@ use core::cell::Cell;
 use seaworthy_checker::cluster_state::{Difference, Differences};
 use seaworthy_checker::external::judge_while_reading;
 use seaworthy_record::events::Header;
+use seaworthy_record::readers::events::EventReader;
 use sim_core::order::set_of;
 use std::collections::BTreeSet;
 use std::io::BufRead;
-use seaworthy_record::readers::events::EventReader;
 
 /// Differences that explain the first violation or error in a file, and that its header lacks.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,9 +7,9 @@ use seaworthy_failure::words::counted;
 use seaworthy_record::history::{
     Action, Assumed, Disorder, History, Model, Operation, OperationId, Outcome, Value,
 };
-use serde_json::{Value as Json, json};
-use seaworthy_record::text::{escaped, short};
 use seaworthy_record::readers::history::value_named;
+use seaworthy_record::text::{escaped, short};
+use serde_json::{Value as Json, json};
 
 pub(super) struct Assumptions<'a> {
     history: &'a History,

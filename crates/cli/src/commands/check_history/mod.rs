@@ -11,10 +11,10 @@ use assumptions::Assumptions;
 use seaworthy_checker::linear::{Checked, Explanation, Verdict, check};
 use seaworthy_failure::words::counted;
 use seaworthy_record::history::{Action, History, Model, Moment, Operation, OperationId, Outcome, Value};
+use seaworthy_record::readers::history::{SIZE_MAX, parse, value_named};
 use serde_json::{Value as Json, json};
 use std::io::Read;
 use std::path::Path;
-use seaworthy_record::readers::history::{SIZE_MAX, parse, value_named};
 
 pub(crate) fn check_history(args: &CheckHistory, output: &mut Output) -> Result<Exit, Failure> {
     if args.html.is_some() && args.files.len() > 1 {

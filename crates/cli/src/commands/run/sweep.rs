@@ -14,9 +14,9 @@ use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
 use seaworthy_outcome::{AlwaysIdle, IdleSteps, Outcome, Warnings};
 use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Expect, Seed};
 use serde_json::{Value, json};
-use seaworthy_record::violation::Property;
 
 /// What a failed run without a violation violated, in JSON.
 const NOTHING: &str = "nothing";

@@ -12,9 +12,9 @@ use seaworthy_campaign::results::FailedRun;
 use seaworthy_campaign::{Accepted, AcceptedRuns, Sweep};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
+use seaworthy_record::record::Recognition;
 use serde_json::{Value, json};
 use std::io;
-use seaworthy_record::record::Recognition;
 
 /// The results of all scenarios so far.
 #[derive(Default)]

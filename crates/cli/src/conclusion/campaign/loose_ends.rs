@@ -8,8 +8,8 @@ use seaworthy_campaign::results::{CampaignResults, OverlongRun};
 use seaworthy_failure::determinism::ADVICE;
 use seaworthy_failure::report::Replay;
 use seaworthy_record::text::escaped;
-use std::collections::BTreeMap;
 use seaworthy_record::violation::Violation;
+use std::collections::BTreeMap;
 
 /// Returns the extent of a campaign that is otherwise complete, if a run may never end or a death has no run.
 pub(super) fn limit(extent: Extent, results: &CampaignResults, replay: &Replay) -> Extent {

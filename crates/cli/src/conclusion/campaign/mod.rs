@@ -27,10 +27,10 @@ use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
+use seaworthy_fuzz::{Strategy, Tally};
+use seaworthy_outcome::{CaveatKind, Caveats, some_names};
 use seaworthy_scenario::Scenario;
 use std::path::Path;
-use seaworthy_fuzz::{Strategy, Tally};
-use seaworthy_outcome::{some_names, CaveatKind, Caveats};
 
 /// The results of an earlier [`SIM_VERSION`] keep their verdict, whatever the classes of their warnings.
 const FIRST_WITH_CLASSES: u32 = 55;

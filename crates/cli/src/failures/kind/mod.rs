@@ -21,8 +21,8 @@ use seaworthy_failure::save::Saved;
 use seaworthy_failure::words::shown;
 use seaworthy_outcome::Outcome;
 use seaworthy_process::Program;
-use seaworthy_scenario::Scenario;
 use seaworthy_record::violation::{Signature, Violation};
+use seaworthy_scenario::Scenario;
 
 /// At most this many kinds of failure are replayed, saved and shrunk.
 pub(crate) const KINDS_EXAMINED_MAX: usize = 20;

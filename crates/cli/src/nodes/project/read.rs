@@ -11,6 +11,7 @@ use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_record::text::short;
+use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_scenario::Step;
 use seaworthy_table::values::{
     SpannedError, Text, Value, expected, fields, parse, parsed, string, strings, table,
@@ -19,7 +20,6 @@ use seaworthy_table::{Table, is_server};
 use std::path::Path;
 use std::sync::Arc;
 use toml::de::DeTable;
-use seaworthy_record::violation::{Property, RuleId, Signature};
 
 /// The most findings in a file. An entry has one for each node, scenario, and rule or signature.
 const FINDINGS_MAX: usize = 10_000;

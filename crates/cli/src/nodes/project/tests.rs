@@ -5,10 +5,10 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use seaworthy_campaign::results::{Evidence, EvidenceKind, FailedRun};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
-use seaworthy_scenario::Seed;
-use std::path::Path;
 use seaworthy_record::text::{escaped, toml_string};
 use seaworthy_record::violation::Signature;
+use seaworthy_scenario::Seed;
+use std::path::Path;
 
 const STALE: &str = "read_safety: stale_read";
 const NO_LEADER: &str = "convergence: no_progress elect in end";

@@ -14,11 +14,11 @@ use seaworthy_failure::report::{self, Conditions};
 use seaworthy_failure::words::shown;
 use seaworthy_outcome::Verdict;
 use seaworthy_record::text::escaped;
+use seaworthy_record::violation::Violation;
 use seaworthy_scenario::{Expect, Scenario};
 use seaworthy_view::Records;
 use serde_json::{Value, json};
 use std::io;
-use seaworthy_record::violation::Violation;
 
 impl FailureKind<'_> {
     /// Returns the logs and the steps of its run, if that has no verdict.

@@ -11,9 +11,9 @@ use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
+use seaworthy_outcome::CaveatKind;
 use seaworthy_scenario::Expect;
 use std::io;
-use seaworthy_outcome::CaveatKind;
 
 pub(super) fn print(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Result<()> {
     if let Some(compared) = &campaign.compared {

@@ -3,10 +3,10 @@
 #[cfg(test)]
 mod tests;
 
+use crate::events::{Event, EventError, Header, column_of};
 use crate::readers::lines::Lines;
 use sim_core::VirtualTime;
 use std::io::BufRead;
-use crate::events::{Event, EventError, Header, column_of};
 
 /// What to do with a log.
 const NO_EVENTS: &str = "expected the header of an events file; `import` converts logs of Go's Raft tests";

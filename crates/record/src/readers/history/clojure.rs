@@ -4,13 +4,13 @@
 //! vectors, maps and sets are sorted, and `atoms` gives each number and character one spelling. The text has
 //! no comma outside strings.
 
-use crate::readers::history::atoms;
-use crate::readers::history::edn::Scanner;
-use core::ops::Range;
-use std::borrow::Cow;
 use crate::history::{Value, edn_string};
 use crate::json::{self, Flaw, Within};
+use crate::readers::history::atoms;
+use crate::readers::history::edn::Scanner;
 use crate::text::short;
+use core::ops::Range;
+use std::borrow::Cow;
 
 /// The maximum depth of a value, which limits the recursion.
 const NESTING_MAX: usize = 64;

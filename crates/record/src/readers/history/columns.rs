@@ -1,10 +1,10 @@
 //! Parses the events of Jepsen's `history.txt` and `jepsen.log`: process, type, operation and value,
 //! separated by tabs or spaces, then the error.
 
+use crate::json::{Field, Flaw, Json, Spanned, Within};
 use crate::readers::history::edn;
 use core::ops::Range;
 use std::borrow::Cow;
-use crate::json::{Field, Flaw, Json, Spanned, Within};
 
 const TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 

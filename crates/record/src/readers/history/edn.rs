@@ -4,10 +4,10 @@
 //! escape or a regular expression in a field that is ignored here, and `edn-rs` is deprecated. As in JSON,
 //! only the values of an event are understood, and recursion is limited to their depth.
 
-use core::ops::Range;
-use std::borrow::Cow;
 use crate::json::{DEPTH_MAX, Field, Flaw, Json, Spanned, Within, half_a_pair, only_once, unexpected};
 use crate::text::short;
+use core::ops::Range;
+use std::borrow::Cow;
 
 pub(super) struct Scanner<'t> {
     text: &'t str,

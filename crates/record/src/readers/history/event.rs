@@ -1,13 +1,13 @@
 //! The fields of an event, and what they mean.
 
-use crate::readers::history::source::RawEvent;
-use crate::readers::history::values::{Values, expected};
-use core::ops::Range;
-use sim_core::VirtualTime;
 use crate::history::{Action, Operation, Outcome, Value, asked};
 use crate::json::{Field, Flaw, Json, Spanned};
+use crate::readers::history::source::RawEvent;
+use crate::readers::history::values::{Values, expected};
 use crate::text::diagnostics::{did_you_mean, nearest};
 use crate::text::short;
+use core::ops::Range;
+use sim_core::VirtualTime;
 
 /// The type of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Tests of histories as Jepsen writes them.
 
-use crate::readers::history::parse;
 use crate::history::{Action, History, Model, Operation, Outcome, Value};
+use crate::readers::history::parse;
 
 #[track_caller]
 fn read(text: &str) -> History {

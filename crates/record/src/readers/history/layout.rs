@@ -1,11 +1,11 @@
 //! Finds out what else is inside the values of a history: keys, as Jepsen's independent registers write them
 //! (`[key value]`), and versions, as its test of etcd does (`[version value]`).
 
+use crate::json::{Json, Spanned};
 use crate::readers::history::clojure::Notation;
 use crate::readers::history::event::{self, HistoryEvent, Kind, Numbering};
 use crate::readers::history::source::Events;
 use crate::readers::history::values::Values;
-use crate::json::{Json, Spanned};
 
 /// What an event shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

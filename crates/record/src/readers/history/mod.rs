@@ -18,16 +18,18 @@ mod values;
 
 pub use values::value_named;
 
+use crate::history::{
+    Action, History, LeavesOpen, Misfit, Model, ModelKind, NullRead, OperationId, Outcome, Value,
+};
+use crate::json::{Flaw, Json};
 use crate::readers::history::event::{HistoryEvent, Kind as EventKind, Numbering};
 use crate::readers::history::layout::Layout;
 use crate::readers::history::source::Events;
 use crate::readers::history::values::Values;
+use crate::text::diagnostics::{Excerpt, FileError, Problem};
 use core::fmt;
 use sim_core::VirtualTime;
 use std::collections::BTreeSet;
-use crate::history::{Action, History, LeavesOpen, Misfit, Model, ModelKind, NullRead, OperationId, Outcome, Value};
-use crate::json::{Flaw, Json};
-use crate::text::diagnostics::{Excerpt, FileError, Problem};
 
 /// The largest history file, in bytes.
 pub const SIZE_MAX: usize = 1 << 28;

@@ -1,10 +1,10 @@
 //! Finds the events in a file, whatever format it has.
 
+use crate::json::{self, Field, Flaw, Within};
 use crate::readers::history::clojure::Notation;
 use crate::readers::history::{LINE_MAX, columns, edn};
-use core::ops::Range;
-use crate::json::{self, Field, Flaw, Within};
 use crate::text::short;
+use core::ops::Range;
 
 /// What an event in JSON looks like, for errors.
 const EVENT: &str = "an event, {\"process\": …, \"type\": …}";

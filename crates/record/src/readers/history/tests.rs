@@ -1,7 +1,7 @@
 //! Tests of what a history file may contain, and of the errors for invalid ones.
 
-use crate::readers::history::parse;
 use crate::history::{Action, History, Model, Outcome};
+use crate::readers::history::parse;
 
 fn read(lines: &[&str]) -> History {
     parse("test", lines.join("\n").as_bytes(), &Model::kv()).unwrap_or_else(|error| panic!("{error}"))

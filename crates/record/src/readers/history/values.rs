@@ -1,8 +1,8 @@
 //! Reads the keys and values of events. Our own format has no types; Jepsen's have those of Clojure.
 
-use crate::readers::history::clojure::{self, Notation};
 use crate::history::{Action, History, Operation, Outcome, Value};
 use crate::json::{Flaw, Json, Spanned};
+use crate::readers::history::clojure::{self, Notation};
 
 /// How the values of a file are read.
 #[derive(Clone, Copy)]

@@ -15,13 +15,13 @@ mod sentences;
 mod table;
 mod words;
 
+use crate::events::{EventError, Events, Header, NAME_MAX, Unit, inert_name};
+use crate::raft::EventKind;
 use crate::readers::lines::Lines;
 use sim_core::ProcessId;
 use std::collections::BTreeSet;
 use std::io::BufRead;
 use words::Interpreter;
-use crate::events::{EventError, Events, Header, NAME_MAX, Unit, inert_name};
-use crate::raft::EventKind;
 
 /// The maximum number of lines of nodes in a log. It is in memory until all of them are sorted.
 const SENTENCES_MAX: usize = 10_000_000;

@@ -1,9 +1,9 @@
 //! The lines of `go test -v`: `19:13:08.952016 [2] becomes Candidate (currentTerm=1); log=[]`, also inside
 //! the JSON of `go test -json`.
 
+use crate::events::EventError;
 use crate::readers::test_logs::{Log, Sentence};
 use serde::Deserialize;
-use crate::events::EventError;
 
 /// A line of `go test -json`.
 #[derive(Deserialize)]

@@ -1,8 +1,8 @@
 //! Reads a log in the form of a table: a column for the time, one for each node, and long sentences broken
 //! into several lines.
 
-use crate::readers::test_logs::{Log, Sentence, plain::time_of_day};
 use crate::events::EventError;
+use crate::readers::test_logs::{Log, Sentence, plain::time_of_day};
 
 /// The table that is being read.
 #[derive(Debug, Default)]

@@ -4,13 +4,13 @@
 //! log, or its commit index. If that state differs from the known one, the missing events are added at the
 //! same line.
 
+use crate::events::{Event, FoundOnDisk, Header, What};
 use crate::readers::test_logs::Sentence;
 use crate::readers::test_logs::entries::{Entry, count_after, entries_after, number_after};
 use crate::readers::test_logs::sentences::{is_live, without_dots};
+use crate::record::{Effect, MessageFacts, Role};
 use sim_core::{ProcessId, VirtualTime};
 use std::collections::{BTreeMap, VecDeque};
-use crate::events::{Event, FoundOnDisk, Header, What};
-use crate::record::{Effect, MessageFacts, Role};
 
 /// Converts sentences into events.
 pub(super) struct Interpreter<'a> {

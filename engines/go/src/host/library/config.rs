@@ -9,13 +9,13 @@ use crate::host::value::Value;
 use core::fmt;
 use seaworthy_node::Declaration;
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::Members;
 use seaworthy_runner::adapter::program::{ForeignConfig, ForeignProcess, Fx};
 use seaworthy_runner::adapter::{self, NodeConfig};
 use seaworthy_runner::internals::{Choices, ClusterKind, ForeignProgram, Inside};
+use sim_core::program::Module;
 use sim_core::{DiskView, Span};
 use std::sync::Arc;
-use seaworthy_record::record::Members;
-use sim_core::program::Module;
 
 /// A Raft that has described itself, and is ready to run.
 pub(super) struct Library {

@@ -9,9 +9,9 @@ use super::{Access, Kind, state_text};
 use crate::linear::{self, BUDGET_DEFAULT, Verdict};
 use crate::oracles::linearizability::{describe, maybe, value};
 use seaworthy_record::history::{self, History};
+use seaworthy_record::record::{Bytes, Pair};
 use sim_core::order::{map_of, set_of, sort_by_key};
 use std::collections::{BTreeMap, BTreeSet};
-use seaworthy_record::record::{Bytes, Pair};
 
 /// The most steps of a search that only explains a violation.
 const EXPLANATION_BUDGET: u64 = 200_000;

@@ -4,10 +4,10 @@ use super::{Converter, begins_in_the_middle};
 use crate::cluster_state::Difference;
 use seaworthy_record::events::What;
 use seaworthy_record::events::initial_state::hash;
-use seaworthy_record::raft::EventKind;
-use sim_core::{Observer, ProcessId, VirtualTime};
 use seaworthy_record::inference::Evidence;
+use seaworthy_record::raft::EventKind;
 use seaworthy_record::record::{MessageFacts, Note};
+use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
     pub(super) fn apply(&mut self, at: VirtualTime, node: ProcessId, what: &What) -> Result<(), String> {

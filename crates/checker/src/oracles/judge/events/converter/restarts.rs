@@ -5,9 +5,9 @@ use crate::cluster_state::DiskState;
 use seaworthy_record::events::FoundOnDisk;
 use seaworthy_record::events::initial_state::{facts_of, initial, unknown_log};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
 use sim_core::{Observer, ProcessId, VirtualTime};
 use std::sync::Arc;
-use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
     pub(super) fn forget(&mut self, node: ProcessId) {

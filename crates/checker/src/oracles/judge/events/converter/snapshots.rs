@@ -3,8 +3,8 @@
 use super::{Converter, ENDS_MAX};
 use seaworthy_record::events::Covered;
 use seaworthy_record::events::initial_state::facts_of;
-use sim_core::{Observer, ProcessId, VirtualTime};
 use seaworthy_record::record::{Hash64, MessageFacts, Note};
+use sim_core::{Observer, ProcessId, VirtualTime};
 
 impl<O: Observer<MessageFacts, Note>> Converter<O> {
     /// Returns the hash of the log that ends with an entry. The committed log comes first: a leader that goes
