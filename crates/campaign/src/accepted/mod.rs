@@ -18,6 +18,7 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_fuzz::Strategy;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::text::escaped;
+use seaworthy_record::text::toml_string;
 use seaworthy_record::violation::{Property, RuleId, Signature};
 use seaworthy_runner::Unavailable;
 use std::collections::{BTreeMap, BTreeSet};

@@ -47,7 +47,6 @@ use crate::start::StartCheck;
 use crate::{Examples, FrontEnd, Plan, Watch};
 use core::time::Duration;
 use counter::RunCounter;
-use seaworthy_fuzz::States;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
 use seaworthy_node::Abilities;
 use seaworthy_record::violation::Signature;

@@ -294,6 +294,7 @@ impl PendingWrites {
 
     /// Returns the disk after the oldest `count` writes.
     #[inline]
+    #[cfg(test)]
     pub(super) fn stored(&self, count: usize, durable: &DiskState) -> DiskState {
         let mut disk = durable.clone();
         let mut start = 0;

@@ -285,6 +285,7 @@ impl NodeState {
 
     /// Returns the disk as it would be if the oldest `count` pending writes had reached it.
     #[inline]
+    #[cfg(test)]
     pub(crate) fn disk_after(&self, count: usize) -> DiskState {
         self.pending.stored(count, &self.durable)
     }

@@ -2,9 +2,9 @@
 
 use crate::events::EventError;
 use crate::json::{self, Field, Json, Spanned};
+use crate::text::{escaped, short};
 use core::fmt;
 use core::ops::RangeInclusive;
-use seaworthy_record::text::{escaped, short};
 
 /// The largest number in an events file, 2^53 - 1. Many JSON readers round larger ones.
 pub const NUMBER_MAX: u64 = (1 << 53) - 1;

@@ -17,8 +17,8 @@ pub use fields::{NUMBER_MAX, column_of};
 pub use header::{FORMAT, Header, NAME_MAX, Unit, VERSION};
 pub use leaders::{Leaders, Leadership};
 
+use crate::text::escaped;
 use core::fmt;
-use seaworthy_record::text::escaped;
 
 /// An events file in memory.
 #[derive(Clone, Debug, PartialEq, Eq)]

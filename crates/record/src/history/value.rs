@@ -3,10 +3,10 @@
 //! Two values are equal if they have the same bytes and the same type. Only Jepsen's histories have types. A
 //! value without one equals the integer that its bytes spell, and otherwise the text.
 
+use crate::text::{escaped, literal};
 use core::cmp::Ordering;
 use core::fmt::{self, Write};
 use core::hash::{Hash, Hasher};
-use seaworthy_record::text::{escaped, literal};
 
 /// A value or a key: a string of bytes.
 ///

@@ -20,7 +20,9 @@ use core::ops::Range;
 use seaworthy_record::events::initial_state::{InitialDisks, Prefixes, hash};
 use seaworthy_record::events::message_matching::{MessageMatcher, Received};
 use seaworthy_record::events::{Event, FoundOnDisk, Header, What, coverage, inert_name};
+use seaworthy_record::inference::{Evidence, Inferred, Known, LogSource, Rules};
 use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::{MessageFacts, Note, Record, SnapshotFacts};
 use sim_core::{
     Digest, Encode, Fault, InFlight, Observer, PanicReport, ProcessId, Stamp, VirtualTime, WriteId,
 };
