@@ -1,7 +1,7 @@
 //! Starts the command line, and gives it the files of this package.
 
 pub use seaworthy_cli::{
-    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ServerError, ServerTable,
+    CodeBlock, CodeCoverage, Counting, Exit, Go, GoNode, Lab, Loaders, Progress, ResolvedConfig, ServerError,
     Template, limits,
 };
 

@@ -54,6 +54,8 @@ pub(crate) mod runaway;
 #[cfg(feature = "servers")]
 mod server;
 #[cfg(feature = "servers")]
+mod server_load;
+#[cfg(feature = "servers")]
 mod server_operator;
 #[cfg(feature = "servers")]
 mod server_role;

@@ -148,7 +148,6 @@ const LAYERS: &[(&str, &str)] = &[
     ("engines/server", "sim-core checker fit kv linux node program runner scenario text"),
     ("engines/go/go-host", "sim-core checker kv linux node program runner scenario server text"),
     ("engines/native/native", "sim-core checker kernel linux node program runner server text"),
-    ("engines/table", "sim-core native node scenario server text"),
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario text"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
@@ -157,8 +156,8 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/score", "sim-core checker failure node runner scenario text"),
     (
         "crates/cli",
-        "sim-core campaign checker debug failure fuzz go-build kv node operate process runner scenario score \
-         server table text view",
+        "sim-core campaign checker debug failure fuzz go-build kv native node operate process runner \
+         scenario score server text view",
     ),
 ];
 

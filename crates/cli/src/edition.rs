@@ -2,7 +2,7 @@
 
 use crate::{CodeCoverage, Exit, Failure};
 use seaworthy_node::Implementation;
-use seaworthy_server::{ServerError, ServerTable};
+use seaworthy_server::{ResolvedConfig, ServerError};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ pub struct Loaders {
     /// Takes the place of [`Go::load`].
     pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
     /// Builds a server in Go, and the client in a directory.
-    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
+    pub server: fn(&Path, &ResolvedConfig, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
 }
 
 /// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.

@@ -36,7 +36,7 @@
 //! | a command | the same, its arm in `commands/mod.rs`, and its group and an example in `args/help/mod.rs` |
 //! | a warning of a command | `conclusion/warning.rs`, and its example in `reports/tests/warnings.rs` |
 //! | an option that names an output file | also `reports/output_paths.rs` |
-//! | a key of the project file | `nodes/project/read.rs`; for a server, `server/` there and `table/` of its crate |
+//! | a key of the project file | `nodes/project/read.rs`; for a server, `config/` of `seaworthy-server` |
 //! | a step of `check-node` for a feature or convention | `node_check/steps/declared.rs` |
 //! | a file that `init` writes | `commands/init/`, and its path in `src/cli.rs` of the root package |
 
@@ -61,7 +61,7 @@ pub use code_coverage::{CodeBlock, CodeCoverage};
 pub use edition::{Counting, Edition, Go, GoNode, Lab, Loaders, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
-pub use seaworthy_server::{ServerError, ServerTable, Template};
+pub use seaworthy_server::{ResolvedConfig, ServerError, Template};
 
 use args::{Cli, help};
 use clap::{ArgMatches, FromArgMatches};

@@ -209,14 +209,15 @@ fn offer(server: &mut Server, client: &ClientDescription) -> Result<ServerOffer,
 
 /// Gives each role the operations of its own commands, and the voters also those of the client.
 fn assign_administration(server: &mut Server, of_client: &SmallSet<String>) {
-    for table in 0..server.roster.roles.len() {
-        let mut names = if server.roster.roles[table].votes { of_client.clone() } else { SmallSet::new() };
-        for rule in server.rules_of(table) {
+    for role_index in 0..server.roster.roles.len() {
+        let mut names =
+            if server.roster.roles[role_index].votes { of_client.clone() } else { SmallSet::new() };
+        for rule in server.rules_of(role_index) {
             if let Occasion::Administer(name) = &rule.occasion {
                 names.insert(name.clone());
             }
         }
-        server.roster.roles[table].administration = names.into_iter().collect();
+        server.roster.roles[role_index].administration = names.into_iter().collect();
     }
 }
 
@@ -241,7 +242,8 @@ fn idle_choices(server: &Server, client: &ClientDescription) -> Result<Vec<IdleC
 /// Returns whether an initial member of the default cluster is launched differently when it restarts.
 fn restarts_differently(server: &Server) -> bool {
     let voters = server.sizes.first().copied().unwrap_or(1);
-    let layout = server.roster.with_voters(voters).expect("the table was tried with this size");
+    let layout =
+        server.roster.with_voters(voters).expect("the server configuration was tried with this size");
     let defaults = server.settings.iter().map(|setting| (setting.name.clone(), setting.values[0].clone()));
     let usual = Placement { layout, settings: tree(defaults), ..Placement::default() };
 

@@ -2,7 +2,7 @@
 //!
 //! The native engine runs it. These types are here so that they also exist on systems without that engine.
 
-use crate::table::{Folder, ServerTable};
+use crate::config::{Folder, ResolvedConfig};
 use core::ops::ControlFlow;
 use seaworthy_program::{Death, Thread};
 use sim_core::Span;
@@ -16,7 +16,7 @@ pub struct Invocation<'a> {
     /// The words after that.
     pub arguments: &'a [String],
     /// The server of which a node is the machine, if any.
-    pub node: Option<NodeTable<'a>>,
+    pub node: Option<NodeConfig<'a>>,
     /// Further real files and folders that it may read.
     pub folders: &'a [Folder],
     /// Further variables, which override those of the machine.
@@ -31,12 +31,12 @@ pub struct Invocation<'a> {
 
 /// The server configuration of a Linux program.
 #[derive(Debug)]
-pub struct NodeTable<'a> {
+pub struct NodeConfig<'a> {
     /// The directory of its project file.
     pub directory: PathBuf,
     /// The complete server configuration.
-    pub table: &'a ServerTable,
-    /// The index of the node's role in [`ServerTable::node_tables`].
+    pub config: &'a ResolvedConfig,
+    /// The index of the node's role in [`ResolvedConfig::role_configs`].
     pub role: usize,
 }
 

@@ -38,7 +38,7 @@ impl Default for Roster {
 #[derive(Clone, Debug)]
 pub(crate) struct HostError {
     /// The index of that role in the server configuration.
-    pub(crate) table: usize,
+    pub(crate) role_index: usize,
     pub(crate) message: String,
 }
 
@@ -48,7 +48,7 @@ pub struct Identity {
     /// Its role.
     pub role: NodeRole,
     /// The index of that role in the server configuration.
-    pub table: usize,
+    pub role_index: usize,
     /// Its number among the nodes of that role, from 0.
     pub ordinal: u16,
     /// Its host name.
@@ -97,25 +97,27 @@ impl Roster {
     fn layout(&self, names: &[&str]) -> Result<Layout, HostError> {
         let mut nodes: Vec<Identity> = Vec::new();
         for (index, name) in (0..).zip(names) {
-            let table = self.roles.iter().position(|role| role.name == *name).expect("it has this role");
-            let ordinal = nodes.iter().rfind(|other| other.table == table).map_or(0, |last| last.ordinal + 1);
-            let host = self.host(table, index, ordinal).map_err(|message| HostError { table, message })?;
+            let role_index = self.roles.iter().position(|role| role.name == *name).expect("it has this role");
+            let ordinal =
+                nodes.iter().rfind(|other| other.role_index == role_index).map_or(0, |last| last.ordinal + 1);
+            let host =
+                self.host(role_index, index, ordinal).map_err(|message| HostError { role_index, message })?;
 
             if let Some(other) = nodes.iter().position(|other| other.host.eq_ignore_ascii_case(&host)) {
                 let message = format!(
                     "nodes {other} and {index} both get the host name `{host}`\n\
                      give each its own, as with host = \"{host}-{{{{ index }}}}\""
                 );
-                return Err(HostError { table, message });
+                return Err(HostError { role_index, message });
             }
-            nodes.push(Identity { role: self.roles[table].clone(), table, ordinal, host });
+            nodes.push(Identity { role: self.roles[role_index].clone(), role_index, ordinal, host });
         }
         Ok(Layout(nodes.into()))
     }
 
-    fn host(&self, table: usize, index: u16, ordinal: u16) -> Result<String, String> {
-        let role = self.roles[table].name.as_str();
-        let host = match &self.hosts[table] {
+    fn host(&self, role_index: usize, index: u16, ordinal: u16) -> Result<String, String> {
+        let role = self.roles[role_index].name.as_str();
+        let host = match &self.hosts[role_index] {
             None if role.is_empty() => format!("node{index}"),
             None => format!("{}{ordinal}", role.replace('_', "-")),
             Some(template) => {
@@ -203,8 +205,8 @@ impl Layout {
 
     /// Returns those whose states must agree: the nodes of the first role that votes.
     pub(crate) fn replicas(&self, nodes: &[ProcessId]) -> Vec<ProcessId> {
-        let main = self.0.iter().filter(|node| node.role.votes).map(|node| node.table).min();
-        nodes.iter().copied().filter(|node| Some(self[*node].table) == main).collect()
+        let main = self.0.iter().filter(|node| node.role.votes).map(|node| node.role_index).min();
+        nodes.iter().copied().filter(|node| Some(self[*node].role_index) == main).collect()
     }
 }
 

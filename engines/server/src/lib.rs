@@ -20,15 +20,15 @@
 //!
 //! # How an engine uses it
 //!
-//! It implements [`Engine`], and passes that to [`implementation`] with the [`Server`] of a [`ServerTable`].
-//! Each of its programs has a [`Machine`] for its files, sockets and clocks. A [`NodeProgram`] asks its
-//! [`ServerNode`] what to launch, and reports each [`ProcessEnd`] to it. An engine decides no verdict. A
-//! [`ClientProgram`] passes the [`Task`]s of its [`Caller`] to the user's client, and returns each
-//! [`ClientOutput`].
+//! It implements [`Engine`], and passes that to [`implementation`] with the [`Server`] of a
+//! [`ResolvedConfig`]. Each of its programs has a [`Machine`] for its files, sockets and clocks. A
+//! [`NodeProgram`] asks its [`ServerNode`] what to launch, and reports each [`ProcessEnd`] to it. An engine
+//! decides no verdict. A [`ClientProgram`] passes the [`Task`]s of its [`Caller`] to the user's client, and
+//! returns each [`ClientOutput`].
 //!
 //! | module | job |
 //! |---|---|
-//! | `table/` | the server configuration ([`ServerTable`]) and its templates |
+//! | `config/` | the server configuration ([`ResolvedConfig`]) and its templates |
 //! | `server.rs`, `description.rs`, `connect.rs` | what a server and its client declare, and whether that is valid |
 //! | `layout.rs` | the role and the host name of each node |
 //! | `engine.rs`, `process.rs` | the interface to an engine; the events of its programs |
@@ -99,6 +99,7 @@ mod client;
 mod client_state;
 mod cluster;
 mod commands;
+pub mod config;
 mod connect;
 mod description;
 mod duties;
@@ -113,7 +114,6 @@ mod process;
 mod served;
 mod server;
 mod state;
-mod table;
 mod tallies;
 mod task;
 #[cfg(test)]
@@ -124,6 +124,10 @@ mod workload;
 
 pub use client::Caller;
 pub use commands::{CommandRule, NamedTexts, Occasion};
+pub use config::{
+    BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand, ResolvedConfig, ServerError,
+    SettingValue, Template, Templates,
+};
 pub use connect::{ConnectError, implementation};
 pub use description::ClientDescription;
 pub use duties::{CommandEnd, CommandStart, Duties};
@@ -141,8 +145,4 @@ pub use seaworthy_checker::{
 pub use seaworthy_program::coverage;
 pub use seaworthy_runner::WarningKind;
 pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
-pub use table::{
-    BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand, ServerError, ServerTable,
-    SettingValue, Template, Templates,
-};
 pub use task::{Argument, ClientOutput, Job, Reply, Served, Task, operation_of_call, operation_of_request};

@@ -52,8 +52,8 @@ impl Server {
     }
 
     /// Returns the hook rules of the role with this index.
-    pub(crate) fn rules_of(&self, table: usize) -> &[CommandRule] {
-        self.operator.as_ref().map(|operator| operator.rules[table].as_slice()).unwrap_or_default()
+    pub(crate) fn rules_of(&self, role_index: usize) -> &[CommandRule] {
+        self.operator.as_ref().map(|operator| operator.rules[role_index].as_slice()).unwrap_or_default()
     }
 
     pub(crate) fn has_command(&self, occasion: &Occasion) -> bool {
@@ -61,7 +61,7 @@ impl Server {
     }
 
     pub(crate) fn has_command_on(&self, node: &Identity, occasion: &Occasion) -> bool {
-        self.rules_of(node.table).iter().any(|rule| rule.occasion == *occasion)
+        self.rules_of(node.role_index).iter().any(|rule| rule.occasion == *occasion)
     }
 
     /// Returns the time in which each command of a series can reach its limit once, and then succeed.

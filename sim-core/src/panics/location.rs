@@ -4,7 +4,7 @@
 //! environment.
 
 /// Our packages, each with its directory in the repository. A registry and `cargo vendor` keep only the name.
-const PACKAGES: [(&str, &str); 35] = [
+const PACKAGES: [(&str, &str); 34] = [
     ("raft-node", "raft-node/"),
     ("seaworthy", ""),
     ("seaworthy-binary", "engines/native/binary/"),
@@ -34,7 +34,6 @@ const PACKAGES: [(&str, &str); 35] = [
     ("seaworthy-scenario", "crates/scenario/"),
     ("seaworthy-score", "crates/score/"),
     ("seaworthy-server", "engines/server/"),
-    ("seaworthy-table", "engines/table/"),
     ("seaworthy-text", "crates/text/"),
     ("seaworthy-tokio", "crates/tokio/"),
     ("seaworthy-trap", "engines/native/trap/"),

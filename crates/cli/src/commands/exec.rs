@@ -31,7 +31,7 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
         node: args
             .node
             .as_deref()
-            .map(|name| server::native_table(&project, name, args.role.as_deref()))
+            .map(|name| server::native_config(&project, name, args.role.as_deref()))
             .transpose()?,
         folders: &args.folder,
         environment: &args.env,
@@ -39,7 +39,7 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
         seed: args.seed.0,
         time_max: args.time_limit,
     };
-    let command = seaworthy_table::prepare_command(&invocation)
+    let command = seaworthy_native::prepare_command(&invocation)
         .map_err(|error| server::failure("exec", &project, error, output))?;
 
     let mut is_within_line = false;

@@ -355,7 +355,7 @@ impl<'a> Nodes<'a> {
                  in {}",
                 match source {
                     Source::Command { .. } => "run its command",
-                    Source::Server { table, .. } if table.native.is_some() => "run its program",
+                    Source::Server { config, .. } if config.native.is_some() => "run its program",
                     Source::Go(_) | Source::Server { .. } => "build its package",
                 },
                 self.project.name()

@@ -9,9 +9,9 @@ use crate::terminal::output::Output;
 use crate::{Exit, Failure};
 use seaworthy_failure::report::argument;
 use seaworthy_failure::words::shown;
-use seaworthy_server::exec::NodeTable;
-use seaworthy_server::{BuiltClient, ConfigText, NativeTable, ServerError, ServerTable};
-use seaworthy_table::Loaded;
+use seaworthy_native::Loaded;
+use seaworthy_server::exec::NodeConfig;
+use seaworthy_server::{BuiltClient, ConfigText, NativeConfig, ResolvedConfig, ServerError};
 use seaworthy_text::escaped;
 use std::path::Path;
 
@@ -21,20 +21,20 @@ pub(super) fn load(
     what: &str,
     project: &Project,
     directory: Option<&str>,
-    table: &ServerTable,
+    config: &ResolvedConfig,
     context: &Context,
     output: &mut Output,
 ) -> Result<Started, Failure> {
     let client = project.resolve(directory.unwrap_or("."));
     let progress = &mut |line: &str| output.info(&escaped(line));
-    let loaded = match &table.native {
+    let loaded = match &config.native {
         Some(native) => {
-            let name = table.variant.as_ref().unwrap_or(&table.name).clone();
+            let name = config.variant.as_ref().unwrap_or(&config.name).clone();
             let text = ConfigText { name, project: Some(project.text.clone()), ..ConfigText::default() };
-            let native = &NativeTable { text: Some(text), ..native.clone() };
-            load_program(&project.resolve("."), &client, table, native, context.counting(), progress)
+            let native = &NativeConfig { text: Some(text), ..native.clone() };
+            load_program(&project.resolve("."), &client, config, native, context.counting(), progress)
         }
-        None => (context.edition.loaders(what)?.server)(&client, table, context.counting(), progress),
+        None => (context.edition.loaders(what)?.server)(&client, config, context.counting(), progress),
     };
 
     let GoNode { node, digest } = loaded.map_err(|error| failure(what, project, error, output))?;
@@ -43,7 +43,7 @@ pub(super) fn load(
 
 /// Loads the server of `--use-files`.
 pub(super) fn load_stored(path: &Path) -> Result<Started, Failure> {
-    let Loaded { node, digest, .. } = seaworthy_table::load_stored(path)
+    let Loaded { node, digest, .. } = seaworthy_native::load_stored(path)
         .map_err(|error| go::failure(&format!("--use-files {}", shown(path)), &error.to_string()))?;
     Ok(Started { node, program: None, package_digest: Some(digest) })
 }
@@ -65,11 +65,11 @@ pub(crate) fn failure(what: &str, project: &Project, error: ServerError, output:
 }
 
 /// Returns the server configuration that `--node` names. It must describe a Linux program.
-pub(crate) fn native_table<'a>(
+pub(crate) fn native_config<'a>(
     project: &'a Project,
     label: &str,
     role: Option<&str>,
-) -> Result<NodeTable<'a>, Failure> {
+) -> Result<NodeConfig<'a>, Failure> {
     let refuse = |why: &str| Failure::new(Exit::Usage, format!("--node {}: {why}", escaped(label)));
     let Some(node) = project.node(label) else {
         return Err(refuse(&match &project.unread {
@@ -81,25 +81,25 @@ pub(crate) fn native_table<'a>(
         }));
     };
 
-    let table = node.server().filter(|table| table.native.is_some());
-    let table = table.ok_or_else(|| refuse("expected a server that is configured with a `program`"))?;
-    let names = table.role_names();
+    let config = node.server().filter(|config| config.native.is_some());
+    let config = config.ok_or_else(|| refuse("expected a server that is configured with a `program`"))?;
+    let names = config.role_names();
     let role = match role {
-        None => table.main_role(),
+        None => config.main_role(),
         Some(_) if names.is_empty() => return Err(refuse("this server has no `roles`, so leave out --role")),
         Some(role) => names.iter().position(|name| *name == role).ok_or_else(|| {
             refuse(&format!("there is no role `{}`: expected one of {}", escaped(role), names.join(", ")))
         })?,
     };
-    Ok(NodeTable { directory: project.resolve("."), table, role })
+    Ok(NodeConfig { directory: project.resolve("."), config, role })
 }
 
 /// Loads a server that is a Linux program. `directory` is that of the project file.
 fn load_program(
     directory: &Path,
     go_client: &Path,
-    table: &ServerTable,
-    native: &NativeTable,
+    config: &ResolvedConfig,
+    native: &NativeConfig,
     counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<GoNode, ServerError> {
@@ -109,7 +109,7 @@ fn load_program(
         Ok(BuiltClient { program, arguments: Vec::new() })
     };
     let Loaded { node, digest, coverage } =
-        seaworthy_table::load_program(directory, table, native, build_client, counting.is_some())?;
+        seaworthy_native::load_program(directory, config, native, build_client, counting.is_some())?;
     if let Some((counting, coverage)) = counting.zip(coverage) {
         counting.declare_functions(coverage);
     }

@@ -66,9 +66,9 @@ pub(super) fn start_entry(
                 not_started(&format!("--node {name}, whose command is in {}", project.name()), &why)
             }),
         Source::Go(package) => go::load(&what(package), &project.resolve(package), None, context, output),
-        Source::Server { directory, table } => {
+        Source::Server { directory, config } => {
             let what = format!("the server {name} in {}", project.name());
-            server::load(&what, project, directory.as_deref(), table, context, output)
+            server::load(&what, project, directory.as_deref(), config, context, output)
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use super::{Nodes, name, version};
 use crate::Failure;
-use seaworthy_server::ServerTable;
+use seaworthy_server::ResolvedConfig;
 use seaworthy_text::escaped;
 use std::path::Path;
 
@@ -18,7 +18,7 @@ impl Nodes<'_> {
             return Ok(());
         }
 
-        let is_its_variant = |table: &ServerTable| self.is_variant_of(table, label);
+        let is_its_variant = |config: &ResolvedConfig| self.is_variant_of(config, label);
         let Some(own) = self.project.nodes.iter().find(|node| node.server().is_some_and(is_its_variant))
         else {
             return Ok(());
@@ -34,17 +34,17 @@ impl Nodes<'_> {
     }
 
     /// Returns whether a server configuration is `like` another one, and has this label.
-    fn is_variant_of(&self, table: &ServerTable, label: &str) -> bool {
-        let Some((variant, recorded)) = table.variant.as_deref().zip(version(label)) else { return false };
+    fn is_variant_of(&self, config: &ResolvedConfig, label: &str) -> bool {
+        let Some((variant, recorded)) = config.variant.as_deref().zip(version(label)) else { return false };
         // Only a build shows the version of a Go module, but its server configuration is usually named after
         // it.
-        let has_version = match &table.version {
+        let has_version = match &config.version {
             Some(own) => own == recorded,
             None => variant.rsplit('-').next() == Some(recorded),
         };
 
         // The main configuration may have had that version, and a suite is there to try old capsules on a new
         // one.
-        table.name == name(label) && (variant == recorded || has_version && !self.is_for_suite)
+        config.name == name(label) && (variant == recorded || has_version && !self.is_for_suite)
     }
 }

@@ -6,38 +6,38 @@ use crate::{Compiled, compiled};
 use seaworthy::cli::{Counting, GoNode, Progress};
 use seaworthy_go_build::BuildError;
 use seaworthy_go_host::server_implementation;
-use seaworthy_server::{ServerError, ServerTable, Templates};
+use seaworthy_server::{ResolvedConfig, ServerError, Templates};
 use std::path::Path;
 
 /// Builds a server, and the client in `directory`.
 pub(crate) fn load(
     directory: &Path,
-    table: &ServerTable,
+    config: &ResolvedConfig,
     counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<GoNode, ServerError> {
-    let templates = Templates::checked(table)?;
-    connect(directory, table, templates, counting, progress)
+    let templates = Templates::checked(config)?;
+    connect(directory, config, templates, counting, progress)
         .map_err(|error| ServerError::Build(error.to_string()))
 }
 
 fn connect(
     directory: &Path,
-    table: &ServerTable,
+    config: &ResolvedConfig,
     templates: Templates,
     counting: Counting<'_>,
     progress: Progress<'_>,
 ) -> Result<GoNode, BuildError> {
     // The client comes first: it takes less time, and has more errors.
     let (_, client) = build(directory, None, None, progress)?;
-    let (guest, server) = build(directory, Some(&table.package), counting, progress)?;
+    let (guest, server) = build(directory, Some(&config.package), counting, progress)?;
 
-    let declared = table.server(templates, guest.version.strip_prefix('v'));
+    let declared = config.server(templates, guest.version.strip_prefix('v'));
     let node = server_implementation(declared, server.module, client.module);
 
-    let disk = table.disk.unwrap_or(0).to_string();
+    let disk = config.disk.unwrap_or(0).to_string();
     let digest =
-        cache::name(&[&server.digest, &client.digest, &table.essence(), &disk].map(String::as_bytes));
+        cache::name(&[&server.digest, &client.digest, &config.essence(), &disk].map(String::as_bytes));
     Ok(GoNode {
         node: node.map_err(|why| {
             BuildError::Engine(format!(

@@ -27,7 +27,7 @@ impl Engine for NativeEngine {
     }
 
     fn start_node(&self, node: ServerNode, life: u32, fx: Fx<'_, '_>) -> Box<dyn ForeignProcess> {
-        let program = self.servers[node.identity().table].start(&node, life, fx);
+        let program = self.servers[node.identity().role_index].start(&node, life, fx);
         node_process(program, node, fx)
     }
 

@@ -2,7 +2,7 @@
 
 use seaworthy_kernel::{Library, Mount, Root, Setup};
 use seaworthy_linux::FileOptions;
-use seaworthy_server::{Launch, Layout, NativeTable};
+use seaworthy_server::{Launch, Layout, NativeConfig};
 use serde::{Deserialize, Serialize};
 use sim_core::record::{Command, CommandKind};
 use sim_core::small_map::SmallMap;
@@ -70,7 +70,7 @@ pub(crate) fn command_of<'a>(setup: &'a Setup, kind: CommandKind<'a>) -> Command
 
 impl Installation {
     /// Adds what the server configuration says about the machine of a node.
-    pub(crate) fn for_node(self, native: &NativeTable) -> Self {
+    pub(crate) fn for_node(self, native: &NativeConfig) -> Self {
         Self {
             working_directory: native.working_directory.clone(),
             file_options: native.file_options.clone(),
@@ -80,7 +80,7 @@ impl Installation {
     }
 
     /// Does the same for the machine of a client.
-    pub(crate) fn for_client(self, native: &NativeTable) -> Self {
+    pub(crate) fn for_client(self, native: &NativeConfig) -> Self {
         Self { memory_max: native.memory.unwrap_or(0).max(self.memory_max), ..self }
     }
 

@@ -9,7 +9,8 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `table/` | finds and checks the files named in a server configuration, and creates the node |
+//! | `load/` | finds and checks the files named in a server configuration, and creates the node |
+//! | `other_system.rs` | refuses to do that on other systems than Linux on x86-64 |
 //! | `stored/` | stores the real files of the runs, so that another machine can replay them |
 //! | `engine.rs`, `installation.rs` | the engine; what its machines start with |
 //! | `starts.rs` | the limits on the real resources that cluster checkpoints use |
@@ -24,29 +25,71 @@
 //! | `running.rs`, `world.rs`, `udp.rs` | a kernel in a process; its disk and its network |
 //! | `log.rs`, `deaths.rs` | what it prints; the words for its end |
 
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
-
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod assertions;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod audit;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod client;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod commands;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod dead_threads;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod deaths;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod engine;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod installation;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod load;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod log;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod node;
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+mod other_system;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod printing;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod protocol;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod python;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod running;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod starts;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod stored;
-mod table;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod trial;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod udp;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod unsupported_calls;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod world;
 
-pub use stored::Manifest;
-pub use table::{Surroundings, load, load_stored, prepare_command};
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+pub use load::{load_program, load_stored, prepare_command};
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+pub use other_system::{load_program, load_stored, prepare_command};
+
+use seaworthy_node::Implementation;
+use seaworthy_program::coverage::FunctionCoverage;
+use seaworthy_server::BuiltClient;
+use std::sync::Arc;
+
+/// Returns the client to use if `client` is not set.
+pub type BuildClient<'a> = &'a mut dyn FnMut() -> Result<BuiltClient, String>;
+
+/// The node that a server configuration describes.
+#[derive(Debug)]
+pub struct Loaded {
+    /// Its implementation.
+    pub node: Implementation,
+    /// A hash of the server configuration and its programs.
+    pub digest: String,
+    /// The functions of its server, if they are counted.
+    pub coverage: Option<Arc<FunctionCoverage>>,
+}

@@ -83,7 +83,8 @@ pub(super) fn why_not_removed(cluster: &ClusterState, node: ProcessId, has_role:
         return Some(format!("node {node} is no member"));
     }
 
-    let has_its_role = |other: &ProcessId| cluster.layout[*other].table == cluster.layout[node].table;
+    let has_its_role =
+        |other: &ProcessId| cluster.layout[*other].role_index == cluster.layout[node].role_index;
     let is_last = |is_meant: fn(Standing) -> bool| {
         cluster.nodes_where(|it| is_meant(it.standing)).into_iter().filter(has_its_role).eq([node])
     };

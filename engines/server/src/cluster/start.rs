@@ -53,7 +53,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     let mut starting = state(driver).serving();
     starting.retain(|node| !driver.scenario.down.contains(&node.0));
     let interval = server.server.start_interval;
-    sort_by_key(&mut starting, |node| (layout[*node].table, *node));
+    sort_by_key(&mut starting, |node| (layout[*node].role_index, *node));
     for process in starting.iter().copied() {
         driver.inject(&Fault::Restart { process })?;
         if interval > Span::ZERO {
@@ -122,7 +122,8 @@ fn note_hooks_and_settings(driver: &mut Driver<'_>, server: &ConnectedServer) {
     log.offered = server.server.rules().map(|rule| rule.occasion.clone()).collect();
 
     for node in initial_members {
-        let is_first = log.open_setups.keys().all(|other| layout[*other].table != layout[node].table);
+        let is_first =
+            log.open_setups.keys().all(|other| layout[*other].role_index != layout[node].role_index);
         if is_first && server.server.has_command_on(&layout[node], &Occasion::Setup) {
             let obstacle = Obstacle::new("no command of `setup` has ended");
             log.open_setups.insert(node, OpenSetup { count: 0, obstacle });

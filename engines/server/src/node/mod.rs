@@ -129,13 +129,14 @@ impl ServerNode {
     }
 
     pub(crate) fn rules(&self) -> &[CommandRule] {
-        self.server.server.rules_of(self.identity().table)
+        self.server.server.rules_of(self.identity().role_index)
     }
 
     /// Returns the arguments of the command with an index.
     pub(crate) fn fill_command(&self, index: usize, subject: Option<ProcessId>, fx: Fx<'_, '_>) -> Launch {
         let placement = Placement { subject: subject.map(|it| it.0), ..self.placement(fx) };
-        let operator = self.server.server.operator.as_ref().expect("the table has this command");
+        let operator =
+            self.server.server.operator.as_ref().expect("the server configuration has this command");
         let launch = (operator.launch)(index, &placement);
         launch.unwrap_or_else(|error| blame_table(&error.to_string(), fx))
     }

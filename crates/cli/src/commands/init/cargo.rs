@@ -1,6 +1,6 @@
 //! Reads what `init` must know of the user's Cargo package.
 
-use seaworthy_table::values::{Value, parse};
+use seaworthy_server::config::values::{Value, parse};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use std::collections::BTreeSet;

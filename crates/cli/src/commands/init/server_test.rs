@@ -9,7 +9,7 @@ use crate::{Exit, Failure};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::stored::FOLDER;
 use seaworthy_failure::words::shown;
-use seaworthy_table::FILE_SIZE_MAX;
+use seaworthy_server::config::FILE_SIZE_MAX;
 use seaworthy_text::file;
 use std::path::Path;
 

@@ -18,8 +18,8 @@ use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
-use seaworthy_server::{ServerTable, Template};
-use seaworthy_table::FILE_SIZE_MAX;
+use seaworthy_server::config::FILE_SIZE_MAX;
+use seaworthy_server::{ResolvedConfig, Template};
 use seaworthy_text::diagnostics::FileError;
 use seaworthy_text::{escaped, file};
 use sim_core::Span;
@@ -60,14 +60,14 @@ pub(crate) enum Source {
     /// A server, with the directory of its client if that is in Go.
     Server {
         directory: Option<String>,
-        table: Box<ServerTable>,
+        config: Box<ResolvedConfig>,
     },
 }
 
 impl NamedNode {
-    pub(crate) fn server(&self) -> Option<&ServerTable> {
+    pub(crate) fn server(&self) -> Option<&ResolvedConfig> {
         match &self.source {
-            Source::Server { table, .. } => Some(table),
+            Source::Server { config, .. } => Some(config),
             Source::Command { .. } | Source::Go(_) => None,
         }
     }
@@ -75,7 +75,7 @@ impl NamedNode {
 
 /// Returns the only one of these nodes, or the one that all others are `like`.
 pub(super) fn main_node<'a>(nodes: &[&'a NamedNode]) -> Option<&'a NamedNode> {
-    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |table| &table.name);
+    let declared = |node: &'a NamedNode| node.server().map_or(&node.name, |config| &config.name);
     match nodes {
         [only] => Some(only),
         _ => nodes.iter().copied().find(|main| nodes.iter().all(|other| *declared(other) == main.name)),

@@ -11,10 +11,10 @@ use seaworthy_failure::campaign_results::EvidenceKind;
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::Step;
-use seaworthy_table::values::{
+use seaworthy_server::config::values::{
     SpannedError, Text, Value, expected, fields, parse, parsed, string, strings, table,
 };
-use seaworthy_table::{Table, is_server};
+use seaworthy_server::config::{self, ConfiguredServer, is_server};
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::short;
 use std::path::Path;
@@ -87,10 +87,10 @@ fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedN
     }
     if is_server(own) {
         let checked = node_name(name.clone())?;
-        let Table { directory, server } = seaworthy_table::read(name, own, nodes)?;
+        let ConfiguredServer { directory, server } = config::read(name, own, nodes)?;
         return Ok(NamedNode {
             name: checked,
-            source: Source::Server { directory, table: Box::new(server) },
+            source: Source::Server { directory, config: Box::new(server) },
         });
     }
 

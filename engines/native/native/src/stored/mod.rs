@@ -14,7 +14,7 @@ use crate::node::NativeServer;
 use entries::{Entry, Name};
 use seaworthy_kernel::{Library, Mount, Root};
 use seaworthy_node::FileStore;
-use seaworthy_server::{ConfigText, ServerTable};
+use seaworthy_server::{ConfigText, ResolvedConfig};
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
@@ -26,12 +26,12 @@ const VERSION: u32 = 1;
 /// A stored server.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Manifest {
+pub(crate) struct Manifest {
     files_version: u32,
     /// Its server configuration.
-    pub config: ConfigText,
+    pub(crate) config: ConfigText,
     /// The hash of that configuration and its programs.
-    pub digest: String,
+    pub(crate) digest: String,
     roles: Vec<Machine>,
     client: Machine,
     client_arguments: Vec<String>,
@@ -119,7 +119,7 @@ impl Manifest {
     /// # Errors
     ///
     /// If it is damaged, or has another version.
-    pub fn parse(line: &str) -> io::Result<Self> {
+    pub(crate) fn parse(line: &str) -> io::Result<Self> {
         let damaged =
             |error| io::Error::other(format!("expected the intact `.files` file next to a capsule: {error}"));
         let Version { files_version } = serde_json::from_str(line).map_err(damaged)?;
@@ -131,11 +131,11 @@ impl Manifest {
         serde_json::from_str(line).map_err(damaged)
     }
 
-    /// Checks the copies in a folder, and returns what the roles and the clients run. `table` was read from
+    /// Checks the copies in a folder, and returns what the roles and the clients run. `config` was read from
     /// [`Self::config`].
     pub(crate) fn programs(
         &self,
-        table: &ServerTable,
+        config: &ResolvedConfig,
         folder: &Path,
         bare: Installation,
     ) -> io::Result<(Vec<Arc<NativeServer>>, NativeClient)> {
@@ -146,7 +146,7 @@ impl Manifest {
         let bare = Installation { library: Arc::new(library), ..bare };
 
         let mut servers = Vec::new();
-        for (index, role) in table.node_tables().iter().enumerate() {
+        for (index, role) in config.role_configs().iter().enumerate() {
             let (native, machine) = role.native.as_ref().zip(self.roles.get(index)).ok_or_else(misfit)?;
             if machine.before.len() != native.before.len() || machine.hooks.len() != native.operator.len() {
                 return Err(misfit());
@@ -162,7 +162,7 @@ impl Manifest {
         }
 
         let client = NativeClient {
-            installation: self.client.install(&bare).for_client(table.native.as_ref().ok_or_else(misfit)?),
+            installation: self.client.install(&bare).for_client(config.native.as_ref().ok_or_else(misfit)?),
             program: self.client.program.clone(),
             arguments: self.client_arguments.clone(),
             modules: Default::default(),

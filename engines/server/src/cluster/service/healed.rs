@@ -49,7 +49,7 @@ impl AdminClient<'_, '_> {
         // roles may also form different groups.
         let what = format!("{} still claim to lead", node_list(&leaders));
         let layout = layout(self.driver);
-        let roles = SmallSet::from_iter(leaders.iter().map(|node| layout[*node].table));
+        let roles = SmallSet::from_iter(leaders.iter().map(|node| layout[*node].role_index));
         if matches!(found, Ok(None)) && roles.len() < leaders.len() {
             let facts = Facts::NoProgress { goal: Goal::Elect, within: self.wait_limit, obstacle: what };
             return Ok(Some(BrokenPromise { node: None, facts, error: String::new() }));

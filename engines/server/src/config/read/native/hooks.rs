@@ -1,11 +1,11 @@
 //! Reads the key `operator`: the hooks that run next to a server.
 
 use super::{command, items};
-use crate::read::check_name;
-use crate::values::{SpannedError, Text, Value, fields, parsed, string, strings, table};
+use crate::config::read::check_name;
+use crate::config::values::{SpannedError, Text, Value, fields, parsed, string, strings, table};
+use crate::{CommandRule, Occasion, OperatorCommand};
 use seaworthy_node::ServerOffer;
 use seaworthy_scenario::Name;
-use seaworthy_server::{CommandRule, Occasion, OperatorCommand};
 use sim_core::Span;
 
 const KEYS: [&str; 6] = ["setup", "after_start", "leader", "join", "remove", "administer"];

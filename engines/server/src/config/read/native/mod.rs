@@ -3,8 +3,8 @@
 mod hooks;
 
 use super::{Keys, entries, limit, list, template};
-use crate::values::{SpannedError, Text, Value, expected, string};
-use seaworthy_server::{Command, Folder, NativeTable, Template};
+use crate::config::values::{SpannedError, Text, Value, expected, string};
+use crate::{Command, Folder, NativeConfig, Template};
 use toml::de::DeValue;
 
 /// The keys besides `program`.
@@ -29,7 +29,7 @@ const KEYS: [&str; 14] = [
 const ITEMS_MAX: usize = 256;
 
 /// Returns `None` if `program` is not set.
-pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> {
+pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeConfig>, SpannedError> {
     let Some(program) = keys.get("program") else {
         return match KEYS.into_iter().find_map(|key| Some((key, keys.get(key)?))) {
             Some((key, value)) => {
@@ -39,7 +39,7 @@ pub(super) fn read(keys: Keys<'_>) -> Result<Option<NativeTable>, SpannedError> 
         };
     };
 
-    Ok(Some(NativeTable {
+    Ok(Some(NativeConfig {
         program: path(program)?,
         before: keys.get("before").map(commands).transpose()?.unwrap_or_default(),
         operator: keys.get("operator").map(hooks::read).transpose()?.unwrap_or_default(),

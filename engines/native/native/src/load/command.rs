@@ -14,8 +14,8 @@ use std::path::Path;
 /// # Errors
 ///
 /// If the server configuration is invalid, a file is missing, or the program cannot start.
-pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<PreparedCommand, ServerError> {
-    let bare = bare_installation(traps_cpuid)?;
+pub fn prepare_command(command: &Invocation<'_>) -> Result<PreparedCommand, ServerError> {
+    let bare = bare_installation()?;
     let mut conditions = Conditions { seed: command.seed, time_max: command.time_max, disk: None };
     let mut mounts = Mounts::new(Path::new("."), FOLDERS, &[]);
     let mut launch = Launch::default();
@@ -24,8 +24,8 @@ pub fn prepare_command(command: &Invocation<'_>, traps_cpuid: bool) -> Result<Pr
 
     let placement;
     if let Some(node) = &command.node {
-        let own = &node.table.node_tables()[node.role];
-        (placement, launch) = Templates::checked(node.table)?.first_launch(node.role);
+        let own = &node.config.role_configs()[node.role];
+        (placement, launch) = Templates::checked(node.config)?.first_launch(node.role);
         mounts = Mounts::new(&node.directory, FOLDERS, &own.files);
         mount_node(native_of(own), &mut mounts, &launch, &bare.library)?;
         native = own.native.as_ref();

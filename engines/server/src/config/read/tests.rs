@@ -1,10 +1,10 @@
 //! Pins what the keys of a server configuration mean, and which text each error blames. No program runs here.
 
-use crate::named::table_of;
-use crate::values::SpannedError;
+use crate::config::config_of;
+use crate::config::values::SpannedError;
+use crate::{ConfigText, NativeConfig, ResolvedConfig, WarningKind};
 use seaworthy_node::FaultTolerance;
 use seaworthy_scenario::NODES_MAX;
-use seaworthy_server::{ConfigText, NativeTable, ServerTable, WarningKind};
 use sim_core::Span;
 
 const PROGRAM: &str = "program = './store'\nclient = './client'\n";
@@ -13,28 +13,28 @@ const PROGRAM: &str = "program = './store'\nclient = './client'\n";
 const ROLES: &str = "[node.store.roles.voter]\nvotes = true\nserves_clients = true\n";
 
 /// Reads `node.store` of a project file, for a test that sets `keys`.
-fn read_for_test(project: &str, keys: &str, has_test_client: bool) -> Result<ServerTable, SpannedError> {
+fn read_for_test(project: &str, keys: &str, has_test_client: bool) -> Result<ResolvedConfig, SpannedError> {
     let project = Some(project.into());
-    table_of(&ConfigText { name: "store".into(), project, keys: keys.into(), has_test_client })
+    config_of(&ConfigText { name: "store".into(), project, keys: keys.into(), has_test_client })
 }
 
 fn file(keys: &str) -> String {
     format!("[node.store]\n{PROGRAM}{keys}")
 }
 
-fn read(keys: &str) -> ServerTable {
+fn read(keys: &str) -> ResolvedConfig {
     read_for_test(&file(keys), "", false).unwrap_or_else(|(_, error)| panic!("{keys}: {error}"))
 }
 
-fn native(server: &ServerTable) -> &NativeTable {
+fn native(server: &ResolvedConfig) -> &NativeConfig {
     server.native.as_ref().unwrap()
 }
 
-fn arguments(server: &ServerTable) -> String {
+fn arguments(server: &ResolvedConfig) -> String {
     Vec::from_iter(server.arguments.iter().map(|argument| argument.text.as_str())).join(" ")
 }
 
-fn hooks(server: &ServerTable) -> String {
+fn hooks(server: &ResolvedConfig) -> String {
     let programs = native(server).operator.iter().map(|hook| hook.run.program.text.as_str());
     Vec::from_iter(programs).join(" ")
 }
@@ -63,7 +63,7 @@ fn a_server_has_three_nodes_and_timeouts_of_one_to_two_seconds_by_default() {
 
 #[test]
 fn each_key_sets_its_value() {
-    type Holds = fn(&ServerTable) -> bool;
+    type Holds = fn(&ResolvedConfig) -> bool;
     let cases: &[(&str, Holds)] = &[
         ("sizes = [5, 1]", |it| it.sizes == [5, 1]),
         ("election_timeout = ['50ms', '50ms']", |it| it.heartbeat_ns == 5_000_000),
@@ -289,7 +289,7 @@ fn the_client_of_a_test_does_not_get_the_files_of_the_configured_client() {
     let keys = "client_folders = ['a']\nclient_root = 'b'\nclient_venv = 'c'";
     for (of_test, has_test_client, has_files) in [("", false, true), ("", true, false), (keys, true, true)] {
         let server = read_for_test(&file(keys), of_test, has_test_client).unwrap();
-        let NativeTable { client, client_folders, client_root, client_venv, .. } = native(&server);
+        let NativeConfig { client, client_folders, client_root, client_venv, .. } = native(&server);
         assert_eq!(client.is_none(), has_test_client);
         assert_eq!(
             [!client_folders.is_empty(), client_root.is_some(), client_venv.is_some()],

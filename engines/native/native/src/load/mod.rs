@@ -7,26 +7,27 @@ mod digest;
 mod libraries;
 mod mounts;
 mod programs;
+mod stored;
 mod user;
 mod venv;
 
 pub use command::prepare_command;
+pub use stored::load_stored;
 
 use crate::client::NativeClient;
 use crate::engine::NativeEngine;
 use crate::installation::{Installation, NAMED};
 use crate::node::NativeServer;
 use crate::python::CompiledModules;
-use crate::stored::{self, Manifest};
+use crate::stored::file_store;
+use crate::{BuildClient, Loaded};
 use mounts::{Located, Mounts};
 use seaworthy_kernel::{Kernel, Library, Setup};
 use seaworthy_node::Implementation;
-use seaworthy_program::coverage::FunctionCoverage;
 use seaworthy_server::{
-    BuiltClient, ConnectError, Launch, NativeTable, ServerError, ServerTable, Template, Templates,
+    BuiltClient, ConnectError, Launch, NativeConfig, ResolvedConfig, ServerError, Template, Templates,
     implementation,
 };
-use seaworthy_text::escaped;
 use sim_core::Digest;
 use std::path::Path;
 use std::sync::Arc;
@@ -35,48 +36,38 @@ use std::sync::Arc;
 const FOLDERS: &str = "folders";
 const CLIENT_FOLDERS: &str = "client_folders";
 
-/// The inputs that do not come from the server configuration.
-pub struct Surroundings<'a> {
-    /// The directory of the project file.
-    pub directory: &'a Path,
-    /// Returns the client to use if `client` is not set.
-    pub build_client: &'a mut dyn FnMut() -> Result<BuiltClient, String>,
-    /// Whether `cpuid` is trapped if the processor can do that. Otherwise it is patched.
-    pub traps_cpuid: bool,
-    /// Whether the nodes note which functions of the server run.
-    pub counts_functions: bool,
-}
-
-/// Finds and checks the configured programs, and asks the client what it offers. `native` belongs to `table`.
-/// Returns the node, a hash of the server configuration and its programs, and the server's functions if they
-/// are counted.
+/// Finds and checks the configured programs, and asks the client what it offers. `native` belongs to
+/// `config`, and paths begin at `directory`. With `counts_functions`, the nodes note which functions of the
+/// server run.
 ///
 /// # Errors
 ///
 /// If a template is wrong, a program cannot start, or the client does not describe itself.
-pub fn load(
-    table: &ServerTable,
-    native: &NativeTable,
-    mut surroundings: Surroundings<'_>,
-) -> Result<(Implementation, String, Option<Arc<FunctionCoverage>>), ServerError> {
-    let templates = Templates::checked(table)?;
-    let bare = bare_installation(surroundings.traps_cpuid)?;
+pub fn load_program(
+    directory: &Path,
+    config: &ResolvedConfig,
+    native: &NativeConfig,
+    build_client: BuildClient<'_>,
+    counts_functions: bool,
+) -> Result<Loaded, ServerError> {
+    let templates = Templates::checked(config)?;
+    let bare = bare_installation()?;
 
     let mut roles = Vec::new();
-    for (role, own) in table.node_tables().iter().enumerate() {
-        let mounts = Mounts::new(surroundings.directory, FOLDERS, &own.files);
+    for (role, own) in config.role_configs().iter().enumerate() {
+        let mounts = Mounts::new(directory, FOLDERS, &own.files);
         let (_, launch) = templates.first_launch(role);
         roles.push(server(native_of(own), mounts, &bare, &launch)?);
     }
 
-    let (_, main_programs) = &roles[table.main_role()];
-    let coverage = surroundings.counts_functions.then(|| coverage::of(&main_programs[0], &bare.library));
+    let (_, main_programs) = &roles[config.main_role()];
+    let coverage = counts_functions.then(|| coverage::of(&main_programs[0], &bare.library));
     let coverage = coverage.transpose().map_err(|why| native.program.error(why))?;
-    let (client, client_program) = client(native, &mut surroundings, &bare)?;
+    let (client, client_program) = client(native, directory, build_client, &bare)?;
 
     let mut digest = Digest::new();
     let mut servers = Vec::new();
-    for (own, (server, programs)) in table.node_tables().iter().zip(roles) {
+    for (own, (server, programs)) in config.role_configs().iter().zip(roles) {
         let programs: Vec<_> = programs.iter().chain([&client_program]).collect();
         let machines = [&server.installation, &client.installation];
         digest::add(&mut digest, own, native_of(own), &programs, machines, &bare.library)?;
@@ -84,29 +75,14 @@ pub fn load(
     }
 
     let digest = format!("{:016x}", digest.value());
-    Ok((connect(table, native, templates, servers, client, &digest)?, digest, coverage))
-}
-
-/// Creates a node from stored files, whose copies are in `folder`. `table` was read from the manifest.
-///
-/// # Errors
-///
-/// If the manifest or a copy is damaged or missing, or the client does not describe itself.
-pub fn load_stored(
-    table: &ServerTable,
-    manifest: &Manifest,
-    folder: &Path,
-    traps_cpuid: bool,
-) -> Result<Implementation, ServerError> {
-    let programs = manifest.programs(table, folder, bare_installation(traps_cpuid)?);
-    let (servers, client) = programs.map_err(|error| ServerError::Build(escaped(&error.to_string())))?;
-    connect(table, native_of(table), Templates::checked(table)?, servers, client, &manifest.digest)
+    let node = connect(config, native, templates, servers, client, &digest)?;
+    Ok(Loaded { node, digest, coverage })
 }
 
 /// Asks the client what it offers, and returns the node.
 fn connect(
-    table: &ServerTable,
-    native: &NativeTable,
+    config: &ResolvedConfig,
+    native: &NativeConfig,
     templates: Templates,
     servers: Vec<Arc<NativeServer>>,
     mut client: NativeClient,
@@ -119,22 +95,22 @@ fn connect(
 
     let description = described.map(|(description, _)| description);
     let engine = Arc::new(NativeEngine { servers, client, description });
-    let node = implementation(table.server(templates, None), engine.clone());
+    let node = implementation(config.server(templates, None), engine.clone());
     let node = node.map_err(|error| match (&error, &native.client) {
         (ConnectError::InvalidClient(_), Some(client)) => client.program.error(error.to_string()),
         _ => ServerError::Build(error.to_string()),
     })?;
 
-    let Some(config) = native.text.clone() else { return Ok(node) };
-    Ok(node.with_file_store(stored::file_store(engine, config, digest.into())))
+    let Some(text) = native.text.clone() else { return Ok(node) };
+    Ok(node.with_file_store(file_store(engine, text, digest.into())))
 }
 
-const fn native_of(table: &ServerTable) -> &NativeTable {
-    table.native.as_ref().expect("each role of a native server has a program")
+const fn native_of(config: &ResolvedConfig) -> &NativeConfig {
+    config.native.as_ref().expect("each role of a native server has a program")
 }
 
 /// Returns a machine without any files of the user, unless the real machine cannot run one.
-fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
+fn bare_installation() -> Result<Installation, ServerError> {
     Kernel::check_host().map_err(|death| {
         ServerError::Host(format!(
             "{}\n`seaworthy manual native` says where Linux programs can run",
@@ -149,20 +125,20 @@ fn bare_installation(traps_cpuid: bool) -> Result<Installation, ServerError> {
         file_options: Default::default(),
         python_path: None,
         memory_max: Setup::MEMORY_MAX,
-        traps_cpuid,
+        traps_cpuid: std::env::var_os("SEAWORTHY_TRAP_CPUID").is_none_or(|value| value != "0"),
         library: Arc::default(),
     })
 }
 
 /// Returns the server, followed by the programs of `before` and of the hooks.
-fn programs_of(native: &NativeTable) -> impl Iterator<Item = &Template> {
+fn programs_of(native: &NativeConfig) -> impl Iterator<Item = &Template> {
     let commands = native.before.iter().chain(native.operator.iter().map(|command| &command.run));
     [&native.program].into_iter().chain(commands.map(|command| &command.program))
 }
 
 /// Lets a machine see the root and the folders of a node, and those programs with their libraries.
 fn mount_node(
-    native: &NativeTable,
+    native: &NativeConfig,
     mounts: &mut Mounts<'_>,
     launch: &Launch,
     library: &Library,
@@ -187,7 +163,7 @@ fn mount_node(
 
 /// Returns what the nodes run, and their programs: the server, and then those of its commands.
 fn server(
-    native: &NativeTable,
+    native: &NativeConfig,
     mut mounts: Mounts<'_>,
     bare: &Installation,
     launch: &Launch,
@@ -219,11 +195,12 @@ fn server(
 
 /// Returns what the clients run, and their program.
 fn client(
-    native: &NativeTable,
-    surroundings: &mut Surroundings<'_>,
+    native: &NativeConfig,
+    directory: &Path,
+    build_client: BuildClient<'_>,
     bare: &Installation,
 ) -> Result<(NativeClient, Located), ServerError> {
-    let mut mounts = Mounts::new(surroundings.directory, CLIENT_FOLDERS, &[]);
+    let mut mounts = Mounts::new(directory, CLIENT_FOLDERS, &[]);
     if let Some(root) = &native.client_root {
         mounts.set_root(root)?;
     }
@@ -242,8 +219,7 @@ fn client(
             (program, arguments)
         }
         None => {
-            let BuiltClient { program, arguments } =
-                (surroundings.build_client)().map_err(ServerError::Build)?;
+            let BuiltClient { program, arguments } = build_client().map_err(ServerError::Build)?;
             let mounted = mounts.add(format!("{NAMED}/client"), program);
             (mounted.map_err(|overlap| ServerError::Build(overlap.to_string()))?, arguments)
         }

@@ -2,7 +2,7 @@
 
 use super::outputs::{self, Outputs};
 use super::variables::{Variables, object, of_group, variables};
-use super::{SIZE_MAX, ServerError, ServerTable, SettingValue, Template};
+use super::{ResolvedConfig, SIZE_MAX, ServerError, SettingValue, Template};
 use crate::commands::NamedTexts;
 use crate::layout::{HostError, Layout};
 use crate::server::{Launch, LaunchError, Placement, tree};
@@ -21,7 +21,7 @@ const FUEL: u64 = 100_000;
 
 /// The compiled templates of a server configuration. The name of each is its text.
 pub struct Templates {
-    table: ServerTable,
+    config: ResolvedConfig,
     compiled: Environment<'static>,
     /// The clusters for which they were tried. The first is the usual one.
     pub(super) layouts: Vec<Layout>,
@@ -67,8 +67,8 @@ impl Templates {
     /// # Errors
     ///
     /// If one of them fails.
-    pub fn checked(table: &ServerTable) -> Result<Self, ServerError> {
-        let layouts = table.roster().samples(&table.sizes).map_err(|error| host_error(error, table))?;
+    pub fn checked(config: &ResolvedConfig) -> Result<Self, ServerError> {
+        let layouts = config.roster().samples(&config.sizes).map_err(|error| host_error(error, config))?;
 
         let mut compiled = Environment::new();
         let syntax = SyntaxConfig::builder().keep_trailing_newline(true).build();
@@ -79,22 +79,22 @@ impl Templates {
         compiled.set_debug(true);
         compiled.add_filter("join", outputs::join);
         compiled.add_filter("tojson", outputs::to_json);
-        print_booleans_in_lower_case(table, &mut compiled);
+        print_booleans_in_lower_case(config, &mut compiled);
 
-        for template in table.templates() {
+        for template in config.templates() {
             let mistake = |error| Mistake::new(template, &error);
             compiled.add_template_owned(template.text.clone(), template.text.clone()).map_err(mistake)?;
             let used = compiled.get_template(&template.text).map_err(mistake)?.undeclared_variables(true);
             let is_global =
                 |name: &str| name == "loop" || compiled.globals().any(|(global, _)| global == name);
             let used = used.into_iter().filter(|path| !path.split('.').next().is_some_and(is_global));
-            check_names(template, &used.collect(), table, &layouts[0])?;
+            check_names(template, &used.collect(), config, &layouts[0])?;
         }
 
-        let templates = Self { table: table.clone(), compiled, layouts };
-        for placement in samples(table, &templates.layouts) {
+        let templates = Self { config: config.clone(), compiled, layouts };
+        for placement in samples(config, &templates.layouts) {
             templates.fill(&placement)?;
-            for (index, command) in templates.table_of(&placement).commands().iter().enumerate() {
+            for (index, command) in templates.config_of(&placement).commands().iter().enumerate() {
                 let subject = command.has_subject().then_some(0);
                 templates.fill_command(index, &Placement { subject, ..placement.clone() })?;
             }
@@ -103,17 +103,18 @@ impl Templates {
     }
 
     /// Returns the first node of a role in the usual cluster, and what it starts with. `role` is an index
-    /// into [`ServerTable::node_tables`].
+    /// into [`ResolvedConfig::role_configs`].
     #[must_use]
     pub fn first_launch(&self, role: usize) -> (Placement, Launch) {
-        let first = samples(&self.table, &self.layouts).find(|placement| placement.identity().table == role);
+        let first =
+            samples(&self.config, &self.layouts).find(|placement| placement.identity().role_index == role);
         let first = first.expect("each role has a node");
         let launch = self.launch(&first).expect("the templates were tried for that node");
         (first, launch)
     }
 
-    fn table_of(&self, placement: &Placement) -> &ServerTable {
-        &self.table.node_tables()[placement.identity().table]
+    fn config_of(&self, placement: &Placement) -> &ResolvedConfig {
+        &self.config.role_configs()[placement.identity().role_index]
     }
 
     /// Returns what a node starts with.
@@ -128,7 +129,7 @@ impl Templates {
 
     /// Returns what one template gives, unless it fails or is left out.
     pub(super) fn text_of(&self, template: &Template, placement: &Placement) -> Option<String> {
-        let context = object(variables(&self.table, placement));
+        let context = object(variables(&self.config, placement));
         let mut output = BoundedText { bytes: Vec::new(), remaining: SIZE_MAX };
         self.compiled.get_template(&template.text).ok()?.render_captured_to(&context, &mut output).ok()?;
         kept(template, output.take())
@@ -136,18 +137,18 @@ impl Templates {
 
     fn fill(&self, placement: &Placement) -> Result<Launch, Mistake<'_>> {
         let mut filler = Filler::new(self, placement);
-        let table = self.table_of(placement);
+        let config = self.config_of(placement);
         let mut launch =
-            Launch { arguments: filler.words(&table.arguments)?, disk: table.disk, ..Launch::default() };
-        for (name, template) in &table.environment {
+            Launch { arguments: filler.words(&config.arguments)?, disk: config.disk, ..Launch::default() };
+        for (name, template) in &config.environment {
             launch
                 .environment
                 .extend(word(template, filler.render(template)?)?.map(|text| (name.clone(), text)));
         }
-        for (path, template) in &table.files {
+        for (path, template) in &config.files {
             launch.files.extend(kept(template, filler.render(template)?).map(|text| (path.clone(), text)));
         }
-        for command in table.before() {
+        for command in config.before() {
             launch.before.push(filler.words(&command.arguments)?);
         }
         Ok(Launch { awaited: filler.awaited, ..launch })
@@ -155,7 +156,7 @@ impl Templates {
 
     fn fill_command(&self, index: usize, placement: &Placement) -> Result<Launch, Mistake<'_>> {
         let mut filler = Filler::new(self, placement);
-        let arguments = filler.words(&self.table_of(placement).commands()[index].run.arguments)?;
+        let arguments = filler.words(&self.config_of(placement).commands()[index].run.arguments)?;
         Ok(Launch { arguments, awaited: filler.awaited, ..Launch::default() })
     }
 }
@@ -174,7 +175,7 @@ struct Filler<'a> {
 impl<'a> Filler<'a> {
     fn new(templates: &'a Templates, placement: &'a Placement) -> Self {
         let text = BoundedText { bytes: Vec::new(), remaining: SIZE_MAX };
-        let variables = variables(&templates.table, placement);
+        let variables = variables(&templates.config, placement);
         Self {
             templates,
             placement,
@@ -199,7 +200,7 @@ impl<'a> Filler<'a> {
 
         let reads = outputs.reads().clone();
         if let Some(name) = reads.missing
-            && self.templates.table.output_names().contains(&name.as_str())
+            && self.templates.config.output_names().contains(&name.as_str())
         {
             self.awaited.get_or_insert(name);
             return Ok(String::new());
@@ -229,11 +230,11 @@ impl<'a> Filler<'a> {
 
 /// Lets the templates that read a boolean setting or output print `true` and `false`, as servers expect. The
 /// others print `True` and `False`, as Jinja does, because existing server configurations rely on that.
-fn print_booleans_in_lower_case(table: &ServerTable, compiled: &mut Environment<'static>) {
+fn print_booleans_in_lower_case(config: &ResolvedConfig, compiled: &mut Environment<'static>) {
     let mut affected = SmallSet::new();
-    for ((name, _), value) in &table.typed_values {
+    for ((name, _), value) in &config.typed_values {
         if matches!(value, SettingValue::Boolean(_)) {
-            let readers = table.templates().filter(|template| template.may_read("settings", name));
+            let readers = config.templates().filter(|template| template.may_read("settings", name));
             affected.extend(readers.map(|template| template.text.clone()));
         }
     }
@@ -265,30 +266,30 @@ fn word(template: &Template, result: String) -> Result<Option<String>, Mistake<'
 fn check_names<'a>(
     template: &'a Template,
     used: &SmallSet<String>,
-    table: &ServerTable,
+    config: &ResolvedConfig,
     layout: &Layout,
 ) -> Result<(), Mistake<'a>> {
-    let changes = table.all_commands().filter(|command| command.has_subject());
+    let changes = config.all_commands().filter(|command| command.has_subject());
     let has_subject = changes.flat_map(|it| &it.run.arguments).any(|other| core::ptr::eq(other, template));
     let placement =
         Placement { subject: has_subject.then_some(0), layout: layout.clone(), ..Placement::default() };
-    let roles = table.role_names();
+    let roles = config.role_names();
 
     for path in used {
         let names: Vec<&str> = path.split('.').collect();
         let (what, name, known): (_, _, Vec<&str>) = match names[..] {
             ["settings", name, ..] => {
-                ("setting", name, table.settings.iter().map(|one| &*one.name).collect())
+                ("setting", name, config.settings.iter().map(|one| &*one.name).collect())
             }
-            ["bugs", name, ..] => ("bug", name, table.bugs.iter().map(|(name, _)| &**name).collect()),
+            ["bugs", name, ..] => ("bug", name, config.bugs.iter().map(|(name, _)| &**name).collect()),
             // The library also lists a variable that the template sets within a branch.
             _ if find_word(&template.text, "set").is_some() => continue,
             ["roles", role, name, ..] if roles.contains(&role) => {
                 ("field", name, of_group(&[], &placement).into_keys().collect())
             }
             ["roles", name, ..] => ("role", name, roles.clone()),
-            ["outputs", name, ..] => ("output", name, table.output_names()),
-            _ => ("variable", names[0], variables(table, &placement).into_keys().collect()),
+            ["outputs", name, ..] => ("output", name, config.output_names()),
+            _ => ("variable", names[0], variables(config, &placement).into_keys().collect()),
         };
 
         if !known.contains(&name) {
@@ -313,8 +314,8 @@ fn find_word(text: &str, word: &str) -> Option<Range<usize>> {
 }
 
 /// Puts the error about a host name at its template, if the role has one.
-fn host_error(HostError { table: role, message }: HostError, table: &ServerTable) -> ServerError {
-    match &table.node_tables()[role].host {
+fn host_error(HostError { role_index: role, message }: HostError, config: &ResolvedConfig) -> ServerError {
+    match &config.role_configs()[role].host {
         Some(template) => template.error(message),
         None => ServerError::Build(message),
     }
@@ -322,9 +323,9 @@ fn host_error(HostError { table: role, message }: HostError, table: &ServerTable
 
 /// Returns every node of these clusters at each kind of start, and then the first node of each role with each
 /// other value and each bug.
-fn samples(table: &ServerTable, layouts: &[Layout]) -> impl Iterator<Item = Placement> {
+fn samples(config: &ResolvedConfig, layouts: &[Layout]) -> impl Iterator<Item = Placement> {
     let initial_members = |layout: &Layout| {
-        let settings = tree(table.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())));
+        let settings = tree(config.settings.iter().map(|one| (one.name.clone(), one.values[0].clone())));
         let cluster = Placement { layout: layout.clone(), settings, ..Placement::default() };
         (0..layout.count()).map(move |node| cluster.initial_member(node))
     };
@@ -337,18 +338,19 @@ fn samples(table: &ServerTable, layouts: &[Layout]) -> impl Iterator<Item = Plac
     });
 
     let firsts = initial_members(&layouts[0]).filter(|node| node.identity().ordinal == 0);
-    starts.chain(firsts.flat_map(|first| variations(&first, table)))
+    starts.chain(firsts.flat_map(|first| variations(&first, config)))
 }
 
-fn variations(first: &Placement, table: &ServerTable) -> Vec<Placement> {
-    let values = table.settings.iter().flat_map(|one| one.values[1..].iter().map(|value| (&one.name, value)));
+fn variations(first: &Placement, config: &ResolvedConfig) -> Vec<Placement> {
+    let values =
+        config.settings.iter().flat_map(|one| one.values[1..].iter().map(|value| (&one.name, value)));
     let varied = values.map(move |(name, value)| {
         let mut node = first.clone();
         node.settings.insert(name.clone(), value.clone());
         node
     });
     let with_bug =
-        table.bugs.iter().map(move |(name, _)| Placement { bug: Some(name.clone()), ..first.clone() });
+        config.bugs.iter().map(move |(name, _)| Placement { bug: Some(name.clone()), ..first.clone() });
     varied.chain(with_bug).collect()
 }
 

@@ -4,12 +4,14 @@ mod events;
 mod files;
 mod native;
 mod roles;
+#[cfg(test)]
+mod tests;
 
-use crate::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
+use crate::config::values::{SpannedError, Text, Value, expected, fields, parsed, string, table};
+use crate::{ResolvedConfig, SettingValue, Template, WarningKind};
 use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, FaultTolerance};
 use seaworthy_scenario::NODES_MAX;
-use seaworthy_server::{ServerTable, SettingValue, Template, WarningKind};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 use sim_core::Span;
@@ -64,11 +66,11 @@ const LIMITS: RangeInclusive<u64> = 1 << 20..=1 << 40;
 
 /// A parsed server configuration.
 #[derive(Debug)]
-pub struct Table {
+pub struct ConfiguredServer {
     /// The directory of its client, if that is in Go.
     pub directory: Option<String>,
     /// All else.
-    pub server: ServerTable,
+    pub server: ResolvedConfig,
 }
 
 /// Returns whether the table of a node is meant for a server.
@@ -78,7 +80,11 @@ pub fn is_server(node: &DeTable<'_>) -> bool {
 }
 
 /// Reads the table `own`, which is one of `nodes`.
-pub fn read<'a>(name: Text<'a>, own: &'a DeTable<'a>, nodes: &'a DeTable<'a>) -> Result<Table, SpannedError> {
+pub fn read<'a>(
+    name: Text<'a>,
+    own: &'a DeTable<'a>,
+    nodes: &'a DeTable<'a>,
+) -> Result<ConfiguredServer, SpannedError> {
     read_keys(name, own, nodes, true)
 }
 
@@ -88,7 +94,7 @@ pub(crate) fn read_keys<'a>(
     own: &'a DeTable<'a>,
     nodes: &'a DeTable<'a>,
     needs_client: bool,
-) -> Result<Table, SpannedError> {
+) -> Result<ConfiguredServer, SpannedError> {
     fields(own, KEYS)?;
     let base = own.get("like").map(|like| base(like, nodes)).transpose()?;
     let keys = Keys { own, base: base.map(|(_, table)| table), role: [None; 2] };
@@ -121,15 +127,17 @@ pub(crate) fn read_keys<'a>(
     server.name = base.map_or(name, |(name, _)| name).to_string();
     server.variant = base.is_some().then(|| name.to_string());
     server.version = own.get("version").map(version).transpose()?;
-    Ok(Table { directory, server })
+    Ok(ConfiguredServer { directory, server })
 }
 
 /// Reads the keys for one kind of node.
-fn read_node(keys: Keys<'_>) -> Result<ServerTable, SpannedError> {
-    let mut server = ServerTable::default();
-    server.package = keys.get("server").map(package).transpose()?.unwrap_or_default();
-    server.native = native::read(keys)?;
-    server.host = keys.get("host").map(template).transpose()?;
+fn read_node(keys: Keys<'_>) -> Result<ResolvedConfig, SpannedError> {
+    let mut server = ResolvedConfig {
+        package: keys.get("server").map(package).transpose()?.unwrap_or_default(),
+        native: native::read(keys)?,
+        host: keys.get("host").map(template).transpose()?,
+        ..ResolvedConfig::default()
+    };
     read_shared_keys(keys, &mut server)?;
     Ok(server)
 }
@@ -157,7 +165,7 @@ impl<'a> Keys<'a> {
 }
 
 /// Reads the keys that mean the same for a program and for a Go package.
-fn read_shared_keys(keys: Keys<'_>, server: &mut ServerTable) -> Result<(), SpannedError> {
+fn read_shared_keys(keys: Keys<'_>, server: &mut ResolvedConfig) -> Result<(), SpannedError> {
     let arguments = keys.get("arguments").map(|value| list(value, "a list of strings")).transpose()?;
     server.arguments = arguments.into_iter().flatten().map(template).collect::<Result<_, _>>()?;
     server.environment = entries(keys.get("environment"), check_variable, template)?;

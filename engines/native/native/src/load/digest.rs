@@ -5,7 +5,7 @@ use super::mounts::{Located, shown};
 use crate::installation::Installation;
 use seaworthy_kernel::{Library, Mount};
 use seaworthy_node::NodeRole;
-use seaworthy_server::{NativeTable, OperatorCommand, ServerError, ServerTable};
+use seaworthy_server::{NativeConfig, OperatorCommand, ResolvedConfig, ServerError};
 use serde_json::json;
 use sim_core::Digest;
 use std::collections::VecDeque;
@@ -22,14 +22,14 @@ const BYTES_MAX: u64 = 64 << 20;
 /// Hashes one role's server configuration, its programs, and the files and folders of its machines.
 pub(super) fn add(
     digest: &mut Digest,
-    table: &ServerTable,
-    native: &NativeTable,
+    config: &ResolvedConfig,
+    native: &NativeConfig,
     programs: &[&Located],
     machines: [&Installation; 2],
     library: &Library,
 ) -> Result<(), ServerError> {
-    digest.text(&table.essence());
-    digest.pair(native.memory.unwrap_or(0), table.disk.unwrap_or(0));
+    digest.text(&config.essence());
+    digest.pair(native.memory.unwrap_or(0), config.disk.unwrap_or(0));
     digest.word(native.catches_panics.into());
     for command in native.before.iter().chain(&native.client) {
         digest.word(command.arguments.len() as u64);
@@ -39,14 +39,14 @@ pub(super) fn add(
     }
 
     // Only keys that are set enter the hash, because stored results contain it.
-    let NodeRole { name, counts, votes, serves_clients, suffers_faults, may_exit, .. } = &table.role;
+    let NodeRole { name, counts, votes, serves_clients, suffers_faults, may_exit, .. } = &config.role;
     if !name.is_empty() {
         digest.text(&format!(
             "role {}",
             json!([name, counts, votes, serves_clients, suffers_faults, may_exit])
         ));
     }
-    if let Some(host) = &table.host {
+    if let Some(host) = &config.host {
         digest.text(&format!("host {}", host.text));
     }
     if let Some(directory) = &native.working_directory {

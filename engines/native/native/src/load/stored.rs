@@ -1,8 +1,11 @@
 //! Loads a server from the files that were stored with a capsule.
 
-use crate::load::Loaded;
+use super::{bare_installation, connect, native_of};
+use crate::Loaded;
+use crate::stored::Manifest;
 use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
-use seaworthy_server::ServerError;
+use seaworthy_server::config::config_of;
+use seaworthy_server::{ServerError, Templates};
 use seaworthy_text::{escaped, file};
 use std::path::Path;
 
@@ -31,20 +34,16 @@ fn invalid(error: impl ToString) -> ServerError {
     ServerError::Build(escaped(&error.to_string()))
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 fn load_version(manifest: &str, folder: &Path) -> Result<Loaded, ServerError> {
-    let manifest = seaworthy_native::Manifest::parse(manifest).map_err(invalid)?;
-    let table = crate::named::table_of(&manifest.config)
+    let manifest = Manifest::parse(manifest).map_err(invalid)?;
+    let config = config_of(&manifest.config)
         .map_err(|(_, why)| invalid(format!("its server configuration is invalid: {why}")))?;
-    if table.name == seaworthy_node::BUILTIN {
+    if config.name == seaworthy_node::BUILTIN {
         return Err(invalid("its server has the name of Seaworthy's own node"));
     }
 
-    let node = seaworthy_native::load_stored(&table, &manifest, folder, crate::load::traps_cpuid())?;
+    let (servers, client) = manifest.programs(&config, folder, bare_installation()?).map_err(invalid)?;
+    let templates = Templates::checked(&config)?;
+    let node = connect(&config, native_of(&config), templates, servers, client, &manifest.digest)?;
     Ok(Loaded { node, digest: manifest.digest, coverage: None })
-}
-
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-fn load_version(_: &str, _: &Path) -> Result<Loaded, ServerError> {
-    Err(crate::load::other_system())
 }

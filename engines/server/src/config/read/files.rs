@@ -1,8 +1,8 @@
 //! Reads the key `files`: the path of each configuration file, with its text or a table.
 
 use super::{entries, template};
-use crate::values::{SpannedError, Text, Value, boolean, expected, fields, string};
-use seaworthy_server::{ServerTable, Template};
+use crate::config::values::{SpannedError, Text, Value, boolean, expected, fields, string};
+use crate::{ResolvedConfig, Template};
 
 const KEYS: [&str; 3] = ["text", "mode", "writable"];
 
@@ -13,7 +13,7 @@ struct File {
 }
 
 /// Adds the files to a server that has the keys of its program already.
-pub(super) fn read(value: Option<&Value<'_>>, server: &mut ServerTable) -> Result<(), SpannedError> {
+pub(super) fn read(value: Option<&Value<'_>>, server: &mut ResolvedConfig) -> Result<(), SpannedError> {
     let directory = server.native.as_ref().and_then(|native| native.working_directory.clone());
     let from_root = |path: &str| match &directory {
         Some(directory) if !path.starts_with('/') => {

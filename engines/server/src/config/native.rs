@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 /// The keys that require a `program`.
 #[derive(Clone, Debug, Default)]
-pub struct NativeTable {
+pub struct NativeConfig {
     /// The path or the name of the server.
     pub program: Template,
     /// The commands that prepare a new disk. Their arguments are templates.

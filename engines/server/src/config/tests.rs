@@ -9,21 +9,21 @@ fn template(text: &str) -> Template {
     Template { text: text.into(), span: 0..0 }
 }
 
-fn table(arguments: &[&str]) -> ServerTable {
-    ServerTable {
+fn config(arguments: &[&str]) -> ResolvedConfig {
+    ResolvedConfig {
         arguments: arguments.iter().copied().map(template).collect(),
         sizes: vec![3],
         settings: vec![Setting { name: "mode".into(), values: vec!["a".into(), "<b>".into()] }],
         bugs: ["on", "off"].map(|name| (name.to_string(), String::new())).to_vec(),
         heartbeat_ns: 50_000_000,
         election_timeout_ns: [700_000_000, 900_000_000],
-        ..ServerTable::default()
+        ..ResolvedConfig::default()
     }
 }
 
 /// Starts the last node, which has joined node 0.
-fn launch(table: &ServerTable, count: u16) -> Result<Launch, LaunchError> {
-    Templates::checked(table).expect("the templates are right").launch(&Placement {
+fn launch(config: &ResolvedConfig, count: u16) -> Result<Launch, LaunchError> {
+    Templates::checked(config).expect("the templates are right").launch(&Placement {
         node: count - 1,
         layout: crate::Layout::plain(count),
         members: vec![0, count - 1],
@@ -54,7 +54,7 @@ fn each_variable_has_its_value() {
         ("{{ [id] | tojson(indent=1) }}", "[\n 3\n]"),
         ("{% raw %}{{ .Name }}{% endraw %}\n", "{{ .Name }}\n"),
     ] {
-        assert_eq!(launch(&table(&[text]), 3).expect("it starts").arguments, [result]);
+        assert_eq!(launch(&config(&[text]), 3).expect("it starts").arguments, [result]);
     }
 }
 
@@ -67,8 +67,8 @@ fn with_output(text: &str, output: &str) -> Result<String, String> {
         timeout: Span::from_secs(1),
     };
     let operator = vec![OperatorCommand { run: Command::default(), rule }];
-    let native = Some(NativeTable { operator, ..NativeTable::default() });
-    let templates = Templates::checked(&ServerTable { native, ..table(&[text]) }).expect("it is right");
+    let native = Some(NativeConfig { operator, ..NativeConfig::default() });
+    let templates = Templates::checked(&ResolvedConfig { native, ..config(&[text]) }).expect("it is right");
 
     let (mut placement, _) = templates.first_launch(0);
     placement.outputs.insert("x".into(), output.into());
@@ -119,35 +119,35 @@ fn the_error_for_a_missing_part_says_what_the_output_has() {
 #[test]
 fn an_empty_result_is_left_out_and_an_empty_string_is_kept() {
     let nothing = "{% if restart %}x{% endif %}\n";
-    let mut table = table(&[nothing, ""]);
-    table.environment = vec![("a".into(), template(nothing)), ("b".into(), template(""))];
-    table.files.clone_from(&table.environment);
+    let mut config = config(&[nothing, ""]);
+    config.environment = vec![("a".into(), template(nothing)), ("b".into(), template(""))];
+    config.files.clone_from(&config.environment);
 
     let kept = vec![("b".to_string(), String::new())];
     let arguments = vec![String::new()];
     let expected = Launch { arguments, environment: kept.clone(), files: kept, ..Launch::default() };
-    assert_eq!(launch(&table, 3), Ok(expected));
+    assert_eq!(launch(&config, 3), Ok(expected));
 }
 
 #[test]
 fn a_template_that_fails_only_for_an_unlisted_size_is_an_error_of_that_start() {
-    let error = launch(&table(&["{{ hosts[2] }}"]), 2).expect_err("there is no third host").to_string();
+    let error = launch(&config(&["{{ hosts[2] }}"]), 2).expect_err("there is no third host").to_string();
     assert!(error.contains("`{{ hosts[2] }}`") && error.contains("node 1 of 2"), "{error}");
 }
 
 #[test]
 fn the_digest_covers_the_text_of_a_template_but_not_its_position() {
-    let mut moved = table(&["a"]);
+    let mut moved = config(&["a"]);
     moved.arguments[0].span = 7..10;
-    assert_eq!(moved.essence(), table(&["a"]).essence());
-    assert_ne!(moved.essence(), table(&["b"]).essence());
+    assert_eq!(moved.essence(), config(&["a"]).essence());
+    assert_ne!(moved.essence(), config(&["b"]).essence());
 }
 
 #[test]
 fn a_setting_or_a_bug_is_idle_only_if_it_matters_in_no_situation() {
     let idle = |text: &str| {
-        let table = table(&[text]);
-        let choices = effects::idle_choices(&table, &Templates::checked(&table).unwrap());
+        let config = config(&[text]);
+        let choices = effects::idle_choices(&config, &Templates::checked(&config).unwrap());
         Vec::from_iter(choices.into_iter().map(|choice| match choice {
             IdleChoice::UnusedSetting { name } => format!("unused {name}"),
             IdleChoice::EqualValues { name, .. } => format!("equal {name}"),

@@ -1,8 +1,10 @@
 //! Reads the key `events`, which says how a server prints its Raft events.
 
 use super::list;
-use crate::values::{SpannedError, Text, Value, fields, string, table};
-use seaworthy_server::{DeclaredEvents, EventKind, EventLines, Header};
+use crate::EventLines;
+use crate::config::values::{SpannedError, Text, Value, fields, string, table};
+use seaworthy_checker::external::{EventKind, Header};
+use seaworthy_checker::record::DeclaredEvents;
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
 

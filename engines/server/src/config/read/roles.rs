@@ -2,10 +2,10 @@
 //! around it.
 
 use super::{Keys, alternatives, read_node, size};
-use crate::values::{SpannedError, Text, Value, boolean, fields, table};
+use crate::ResolvedConfig;
+use crate::config::values::{SpannedError, Text, Value, boolean, fields, table};
 use seaworthy_node::NodeRole;
 use seaworthy_scenario::{NODES_MAX, Name};
-use seaworthy_server::ServerTable;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -45,11 +45,11 @@ struct Written<'a> {
 }
 
 /// Reads a server configuration with `roles`.
-pub(super) fn read(keys: Keys<'_>) -> Result<ServerTable, SpannedError> {
+pub(super) fn read(keys: Keys<'_>) -> Result<ResolvedConfig, SpannedError> {
     let written = find(keys)?;
     check_outer_keys(keys, &written)?;
 
-    let mut roles: Vec<ServerTable> = Vec::new();
+    let mut roles: Vec<ResolvedConfig> = Vec::new();
     for role in &written {
         let has_voters = roles.iter().any(|earlier| earlier.role.votes);
         roles.push(role.read(has_voters)?);
@@ -138,7 +138,7 @@ fn commands<'a>(operator: Option<&'a Value<'a>>) -> Result<DeTable<'a>, SpannedE
     Ok(operator.map(|value| table(value, "a table of commands")).transpose()?.cloned().unwrap_or_default())
 }
 
-fn check_cluster(tables: &[ServerTable]) -> Result<(), String> {
+fn check_cluster(tables: &[ResolvedConfig]) -> Result<(), String> {
     let roles = || tables.iter().map(|table| &table.role);
     if !roles().any(|role| role.votes) {
         return Err("no role votes: set `votes = true` for the nodes that form the quorum".into());
@@ -181,7 +181,7 @@ impl<'a> Written<'a> {
     }
 
     /// Reads the role. `has_voters` says whether an earlier one votes.
-    fn read(&self, has_voters: bool) -> Result<ServerTable, SpannedError> {
+    fn read(&self, has_voters: bool) -> Result<ResolvedConfig, SpannedError> {
         let Self { name, keys } = self;
         let error = |why: &str| (name.span.clone(), why.to_string());
         Name::of_role(name.text).map_err(|why| error(&why))?;

@@ -1,6 +1,6 @@
 //! The variables that a template sees.
 
-use super::ServerTable;
+use super::ResolvedConfig;
 use crate::server::{Placement, tree};
 use minijinja::Value;
 use sim_core::ProcessId;
@@ -13,12 +13,12 @@ const NANOS_PER_MILLI: u64 = 1_000_000;
 pub(super) type Variables = SmallMap<&'static str, Value>;
 
 /// Returns what a template sees. Each engine gives its machines these names and addresses.
-pub(super) fn variables(table: &ServerTable, placement: &Placement) -> Variables {
+pub(super) fn variables(config: &ResolvedConfig, placement: &Placement) -> Variables {
     let layout = &placement.layout;
     let bugs =
-        table.bugs.iter().map(|(name, _)| (name.clone(), (placement.bug.as_ref() == Some(name)).into()));
+        config.bugs.iter().map(|(name, _)| (name.clone(), (placement.bug.as_ref() == Some(name)).into()));
     let settings =
-        placement.settings.iter().map(|(name, text)| (name.clone(), table.value(name, text).in_template()));
+        placement.settings.iter().map(|(name, text)| (name.clone(), config.value(name, text).in_template()));
 
     let mut variables = of_node(placement.node, placement);
     variables.extend(of_group(&layout.nodes(|_| true), placement));
@@ -28,15 +28,15 @@ pub(super) fn variables(table: &ServerTable, placement: &Placement) -> Variables
         ("restart", placement.is_restart.into()),
         ("settings", object(settings)),
         ("bugs", object(bugs)),
-        ("heartbeat_ms", (table.heartbeat_ns / NANOS_PER_MILLI).into()),
-        ("election_timeout_ms", (table.election_timeout_ns[0] / NANOS_PER_MILLI).into()),
+        ("heartbeat_ms", (config.heartbeat_ns / NANOS_PER_MILLI).into()),
+        ("election_timeout_ms", (config.election_timeout_ns[0] / NANOS_PER_MILLI).into()),
     ]);
 
-    if !table.roles.is_empty() {
+    if !config.roles.is_empty() {
         let group = |name: &str| object(of_group(&layout.nodes(|node| node.role.name == name), placement));
-        variables.insert("roles", object(table.role_names().into_iter().map(|name| (name, group(name)))));
+        variables.insert("roles", object(config.role_names().into_iter().map(|name| (name, group(name)))));
     }
-    if !table.output_names().is_empty() {
+    if !config.output_names().is_empty() {
         // A `Filler` sets its value for each template.
         variables.insert("outputs", Value::UNDEFINED);
     }

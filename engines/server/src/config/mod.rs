@@ -1,15 +1,20 @@
 //! The server configuration from the project file, and the [`Server`] that it describes.
 
 mod effects;
+mod named;
 mod native;
 mod outputs;
+mod read;
 mod templates;
 #[cfg(test)]
 mod tests;
 mod value;
+pub mod values;
 mod variables;
 
-pub use native::{BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand};
+pub use named::{config_of, shifted_keys};
+pub use native::{BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand};
+pub use read::{ConfiguredServer, is_server, main_package, read};
 pub use templates::Templates;
 pub use value::SettingValue;
 
@@ -25,6 +30,9 @@ use sim_core::Span;
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
+/// The maximum size of a project file in bytes.
+pub const FILE_SIZE_MAX: u64 = 1 << 20;
+
 /// The version of a server that has no other.
 const LOCAL: &str = "local";
 
@@ -35,7 +43,7 @@ const SIZE_MAX: usize = 1 << 20;
 /// explains the keys.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct ServerTable {
+pub struct ResolvedConfig {
     /// The name that the node declares.
     pub name: String,
     /// The name of this server configuration, if it is `like` the one with that name.
@@ -46,7 +54,7 @@ pub struct ServerTable {
     /// `program` is set.
     pub package: String,
     /// The program, and the keys that only a program has.
-    pub native: Option<NativeTable>,
+    pub native: Option<NativeConfig>,
     /// The arguments, without the name of the program.
     pub arguments: Vec<Template>,
     /// The name and the value of each variable.
@@ -84,28 +92,29 @@ pub struct ServerTable {
     pub roles: Vec<Self>,
 }
 
-impl ServerTable {
+impl ResolvedConfig {
     /// Returns the server configuration of each role, or this one if there are no roles.
     #[must_use]
-    pub fn node_tables(&self) -> &[Self] {
+    pub fn role_configs(&self) -> &[Self] {
         if self.roles.is_empty() { core::slice::from_ref(self) } else { &self.roles }
     }
 
-    /// Returns the index of the first role that votes, in [`Self::node_tables`].
+    /// Returns the index of the first role that votes, in [`Self::role_configs`].
     #[must_use]
     pub fn main_role(&self) -> usize {
-        self.roles.iter().position(|table| table.role.votes).unwrap_or(0)
+        self.roles.iter().position(|config| config.role.votes).unwrap_or(0)
     }
 
     /// Returns the names of its roles.
     #[must_use]
     pub fn role_names(&self) -> Vec<&str> {
-        self.roles.iter().map(|table| table.role.name.as_str()).collect()
+        self.roles.iter().map(|config| config.role.name.as_str()).collect()
     }
 
     fn roster(&self) -> Roster {
-        let host = |table: &Self| table.host.as_ref().map(|host| host.text.clone());
-        let (roles, hosts) = self.node_tables().iter().map(|table| (table.role.clone(), host(table))).unzip();
+        let host = |config: &Self| config.host.as_ref().map(|host| host.text.clone());
+        let (roles, hosts) =
+            self.role_configs().iter().map(|config| (config.role.clone(), host(config))).unzip();
         Roster { roles, hosts }
     }
 
@@ -179,11 +188,11 @@ impl ServerTable {
     fn operator(&self, templates: Arc<Templates>) -> Option<Operator> {
         self.all_commands().next()?;
 
-        let rules = |table: &Self| table.commands().iter().map(|command| command.rule.clone()).collect();
+        let rules = |config: &Self| config.commands().iter().map(|command| command.rule.clone()).collect();
         let settings = self.settings.iter().map(|setting| &setting.name);
         let bugs = self.bugs.iter().map(|(name, _)| name);
         Some(Operator {
-            rules: self.node_tables().iter().map(rules).collect(),
+            rules: self.role_configs().iter().map(rules).collect(),
             launch: Arc::new(move |index, placement| templates.launch_command(index, placement)),
             settings: settings.filter(|name| self.is_read_in_run("settings", name)).cloned().collect(),
             bugs: bugs.filter(|name| self.is_read_in_run("bugs", name)).cloned().collect(),
@@ -203,7 +212,7 @@ impl ServerTable {
 
     /// Returns the commands of all roles.
     fn all_commands(&self) -> impl Iterator<Item = &OperatorCommand> {
-        self.node_tables().iter().flat_map(Self::commands)
+        self.role_configs().iter().flat_map(Self::commands)
     }
 
     fn output_names(&self) -> Vec<&str> {
@@ -216,7 +225,7 @@ impl ServerTable {
 
     /// Returns all templates of all roles, except their host names.
     fn templates(&self) -> impl Iterator<Item = &Template> {
-        self.node_tables().iter().flat_map(Self::start_templates).chain(self.command_templates())
+        self.role_configs().iter().flat_map(Self::start_templates).chain(self.command_templates())
     }
 
     fn start_templates(&self) -> impl Iterator<Item = &Template> {

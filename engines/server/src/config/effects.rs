@@ -4,7 +4,7 @@
 //! values count as equal only if each template gives the same text in all those situations. If there are too
 //! many situations to try, nothing is reported. Neither is a choice that a command reads.
 
-use super::{ServerTable, Template, Templates};
+use super::{ResolvedConfig, Template, Templates};
 use crate::server::Placement;
 use seaworthy_node::{IdleChoice, Setting};
 
@@ -12,21 +12,21 @@ use seaworthy_node::{IdleChoice, Setting};
 const RENDERINGS_MAX: usize = 10_000;
 
 /// Returns the choices that make no difference at any configured cluster size.
-pub(super) fn idle_choices(table: &ServerTable, templates: &Templates) -> Vec<IdleChoice> {
+pub(super) fn idle_choices(config: &ResolvedConfig, templates: &Templates) -> Vec<IdleChoice> {
     let mut idle = Vec::new();
-    for setting in table.settings.iter().filter(|it| !table.is_read_in_run("settings", &it.name)) {
+    for setting in config.settings.iter().filter(|it| !config.is_read_in_run("settings", &it.name)) {
         let name = setting.name.clone();
         let choice = Choice::Setting(setting);
-        if !table.templates().any(|template| choice.may_affect(template)) {
+        if !config.templates().any(|template| choice.may_affect(template)) {
             idle.push(IdleChoice::UnusedSetting { name });
-        } else if let Some(pair) = equal_alternatives(choice, table, templates) {
+        } else if let Some(pair) = equal_alternatives(choice, config, templates) {
             let values = pair.map(|index| setting.values[index].clone());
             idle.push(IdleChoice::EqualValues { name, values });
         }
     }
 
-    for (name, _) in table.bugs.iter().filter(|(name, _)| !table.is_read_in_run("bugs", name)) {
-        if equal_alternatives(Choice::Bug(name), table, templates).is_some() {
+    for (name, _) in config.bugs.iter().filter(|(name, _)| !config.is_read_in_run("bugs", name)) {
+        if equal_alternatives(Choice::Bug(name), config, templates).is_some() {
             idle.push(IdleChoice::Bug { name: name.clone() });
         }
     }
@@ -74,14 +74,18 @@ impl Choice<'_> {
 }
 
 /// Returns two alternatives that no template tells apart.
-fn equal_alternatives(choice: Choice<'_>, table: &ServerTable, templates: &Templates) -> Option<[usize; 2]> {
+fn equal_alternatives(
+    choice: Choice<'_>,
+    config: &ResolvedConfig,
+    templates: &Templates,
+) -> Option<[usize; 2]> {
     let count = choice.alternatives();
     let mut pairs =
         Vec::from_iter((0..count).flat_map(|one| (one + 1..count).map(move |other| [one, other])));
     let mut renderings = 0;
 
-    for template in table.templates().filter(|template| choice.may_affect(template)) {
-        for mut placement in situations(choice, template, table, templates) {
+    for template in config.templates().filter(|template| choice.may_affect(template)) {
+        for mut placement in situations(choice, template, config, templates) {
             renderings += count;
             if pairs.is_empty() || renderings > RENDERINGS_MAX {
                 return None;
@@ -102,13 +106,13 @@ fn equal_alternatives(choice: Choice<'_>, table: &ServerTable, templates: &Templ
 fn situations<'a>(
     choice: Choice<'a>,
     template: &Template,
-    table: &'a ServerTable,
+    config: &'a ResolvedConfig,
     templates: &'a Templates,
 ) -> impl Iterator<Item = Placement> {
-    let mut others = Vec::from_iter(table.settings.iter().map(Choice::Setting));
+    let mut others = Vec::from_iter(config.settings.iter().map(Choice::Setting));
     // A run has at most one bug.
     if matches!(choice, Choice::Setting(_)) {
-        others.push(Choice::AnyBug(&table.bugs));
+        others.push(Choice::AnyBug(&config.bugs));
     }
     others.retain(|other| *other != choice && other.may_affect(template));
 
