@@ -54,11 +54,15 @@ pub(crate) mod runaway;
 #[cfg(feature = "servers")]
 mod server;
 #[cfg(feature = "servers")]
+mod server_file;
+#[cfg(feature = "servers")]
 mod server_load;
 #[cfg(feature = "servers")]
 mod server_operator;
 #[cfg(feature = "servers")]
 mod server_role;
+#[cfg(feature = "servers")]
+mod server_values;
 #[cfg(feature = "servers")]
 mod service;
 pub(crate) mod used_seeds;
@@ -71,7 +75,9 @@ pub use cluster::{CallError, Cluster, Finished};
 pub use failure::FOLDER;
 pub use machine::{ApplyContext, Machine, Model, Store};
 #[cfg(feature = "servers")]
-pub use server::{Server, ServerFile};
+pub use server::Server;
+#[cfg(feature = "servers")]
+pub use server_file::ServerFile;
 #[cfg(feature = "servers")]
 pub use server_operator::{ServerCommand, ServerOperator};
 #[cfg(feature = "servers")]

@@ -1,10 +1,11 @@
 //! Describes a server's hooks for a test: the key `operator` of its configuration.
 
-use super::server::{Server, list, strings, table};
-use crate::text::toml_string;
-use core::convert::identity;
+use super::server::Server;
+use super::server_values::{add_entry, set, strings};
+use seaworthy_server::config::forms::OneOrMore;
+use seaworthy_server::config::keys::{Hook, HookOptions, Hooks, Words};
+use seaworthy_server::config::place::{List, Located, Place};
 use sim_core::Span;
-use std::collections::BTreeMap;
 
 /// One hook of a [`ServerOperator`]. An array of words converts to a hook with default options.
 ///
@@ -15,43 +16,51 @@ use std::collections::BTreeMap;
 /// ```
 #[derive(Clone, Debug)]
 #[must_use = "pass it to a method of `ServerOperator`"]
-pub struct ServerCommand {
-    /// Each key with its value in TOML.
-    keys: BTreeMap<&'static str, String>,
-}
+pub struct ServerCommand(HookOptions);
 
 impl ServerCommand {
     /// Describes a command by its program, and the templates of its arguments.
+    #[track_caller]
     pub fn new(words: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        Self { keys: BTreeMap::new() }.with("run", strings(words))
+        Self(HookOptions { run: set(Words(strings(words))), ..HookOptions::default() })
     }
 
     /// Keeps what it prints under a name, for templates and clients.
-    pub fn output(self, name: &str) -> Self {
-        self.with("output", toml_string(name))
-    }
-
-    /// Sets the time limit of each attempt, for `setup` and `after_start`. The default is 30 s.
-    pub fn timeout(self, limit: impl Into<Span>) -> Self {
-        self.with("timeout", toml_string(&limit.into().to_string()))
-    }
-
-    /// Sets the texts that a failed command prints only if it has certainly had no effect.
-    pub fn no_effect(self, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        self.with("no_effect", strings(texts))
-    }
-
-    fn with(mut self, key: &'static str, value: String) -> Self {
-        self.keys.insert(key, value);
+    #[track_caller]
+    pub fn output(mut self, name: &str) -> Self {
+        self.0.output = set(name.to_string());
         self
     }
 
-    fn value(self) -> String {
-        table(self.keys, identity)
+    /// Sets the time limit of each attempt, for `setup` and `after_start`. The default is 30 s.
+    #[track_caller]
+    pub fn timeout(mut self, limit: impl Into<Span>) -> Self {
+        self.0.timeout = set(limit.into());
+        self
+    }
+
+    /// Sets the texts that a failed command prints only if it has certainly had no effect.
+    #[track_caller]
+    pub fn no_effect(mut self, texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        self.0.no_effect = set(OneOrMore::More(strings(texts)));
+        self
+    }
+
+    fn into_hook(self) -> Hook {
+        Hook::Options(self.0)
+    }
+
+    /// Adds it to the hooks of a key, which need not be set yet.
+    #[track_caller]
+    fn add_to(self, series: &mut Option<Located<List<Hook>>>) {
+        let place = Place::caller();
+        let list = series.get_or_insert_with(|| place.holding(Vec::new()));
+        list.value.push(place.holding(self.into_hook()));
     }
 }
 
 impl<const N: usize> From<[&str; N]> for ServerCommand {
+    #[track_caller]
     fn from(words: [&str; N]) -> Self {
         Self::new(words)
     }
@@ -68,12 +77,7 @@ impl<const N: usize> From<[&str; N]> for ServerCommand {
 /// ```
 #[derive(Clone, Debug, Default)]
 #[must_use = "pass it to `Server::operator`"]
-pub struct ServerOperator {
-    setup: Vec<String>,
-    after_start: Vec<String>,
-    administer: BTreeMap<String, String>,
-    others: BTreeMap<&'static str, String>,
-}
+pub struct ServerOperator(pub(super) Hooks);
 
 impl ServerOperator {
     /// Creates an empty set of hooks.
@@ -82,56 +86,56 @@ impl ServerOperator {
     }
 
     /// Adds a command that runs once for a new cluster, on its first initial member, until it succeeds.
+    #[track_caller]
     pub fn setup(mut self, command: impl Into<ServerCommand>) -> Self {
-        self.setup.push(command.into().value());
+        command.into().add_to(&mut self.0.setup);
         self
     }
 
     /// Adds a command that runs after each start of each node, until it succeeds.
+    #[track_caller]
     pub fn after_start(mut self, command: impl Into<ServerCommand>) -> Self {
-        self.after_start.push(command.into().value());
+        command.into().add_to(&mut self.0.after_start);
         self
     }
 
     /// Sets the command that exits with the status 0 if its node leads.
+    #[track_caller]
     pub fn leader(mut self, command: impl Into<ServerCommand>) -> Self {
-        self.others.insert("leader", command.into().value());
+        self.0.leader = set(command.into().into_hook());
         self
     }
 
     /// Sets the command that adds the node `subject` to the cluster.
+    #[track_caller]
     pub fn join(mut self, command: impl Into<ServerCommand>) -> Self {
-        self.others.insert("join", command.into().value());
+        self.0.join = set(command.into().into_hook());
         self
     }
 
     /// Sets the command that removes the node `subject` from the cluster.
+    #[track_caller]
     pub fn remove(mut self, command: impl Into<ServerCommand>) -> Self {
-        self.others.insert("remove", command.into().value());
+        self.0.remove = set(command.into().into_hook());
         self
     }
 
     /// Sets the command for an administrative operation that changes no value.
+    #[track_caller]
     pub fn administer(mut self, name: &str, command: impl Into<ServerCommand>) -> Self {
-        self.administer.insert(name.into(), command.into().value());
+        if let Some(earlier) = &mut self.0.administer {
+            earlier.value.0.retain(|(known, _)| known.value != name);
+        }
+        add_entry(&mut self.0.administer, name, command.into().into_hook());
         self
     }
 }
 
 impl Server {
     /// Sets the hooks. They replace the whole key `operator` of the project file.
-    pub fn operator(self, operator: ServerOperator) -> Self {
-        let named = operator.administer.iter().map(|(name, command)| (name.as_str(), command));
-        let mut keys = operator.others;
-        // An empty key of a role would replace the one that all roles share.
-        if !operator.administer.is_empty() {
-            keys.insert("administer", table(named, String::clone));
-        }
-        for (key, series) in [("setup", operator.setup), ("after_start", operator.after_start)] {
-            if !series.is_empty() {
-                keys.insert(key, list(series));
-            }
-        }
-        self.with("operator", table(keys, identity))
+    #[track_caller]
+    pub fn operator(mut self, operator: ServerOperator) -> Self {
+        self.config.operator = set(operator.0);
+        self
     }
 }

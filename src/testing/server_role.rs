@@ -1,7 +1,14 @@
 //! Describes one role of a server for a test, such as its workers or its proxy.
 
-use super::server::{Server, ServerFile, list, table};
+use super::server::Server;
+use super::server_file::ServerFile;
 use super::server_operator::ServerOperator;
+use super::server_values::{
+    command_list, entry, list, named_strings, panics, path_text, real_folders, set, strings,
+};
+use seaworthy_server::config::forms::{Entries, OneOrMore};
+use seaworthy_server::config::keys::{RoleConfig, ServerConfig};
+use seaworthy_server::config::scalars::Mebibytes;
 use std::path::Path;
 
 /// The nodes of a [`Server`] that have one role. They take each key that the role does not set from that
@@ -14,134 +21,160 @@ use std::path::Path;
 ///     .role("store", ServerRole::new().count([3]).votes(true))
 ///     .role("proxy", proxy.serves_clients(true));
 /// ```
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 #[must_use = "pass it to `Server::role`"]
-pub struct ServerRole(Server);
-
-impl Default for ServerRole {
-    fn default() -> Self {
-        Self::new()
-    }
-}
+pub struct ServerRole(RoleConfig);
 
 impl ServerRole {
     /// Describes a role that sets no key.
     pub fn new() -> Self {
-        Self(Server::named(""))
+        Self::default()
     }
 
     /// Sets the numbers of its nodes that a search tries, the usual one first. The default is `[1]`.
-    pub fn count(self, counts: impl IntoIterator<Item = u16>) -> Self {
-        Self(self.0.with("count", list(counts)))
+    #[track_caller]
+    pub fn count(mut self, counts: impl IntoIterator<Item = u16>) -> Self {
+        self.0.count = set(OneOrMore::More(list(counts)));
+        self
     }
 
     /// Says whether its nodes count for a quorum. By default they do not.
-    pub fn votes(self, votes: bool) -> Self {
-        self.flag("votes", votes)
+    #[track_caller]
+    pub fn votes(mut self, votes: bool) -> Self {
+        self.0.votes = set(votes);
+        self
     }
 
     /// Says whether they take the calls of clients. By default they do not.
-    pub fn serves_clients(self, serves: bool) -> Self {
-        self.flag("serves_clients", serves)
+    #[track_caller]
+    pub fn serves_clients(mut self, serves: bool) -> Self {
+        self.0.serves_clients = set(serves);
+        self
     }
 
     /// Says whether a search targets them with faults. By default it does.
-    pub fn suffers_faults(self, suffers: bool) -> Self {
-        self.flag("suffers_faults", suffers)
+    #[track_caller]
+    pub fn suffers_faults(mut self, suffers: bool) -> Self {
+        self.0.suffers_faults = set(suffers);
+        self
     }
 
     /// Says whether they may exit at any time, and are then started again. By default an exit fails the run.
-    pub fn may_exit(self, may_exit: bool) -> Self {
-        self.flag("may_exit", may_exit)
+    #[track_caller]
+    pub fn may_exit(mut self, may_exit: bool) -> Self {
+        self.0.may_exit = set(may_exit);
+        self
     }
 
     /// Sets the [program](Server::program) of its nodes.
-    pub fn program(self, path: impl AsRef<Path>) -> Self {
-        Self(self.0.program(path))
+    #[track_caller]
+    pub fn program(mut self, path: impl AsRef<Path>) -> Self {
+        self.0.program = set(path_text(path));
+        self
     }
 
     /// Sets their [arguments](Server::arguments).
-    pub fn arguments(self, templates: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        Self(self.0.arguments(templates))
+    #[track_caller]
+    pub fn arguments(mut self, templates: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        self.0.arguments = set(strings(templates));
+        self
     }
 
     /// Sets their [environment variables](Server::environment).
-    pub fn environment<'a>(self, variables: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
-        Self(self.0.environment(variables))
+    #[track_caller]
+    pub fn environment<'a>(mut self, variables: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
+        self.0.environment = set(named_strings(variables));
+        self
     }
 
     /// Adds one of their [configuration files](Server::file).
-    pub fn file(self, file: ServerFile) -> Self {
-        Self(self.0.file(file))
+    #[track_caller]
+    pub fn file(mut self, file: ServerFile) -> Self {
+        file.add_to(&mut self.0.files);
+        self
     }
 
     /// Sets the commands that [prepare their disks](Server::before).
-    pub fn before<'a>(self, commands: impl IntoIterator<Item = impl IntoIterator<Item = &'a str>>) -> Self {
-        Self(self.0.before(commands))
+    #[track_caller]
+    pub fn before<'a>(
+        mut self,
+        commands: impl IntoIterator<Item = impl IntoIterator<Item = &'a str>>,
+    ) -> Self {
+        self.0.before = set(command_list(commands));
+        self
     }
 
     /// Sets their [hooks](Server::operator).
-    pub fn operator(self, operator: ServerOperator) -> Self {
-        Self(self.0.operator(operator))
+    #[track_caller]
+    pub fn operator(mut self, operator: ServerOperator) -> Self {
+        self.0.operator = set(operator.0);
+        self
     }
 
     /// Sets the [real files and folders](Server::folders) that they may read.
-    pub fn folders(self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
-        Self(self.0.folders(paths))
+    #[track_caller]
+    pub fn folders(mut self, paths: impl IntoIterator<Item = impl AsRef<Path>>) -> Self {
+        self.0.folders = set(real_folders(paths));
+        self
     }
 
     /// Sets their [image](Server::root).
-    pub fn root(self, path: impl AsRef<Path>) -> Self {
-        Self(self.0.root(path))
+    #[track_caller]
+    pub fn root(mut self, path: impl AsRef<Path>) -> Self {
+        self.0.root = set(path_text(path));
+        self
     }
 
     /// Sets their [working directory](Server::working_directory).
-    pub fn working_directory(self, path: &str) -> Self {
-        Self(self.0.working_directory(path))
+    #[track_caller]
+    pub fn working_directory(mut self, path: &str) -> Self {
+        self.0.working_directory = set(path.to_string());
+        self
     }
 
     /// Sets their [user](Server::user).
-    pub fn user(self, user: &str) -> Self {
-        Self(self.0.user(user))
+    #[track_caller]
+    pub fn user(mut self, user: &str) -> Self {
+        self.0.user = set(user.to_string());
+        self
     }
 
     /// Sets their [host names](Server::host).
-    pub fn host(self, template: &str) -> Self {
-        Self(self.0.host(template))
+    #[track_caller]
+    pub fn host(mut self, template: &str) -> Self {
+        self.0.host = set(template.to_string());
+        self
     }
 
     /// Sets the most [memory](Server::memory_mib) of each.
-    pub fn memory_mib(self, mebibytes: u64) -> Self {
-        Self(self.0.memory_mib(mebibytes))
+    #[track_caller]
+    pub fn memory_mib(mut self, mebibytes: u64) -> Self {
+        self.0.memory = set(Mebibytes(mebibytes));
+        self
     }
 
     /// Sets the most data on the [disk](Server::disk_mib) of each.
-    pub fn disk_mib(self, mebibytes: u64) -> Self {
-        Self(self.0.disk_mib(mebibytes))
+    #[track_caller]
+    pub fn disk_mib(mut self, mebibytes: u64) -> Self {
+        self.0.disk = set(Mebibytes(mebibytes));
+        self
     }
 
     /// Says whether [a panic that they survive](Server::fail_on_panic) fails the run.
-    pub fn fail_on_panic(self, fails: bool) -> Self {
-        Self(self.0.fail_on_panic(fails))
-    }
-
-    fn flag(self, key: &str, is_on: bool) -> Self {
-        Self(self.0.with(key, is_on.to_string()))
+    #[track_caller]
+    pub fn fail_on_panic(mut self, fails: bool) -> Self {
+        self.0.panics = set(panics(fails));
+        self
     }
 }
 
 impl Server {
     /// Adds a role. If the server or the project file already defines that role, this replaces only the keys
     /// that `role` sets.
+    #[track_caller]
     pub fn role(mut self, name: &str, ServerRole(role): ServerRole) -> Self {
-        match self.roles.iter_mut().find(|(known, _)| known == name) {
-            Some((_, keys)) => keys.extend(role.keys),
-            None => self.roles.push((name.into(), role.keys)),
-        }
-
-        let roles = self.roles.iter().map(|(name, keys)| (name.as_str(), keys));
-        let value =
-            table(roles, |keys| table(keys.iter().map(|(key, it)| (key.as_str(), it)), String::clone));
-        self.with("roles", value)
+        let roles = set(Entries(vec![entry(name, role)]));
+        self.config = ServerConfig { roles, ..ServerConfig::default() }.over(self.config);
+        self
     }
 }

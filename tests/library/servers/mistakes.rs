@@ -13,8 +13,11 @@ fn refusal(server: Server) -> String {
 #[test]
 fn a_wrong_key_of_a_test_is_shown_with_its_value() {
     needs!(native_engine);
-    assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "sizes = [0]", "mistakes.rs:"]);
-    assert_has(&refusal(server().sizes([])), &[", as TOML:"]);
+    assert_has(&refusal(server().sizes([0])), &["expected 1 to 255 nodes", "found 0", "mistakes.rs:"]);
+    let line = format!("mistakes.rs:{}:", line!() + 1);
+    assert_has(&refusal(server().sizes([])), &[line.as_str(), "found []: expected 1 to 64 values"]);
+    let twice = server().environment([("A", "1"), ("A", "2")]);
+    assert_has(&refusal(twice), &["mistakes.rs:", "set twice"]);
     assert_has(&refusal(Server::new("").client(client)), &["expected a path or a name"]);
     assert_has(&refusal(server().arguments(["\"\\\n", "{{ hots }}"])), &["hots"]);
     assert_has(&refusal(server().program("no/such")), &["cannot read no/such"]);

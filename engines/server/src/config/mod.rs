@@ -1,20 +1,43 @@
-//! The server configuration from the project file, and the [`Server`] that it describes.
+//! The server configuration, and the [`Server`] that it describes. The command line and Rust tests share this
+//! module, so a key means the same in both, and has the same errors.
+//!
+//! serde reads a [`ServerConfig`](keys::ServerConfig) from the project file, or a test sets its keys. That
+//! value is checked, and becomes a [`ResolvedConfig`] with all defaults and inherited keys, which an engine
+//! loads.
+//!
+//! | module | job |
+//! |---|---|
+//! | `keys.rs`, `scalars.rs`, `value.rs` | the keys as they are written, and the types of their values |
+//! | `forms.rs`, `place.rs` | how serde reads such a type; where a value was written |
+//! | `document.rs` | the nodes of a project file, and the words for serde's errors |
+//! | `resolve/`, `for_test.rs` | the checks, the defaults, `like` and roles; a test's keys over the file's |
+//! | `native.rs` | the resolved keys of a Linux program |
+//! | `templates.rs`, `variables.rs`, `outputs.rs`, `effects.rs` | the templates, and what they read |
+//!
+//! To add a key, declare it in `keys.rs`, check it in `resolve/`, store it in [`ResolvedConfig`], give it a
+//! method in `src/testing/server.rs` of the root package, and describe it in `docs/server-reference.md`. If
+//! each role can have its own value, add it to [`RoleConfig`](keys::RoleConfig) too.
 
+mod document;
 mod effects;
-mod named;
+mod for_test;
+pub mod forms;
+pub mod keys;
 mod native;
 mod outputs;
-mod read;
+pub mod place;
+mod resolve;
+pub mod scalars;
 mod templates;
 #[cfg(test)]
 mod tests;
 mod value;
-pub mod values;
 mod variables;
 
-pub use named::{config_of, shifted_keys};
+pub use document::{Document, NodeSection, has_server};
+pub use for_test::{resolve_for_test, resolve_stored};
 pub use native::{BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand};
-pub use read::{ConfiguredServer, is_server, main_package, read};
+pub use resolve::{ConfiguredServer, main_package, resolve};
 pub use templates::Templates;
 pub use value::SettingValue;
 
@@ -22,6 +45,7 @@ use crate::layout::Roster;
 use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
+use place::Place;
 use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
 use seaworthy_runner::WarningKind;
 use seaworthy_scenario::NODES_MAX;
@@ -39,8 +63,7 @@ const LOCAL: &str = "local";
 /// The most bytes that the templates of a node give together.
 const SIZE_MAX: usize = 1 << 20;
 
-/// A server configuration: a `[node.NAME]` table with a `program` or a `server`. `docs/server-reference.md`
-/// explains the keys.
+/// A checked server configuration, with its defaults and the keys that it inherits.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct ResolvedConfig {
@@ -257,26 +280,27 @@ impl ResolvedConfig {
     }
 }
 
-/// A string of the project file, with its position. Most are filled in for each node.
+/// A string of a server configuration, with its place. Most are filled in for each node.
 #[derive(Clone, Debug, Default)]
 pub struct Template {
     /// The value of the string.
     pub text: String,
-    /// Its bytes in the file, with the quotes.
-    pub span: Range<usize>,
+    /// Where it was written.
+    pub place: Place,
 }
 
 impl Template {
     /// Returns where a part of the text is in the file. If the string has escapes, that is all of it.
     #[must_use]
     pub fn locate(&self, part: Option<Range<usize>>, file: &str) -> Range<usize> {
-        let offset = file.get(self.span.clone()).and_then(|written| written.find(&self.text));
+        let span = self.place.span();
+        let offset = file.get(span.clone()).and_then(|written| written.find(&self.text));
         match (part.filter(|part| self.text.get(part.clone()).is_some()), offset) {
             (Some(part), Some(offset)) => {
-                let start = self.span.start + offset;
+                let start = span.start + offset;
                 start + part.start..start + part.end
             }
-            _ => self.span.clone(),
+            _ => span,
         }
     }
 

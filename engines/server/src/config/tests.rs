@@ -6,7 +6,7 @@ use crate::server::{Launch, LaunchError, Placement};
 use seaworthy_node::IdleChoice;
 
 fn template(text: &str) -> Template {
-    Template { text: text.into(), span: 0..0 }
+    Template { text: text.into(), place: Place::default() }
 }
 
 fn config(arguments: &[&str]) -> ResolvedConfig {
@@ -138,7 +138,7 @@ fn a_template_that_fails_only_for_an_unlisted_size_is_an_error_of_that_start() {
 #[test]
 fn the_digest_covers_the_text_of_a_template_but_not_its_position() {
     let mut moved = config(&["a"]);
-    moved.arguments[0].span = 7..10;
+    moved.arguments[0].place = Place::File(7..10);
     assert_eq!(moved.essence(), config(&["a"]).essence());
     assert_ne!(moved.essence(), config(&["b"]).essence());
 }

@@ -2,12 +2,16 @@
 //!
 //! Scenarios, reports and accepted failures name a value by its text. Only templates see its type.
 
+use super::forms::Form;
+use super::scalars::ALTERNATIVES;
 use core::fmt;
 use minijinja::Value;
+use serde::Serialize;
 use serde_json::Number;
 
 /// The value of a setting in a server configuration.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(untagged)]
 pub enum SettingValue {
     /// A string, which is true in a condition unless it is empty.
     Text(String),
@@ -25,6 +29,23 @@ impl SettingValue {
             Self::Boolean(is_on) => (*is_on).into(),
             Self::Number(number) => number.as_i64().map_or_else(|| number.as_f64().into(), Value::from),
         }
+    }
+}
+
+impl Form for SettingValue {
+    const EXPECTED: &'static str = "a string, a number, `true` or `false`";
+    const EXPECTED_LIST: &'static str = ALTERNATIVES;
+
+    fn of_text(text: &str) -> Result<Self, String> {
+        Ok(Self::Text(text.into()))
+    }
+
+    fn of_number(number: Number) -> Result<Self, String> {
+        Ok(Self::Number(number))
+    }
+
+    fn of_boolean(is_on: bool) -> Result<Self, String> {
+        Ok(Self::Boolean(is_on))
     }
 }
 

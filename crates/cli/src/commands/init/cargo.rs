@@ -1,13 +1,27 @@
 //! Reads what `init` must know of the user's Cargo package.
 
-use seaworthy_server::config::values::{Value, parse};
 use seaworthy_text::diagnostics::did_you_mean;
 use seaworthy_text::short;
+use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 /// What to do if a directory has no package.
 pub(super) const NO_PACKAGE: &str = "name the directory of the package that has the server";
+
+/// The parts of a `Cargo.toml` that name binaries.
+#[derive(Deserialize)]
+struct Manifest {
+    package: Option<Target>,
+    #[serde(default)]
+    bin: Vec<Target>,
+}
+
+#[derive(Deserialize)]
+struct Target {
+    name: Option<String>,
+    path: Option<String>,
+}
 
 pub(super) struct Package {
     /// The names that Cargo may give to its binaries. It may omit some, such as with `autobins = false`.
@@ -17,21 +31,18 @@ pub(super) struct Package {
 impl Package {
     /// Reads the manifest of the package in `folder`.
     pub(super) fn read(folder: &Path, manifest: &str) -> Result<Self, String> {
-        let root = parse(manifest).map_err(|(span, why)| {
-            let line = manifest.bytes().take(span.start).filter(|byte| *byte == b'\n').count() + 1;
-            format!("line {line}: {why}")
+        let Manifest { package, bin } = toml::from_str::<Manifest>(manifest).map_err(|error| {
+            let start = error.span().map_or(0, |span| span.start);
+            let line = manifest.bytes().take(start).filter(|byte| *byte == b'\n').count() + 1;
+            format!("line {line}: invalid TOML: {}", error.message())
         })?;
-        let name = root.get("package").and_then(|package| string(package, "name"));
+        let name = package.and_then(|package| package.name);
         let name = name.ok_or_else(|| format!("this is no package; {NO_PACKAGE}"))?;
 
-        let listed = root.get("bin").and_then(|list| list.get_ref().as_array());
-        let listed: Vec<&Value<'_>> = listed.into_iter().flatten().collect();
-        let mut binaries: BTreeSet<String> =
-            listed.iter().filter_map(|binary| string(binary, "name")).map(String::from).collect();
-
-        let is_main_renamed = listed.iter().any(|binary| string(binary, "path") == Some("src/main.rs"));
+        let is_main_renamed = bin.iter().any(|binary| binary.path.as_deref() == Some("src/main.rs"));
+        let mut binaries: BTreeSet<String> = bin.into_iter().filter_map(|binary| binary.name).collect();
         if folder.join("src/main.rs").is_file() && !is_main_renamed {
-            binaries.insert(name.into());
+            binaries.insert(name);
         }
         for entry in folder.join("src/bin").read_dir().into_iter().flatten().flatten() {
             let file = entry.file_name().to_string_lossy().into_owned();
@@ -57,10 +68,6 @@ impl Package {
         let advice = did_you_mean(name, all.iter().copied());
         Err(format!("this package has no binary `{}`, only `{}`{advice}", short(name), all.join("`, `")))
     }
-}
-
-fn string<'a>(table: &'a Value<'_>, key: &str) -> Option<&'a str> {
-    table.get_ref().get(key)?.get_ref().as_str()
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
-use seaworthy_server::config::FILE_SIZE_MAX;
+use seaworthy_server::config::{self, FILE_SIZE_MAX};
 use seaworthy_server::{ResolvedConfig, Template};
 use seaworthy_text::diagnostics::FileError;
 use seaworthy_text::{escaped, file};
@@ -115,7 +115,7 @@ pub(crate) fn has_server(named: Option<&Path>) -> bool {
 }
 
 fn is_file_with_server(path: &Path) -> bool {
-    path.is_file() && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| read::has_server(&text))
+    path.is_file() && file::read_text(path, FILE_SIZE_MAX).is_ok_and(|text| config::has_server(&text))
 }
 
 impl Unread {

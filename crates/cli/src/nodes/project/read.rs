@@ -11,28 +11,97 @@ use seaworthy_failure::campaign_results::EvidenceKind;
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
 use seaworthy_scenario::Step;
-use seaworthy_server::config::values::{
-    SpannedError, Text, Value, expected, fields, parse, parsed, string, strings, table,
-};
-use seaworthy_server::config::{self, ConfiguredServer, is_server};
+use seaworthy_server::config::forms::{Form, OneOrMore, derived, strings};
+use seaworthy_server::config::place::{ConfigError, List, Located, Text};
+use seaworthy_server::config::{ConfiguredServer, Document, NodeSection, resolve};
 use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
 use seaworthy_text::short;
+use serde::Deserialize;
+use serde::de::{IgnoredAny, MapAccess};
+use sim_core::Span;
 use std::path::Path;
 use std::sync::Arc;
-use toml::de::DeTable;
 
 /// The most findings in a file. An entry has one for each node, scenario, and rule or signature.
 const FINDINGS_MAX: usize = 10_000;
 
-/// The kinds of evidence that have a key.
-const EVIDENCE: [EvidenceKind; 8] = {
-    use EvidenceKind::*;
-    [Stack, Blocked, Stall, Printed, After, AfterAnywhere, Option, Step]
-};
+/// A key that takes a string or a list of them.
+type Strings = Option<Located<OneOrMore<String>>>;
+
+/// The keys of the whole file.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct FileKeys {
+    /// Each node is read by itself, because its keys decide its type.
+    #[serde(rename = "node")]
+    _nodes: Option<IgnoredAny>,
+    accept: Option<Located<List<AcceptKeys>>>,
+}
+
+/// The keys of a `[node.NAME]` that is no server.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NodeKeys {
+    command: Option<Text>,
+    timeout: Option<Text>,
+    go: Option<Text>,
+    // These two are listed so that an error can suggest them.
+    #[serde(rename = "server")]
+    _server: Option<IgnoredAny>,
+    #[serde(rename = "program")]
+    _program: Option<IgnoredAny>,
+}
+
+/// The keys of an `[[accept]]` entry.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct AcceptKeys {
+    node: Strings,
+    rule: Strings,
+    signature: Strings,
+    scenario: Strings,
+    reason: Option<Text>,
+    rate: Option<Text>,
+    within: Option<Located<Span>>,
+    stack: Strings,
+    blocked: Strings,
+    stall: Strings,
+    printed: Strings,
+    after: Strings,
+    after_anywhere: Strings,
+    option: Strings,
+    step: Strings,
+}
+
+impl Form for FileKeys {
+    const EXPECTED: &'static str = "a project file";
+
+    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+        derived(table)
+    }
+}
+
+impl Form for NodeKeys {
+    const EXPECTED: &'static str = "`[node.NAME]`";
+
+    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+        derived(table)
+    }
+}
+
+impl Form for AcceptKeys {
+    const EXPECTED: &'static str = "`[[accept]]`";
+    const EXPECTED_LIST: &'static str = "`[[accept]]`, with two brackets";
+
+    fn of_table<'de, A: MapAccess<'de>>(table: A) -> Result<Self, A::Error> {
+        derived(table)
+    }
+}
 
 /// Reads the text of the file at `path`.
 pub(super) fn project(path: &Path, text: &str) -> Result<Project, FileError> {
-    let (nodes, findings) = contents(text).map_err(|(span, message)| located(path, text, span, &message))?;
+    let (nodes, findings) =
+        contents(text).map_err(|error| located(path, text, error.place.span(), &error.message))?;
     Ok(Project { path: Some(path.into()), text: text.into(), nodes, findings, ..Project::default() })
 }
 
@@ -42,105 +111,87 @@ pub(super) fn located(path: &Path, text: &str, span: Range<usize>, message: &str
     FileError::new(vec![Problem::new(message, "", excerpt)], 0)
 }
 
-/// Returns whether a file contains a server configuration, even if it has errors.
-pub(super) fn has_server(text: &str) -> bool {
-    let (root, _) = DeTable::parse_recoverable(text);
-    let nodes = root.get_ref().get("node").and_then(|nodes| nodes.get_ref().as_table());
-    nodes.into_iter().flatten().filter_map(|(_, node)| node.get_ref().as_table()).any(is_server)
-}
-
-fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), SpannedError> {
-    let root = parse(text)?;
-    let [nodes, accepted] = fields(&root, ["node", "accept"])?;
-    let mut named = Vec::new();
-    if let Some(nodes) = nodes.map(|nodes| table(nodes, "`[node.NAME]`")).transpose()? {
-        for (name, value) in nodes {
-            named.push(node(Text { span: name.span(), text: name.get_ref() }, value, nodes)?);
-        }
-    }
+fn contents(text: &str) -> Result<(Vec<NamedNode>, Vec<Finding>), ConfigError> {
+    let document = Document::parse(text)?;
+    let keys: FileKeys = document.read()?;
+    let sections = document.nodes()?;
+    let nodes = sections.iter().map(|section| node(section, &sections)).collect::<Result<_, _>>()?;
 
     let mut findings = Vec::new();
-    if let Some(accepted) = accepted {
-        let entries = accepted.get_ref().as_array();
-        let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
-        for entry in entries.ok_or_else(|| expected(accepted, "`[[accept]]`, with two brackets"))?.iter() {
-            let line = line_ends.partition_point(|end| *end < entry.span().start) + 1;
-            add_findings(entry, line, &mut findings)?;
-        }
+    let line_ends: Vec<usize> = text.match_indices('\n').map(|(at, _)| at).collect();
+    for entry in keys.accept.iter().flat_map(|list| &list.value) {
+        let line = line_ends.partition_point(|end| *end < entry.place.span().start) + 1;
+        add_findings(entry, line, &mut findings)?;
     }
-    Ok((named, findings))
+    Ok((nodes, findings))
 }
 
-fn node_name(Text { span, text: name }: Text<'_>) -> Result<String, SpannedError> {
+fn node_name(written: &Text) -> Result<String, ConfigError> {
+    let name = written.value.as_str();
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.+".contains(c);
     if name.is_empty() || name.starts_with('-') || !name.chars().all(is_plain) {
         let what = "expected the name of a node without its version: letters, digits and `-_.+`";
-        return Err((span, what.to_string()));
+        return Err(written.error(what));
     }
     Ok(name.to_string())
 }
 
-fn node(name: Text<'_>, value: &Value<'_>, nodes: &DeTable<'_>) -> Result<NamedNode, SpannedError> {
-    let own = table(value, "`[node.NAME]`")?;
-    if name.text == BUILTIN {
-        return Err((name.span, format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
+fn node(section: &NodeSection<'_>, sections: &[NodeSection<'_>]) -> Result<NamedNode, ConfigError> {
+    if section.name.value == BUILTIN {
+        return Err(section.name.error(format!("the name `{BUILTIN}` belongs to Seaworthy's own node")));
     }
-    if is_server(own) {
-        let checked = node_name(name.clone())?;
-        let ConfiguredServer { directory, server } = config::read(name, own, nodes)?;
-        return Ok(NamedNode {
-            name: checked,
-            source: Source::Server { directory, config: Box::new(server) },
-        });
+    let name = node_name(&section.name)?;
+    if section.is_server() {
+        let ConfiguredServer { directory, server } = resolve(section, sections)?;
+        return Ok(NamedNode { name, source: Source::Server { directory, config: Box::new(server) } });
     }
 
     for key in ["server", "program"] {
-        if let Some(value) = own.get(key) {
-            return Err((value.span(), format!("a node has a `command` or a `{key}`, not both")));
+        if let Some(value) = section.get(key) {
+            return Err(value.error(format!("a node has a `command` or a `{key}`, not both")));
         }
     }
 
-    let [command, timeout, go, ..] = fields(own, ["command", "timeout", "go", "server", "program"])?;
-    let source = match (go.map(string).transpose()?, command.or(timeout)) {
-        (Some(_), Some(other)) => {
-            return Err((other.span(), "a Go package has no `command` and no `timeout`".to_string()));
+    let keys: NodeKeys = section.read()?;
+    if let Some(directory) = keys.go {
+        if let Some(other) = keys.command.or(keys.timeout) {
+            return Err(other.error("a Go package has no `command` and no `timeout`"));
         }
-        (Some(Text { span, text: "" }), None) => {
-            return Err((span, "expected a directory, such as \".\"".to_string()));
+        if directory.value.is_empty() {
+            return Err(directory.error("expected a directory, such as \".\""));
         }
-        (Some(Text { text: directory, .. }), None) => Source::Go(directory.to_string()),
-        (None, _) => {
-            let missing = || (name.span.clone(), "this node has no `command` and no `go`".to_string());
-            let Text { span, text: command } = string(command.ok_or_else(missing)?)?;
-            let command = args::node::command(command).map_err(|why| (span, why.to_string()))?;
-            let timeout = timeout.map(string).transpose()?;
-            let timeout =
-                timeout.map(|Text { span, text }| args::node::timeout(text).map_err(|why| (span, why)));
-            Source::Command { command, timeout: timeout.transpose()? }
-        }
-    };
-    Ok(NamedNode { name: node_name(name)?, source })
+        return Ok(NamedNode { name, source: Source::Go(directory.value) });
+    }
+
+    let command = keys.command.ok_or_else(|| section.name.error("this node has no `command` and no `go`"))?;
+    let command = args::node::command(&command.value).map_err(|why| command.error(why))?;
+    let timeout = keys.timeout.map(|text| args::node::timeout(&text.value).map_err(|why| text.error(why)));
+    Ok(NamedNode { name, source: Source::Command { command, timeout: timeout.transpose()? } })
 }
 
-/// Reads an `[[accept]]` entry.
-fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> Result<(), SpannedError> {
-    let mut keys = vec!["node", "rule", "signature", "scenario", "reason", "rate", "within"];
-    keys.extend(EVIDENCE.map(evidence::key));
-    let keys: [&str; 7 + EVIDENCE.len()] = keys.try_into().expect("there are seven other keys");
-    let [nodes, rules, signatures, scenarios, reason, rate, within, names @ ..] =
-        fields(table(entry, "`[[accept]]`")?, keys)?;
-    let lacks = |what: &str| (entry.span(), format!("this entry has no {what}"));
+/// Checks an `[[accept]]` entry, and adds what it accepts.
+fn add_findings(
+    entry: &Located<AcceptKeys>,
+    line: usize,
+    findings: &mut Vec<Finding>,
+) -> Result<(), ConfigError> {
+    let keys = &entry.value;
+    let lacks = |what: &str| entry.error(format!("this entry has no {what}"));
 
-    let nodes: Vec<String> = strings(nodes)?.into_iter().map(node_name).collect::<Result<_, _>>()?;
+    let nodes: Vec<String> = strings(keys.node.as_ref())?.iter().map(node_name).collect::<Result<_, _>>()?;
     if nodes.is_empty() {
         return Err(lacks("`node`\n`seaworthy nodes` lists the names"));
     }
 
-    let mut scenarios: Vec<Option<&str>> =
-        strings(scenarios)?.into_iter().map(|name| Some(name.text)).collect();
-    let rules = strings(rules)?.into_iter().map(|text| rule(text, !scenarios.is_empty()));
-    let mut patterns: Vec<Pattern> =
-        rules.chain(strings(signatures)?.into_iter().map(signature)).collect::<Result<_, _>>()?;
+    let mut scenarios: Vec<Option<String>> =
+        strings(keys.scenario.as_ref())?.into_iter().map(|name| Some(name.value)).collect();
+    let mut patterns = Vec::new();
+    for name in strings(keys.rule.as_ref())? {
+        patterns.push(rule(&name, !scenarios.is_empty())?);
+    }
+    for text in strings(keys.signature.as_ref())? {
+        patterns.push(signature(&text)?);
+    }
     match (patterns.is_empty(), scenarios.is_empty()) {
         (true, true) => return Err(lacks("`signature`, `rule` or `scenario`")),
         (true, false) => patterns.push(Pattern::Expectations),
@@ -148,25 +199,26 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
         (false, false) => {}
     }
 
-    let demands = Arc::new(demands(names, within)?);
-    let rate: Option<Rate> = rate.map(parsed).transpose()?;
+    let demands = Arc::new(demands(keys)?);
+    let rate = keys.rate.as_ref().map(|text| text.value.parse::<Rate>().map_err(|why| text.error(why)));
+    let rate = rate.transpose()?;
 
-    let Text { span, text: reason } = string(reason.ok_or_else(|| lacks("`reason`"))?)?;
-    let reason: Arc<str> = reason.split_whitespace().collect::<Vec<_>>().join(" ").into();
+    let written = keys.reason.as_ref().ok_or_else(|| lacks("`reason`"))?;
+    let reason: Arc<str> = written.value.split_whitespace().collect::<Vec<_>>().join(" ").into();
     if reason.is_empty() {
-        return Err((span, "the reason is empty: say why this failure is accepted".to_string()));
+        return Err(written.error("the reason is empty: say why this failure is accepted"));
     }
 
     if nodes.len().saturating_mul(scenarios.len()).saturating_mul(patterns.len())
         > FINDINGS_MAX - findings.len()
     {
-        return Err((entry.span(), format!("too many accepted failures: expected at most {FINDINGS_MAX}")));
+        return Err(entry.error(format!("too many accepted failures: expected at most {FINDINGS_MAX}")));
     }
     for node in &nodes {
         for scenario in &scenarios {
             findings.extend(patterns.iter().map(|pattern| Finding {
                 node: node.clone(),
-                scenario: scenario.map(str::to_string),
+                scenario: scenario.clone(),
                 pattern: pattern.clone(),
                 demands: demands.clone(),
                 rate,
@@ -178,28 +230,31 @@ fn add_findings(entry: &Value<'_>, line: usize, findings: &mut Vec<Finding>) -> 
     Ok(())
 }
 
-/// Reads the evidence of an entry from the values of [`EVIDENCE`] and of `within`.
-fn demands(
-    values: [Option<&Value<'_>>; EVIDENCE.len()],
-    within: Option<&Value<'_>>,
-) -> Result<Demands, SpannedError> {
-    use EvidenceKind::{After, AfterAnywhere, Printed, Stall, Step};
+/// Returns the evidence that an entry demands.
+fn demands(keys: &AcceptKeys) -> Result<Demands, ConfigError> {
+    use EvidenceKind::{After, AfterAnywhere, Blocked, Printed, Stack, Stall, Step};
     let mut names = Vec::new();
-    for (kind, value) in EVIDENCE.into_iter().zip(values) {
-        for Text { span, text: name } in strings(value)? {
-            names.push((kind, evidence_name(kind, name).map_err(|why| (span, why))?));
+    for (kind, key) in [
+        (Stack, &keys.stack),
+        (Blocked, &keys.blocked),
+        (Stall, &keys.stall),
+        (Printed, &keys.printed),
+        (After, &keys.after),
+        (AfterAnywhere, &keys.after_anywhere),
+        (EvidenceKind::Option, &keys.option),
+        (Step, &keys.step),
+    ] {
+        for name in strings(key.as_ref())? {
+            names.push((kind, evidence_name(kind, &name.value).map_err(|why| name.error(why))?));
         }
     }
 
     let has_time =
         names.iter().any(|(kind, _)| matches!(kind, After | AfterAnywhere | Printed | Stall | Step));
-    if !has_time && let Some(within) = within {
-        return Err((
-            within.span(),
-            "`within` needs `after`, `after_anywhere`, `step`, `stall` or `printed`".to_string(),
-        ));
+    if !has_time && let Some(within) = &keys.within {
+        return Err(within.error("`within` needs `after`, `after_anywhere`, `step`, `stall` or `printed`"));
     }
-    Ok(Demands { names, within: within.map(parsed).transpose()? })
+    Ok(Demands { names, within: keys.within.as_ref().map(|within| within.value) })
 }
 
 fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
@@ -230,36 +285,38 @@ fn evidence_name(kind: EvidenceKind, name: &str) -> Result<String, String> {
     ))
 }
 
-fn rule_id(Text { span, text: name }: Text<'_>) -> Result<RuleId, SpannedError> {
+fn rule_id(written: &Text) -> Result<RuleId, ConfigError> {
+    let name = written.value.as_str();
     name.parse().map_err(|_| {
         let Ok(property) = name.parse::<Property>() else {
             let advice = did_you_mean(name, RuleId::ALL.iter().map(|rule| rule.name()));
-            return (span, format!("there is no rule `{}`{advice}", short(name)));
+            return written.error(format!("there is no rule `{}`{advice}", short(name)));
         };
         let rules = RuleId::ALL.iter().filter(|rule| rule.property() == property).map(|rule| rule.name());
         let rules = rules.collect::<Vec<_>>().join(", ");
-        (span, format!("`{name}` is a property, expected a rule\nits rules are: {rules}"))
+        written.error(format!("`{name}` is a property, expected a rule\nits rules are: {rules}"))
     })
 }
 
 /// Reads a rule. Some stand for unrelated failures, which only their quoted text tells apart.
-fn rule(text: Text<'_>, has_scenario: bool) -> Result<Pattern, SpannedError> {
-    let rule = rule_id(text.clone())?;
+fn rule(text: &Text, has_scenario: bool) -> Result<Pattern, ConfigError> {
+    let rule = rule_id(text)?;
     let quotes =
         matches!(rule, RuleId::Panicked | RuleId::ServerAssertion | RuleId::CannotStart | RuleId::NoVerdict)
             || rule.property() == Property::Expectation;
     if rule.property() == Property::Linearizability {
         let advice = "write the `signature` that `fuzz` prints, or `signature = \"linearizability\"` for all";
-        Err((text.span, format!("the rules of linearizability cannot be accepted separately\n{advice}")))
+        Err(text.error(format!("the rules of linearizability cannot be accepted separately\n{advice}")))
     } else if quotes && !has_scenario {
         let advice = "accept the `signature` that `fuzz` prints, or name a `scenario`";
-        Err((text.span, format!("the rule `{rule}` is too wide: it would hide unrelated failures\n{advice}")))
+        Err(text.error(format!("the rule `{rule}` is too wide: it would hide unrelated failures\n{advice}")))
     } else {
         Ok(Pattern::Rule(rule))
     }
 }
 
-fn signature(Text { span, text }: Text<'_>) -> Result<Pattern, SpannedError> {
+fn signature(written: &Text) -> Result<Pattern, ConfigError> {
+    let text = written.value.as_str();
     let signature = Signature::from(text.to_string());
     if signature.rule_id().is_some() || text == Property::Linearizability.name() {
         return Ok(Pattern::Signature(signature));
@@ -267,9 +324,9 @@ fn signature(Text { span, text }: Text<'_>) -> Result<Pattern, SpannedError> {
     let Some((_, rest)) = text.split_once(": ") else {
         let what =
             "expected a signature such as `read_safety: stale_read`\n`fuzz` prints that of a new failure";
-        return Err((span, what.to_string()));
+        return Err(written.error(what));
     };
     let name = rest.split([' ', ':']).next().unwrap_or_default();
-    let rule = rule_id(Text { span: span.clone(), text: name })?;
-    Err((span, format!("a signature of the rule `{rule}` begins with `{}: `", rule.property())))
+    let rule = rule_id(&written.place.holding(name.to_string()))?;
+    Err(written.error(format!("a signature of the rule `{rule}` begins with `{}: `", rule.property())))
 }

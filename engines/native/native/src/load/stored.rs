@@ -4,7 +4,7 @@ use super::{bare_installation, connect, native_of};
 use crate::Loaded;
 use crate::stored::Manifest;
 use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
-use seaworthy_server::config::config_of;
+use seaworthy_server::config::resolve_stored;
 use seaworthy_server::{ServerError, Templates};
 use seaworthy_text::{escaped, file};
 use std::path::Path;
@@ -36,8 +36,8 @@ fn invalid(error: impl ToString) -> ServerError {
 
 fn load_version(manifest: &str, folder: &Path) -> Result<Loaded, ServerError> {
     let manifest = Manifest::parse(manifest).map_err(invalid)?;
-    let config = config_of(&manifest.config)
-        .map_err(|(_, why)| invalid(format!("its server configuration is invalid: {why}")))?;
+    let config = resolve_stored(&manifest.config)
+        .map_err(|error| invalid(format!("its server configuration is invalid: {}", error.message)))?;
     if config.name == seaworthy_node::BUILTIN {
         return Err(invalid("its server has the name of Seaworthy's own node"));
     }

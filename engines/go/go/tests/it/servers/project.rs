@@ -15,7 +15,7 @@ fn an_error_in_a_server_configuration_has_its_position_and_comes_before_the_buil
         ("environment = { 'A=B' = '' }", "4:17", "without `=`"),
         ("files = { 'a/../b' = '' }", "4:11", "without `..`"),
         ("files = { '/a' = '', 'a/b' = '' }", "4:22", "another file has this path"),
-        ("files = { a.conf = '' }", "4:11", "quotes around a path"),
+        ("files = { a.conf = '' }", "4:13", "quotes around a path"),
         ("sizes = []", "4:9", "expected 1 to 64 values"),
         ("sizes = [0]", "4:10", "expected 1 to"),
         ("sizes = [3, 3]", "4:13", "has this value already"),

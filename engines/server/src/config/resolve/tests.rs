@@ -1,9 +1,10 @@
 //! Pins what the keys of a server configuration mean, and which text each error blames. No program runs here.
 
-use crate::config::config_of;
-use crate::config::values::SpannedError;
-use crate::{ConfigText, NativeConfig, ResolvedConfig, WarningKind};
+use crate::config::keys::ServerConfig;
+use crate::config::place::{ConfigError, Place};
+use crate::config::{ConfigText, Document, NativeConfig, ResolvedConfig, resolve_for_test, resolve_stored};
 use seaworthy_node::FaultTolerance;
+use seaworthy_runner::WarningKind;
 use seaworthy_scenario::NODES_MAX;
 use sim_core::Span;
 
@@ -13,9 +14,9 @@ const PROGRAM: &str = "program = './store'\nclient = './client'\n";
 const ROLES: &str = "[node.store.roles.voter]\nvotes = true\nserves_clients = true\n";
 
 /// Reads `node.store` of a project file, for a test that sets `keys`.
-fn read_for_test(project: &str, keys: &str, has_test_client: bool) -> Result<ResolvedConfig, SpannedError> {
+fn read_for_test(project: &str, keys: &str, has_test_client: bool) -> Result<ResolvedConfig, ConfigError> {
     let project = Some(project.into());
-    config_of(&ConfigText { name: "store".into(), project, keys: keys.into(), has_test_client })
+    resolve_stored(&ConfigText { name: "store".into(), project, keys: keys.into(), has_test_client })
 }
 
 fn file(keys: &str) -> String {
@@ -23,7 +24,7 @@ fn file(keys: &str) -> String {
 }
 
 fn read(keys: &str) -> ResolvedConfig {
-    read_for_test(&file(keys), "", false).unwrap_or_else(|(_, error)| panic!("{keys}: {error}"))
+    read_for_test(&file(keys), "", false).unwrap_or_else(|error| panic!("{keys}: {error:?}"))
 }
 
 fn native(server: &ResolvedConfig) -> &NativeConfig {
@@ -44,9 +45,10 @@ fn hooks(server: &ResolvedConfig) -> String {
 fn assert_blamed(files: impl IntoIterator<Item = String>) {
     for marked in files {
         let text = marked.replace(['«', '»'], "");
-        let (span, error) = read_for_test(&text, "", false).expect_err(&marked);
+        let error = read_for_test(&text, "", false).expect_err(&marked);
+        let span = error.place.span();
         let found = format!("{}«{}»{}", &text[..span.start], &text[span.clone()], &text[span.end..]);
-        assert_eq!(found, marked, "{error}");
+        assert_eq!(found, marked, "{error:?}");
     }
 }
 
@@ -146,7 +148,14 @@ fn an_error_points_at_the_wrong_value() {
         "files.«'a//b'» = ''",
         "files.«'a/./b'» = ''",
         "files.«'{{ id }}'» = ''",
-        "files.a = «{ toml = '' }»",
+        "files.a = { «toml» = '' }",
+        "version = «2024-01-01»",
+        "events = «['a']»",
+        "roles.a = «[]»",
+        "sizes = [«3.0»]",
+        "settings.a = [«nan»]",
+        "settings.a = [«9223372036854775808»]",
+        "settings.a = [«-9223372036854775809»]",
         "files.a = { text = '', mode = «'1000'» }",
         "sizes = [«1000»]",
         "bugs.«a-b» = ''",
@@ -280,8 +289,45 @@ fn the_keys_of_a_test_replace_those_of_the_file_one_by_one() {
     assert_eq!((server.heartbeat_ns, &server.sizes[..]), (2_000_000, &[3][..]));
     assert_eq!(arguments(&server), "new");
 
-    let (span, _) = read_for_test(&project, "disk = 1", false).unwrap_err();
-    assert_eq!(span.start, project.len() + 1 + "disk = ".len());
+    let call = Place::caller();
+    let keys = ServerConfig { heartbeat: Some(call.holding(Span::ZERO)), ..ServerConfig::default() };
+    let error =
+        resolve_for_test(&call.holding("store".to_string()), Some(&project), &keys, false).unwrap_err();
+    assert_eq!((error.place, error.message.starts_with("expected 1ms to")), (call, true));
+}
+
+#[test]
+fn an_error_says_what_was_found_and_what_was_expected() {
+    for (keys, message) in [
+        ("sizes = 3", "expected a list, with the default first; this is a TOML integer"),
+        ("arguments = [true]", "expected a string; this is a TOML boolean"),
+        ("version = 2024-01-01", "expected a string in quotes; this is a TOML datetime"),
+        ("argument = []", "`roles`\ndid you mean `arguments`?"),
+        ("files.a.conf = ''", "`writable`\nput quotes around a path with a dot"),
+        ("roles.a.sizes = [1]", "a role has a `count` in place of `sizes`"),
+        ("roles.a.bugs = {}", "`bugs` holds for the whole cluster: move it to `[node.NAME]`"),
+    ] {
+        let error = read_for_test(&file(keys), "", false).unwrap_err();
+        assert!(error.message.ends_with(message), "{keys}: {error:?}");
+    }
+}
+
+#[test]
+fn the_stored_keys_of_a_test_mean_what_the_test_has_set() {
+    let written = "program = 'a'\nsettings.a = [1.5, 2, true, '\"']\nfault_tolerance = 'minority'\n\
+                   files = { a = '', 'b.c' = { text = \"\\n\\u0001\", mode = '600' } }\ndisk = '1GiB'\n\
+                   fail_on = ['early_exit']\nevents.prefix = '>'\nelection_timeout = ['1.5s', '2s']\n\
+                   roles.z.operator = { setup = [['b'], { run = ['c'] }], join = { run = ['d'] } }\n\
+                   roles.m = {}\nroles.a = { votes = true, serves_clients = true, panics = 'warn' }";
+    let keys: ServerConfig = Document::parse(written).unwrap().read().unwrap();
+    let set = resolve_for_test(&Place::caller().holding("store".to_string()), None, &keys, true).unwrap();
+    let stored = resolve_stored(native(&set).text.as_ref().unwrap()).unwrap();
+
+    assert_eq!(stored.essence(), set.essence());
+    assert_eq!(stored.role_names(), ["z", "m", "a"]);
+    assert_eq!((hooks(&stored.roles[0]).as_str(), stored.disk), ("b c d", Some(1 << 30)));
+    assert_eq!(native(&stored).file_options.modes, [("b.c".to_string(), 0o600)]);
+    assert!(native(&stored).catches_panics);
 }
 
 #[test]
