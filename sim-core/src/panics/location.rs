@@ -33,7 +33,6 @@ const PACKAGES: [(&str, &str); 34] = [
     ("seaworthy-scenario", "crates/scenario/"),
     ("seaworthy-score", "crates/score/"),
     ("seaworthy-server", "engines/server/"),
-    ("seaworthy-table", "engines/table/"),
     ("seaworthy-text", "crates/text/"),
     ("seaworthy-tokio", "crates/tokio/"),
     ("seaworthy-trap", "engines/native/trap/"),

@@ -1,15 +1,43 @@
-//! The server configuration from the project file, and the [`Server`] that it describes.
+//! The server configuration, and the [`Server`] that it describes. The command line and Rust tests share this
+//! module, so a key means the same in both, and has the same errors.
+//!
+//! serde reads a [`ServerConfig`](keys::ServerConfig) from the project file, or a test sets its keys. That
+//! value is checked, and becomes a [`ResolvedConfig`] with all defaults and inherited keys, which an engine
+//! loads.
+//!
+//! | module | job |
+//! |---|---|
+//! | `keys.rs`, `scalars.rs`, `value.rs` | the keys as they are written, and the types of their values |
+//! | `forms.rs`, `place.rs` | how serde reads such a type; where a value was written |
+//! | `document.rs` | the nodes of a project file, and the words for serde's errors |
+//! | `resolve/`, `for_test.rs` | the checks, the defaults, `like` and roles; a test's keys over the file's |
+//! | `native.rs` | the resolved keys of a Linux program |
+//! | `templates.rs`, `variables.rs`, `outputs.rs`, `effects.rs` | the templates, and what they read |
+//!
+//! To add a key, declare it in `keys.rs`, check it in `resolve/`, store it in [`ResolvedConfig`], give it a
+//! method in `src/testing/server.rs` of the root package, and describe it in `docs/server-reference.md`. If
+//! each role can have its own value, add it to [`RoleConfig`](keys::RoleConfig) too.
 
+mod document;
 mod effects;
+mod for_test;
+pub mod forms;
+pub mod keys;
 mod native;
 mod outputs;
+pub mod place;
+mod resolve;
+pub mod scalars;
 mod templates;
 #[cfg(test)]
 mod tests;
 mod value;
 mod variables;
 
-pub use native::{BuiltClient, Command, ConfigText, Folder, NativeTable, OperatorCommand};
+pub use document::{Document, NodeSection, has_server};
+pub use for_test::{resolve_for_test, resolve_stored};
+pub use native::{BuiltClient, Command, ConfigText, Folder, NativeConfig, OperatorCommand};
+pub use resolve::{ConfiguredServer, main_package, resolve};
 pub use templates::Templates;
 pub use value::SettingValue;
 
@@ -17,6 +45,7 @@ use crate::layout::Roster;
 use crate::server::{EventLines, Operator, Server};
 use core::fmt;
 use core::ops::Range;
+use place::Place;
 use seaworthy_node::{FaultTolerance, NodeRole, Setting, TimeoutRange};
 use seaworthy_outcome::WarningKind;
 use seaworthy_scenario::NODES_MAX;
@@ -25,17 +54,19 @@ use sim_core::Span;
 use sim_core::small_map::SmallMap;
 use std::sync::Arc;
 
+/// The maximum size of a project file in bytes.
+pub const FILE_SIZE_MAX: u64 = 1 << 20;
+
 /// The version of a server that has no other.
 const LOCAL: &str = "local";
 
 /// The most bytes that the templates of a node give together.
 const SIZE_MAX: usize = 1 << 20;
 
-/// A server configuration: a `[node.NAME]` table with a `program` or a `server`. `docs/server-reference.md`
-/// explains the keys.
+/// A checked server configuration, with its defaults and the keys that it inherits.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-pub struct ServerTable {
+pub struct ResolvedConfig {
     /// The name that the node declares.
     pub name: String,
     /// The name of this server configuration, if it is `like` the one with that name.
@@ -46,7 +77,7 @@ pub struct ServerTable {
     /// `program` is set.
     pub package: String,
     /// The program, and the keys that only a program has.
-    pub native: Option<NativeTable>,
+    pub native: Option<NativeConfig>,
     /// The arguments, without the name of the program.
     pub arguments: Vec<Template>,
     /// The name and the value of each variable.
@@ -84,28 +115,29 @@ pub struct ServerTable {
     pub roles: Vec<Self>,
 }
 
-impl ServerTable {
+impl ResolvedConfig {
     /// Returns the server configuration of each role, or this one if there are no roles.
     #[must_use]
-    pub fn node_tables(&self) -> &[Self] {
+    pub fn role_configs(&self) -> &[Self] {
         if self.roles.is_empty() { core::slice::from_ref(self) } else { &self.roles }
     }
 
-    /// Returns the index of the first role that votes, in [`Self::node_tables`].
+    /// Returns the index of the first role that votes, in [`Self::role_configs`].
     #[must_use]
     pub fn main_role(&self) -> usize {
-        self.roles.iter().position(|table| table.role.votes).unwrap_or(0)
+        self.roles.iter().position(|config| config.role.votes).unwrap_or(0)
     }
 
     /// Returns the names of its roles.
     #[must_use]
     pub fn role_names(&self) -> Vec<&str> {
-        self.roles.iter().map(|table| table.role.name.as_str()).collect()
+        self.roles.iter().map(|config| config.role.name.as_str()).collect()
     }
 
     fn roster(&self) -> Roster {
-        let host = |table: &Self| table.host.as_ref().map(|host| host.text.clone());
-        let (roles, hosts) = self.node_tables().iter().map(|table| (table.role.clone(), host(table))).unzip();
+        let host = |config: &Self| config.host.as_ref().map(|host| host.text.clone());
+        let (roles, hosts) =
+            self.role_configs().iter().map(|config| (config.role.clone(), host(config))).unzip();
         Roster { roles, hosts }
     }
 
@@ -179,11 +211,11 @@ impl ServerTable {
     fn operator(&self, templates: Arc<Templates>) -> Option<Operator> {
         self.all_commands().next()?;
 
-        let rules = |table: &Self| table.commands().iter().map(|command| command.rule.clone()).collect();
+        let rules = |config: &Self| config.commands().iter().map(|command| command.rule.clone()).collect();
         let settings = self.settings.iter().map(|setting| &setting.name);
         let bugs = self.bugs.iter().map(|(name, _)| name);
         Some(Operator {
-            rules: self.node_tables().iter().map(rules).collect(),
+            rules: self.role_configs().iter().map(rules).collect(),
             launch: Arc::new(move |index, placement| templates.launch_command(index, placement)),
             settings: settings.filter(|name| self.is_read_in_run("settings", name)).cloned().collect(),
             bugs: bugs.filter(|name| self.is_read_in_run("bugs", name)).cloned().collect(),
@@ -203,7 +235,7 @@ impl ServerTable {
 
     /// Returns the commands of all roles.
     fn all_commands(&self) -> impl Iterator<Item = &OperatorCommand> {
-        self.node_tables().iter().flat_map(Self::commands)
+        self.role_configs().iter().flat_map(Self::commands)
     }
 
     fn output_names(&self) -> Vec<&str> {
@@ -216,7 +248,7 @@ impl ServerTable {
 
     /// Returns all templates of all roles, except their host names.
     fn templates(&self) -> impl Iterator<Item = &Template> {
-        self.node_tables().iter().flat_map(Self::start_templates).chain(self.command_templates())
+        self.role_configs().iter().flat_map(Self::start_templates).chain(self.command_templates())
     }
 
     fn start_templates(&self) -> impl Iterator<Item = &Template> {
@@ -248,26 +280,27 @@ impl ServerTable {
     }
 }
 
-/// A string of the project file, with its position. Most are filled in for each node.
+/// A string of a server configuration, with its place. Most are filled in for each node.
 #[derive(Clone, Debug, Default)]
 pub struct Template {
     /// The value of the string.
     pub text: String,
-    /// Its bytes in the file, with the quotes.
-    pub span: Range<usize>,
+    /// Where it was written.
+    pub place: Place,
 }
 
 impl Template {
     /// Returns where a part of the text is in the file. If the string has escapes, that is all of it.
     #[must_use]
     pub fn locate(&self, part: Option<Range<usize>>, file: &str) -> Range<usize> {
-        let offset = file.get(self.span.clone()).and_then(|written| written.find(&self.text));
+        let span = self.place.span();
+        let offset = file.get(span.clone()).and_then(|written| written.find(&self.text));
         match (part.filter(|part| self.text.get(part.clone()).is_some()), offset) {
             (Some(part), Some(offset)) => {
-                let start = self.span.start + offset;
+                let start = span.start + offset;
                 start + part.start..start + part.end
             }
-            _ => self.span.clone(),
+            _ => span,
         }
     }
 
