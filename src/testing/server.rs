@@ -13,10 +13,10 @@ use super::server_values::{
 };
 use super::service::{self, Service, ServiceModel};
 use crate::WarningKind;
-use crate::node::{ClientOperation, Difference, FaultTolerance, Implementation};
-use crate::text::escaped;
 use core::cmp::Ordering;
 use seaworthy_native::load_stored;
+use seaworthy_node::{ClientOperation, Difference, FaultTolerance, Implementation};
+use seaworthy_record::text::escaped;
 use seaworthy_server::config::forms::Entries;
 use seaworthy_server::config::keys::{Events, ServerConfig};
 use seaworthy_server::config::place::{Place, Text};

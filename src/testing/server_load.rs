@@ -2,12 +2,12 @@
 
 use seaworthy_native::load_program;
 use seaworthy_node::Implementation;
+use seaworthy_record::text::diagnostics::{Excerpt, FileError, Problem};
+use seaworthy_record::text::{escaped, file, short};
 use seaworthy_server::config::keys::ServerConfig;
 use seaworthy_server::config::place::{ConfigError, Place, Text};
 use seaworthy_server::config::{FILE_SIZE_MAX, resolve_for_test};
 use seaworthy_server::{BuiltClient, ServerError};
-use seaworthy_text::diagnostics::{Excerpt, FileError, Problem};
-use seaworthy_text::{escaped, file, short};
 use std::path::Path;
 
 /// The width of an error in columns.

@@ -130,24 +130,24 @@ const LAYERS: &[(&str, &str)] = &[
     ("crates/kv", "sim-core"),
     ("crates/program", "sim-core"),
     ("engines/linux", "sim-core program"),
-    ("engines/native/trap", ""),
+    ("engines/trap", ""),
     ("engines/go/go-build", ""),
     ("engines/native/binary", "sim-core program"),
-    ("engines/native/kernel", "sim-core binary linux program trap"),
+    ("engines/kernel", "sim-core binary linux program trap"),
     ("crates/record", "sim-core program text"),
     ("crates/import", "sim-core record text"),
     ("crates/checker", "sim-core import record text"),
     ("crates/view", "sim-core checker text"),
     ("crates/node", "sim-core raft-node record text trap"),
     ("crates/tokio", "sim-core node"),
-    ("crates/process", "sim-core record node text trap"),
+    ("engines/process", "sim-core record node text trap"),
     ("crates/scenario", "sim-core record kv text"),
     ("crates/fit", "sim-core record node scenario text"),
     ("crates/outcome", "sim-core checker scenario text"),
     ("crates/runner", "sim-core raft-node checker fit kv node outcome program scenario text"),
     ("engines/server", "sim-core checker fit kv linux node program runner scenario text"),
-    ("engines/go/go-host", "sim-core checker kv linux node program runner scenario server text"),
-    ("engines/native/native", "sim-core checker kernel linux node program runner server text"),
+    ("engines/go/src/host", "sim-core checker kv linux node program runner scenario server text"),
+    ("engines/native", "sim-core checker kernel linux node program runner server text"),
     ("crates/operate", "sim-core checker node runner scenario text"),
     ("crates/fuzz", "sim-core checker kv node operate runner scenario text"),
     ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
@@ -162,7 +162,7 @@ const LAYERS: &[(&str, &str)] = &[
 ];
 
 /// The crates above the root package.
-const TOP: [&str; 4] = ["crates/features", "engines/go/go", "crates/playground", "crates/wasm"];
+const TOP: [&str; 4] = ["crates/features", "engines/go", "crates/playground", "engines/go"];
 
 fn manifest_of(folder: &str) -> String {
     std::fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("the manifest is there")

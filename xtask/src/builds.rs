@@ -20,7 +20,7 @@ pub(crate) const EXAMPLES: &[&str] =
     &["designs", "seaworthy-noraft", "seaworthy-openraft", "seaworthy-raft-rs", "small-raft"];
 
 /// The packages of `seaworthy-go`.
-pub(crate) const GO: &[&str] = &["seaworthy-go", "seaworthy-go-engine"];
+pub(crate) const GO: &[&str] = &["seaworthy-go"];
 
 /// The directory of the store on openraft, which is a workspace of its own.
 pub(crate) const OPENRAFT_STORE: &str = "examples/native/openraft";

@@ -164,7 +164,7 @@ const BEFORE_COMMIT: &[(&str, &[&str])] = &[
     ("scripts", &[".py", ".js", ".mjs"]),
     ("book", &["docs/"]),
     ("xtask", &["xtask/", ".ci/", "CONTRIBUTING.md", "docs/findings.md"]),
-    ("go", &["engines/go/go/", "crates/wasm/", ".go"]),
+    ("go", &["engines/go/", ".go"]),
     ("pages", &["crates/view/src/page/", "crates/playground/", "tests/browser/"]),
     ("small-tokio-raft", &["crates/tokio/", "templates/tokio/", "examples/small-tokio-raft/"]),
     (

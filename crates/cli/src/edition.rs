@@ -12,7 +12,7 @@ pub struct Go {
     /// Builds the package in a directory.
     pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
     /// Builds a server in Go, and the client in a directory.
-    pub server: fn(&Path, &ServerTable, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
+    pub server: fn(&Path, &ResolvedConfig, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
     /// Returns the text of a first adapter for the package in a directory.
     pub adapter: fn(&Path) -> Result<String, String>,
     /// The path and the text of each file of the Go module `seaworthy`.
@@ -21,15 +21,6 @@ pub struct Go {
 
 /// Where a program reports the blocks that run, if the user has asked for that.
 pub type Counting<'a> = Option<&'a Arc<CodeCoverage>>;
-
-/// Builds packages and servers, also with code coverage.
-#[derive(Clone, Copy, Debug)]
-pub struct Loaders {
-    /// Takes the place of [`Go::load`].
-    pub package: fn(&Path, Option<Lab>, Counting<'_>, Progress<'_>) -> Result<GoNode, String>,
-    /// Builds a server in Go, and the client in a directory.
-    pub server: fn(&Path, &ResolvedConfig, Counting<'_>, Progress<'_>) -> Result<GoNode, ServerError>,
-}
 
 /// What to test of a solution of the Raft lab of MIT 6.5840. Each includes the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, clap::ValueEnum)]

@@ -61,7 +61,7 @@ pub use edition::{Counting, Edition, Go, GoNode, Lab, Progress};
 pub use exit::Exit;
 pub(crate) use exit::Failure;
 pub use input::trace::LINE_MAX as TRACE_LINE_MAX;
-pub use seaworthy_server::{ServerError, ResolvedConfig, Template};
+pub use seaworthy_server::{ResolvedConfig, ServerError, Template};
 
 use args::{Cli, help};
 use clap::{ArgMatches, FromArgMatches};

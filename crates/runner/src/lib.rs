@@ -39,7 +39,7 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `fit/` | fits a scenario to a node, by the rules of `seaworthy-fit` |
+//! | `fit/` | fits a scenario to a node, by the rules of `scenario::adapt` |
 //! | `run.rs` | builds the cluster, executes the steps and ends the run |
 //! | `branch/` | copies and hashes a cluster, for a search; keeps starts for other runs |
 //! | `ending/` | what follows the steps: the liveness check, the `drills/` and the outcome |
@@ -53,7 +53,7 @@
 //! | `watcher.rs` | shows the progress of a slow run to its caller, which may abandon it |
 //!
 //! Every build optimises this crate, so it holds only what a run needs while it runs. Data and sentences
-//! belong in `seaworthy-outcome` or `seaworthy-scenario`, and code that chooses steps in `seaworthy-operate`.
+//! belong in `seaworthy-outcome` or `seaworthy-scenario`, and code that chooses steps in `fuzz::stepwise`.
 //!
 //! The headers of `executor/steps/`, `driver/predicates/`, `ending/drills/`, `setup/` and `kind/` say how to
 //! add a step, a predicate, a drill, a Raft option and a kind of node.

@@ -1,5 +1,5 @@
 //! The Go engine: builds a Go package for WebAssembly, and runs it on wasmtime. [`main`] is Seaworthy's
-//! command line with that ability; `crates/wasm` makes the program `seaworthy-go` of it.
+//! command line with that ability; `engines/go` makes the program `seaworthy-go` of it.
 //!
 //! This crate gives the simulator a [`Module`] whose instances take steps. It does not know what their frames
 //! mean, or what a fault is.
@@ -14,7 +14,7 @@
 //!
 //! To add a system call, add its case in `go/internal/linux/`, and a case in `tests/linux/`, which compares
 //! it with Linux. If it needs the disk or the network, it also needs a call in `engines/linux`, which
-//! `engines/go/go-host` reads from its frame.
+//! `engines/go/src/host` reads from its frame.
 //!
 //! To add a function that programs import, define it in `engine/host.rs`, and list it in
 //! `engine/rewrite/imports.rs`.

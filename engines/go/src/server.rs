@@ -4,9 +4,8 @@ use crate::cache::{self, Cache};
 use crate::guest::{self, Guest, server_build};
 use crate::host::server_implementation;
 use crate::{Compiled, compiled};
-use seaworthy::cli::{Counting, GoNode, Progress};
-use seaworthy_go_build::BuildError;
-use seaworthy_go_host::server_implementation;
+use seaworthy_cli::go_build::BuildError;
+use seaworthy_cli::{Counting, GoNode, Progress};
 use seaworthy_server::{ResolvedConfig, ServerError, Templates};
 use std::path::Path;
 

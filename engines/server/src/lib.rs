@@ -78,7 +78,7 @@
 //!    `templates/server/seaworthy_client.py`; and `client.go`, `serve.go` and `lines.go` in `go/client/`.
 //!    `lines.go` has its name, its fields and its result. The libraries run in the simulation, so a change
 //!    can alter the digests of their clients.
-//! 8. **Test the libraries.** In `engines/native/native/`, add it to `mod.rs`, `libraries.rs` and `probe.rs`
+//! 8. **Test the libraries.** In `engines/native/`, add it to `mod.rs`, `libraries.rs` and `probe.rs`
 //!    in `src/protocol/tests/`, and to `tests/clients/probe.py`. Add it to `go/client/lines_test.go`. Then
 //!    add it to a server in `tests/it/servers/`, with a bug that only this operation finds. The store in
 //!    `raft_store/` has keys, and `broker.py` has a queue.
@@ -89,7 +89,7 @@
 //!
 //! A new field of a task is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library reads
 //! it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of
-//! result: in `protocol/` of `seaworthy-native`, `server/frames.rs` of `seaworthy-go-host`, and
+//! result: in `protocol/` of `seaworthy-native`, `host/server/frames.rs` of `seaworthy-go`, and
 //! `go/client/frames.go`.
 
 mod admin_client;

@@ -83,7 +83,7 @@ fn every_verb_has_an_example() {
     // These are in most other examples, or in `scenario_semantics.rs`.
     let elsewhere =
         ["sleep", "until", "assert", "always", "bind", "pick", "mark", "note", "choose", "if", "propose"];
-    // These need a whole program. The tests of engines/go/go and of servers have one.
+    // These need a whole program. The tests of engines/go and of servers have one.
     let of_programs =
         ["stall", "stall_randomly", "release_threads", "administer", "await_service", "reset_connections"];
     let shown: Vec<&str> = EXAMPLES.into_iter().flatten().map(|(verb, _)| *verb).chain(of_programs).collect();

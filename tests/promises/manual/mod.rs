@@ -10,7 +10,7 @@
 //! | `test-reference.md`, `seeds()` | `tests/library/transitions.rs` |
 //! | `your-raft.md`, on tokio | `examples/small-tokio-raft/tests/promises/`, which needs tokio's flag |
 //! | `applications.md` | `integrations/openraft/tests/promises/`, which needs openraft |
-//! | `go.md` | `engines/go/go/tests/it/`, which needs Go |
+//! | `go.md` | `engines/go/tests/it/`, which needs Go |
 
 mod first_test;
 mod references;

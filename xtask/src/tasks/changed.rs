@@ -139,7 +139,7 @@ mod tests {
             with_dependents(&packages, &owners(&packages, &files), &files).contains(package)
         };
 
-        let kernel = "engines/native/kernel/src/lib.rs";
+        let kernel = "engines/kernel/src/lib.rs";
         assert!(affects(kernel, "seaworthy-kernel") && affects(kernel, "seaworthy-cli"));
         assert!(!affects(kernel, "seaworthy-runner"));
         assert!(affects("xtask/src/main.rs", "seaworthy") && !affects("docs/go.md", "seaworthy-cli"));

@@ -37,7 +37,7 @@ pub(crate) fn run(job: &Job) -> Result<()> {
     write(content.join("playground.html"), super::playground::page(job)?)?;
     let builds = [
         ("Cargo.toml", host),
-        ("crates/wasm/Cargo.toml", host),
+        ("engines/go/Cargo.toml", host),
         ("crates/playground/Cargo.toml", tools::WASM),
     ];
     write(content.join("THIRD-PARTY-LICENSES.txt"), licenses::collect(job, &builds)?)?;

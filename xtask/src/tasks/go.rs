@@ -16,7 +16,7 @@ const LARGE_MODULES: [&str; 2] = ["examples/etcd-server", "examples/nats-server"
 
 pub(crate) fn run(job: &Job) -> Result<()> {
     let go = tools::go(job)?;
-    let directories = format!("{} {} engines/go/go templates", MODULES.join(" "), LARGE_MODULES.join(" "));
+    let directories = format!("{} {} engines/go templates", MODULES.join(" "), LARGE_MODULES.join(" "));
     let unformatted = output(&mut job.command(go.with_file_name("gofmt"), &format!("-l {directories}")))?;
     ensure!(unformatted.is_empty(), "run `gofmt -w {directories}`");
     // Only in a workspace do the examples find our module, and our module hashicorp/raft.

@@ -152,7 +152,7 @@ pub(crate) fn deny(job: &Job) -> Result<()> {
         "--exclude xtask --exclude seaworthy-stores --exclude {}",
         builds::EXAMPLES.join(" --exclude ")
     );
-    for manifest in ["Cargo.toml", "crates/wasm/Cargo.toml"] {
+    for manifest in ["Cargo.toml", "engines/go/Cargo.toml"] {
         let arguments = format!("--locked --manifest-path {manifest} {excluded} check {checks}");
         job.run(&mut job.command(&deny, &arguments))?;
     }

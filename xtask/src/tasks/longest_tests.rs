@@ -34,7 +34,7 @@ const PARTS: &[Part] = &[
     },
     Part {
         modules: "html_reports marks show_invalid_traces views_wording",
-        paths: "crates/cli/ crates/record/ crates/text/ crates/view/",
+        paths: "crates/cli/ crates/record/ crates/view/",
     },
 ];
 

@@ -10,7 +10,7 @@ use seaworthy_outcome::Outcome;
 use seaworthy_record::record::Record;
 use seaworthy_runner::adapter::program::{Footprint, ForeignProcess, Fx, KeptStarts};
 use seaworthy_runner::adapter::{Message, Request, RunningNode};
-use seaworthy_runner::{KeptStart, Limits, Reseed, Run};
+use seaworthy_runner::{Limits, Reseed, Run};
 use seaworthy_scenario::{Scenario, Seed};
 use seaworthy_server::{Caller, ClientDescription, Engine, NoDescription, ServerNode};
 use sim_core::program::Thread;
@@ -350,15 +350,4 @@ fn most_candidates_of_a_shrink_begin_with_a_copy_and_give_the_same_result() {
     assert_eq!(shrink(&scenario, 1, Limits::of(&scenario)).unwrap().unwrap(), shrunk);
     let without_copies = engine.fake.take_clusters();
     assert!(starts * 2 < without_copies, "{starts} and {without_copies} starts");
-}
-
-#[test]
-fn a_run_that_is_given_a_kept_checkpoint_is_the_same() {
-    let engine = Keeping::register("given", NO_LIMIT);
-    let scenario = scenario("given", IDLE);
-    let kept = KeptStart::default();
-    assert_eq!(
-        engine.clusters_of(|| [0, 1].map(|seed| Run::new(&scenario).seed(seed).sharing(&kept).run())),
-        1
-    );
 }

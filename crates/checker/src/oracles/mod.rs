@@ -45,7 +45,7 @@
 //!    `mod.rs`. If no [`Moment`] covers its record, add one, and its `show!` in `judge/`.
 //! 3. Add its slow version to `reference/`, and moves that break it to `random_history/illegal_moves.rs`.
 //! 4. If data loss can break it, list it in the runner's `NEEDS_DISKS`. If the late records of a Go program
-//!    can, list it in `connect.rs` of `seaworthy-go-host`.
+//!    can, list it in `host/library/connect.rs` of `seaworthy-go`.
 //! 5. Add its rows to `docs/formats.md` and `docs/library-reference.md`.
 
 #[cfg(test)]

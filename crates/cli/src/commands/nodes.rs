@@ -73,20 +73,20 @@ fn feature_rows(node: &Declaration) -> Vec<(&'static str, String)> {
 
 /// Returns the keys of the project file that say where a node comes from, each with its value.
 fn source_rows(source: &Source) -> Vec<(&'static str, String)> {
-    let (directory, table) = match source {
+    let (directory, config) = match source {
         Source::Command { command, .. } => return vec![("command", command.clone())],
         Source::Go(package) => return vec![("go", package.clone())],
-        Source::Server { directory, table } => (directory, table),
+        Source::Server { directory, config } => (directory, config),
     };
 
     let mut rows = Vec::from_iter(directory.clone().map(|directory| ("go", directory)));
-    let Some(native) = &table.native else {
-        rows.push(("server", table.package.clone()));
+    let Some(native) = &config.native else {
+        rows.push(("server", config.package.clone()));
         return rows;
     };
     rows.insert(0, ("program", native.program.text.clone()));
-    if !table.roles.is_empty() {
-        rows.push(("roles", table.role_names().join(", ")));
+    if !config.roles.is_empty() {
+        rows.push(("roles", config.role_names().join(", ")));
     }
     if let Some(client) = &native.client {
         let words = [&client.program].into_iter().chain(&client.arguments).map(|word| quoted(&word.text));

@@ -10,9 +10,9 @@ use crate::{Exit, Failure};
 use seaworthy_failure::report::argument;
 use seaworthy_failure::words::shown;
 use seaworthy_native::Loaded;
+use seaworthy_record::text::escaped;
 use seaworthy_server::exec::NodeConfig;
 use seaworthy_server::{BuiltClient, ConfigText, NativeConfig, ResolvedConfig, ServerError};
-use seaworthy_text::escaped;
 use std::path::Path;
 
 /// Loads a server of the project. `directory` has its client, if that is in Go. `what` names the option that

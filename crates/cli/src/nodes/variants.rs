@@ -4,8 +4,8 @@
 
 use super::{Nodes, name, version};
 use crate::Failure;
+use seaworthy_record::text::escaped;
 use seaworthy_server::ResolvedConfig;
-use seaworthy_text::escaped;
 use std::path::Path;
 
 impl Nodes<'_> {

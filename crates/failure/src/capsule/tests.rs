@@ -3,7 +3,7 @@
 use super::{Answer, Capsule, MinimalReproduction};
 use crate::fingerprint::Fingerprint;
 use seaworthy_record::violation::{Facts, Property, Violation};
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::{Limits, Run};
 use seaworthy_scenario::{Expect, Scenario};
 use sim_core::ProcessId;
 
@@ -14,7 +14,7 @@ const TWO_VOTES: &str = r#"{ "name": "two_votes", "nodes": 3, "seed": 5, "mutati
 fn capsule_of(text: &str) -> Capsule {
     let scenario = Scenario::parse("a test", text).expect("it can be read");
     let limits = Limits::default();
-    let (outcome, ()) = run(&scenario, scenario.seed.0, limits, ()).expect("the build has the bug");
+    let outcome = Run::new(&scenario).limits(limits).run().expect("the build has the bug");
     Capsule::of(&scenario, &outcome, limits).expect("the build has the bug").expect("it fails")
 }
 
@@ -246,8 +246,8 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
     let mut other = capsule.clone();
     let reproduction = other.story.as_mut().expect("the search found it");
     reproduction.scenario.steps.clear();
-    let (outcome, ()) = run(&reproduction.scenario, reproduction.scenario.seed.0, capsule.limits(), ())
-        .expect("the build has the bug");
+    let outcome =
+        Run::new(&reproduction.scenario).limits(capsule.limits()).run().expect("the build has the bug");
     reproduction.digest = Fingerprint::of(&outcome);
     let read = Capsule::parse(&other.to_json()).expect("it is consistent");
     assert_eq!(answer(&read), Answer::OtherViolation);

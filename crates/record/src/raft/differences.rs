@@ -1,7 +1,7 @@
 //! The legal differences from the Raft paper. Nodes and event files declare them from this one table.
 //!
 //! To add one, add its row below, its row in `docs/node-protocol.md`, and its constant in `go/node/`. Its
-//! effect belongs in an oracle or in `seaworthy-fit`. If it cannot apply to an event file, refuse it in
+//! effect belongs in an oracle or in `scenario::adapt`. If it cannot apply to an event file, refuse it in
 //! `events/header.rs` of this crate. If a run can show it, add a probe to `node_check/design/` of
 //! `seaworthy-cli`, and a switch to `examples/designs`.
 

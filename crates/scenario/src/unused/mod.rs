@@ -1,6 +1,6 @@
 //! Finds keys that have no effect, because what they apply to never happens in the scenario.
 //!
-//! A rule here must hold for every seed. `seaworthy-fit` has the keys that only some kinds of node ignore.
+//! A rule here must hold for every seed. `scenario::adapt` has the keys that only some kinds of node ignore.
 
 mod environment;
 mod raft;

@@ -3,12 +3,12 @@
 use super::layout::{Layout, room};
 use super::*;
 use seaworthy_record::history::{Action, Outcome};
-use sim_core::{Stream, VirtualTime};
+use sim_core::{RandomStream, VirtualTime};
 
 /// Returns a history in which `clients` clients put and get, and whose last read is stale.
 fn stale(clients: u64, calls: u64, text: &str) -> History {
     let mut history = History::default();
-    let mut stream = Stream::new(1, "pictures", clients);
+    let mut stream = RandomStream::new(1, "pictures", clients);
     let mut open = BTreeMap::new();
     let mut held = None;
     let at = VirtualTime::from_nanos(5);

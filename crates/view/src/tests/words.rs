@@ -7,7 +7,7 @@ use seaworthy_record::record::{
     Return, Role, SnapshotFacts,
 };
 use sim_core::disk::Journal;
-use sim_core::{ClockChange, CrashMode, Fault, Kept, Span, WriteId};
+use sim_core::{ClockChange, CrashKeeps, CrashMode, Fault, Span, WriteId};
 
 /// A table of one note of node 0, in full.
 fn phrase(note: Note) -> String {
@@ -82,9 +82,9 @@ fn every_timer_has_a_name_and_a_wandering_clock_is_described_in_ascii_too() {
 #[test]
 fn a_crash_mode_names_what_it_keeps() {
     for (kept, torn, journal, phrase) in [
-        (Kept::Nothing, false, Journal::None, "lose"),
-        (Kept::Prefix, false, Journal::Ordered, "prefix, ordered journal"),
-        (Kept::Any, true, Journal::None, "any, torn"),
+        (CrashKeeps::Nothing, false, Journal::None, "lose"),
+        (CrashKeeps::Prefix, false, Journal::Ordered, "prefix, ordered journal"),
+        (CrashKeeps::Any, true, Journal::None, "any, torn"),
     ] {
         let mut trace = Trace::new(2);
         trace.fault(Fault::SetCrashMode { process: p(1), mode: CrashMode { kept, torn, journal } });

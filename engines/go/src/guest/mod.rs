@@ -2,7 +2,7 @@
 //!
 //! Every change is in an overlay: files that Go sees in place of those on the disk. A build has these steps:
 //!
-//! 1. `seaworthy-go-build` finds Go and adds our module, and `go list` describes the package.
+//! 1. `seaworthy_cli::go_build` finds Go and adds our module, and `go list` describes the package.
 //! 2. [`crate::overlay`] adapts the standard library. `course` connects the Raft lab and eliben/raft, and
 //!    `server_build` builds a server and its client.
 //! 3. `inputs` skips the rest if nothing has changed since the last build.

@@ -24,7 +24,7 @@
 //!
 //! - **A field of the description:** `go/sim/description.go`; here `description.rs`, `library/connect.rs`
 //!   and `tests/script.rs`.
-//! - **A system call:** its case in `go/internal/linux/`, and one in `engines/go/go/tests/linux/`, which
+//! - **A system call:** its case in `go/internal/linux/`, and one in `engines/go/tests/linux/`, which
 //!   compares it with Linux. If it needs the disk or the network, its call in `seaworthy-linux`, and here its
 //!   frame in `frames/files.rs` or `frames/sockets.rs`.
 //! - **An oracle that late records can break:** list it in `recognition` of `library/connect.rs`.

@@ -3,7 +3,7 @@
 use crate::support::{CommandOutput, Package, program, root};
 use serde_json::Value;
 
-pub(crate) const PROGRAM: &str = "engines/go/go/tests/linux";
+pub(crate) const PROGRAM: &str = "engines/go/tests/linux";
 
 /// Runs a command on a scenario with these steps for one node.
 pub(crate) fn on_one_node(command: &str, steps: &str) -> CommandOutput {

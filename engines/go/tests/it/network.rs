@@ -129,14 +129,14 @@ fn another_kind_of_socket_is_an_error_of_the_tool() {
 /// Returns `examples/threaded` with a transport, and the adapter of the manual after some replacements.
 fn threaded_over(transport: &str, edits: &[(&str, &str)]) -> Package {
     let read = |path: &str| fs::read_to_string(root().join(path)).expect("it is in the repository");
-    let package = Package::new(&[(transport, &read(&format!("engines/go/go/tests/transports/{transport}")))]);
+    let package = Package::new(&[(transport, &read(&format!("engines/go/tests/transports/{transport}")))]);
     for entry in root().join("examples/threaded").read_dir().expect("it is in the repository").flatten() {
         if entry.path().is_file() {
             fs::copy(entry.path(), package.path().join(entry.file_name())).expect("the directory is ours");
         }
     }
 
-    let mut adapter = read("engines/go/go/tests/transports/own_transport.go");
+    let mut adapter = read("engines/go/tests/transports/own_transport.go");
     let bugs = r#"Bugs: []sim.Bug{{Name: "stale_vote", Description: "Counts old votes."}}, Files:"#;
     for (old, new) in [("Files:", bugs), ("BatchMax:", "Bug: Bug(n.Bug), BatchMax:")].iter().chain(edits) {
         assert!(adapter.contains(old), "{old}");

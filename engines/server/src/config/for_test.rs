@@ -6,8 +6,8 @@ use super::keys::ServerConfig;
 use super::native::ConfigText;
 use super::place::{ConfigError, Place, Text};
 use super::resolve::resolve_with_any_client;
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 
 const NO_SERVER: &str = "this node is not a server: expected a `program`";
 

@@ -9,7 +9,7 @@ use super::scalars::{Mebibytes, Mode, Panics, Tolerance};
 use super::value::SettingValue;
 use core::fmt::Debug;
 use seaworthy_node::Difference;
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
 use serde::de::{MapAccess, SeqAccess};
 use serde::{Deserialize, Serialize};
 use sim_core::Span;

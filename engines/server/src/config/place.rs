@@ -3,7 +3,7 @@
 use core::fmt::{self, Debug};
 use core::ops::Range;
 use core::panic::Location;
-use seaworthy_text::short;
+use seaworthy_record::text::short;
 
 /// Where a value was written.
 #[derive(Clone, Debug, PartialEq, Eq)]

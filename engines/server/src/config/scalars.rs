@@ -2,9 +2,9 @@
 
 use super::forms::{Form, mismatch};
 use seaworthy_node::Difference;
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
+use seaworthy_record::text::short;
 use seaworthy_scenario::NODES_MAX;
-use seaworthy_text::short;
 use serde::{Serialize, Serializer};
 use serde_json::Number;
 use sim_core::Span;

@@ -1,4 +1,4 @@
-//! What the templates give. `engines/go/go/tests/it/servers/project.rs` has their errors.
+//! What the templates give. `engines/go/tests/it/servers/project.rs` has their errors.
 
 use super::*;
 use crate::commands::{CommandRule, Occasion};

@@ -1,7 +1,7 @@
 //! Reads what `init` must know of the user's Cargo package.
 
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -29,6 +29,7 @@ use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_fuzz::{Strategy, Tally};
 use seaworthy_outcome::{CaveatKind, Caveats, some_names};
+use seaworthy_record::record::Recognition;
 use seaworthy_scenario::Scenario;
 use std::path::Path;
 

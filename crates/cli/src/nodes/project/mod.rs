@@ -18,10 +18,10 @@ use seaworthy_campaign::accepted::{Accepted, Finding};
 use seaworthy_failure::report::{argument, quoted};
 use seaworthy_failure::words::shown;
 use seaworthy_node::BUILTIN;
+use seaworthy_record::text::diagnostics::FileError;
+use seaworthy_record::text::{escaped, file};
 use seaworthy_server::config::{self, FILE_SIZE_MAX};
 use seaworthy_server::{ResolvedConfig, Template};
-use seaworthy_text::diagnostics::FileError;
-use seaworthy_text::{escaped, file};
 use sim_core::Span;
 use std::path::{Path, PathBuf};
 

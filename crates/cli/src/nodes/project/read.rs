@@ -16,8 +16,6 @@ use seaworthy_scenario::Step;
 use seaworthy_server::config::forms::{Form, OneOrMore, derived, strings};
 use seaworthy_server::config::place::{ConfigError, List, Located, Text};
 use seaworthy_server::config::{ConfiguredServer, Document, NodeSection, resolve};
-use seaworthy_text::diagnostics::{Excerpt, FileError, Problem, did_you_mean};
-use seaworthy_text::short;
 use serde::Deserialize;
 use serde::de::{IgnoredAny, MapAccess};
 use sim_core::Span;

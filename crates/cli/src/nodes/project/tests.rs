@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use seaworthy_campaign::results::{Evidence, EvidenceKind, FailedRun};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
-use seaworthy_record::text::{escaped, toml_string};
+use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Signature;
 use seaworthy_scenario::Seed;
 use std::path::Path;

@@ -12,6 +12,7 @@ use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
 use seaworthy_outcome::CaveatKind;
+use seaworthy_record::text::escaped;
 use seaworthy_scenario::Expect;
 use std::io;
 

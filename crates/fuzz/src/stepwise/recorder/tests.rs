@@ -101,9 +101,9 @@ fn every_example_replays_if_closures_do_its_waiting() {
         let _ = scenario.steps.iter().try_for_each(|step| match step {
             Step::Sleep(Sleep::For(span)) => recorder.advance_until(*span, &mut |_| false).map(drop),
             // A predicate may name only the keys of recorded steps.
-            Step::Until(until) if until.bind.is_none() && !has_keys => {
-                recorder.advance_until(until.within, &mut |cluster| cluster.holds(&until.that)).map(drop)
-            }
+            Step::Until(until) if until.bind.is_none() && !has_keys => recorder
+                .advance_until(until.within, &mut |cluster| cluster.evaluate(&until.that) == Ok(true))
+                .map(drop),
             step => recorder.step(step.clone()),
         });
         finish(recorder);

@@ -1,7 +1,7 @@
 //! Tests of histories as Jepsen writes them.
 
 use crate::history::{Action, History, Model, Operation, Outcome, Value};
-use crate::readers::history::parse;
+use crate::readers::history::{parse, value_named};
 
 #[track_caller]
 fn read(text: &str) -> History {
@@ -261,8 +261,8 @@ fn a_user_names_a_value_in_edn_and_a_plain_string_without_quotes() {
         ("", "\"\"", "\"\""),
         ("{:b 1, :a 2}", "{:a 2 :b 1}", "\"{:b 1, :a 2}\""),
     ] {
-        assert_eq!(numbers.value_named(text).to_string(), of_numbers);
-        assert_eq!(texts.value_named(text).to_string(), of_texts);
+        assert_eq!(value_named(&numbers, text).to_string(), of_numbers);
+        assert_eq!(value_named(&texts, text).to_string(), of_texts);
     }
 }
 

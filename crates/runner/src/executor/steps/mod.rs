@@ -12,7 +12,7 @@
 //!    one kind of fault. It waits with `driver.advance`. Faults and requests give it its result. Other
 //!    effects call `result.add_effect`, and one that comes later needs a `Trigger` in `observers/idle/`.
 //!    A fault that needs time is an `Impairment` there.
-//! 3. In `seaworthy-fit`, if some nodes cannot do it.
+//! 3. In `scenario::adapt`, if some nodes cannot do it.
 //! 4. In `seaworthy-fuzz`: its arm in `fault_kinds/`. Draw it, with its durations in `timing.rs`, or list it
 //!    in `NOT_DRAWN` of `swarm/tests.rs`.
 //! 5. In `tests/it/steps/`, an example that fails without it.

@@ -4,10 +4,11 @@ use crate::config::forms::Form;
 use crate::config::keys::Events;
 use crate::config::place::{ConfigError, List, Located, Text};
 use crate::server::EventLines;
-use seaworthy_checker::external::{EventKind, Header};
-use seaworthy_checker::record::DeclaredEvents;
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
+use seaworthy_record::events::Header;
+use seaworthy_record::raft::EventKind;
+use seaworthy_record::record::DeclaredEvents;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 
 pub(super) fn resolve(events: &Located<Events>) -> Result<EventLines, ConfigError> {
     let Events { prefix, tells, differences } = &events.value;

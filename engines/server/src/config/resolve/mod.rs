@@ -16,10 +16,10 @@ use super::{ResolvedConfig, SettingValue, Template};
 use core::fmt::{Debug, Display};
 use core::ops::RangeInclusive;
 use seaworthy_node::{Declaration, FaultTolerance};
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
+use seaworthy_record::text::diagnostics::did_you_mean;
+use seaworthy_record::text::short;
 use seaworthy_scenario::NODES_MAX;
-use seaworthy_text::diagnostics::did_you_mean;
-use seaworthy_text::short;
 use sim_core::Span;
 
 const SIZE_DEFAULT: u16 = 3;

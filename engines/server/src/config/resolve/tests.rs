@@ -4,7 +4,7 @@ use crate::config::keys::ServerConfig;
 use crate::config::place::{ConfigError, Place};
 use crate::config::{ConfigText, Document, NativeConfig, ResolvedConfig, resolve_for_test, resolve_stored};
 use seaworthy_node::FaultTolerance;
-use seaworthy_runner::WarningKind;
+use seaworthy_outcome::WarningKind;
 use seaworthy_scenario::NODES_MAX;
 use sim_core::Span;
 

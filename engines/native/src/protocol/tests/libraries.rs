@@ -18,7 +18,7 @@ fn python() -> Option<Command> {
     }
 
     let mut python = Command::new("python3");
-    python.args(["-S", "-B"]).env("PYTHONPATH", path("../../../templates/server"));
+    python.args(["-S", "-B"]).env("PYTHONPATH", path("../../templates/server"));
     Some(python)
 }
 
@@ -264,7 +264,7 @@ fn the_rust_library_has_every_operation() {
 #[ignore = "slow"]
 fn the_client_in_the_manual_needs_no_library() {
     let Some(mut python) = python() else { return };
-    let page = std::fs::read_to_string(path("../../../docs/clients.md")).unwrap();
+    let page = std::fs::read_to_string(path("../../docs/clients.md")).unwrap();
     let (_, section) = page.split_once("\n## The client protocol\n").unwrap();
     let (_, code) = section.split_once("```python\n").unwrap();
     let (code, _) = code.split_once("```").unwrap();

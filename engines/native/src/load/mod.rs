@@ -23,7 +23,6 @@ use crate::stored::file_store;
 use crate::{BuildClient, Loaded};
 use mounts::{Located, Mounts};
 use seaworthy_kernel::{Kernel, Library, Setup};
-use seaworthy_linux::coverage::FunctionCoverage;
 use seaworthy_node::Implementation;
 use seaworthy_server::{
     BuiltClient, ConnectError, Launch, NativeConfig, ResolvedConfig, ServerError, Template, Templates,

@@ -4,9 +4,9 @@ use super::{bare_installation, connect, native_of};
 use crate::Loaded;
 use crate::stored::Manifest;
 use seaworthy_node::{STORED_COPIES, STORED_LIST_MAX};
+use seaworthy_record::text::{escaped, file};
 use seaworthy_server::config::resolve_stored;
 use seaworthy_server::{ServerError, Templates};
-use seaworthy_text::{escaped, file};
 use std::path::Path;
 
 /// Loads the server that a `.files` file describes, with its previous version if the run had one. This runs

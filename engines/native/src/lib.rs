@@ -75,8 +75,8 @@ pub use load::{load_program, load_stored, prepare_command};
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 pub use other_system::{load_program, load_stored, prepare_command};
 
+use seaworthy_linux::coverage::FunctionCoverage;
 use seaworthy_node::Implementation;
-use seaworthy_program::coverage::FunctionCoverage;
 use seaworthy_server::BuiltClient;
 use std::sync::Arc;
 
