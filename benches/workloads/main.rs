@@ -32,7 +32,7 @@
 mod arguments;
 
 use arguments::{Arguments, USAGE};
-use raft_node::{Config, Membership, Options, Payload};
+use raft_node::{Config, Configuration, Options, Payload};
 use seaworthy_checker::oracles::Judge;
 use seaworthy_record::history::Operation;
 use seaworthy_record::raft::{MessageLimits, SendLimits};
@@ -164,7 +164,7 @@ fn judge(nodes: u16) -> Judge {
 
 fn cluster(nodes: u16, seed: u64, options: &Arguments) -> Simulation<AnyProcess, Watcher> {
     let voters: Vec<_> = ProcessId::all(nodes).map(node_id).collect();
-    let membership = Membership::of_voters(&voters).expect("the voters are distinct");
+    let membership = Configuration::of_voters(&voters).expect("the voters are distinct");
     let config = |node| {
         let raft = Config { id: node_id(node), membership: membership.clone(), options: Options::default() };
         let service = ServiceOptions { snapshot_after: options.snapshot_after, ..ServiceOptions::default() };

@@ -3,7 +3,7 @@
 //! A module imports what its `use` trees and its inline paths name. A path is followed through the re-exports
 //! of the module's ancestors, so `use crate::Driver` imports `driver`. A module stands for all of its
 //! descendants: if `a::x` imports `b::y`, then `a` imports `b`. A parent and its children may import each
-//! other. Comments, strings, `compat.rs`, and items under `#[cfg(test)]` or `#[cfg(doc)]` do not count.
+//! other. Comments, strings and items under `#[cfg(test)]` or `#[cfg(doc)]` do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -224,10 +224,6 @@ impl<'a> Crate<'a> {
 
     /// Adds the module `name` from its file. A module with a `#[path]` is not found, and is left out.
     fn read_file(&mut self, name: Path<'a>) {
-        if name.last() == Some(&"compat") {
-            return;
-        }
-
         let stem = format!("{}/{}", self.directory, name.join("/"));
         let files = [format!("{stem}.rs"), format!("{stem}/mod.rs")];
         if let Some((file, text)) = files.iter().find_map(|file| self.sources.get_key_value(file)) {
@@ -460,16 +456,5 @@ mod tests {
     fn a_glob_does_not_pass_on_private_imports() {
         let code = "pub use a::*; made!(Made); mod a { use crate::{Made, b}; } mod b { use crate::Made; }";
         assert_eq!(circles_in(code), [""; 0]);
-    }
-
-    #[test]
-    fn old_names_do_not_count() {
-        let files = [
-            ("src/lib.rs", "mod a; mod compat;"),
-            ("src/a.rs", "pub use crate::compat::Old; pub struct A;"),
-            ("src/compat.rs", "pub type Old = crate::a::A;"),
-        ];
-        let sources = files.map(|(path, text)| (path.into(), text.into())).into();
-        assert_eq!(circles(&sources, "src/lib.rs"), [""; 0]);
     }
 }

@@ -125,7 +125,7 @@ fn a_short_pinned_timeout_does_not_depose_the_leader_of_a_drill() {
         "steps": [{ "campaign": 0 }, { "sleep": "100ms" }], "end": { "live": { "drills": ["slow_disks"] } }"#,
     );
     for seed in 0..50 {
-        let (outcome, ()) = seaworthy_runner::run(&scenario, seed, Default::default(), ()).unwrap();
+        let outcome = seaworthy_runner::Run::unchecked(&scenario).seed(seed).run().unwrap();
         assert_eq!(outcome.violations, [], "seed {seed}");
     }
 }

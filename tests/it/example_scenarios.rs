@@ -3,7 +3,7 @@
 
 use crate::support::{assert_current, can_run, example_scenarios, root};
 use seaworthy_failure::fingerprint::Fingerprint;
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Expect;
 use test_host::bulk;
 
@@ -20,7 +20,7 @@ fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
         let path = path.to_string_lossy().replace('\\', "/");
         let scenario = seaworthy_scenario::Scenario { check_steps: true, ..scenario };
         let digest = |seed| {
-            let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("the build has the bug");
+            let outcome = Run::unchecked(&scenario).seed(seed).run().expect("the build has the bug");
             assert!(outcome.verdict.as_expected(), "{path} with seed {seed}: {:?}", outcome.violations);
             assert_eq!(outcome.idle_steps, [], "{path} with seed {seed}");
             format!("{:016x}", outcome.digest)
@@ -39,7 +39,7 @@ fn runs_are_reproducible_and_depend_on_the_seed() {
     let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
     for (path, scenario) in examples.step_by(bulk(10, 1)) {
         let fingerprint = |seed| {
-            Fingerprint::of(&run(&scenario, seed, Limits::default(), ()).expect("the build has the bug").0)
+            Fingerprint::of(&Run::unchecked(&scenario).seed(seed).run().expect("the build has the bug"))
         };
         let first = fingerprint(3);
         assert_eq!(first, fingerprint(3), "{}", path.display());
@@ -52,9 +52,10 @@ fn runs_are_reproducible_and_depend_on_the_seed() {
 fn observers_do_not_change_the_digest() {
     let examples = example_scenarios().into_iter().filter(|(_, scenario)| can_run(scenario));
     for (path, scenario) in examples.step_by(bulk(5, 1)) {
-        let alone = run(&scenario, 1, Limits::default(), ()).expect("the build has the bug").0;
-        let (observed, records) =
-            run(&scenario, 1, Limits::default(), Vec::new()).expect("the build has the bug");
+        let alone = Run::unchecked(&scenario).seed(1).run().expect("the build has the bug");
+        let mut records = Vec::new();
+        let observed =
+            Run::unchecked(&scenario).seed(1).observer(&mut records).run().expect("the build has the bug");
         assert_eq!(alone, observed, "{}", path.display());
         assert_eq!(records.len() as u64, alone.records);
     }

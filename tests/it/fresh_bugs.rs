@@ -4,8 +4,8 @@
 use crate::support::root;
 use seaworthy_outcome::{Outcome, Verdict};
 use seaworthy_record::violation::Property;
+use seaworthy_runner::Run;
 use seaworthy_runner::adapter::Mutation;
-use seaworthy_runner::{Limits, run};
 use seaworthy_scenario::{Expect, Scenario};
 use test_host::bulk;
 
@@ -14,7 +14,7 @@ use test_host::bulk;
 const NEED_A_WAIVER: [&str; 1] = ["idle_leader_never_refills"];
 
 fn outcome(scenario: &Scenario, seed: u64) -> Outcome {
-    run(scenario, seed, Limits::default(), ()).expect("the build has the bug").0
+    Run::unchecked(scenario).seed(seed).run().expect("the build has the bug")
 }
 
 /// Returns each bug with the directory of its witness.

@@ -1,7 +1,7 @@
 //! The search finds every injected bug, and no violation of the correct node.
 
 use seaworthy_fuzz::{LIMITS, Strategy, draw_by, run_seed};
-use seaworthy_runner::run;
+use seaworthy_runner::Run;
 use test_host::bulk;
 
 /// Runs a campaign and returns the number of the first run that fails.
@@ -11,7 +11,13 @@ fn first_failure(mutation: &str, campaign: u64, runs: u64) -> Option<u64> {
         let seed = run_seed(campaign, *index);
         let mut scenario = draw_by(Strategy::Portfolio, seed);
         scenario.mutation = Some(mutation.to_string());
-        !run(&scenario, seed, LIMITS, ()).expect("the build has the bug").0.verdict.as_expected()
+        !Run::unchecked(&scenario)
+            .seed(seed)
+            .limits(LIMITS)
+            .run()
+            .expect("the build has the bug")
+            .verdict
+            .as_expected()
     })
 }
 
@@ -31,7 +37,6 @@ fn every_injected_bug_is_found() {
 #[ignore = "slow"]
 fn every_injected_bug_has_an_example_that_passes_without_it() {
     use crate::support::example_scenarios;
-    use seaworthy_runner::Limits;
     use seaworthy_scenario::Expect;
 
     let examples = example_scenarios();
@@ -49,9 +54,9 @@ fn every_injected_bug_has_an_example_that_passes_without_it() {
         assert_eq!(breaks, mutation.breaks(), "{}", path.display());
 
         for seed in 0..bulk(3, 50) {
-            let with = run(example, seed, Limits::default(), ()).expect("the build has the bug").0;
+            let with = Run::unchecked(example).seed(seed).run().expect("the build has the bug");
             assert!(with.verdict.as_expected(), "{} seed {seed}: {:?}", path.display(), with.violations);
-            let without = run(&fixed, seed, Limits::default(), ()).expect("no bug is named").0;
+            let without = Run::unchecked(&fixed).seed(seed).run().expect("no bug is named");
             assert!(
                 without.verdict.as_expected(),
                 "{} without the bug: {:?}",
@@ -68,7 +73,11 @@ fn the_correct_node_passes_with_every_strategy() {
     for strategy in Strategy::ALL {
         for index in 0..bulk(50, 400) {
             let seed = run_seed(0, index);
-            let (outcome, ()) = run(&draw_by(strategy, seed), seed, LIMITS, ()).expect("no bug is named");
+            let outcome = Run::unchecked(&draw_by(strategy, seed))
+                .seed(seed)
+                .limits(LIMITS)
+                .run()
+                .expect("no bug is named");
             assert!(outcome.verdict.as_expected(), "{strategy}, seed {seed:#x}: {:?}", outcome.violations);
         }
     }
@@ -79,7 +88,12 @@ fn the_correct_node_passes_with_every_strategy() {
 fn builds_without_injected_bugs_name_the_missing_feature() {
     let mut scenario = draw_by(Strategy::Portfolio, 1);
     scenario.mutation = Some("vote_not_persisted".to_string());
-    let error = run(&scenario, 1, LIMITS, ()).expect_err("this build has no injected bugs").to_string();
+    let error = Run::unchecked(&scenario)
+        .seed(1)
+        .limits(LIMITS)
+        .run()
+        .expect_err("this build has no injected bugs")
+        .to_string();
     assert!(error.contains("--features mutations"), "{error}");
 }
 
@@ -97,7 +111,9 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
         scenario.steps.push(document(step).expect("it is a step"));
     }
 
-    let play = |scenario: &Scenario| run(scenario, 0, LIMITS, ()).expect("the build has the bug").0;
+    let play = |scenario: &Scenario| {
+        Run::unchecked(scenario).seed(0).limits(LIMITS).run().expect("the build has the bug")
+    };
     let outcome = play(&scenario);
     let violation = outcome.violation().expect("the run fails");
     assert_eq!(violation.property, Property::SnapshotConsistency);

@@ -5,17 +5,17 @@
 
 use crate::support::root;
 use seaworthy_fuzz::{LIMITS, draw};
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 
 fn run_file(name: &str, seed: u64) -> (u64, u64) {
     let scenario = Scenario::read(root().join("scenarios").join(name)).expect("the scenario is valid");
-    let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("no bug is named");
+    let outcome = Run::unchecked(&scenario).seed(seed).run().expect("no bug is named");
     (outcome.records, outcome.digest)
 }
 
 fn run_drawn(seed: u64) -> (u64, u64) {
-    let (outcome, ()) = run(&draw(seed), seed, LIMITS, ()).expect("no bug is named");
+    let outcome = Run::unchecked(&draw(seed)).seed(seed).limits(LIMITS).run().expect("no bug is named");
     (outcome.records, outcome.digest)
 }
 

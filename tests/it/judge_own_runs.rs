@@ -9,7 +9,7 @@ use seaworthy_record::raft::EventKind;
 use seaworthy_record::readers::events::EventReader;
 use seaworthy_record::record::{Hash64, Note, Record, SnapshotFacts};
 use seaworthy_record::violation::Property;
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 use sim_core::{MessageId, ProcessId, Stamp};
 use std::collections::{BTreeMap, BTreeSet};
@@ -128,7 +128,7 @@ pub(crate) fn events_of(scenario: &Scenario, records: &[(Stamp, Record)]) -> Opt
                 (id.from, What::Send { to: id.to, id: Some(number), facts: *facts })
             }
             Record::Delivered { id, facts } if id.kind < KINDS && is_node(id.to) => {
-                let number = numbers.get(&id.as_sent()).copied();
+                let number = numbers.get(&id.original()).copied();
                 (id.to, What::Receive { from: id.from, id: number, facts: *facts })
             }
             _ => continue,
@@ -154,8 +154,9 @@ fn judge_finds_the_same_violations_as_the_simulator() {
         if !can_run(&scenario) {
             continue;
         }
-        let (outcome, records) =
-            run(&scenario, 1, Limits::default(), Vec::new()).expect("the build has the bug");
+        let mut records = Vec::new();
+        let outcome =
+            Run::unchecked(&scenario).seed(1).observer(&mut records).run().expect("the build has the bug");
         // A few long runs would take most of the time.
         if records.len() > test_host::bulk(2_000, RECORDS_MAX) {
             continue;

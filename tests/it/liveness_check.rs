@@ -2,7 +2,7 @@
 
 use seaworthy_outcome::{Outcome, Verdict};
 use seaworthy_record::record::Record;
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 use sim_core::{Fault, Stamp};
 
@@ -10,7 +10,8 @@ fn play(nodes: u16, members: &str, seed: u64) -> (Outcome, Vec<(Stamp, Record)>)
     let text = format!("{{ \"name\": \"small\", \"nodes\": {nodes}, {members} }}");
     let scenario =
         Scenario::parse("small.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
-    let (outcome, records) = run(&scenario, seed, Limits::default(), Vec::new()).expect("no bug is named");
+    let mut records = Vec::new();
+    let outcome = Run::unchecked(&scenario).seed(seed).observer(&mut records).run().expect("no bug is named");
     assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed}: {:?}", outcome.violations);
     (outcome, records)
 }

@@ -94,8 +94,6 @@ mod style;
 mod support;
 mod terminal;
 mod text_files;
-#[cfg(feature = "strategy")]
-mod text_machine;
 mod tidy;
 mod trace_verdicts;
 #[cfg(all(unix, feature = "mutations"))]

@@ -23,7 +23,7 @@ fn directory(name: &str) -> PathBuf {
 }
 
 /// Every option that names an output, after a command that would run.
-const OUTPUTS: [&str; 18] = [
+const OUTPUTS: [&str; 17] = [
     "run scenario.json --junit",
     "run scenario.json --trace",
     "run scenario.json --html",

@@ -2,7 +2,8 @@
 
 use seaworthy_failure::point_of_no_return::{point_of_no_return, point_of_no_return_by_hand};
 use seaworthy_fuzz::{LIMITS, draw, run_seed};
-use seaworthy_runner::{Limits, Reseed, Run, run};
+use seaworthy_runner::Run;
+use seaworthy_runner::{Limits, Reseed};
 use seaworthy_scenario::Scenario;
 
 /// The leader crashes, and the scenario expects a new one before any election timeout can expire.
@@ -40,7 +41,7 @@ fn runs_that_fail_with_every_seed_fail_from_the_start() {
 fn split_votes_are_undecided_until_the_timers_fire() {
     let scenario = parse(OPEN);
     let fails = |seed: &u64| {
-        run(&scenario, *seed, Limits::default(), ()).expect("no bug is named").0.violation().is_some()
+        Run::unchecked(&scenario).seed(*seed).run().expect("no bug is named").violation().is_some()
     };
     let share = (0..100).filter(fails).count();
     assert!((10..90).contains(&share), "{share} of 100 seeds fail");
@@ -73,7 +74,7 @@ fn branches_share_the_past_and_are_reproducible() {
     for index in 0..20 {
         let seed = run_seed(31, index);
         let scenario = draw(seed);
-        let whole = run(&scenario, seed, LIMITS, ()).expect("no bug is named").0;
+        let whole = Run::unchecked(&scenario).seed(seed).limits(LIMITS).run().expect("no bug is named");
         let branch = |after, next| {
             Run::new(&scenario)
                 .seed(seed)
@@ -113,7 +114,8 @@ fn runs_can_branch_after_a_timer_that_a_step_fires() {
         "steps": [{ "sleep": "1ms" }, { "tick": { "nodes": 0, "timer": "election" } }, { "sleep": "3ms" }],
         "end": { "stop": "that is all" } }"#,
     );
-    let (_, records) = run(&scenario, 1, Limits::default(), Vec::new()).expect("no bug is named");
+    let mut records = Vec::new();
+    Run::unchecked(&scenario).seed(1).observer(&mut records).run().expect("no bug is named");
     let fired =
         |record: &seaworthy_record::record::Record| matches!(record, sim_core::Record::TimerFired { .. });
     let (tick, _) = records.iter().find(|(_, record)| fired(record)).expect("the step fires the timer");
@@ -138,7 +140,7 @@ fn runs_can_branch_after_a_timer_that_a_step_fires() {
 fn runs_that_are_too_long_to_branch_are_skipped() {
     let long = r#"{ "name": "long", "nodes": 3, "steps": [{ "sleep": "300s" }, { "assert": { "count": { "of": "leader",
         "equals": 3 } } }], "end": { "stop": "that is all" } }"#;
-    let outcome = run(&parse(long), 1, Limits::default(), ()).expect("no bug is named").0;
+    let outcome = Run::unchecked(&parse(long)).seed(1).run().expect("no bug is named");
     assert!(outcome.violation().is_some() && outcome.stats.events > 16_000, "{}", outcome.stats.events);
     assert_eq!(point_of_no_return(&parse(long), 1, Limits::default()).expect("no bug is named"), None);
 }

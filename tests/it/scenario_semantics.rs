@@ -3,7 +3,7 @@
 use crate::support::{fails, passes, play, scenario};
 use seaworthy_outcome::Verdict;
 use seaworthy_record::record::{Note, Record};
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 
 #[test]
 fn link_rules_apply_to_the_links_that_they_name() {
@@ -91,7 +91,8 @@ fn the_liveness_check_commits_a_new_command() {
     let taken = r#"{ "propose": "seaworthy probe 0" },
         { "until": { "that": { "committed": { "command": "seaworthy probe 0" } } } }"#;
     let scenario = scenario(&format!(r#""steps": [ LED, {taken} ]"#));
-    let (outcome, records) = run(&scenario, 1, Limits::default(), Vec::new()).expect("no bug is named");
+    let mut records = Vec::new();
+    let outcome = Run::unchecked(&scenario).seed(1).observer(&mut records).run().expect("no bug is named");
     assert_eq!(outcome.verdict, Verdict::Passed);
     let second = |record: &Record| {
         matches!(record, sim_core::Record::Noted { note: Note::Apply { index: 2, .. }, .. })

@@ -4,15 +4,15 @@ use seaworthy_checker::oracles::Judge;
 use seaworthy_kv::{Asked, Key, Operation, ReadKind, Script, ScriptOptions, Value};
 use seaworthy_record::record::{Action, Call, MessageFacts, Note, Outcome, Record, Return};
 use seaworthy_runner::adapter::{
-    Change, ChangeRequest, ClientConfig, Config, LOG, Member, MemberConfig, Membership, NodeConfig,
-    NodeOptions, Request, SNAPSHOT, ServiceOptions, TAIL, node_id,
+    AnyProcess, Change, ChangeRequest, ClientConfig, Config, Configuration, LOG, NodeConfig, NodeOptions,
+    ProcessConfig, Request, SNAPSHOT, ServiceOptions, TAIL, node_id,
 };
 use sim_core::{
     CrashPoint, Fault, FileId, Interest, Observer, ProcessId, RecordKind, Settings, Simulation, Span, Stamp,
     VirtualTime,
 };
 
-type Cluster = Simulation<Member, (Judge, StorageEvents)>;
+type Cluster = Simulation<AnyProcess, (Judge, StorageEvents)>;
 
 /// Three voters, and a fourth node that joins later.
 const NODES: u16 = 4;
@@ -66,17 +66,17 @@ impl Observer<MessageFacts, Note> for StorageEvents {
 
 fn cluster(seed: u64) -> Cluster {
     let voters: Vec<_> = ProcessId::all(3).map(node_id).collect();
-    let members = Membership::of_voters(&voters).expect("the voters are distinct");
+    let members = Configuration::of_voters(&voters).expect("the voters are distinct");
     let config = |node: ProcessId| {
-        let membership = if node.0 < 3 { members.clone() } else { Membership::default() };
+        let membership = if node.0 < 3 { members.clone() } else { Configuration::default() };
         let options = NodeOptions { noop_on_election: true, snapshot_keep: 2, ..NodeOptions::default() };
         let service = ServiceOptions { snapshot_after: Some(8), ..ServiceOptions::default() };
         let raft = Config { id: node_id(node), membership, options };
-        MemberConfig::Node(Box::new(NodeConfig { raft, service }))
+        ProcessConfig::Node(Box::new(NodeConfig { raft, service }))
     };
     let options = ScriptOptions { clients: 1, timeout: Span::from_millis(60), doubles: false };
     let client = ClientConfig::Scripted { id: 0, servers: NODES, options };
-    let client = MemberConfig::Client(Box::new(client));
+    let client = ProcessConfig::Client(Box::new(client));
     let configs = ProcessId::all(NODES).map(config).chain([client]).collect();
     let settings = Settings { bystanders: 1, ..Settings::default() };
     Simulation::new(&settings, configs, seed, (Judge::new(NODES), StorageEvents::default()))
@@ -93,7 +93,9 @@ fn inject(sim: &mut Cluster, fault: &Fault) {
 
 fn leader(sim: &Cluster) -> Option<ProcessId> {
     let leads = |node: &ProcessId| {
-        sim.process(*node).and_then(Member::node).is_some_and(seaworthy_runner::adapter::RaftProcess::leads)
+        sim.process(*node)
+            .and_then(AnyProcess::node)
+            .is_some_and(seaworthy_runner::adapter::RaftProcess::leads)
     };
     ProcessId::all(NODES).find(leads)
 }

@@ -141,14 +141,13 @@ fn no_code_asks_whether_a_node_is_a_program() {
         ".program().is_",
         "declaration().program()",
     ];
-    assert_no_line("ask `Abilities` for what the code depends on", |path, lines| {
-        let is_old_name = path.ends_with("compat.rs") || lines[0].starts_with("pub use crate::compat::");
-        !is_old_name && questions.iter().any(|question| lines[0].contains(question))
+    assert_no_line("ask `Abilities` for what the code depends on", |_, lines| {
+        questions.iter().any(|question| lines[0].contains(question))
     });
 }
 
 /// The modules of `crates/cli`. Each may import only later ones.
-const CLI_LAYERS: [&str; 14] = [
+const CLI_LAYERS: [&str; 15] = [
     "commands",
     "reports",
     "conclusion",
@@ -161,6 +160,7 @@ const CLI_LAYERS: [&str; 14] = [
     "bundle",
     "edition",
     "code_coverage",
+    "go_build",
     "exit",
     "node_check",
 ];
@@ -173,7 +173,7 @@ fn commands_use_what_they_share_and_nothing_uses_a_command() {
     for (path, text) in SOURCES.iter() {
         let Some(module) = path.strip_prefix("crates/cli/src/") else { continue };
         let name = module.split(['/', '.']).next().unwrap();
-        if ["lib", "compat"].contains(&name) {
+        if name == "lib" {
             continue;
         }
 

@@ -1,7 +1,7 @@
 //! Helpers for several tests.
 
 use seaworthy_outcome::{Outcome, Verdict};
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -64,7 +64,7 @@ pub(crate) fn scenario(fields: &str) -> Scenario {
 
 /// Runs the scenario with seed 1.
 pub(crate) fn play(scenario: &Scenario) -> Outcome {
-    run(scenario, 1, Limits::default(), ()).expect("no bug is named").0
+    Run::unchecked(scenario).seed(1).run().expect("no bug is named")
 }
 
 /// Runs a scenario with these fields, which must pass.
@@ -80,7 +80,7 @@ pub(crate) fn passes(fields: &str) -> Outcome {
 pub(crate) fn always_passes(fields: &str) {
     let scenario = scenario(fields);
     for seed in 0..60 {
-        let (outcome, ()) = run(&scenario, seed, Limits::default(), ()).expect("no bug is named");
+        let outcome = Run::unchecked(&scenario).seed(seed).run().expect("no bug is named");
         assert_eq!(outcome.verdict, Verdict::Passed, "seed {seed} of {fields}: {:?}", outcome.violations);
     }
 }

@@ -182,7 +182,9 @@ fn a_stopped_node_an_outdated_leader_and_endless_snapshots_are_named_as_causes()
         let scenario =
             seaworthy::Scenario::read(root().join(format!("scenarios/mutations/{bug}.json"))).unwrap();
         let keeper = Keeper::new(scenario.nodes, &[], 1_000_000);
-        let (outcome, keeper) = seaworthy_runner::run(&scenario, 0, Default::default(), keeper).unwrap();
+        let mut keeper = keeper;
+        let outcome =
+            seaworthy_runner::Run::unchecked(&scenario).seed(0).observer(&mut keeper).run().unwrap();
         let text = keeper.finish().records().narrative(outcome.violation());
         assert!(text.contains(cause) && !text.contains(FROM_LEADER), "{text}");
     }
@@ -233,7 +235,9 @@ fn a_stuck_cluster_is_explained_by_its_cause_and_its_loop() {
         let explain = || {
             let disks: Vec<_> = seaworthy_runner::build::disks::beginnings(&scenario).collect();
             let keeper = Keeper::new(2, &disks, 1_000_000);
-            let (outcome, keeper) = seaworthy_runner::run(&scenario, 1, Default::default(), keeper).unwrap();
+            let mut keeper = keeper;
+            let outcome =
+                seaworthy_runner::Run::unchecked(&scenario).seed(1).observer(&mut keeper).run().unwrap();
             keeper.finish().records().narrative(outcome.violation())
         };
         let text = explain();

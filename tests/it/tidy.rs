@@ -125,44 +125,36 @@ const LAYERS: &[(&str, &str)] = &[
     ("sim-core", ""),
     ("raft-node", ""),
     ("crates/runtime", ""),
-    ("crates/text", ""),
     ("crates/client", ""),
-    ("crates/kv", "sim-core"),
-    ("crates/program", "sim-core"),
-    ("engines/linux", "sim-core program"),
     ("engines/trap", ""),
-    ("engines/go/go-build", ""),
-    ("engines/native/binary", "sim-core program"),
-    ("engines/kernel", "sim-core binary linux program trap"),
-    ("crates/record", "sim-core program text"),
-    ("crates/import", "sim-core record text"),
-    ("crates/checker", "sim-core import record text"),
-    ("crates/view", "sim-core checker text"),
-    ("crates/node", "sim-core raft-node record text trap"),
+    ("crates/kv", "sim-core"),
+    ("engines/linux", "sim-core"),
+    ("engines/kernel", "sim-core linux trap"),
+    ("crates/record", "sim-core"),
+    ("crates/checker", "sim-core record"),
+    ("crates/view", "sim-core record checker"),
+    ("crates/node", "sim-core raft-node record trap"),
     ("crates/tokio", "sim-core node"),
-    ("engines/process", "sim-core record node text trap"),
-    ("crates/scenario", "sim-core record kv text"),
-    ("crates/fit", "sim-core record node scenario text"),
-    ("crates/outcome", "sim-core checker scenario text"),
-    ("crates/runner", "sim-core raft-node checker fit kv node outcome program scenario text"),
-    ("engines/server", "sim-core checker fit kv linux node program runner scenario text"),
-    ("engines/go/src/host", "sim-core checker kv linux node program runner scenario server text"),
-    ("engines/native", "sim-core checker kernel linux node program runner server text"),
-    ("crates/operate", "sim-core checker node runner scenario text"),
-    ("crates/fuzz", "sim-core checker kv node operate runner scenario text"),
-    ("crates/failure", "sim-core checker fuzz kv node process runner scenario text view"),
-    ("crates/campaign", "sim-core checker failure fuzz node process runner scenario text"),
-    ("crates/debug", "sim-core checker failure fuzz node program runner scenario text view"),
-    ("crates/score", "sim-core checker failure node runner scenario text"),
+    ("engines/process", "sim-core record node trap"),
+    ("crates/scenario", "sim-core record kv node"),
+    ("crates/outcome", "sim-core record checker scenario"),
+    ("crates/runner", "sim-core raft-node record checker kv node outcome scenario"),
+    ("engines/server", "sim-core record checker kv linux node outcome runner scenario"),
+    ("engines/native", "sim-core record kernel linux node outcome runner scenario server"),
+    ("crates/fuzz", "sim-core record checker kv node outcome runner scenario"),
+    ("crates/failure", "sim-core record checker fuzz kv node outcome process runner scenario view"),
+    ("crates/campaign", "sim-core record checker failure fuzz node outcome process runner scenario"),
+    ("crates/debug", "sim-core record checker failure node outcome runner scenario view"),
+    ("crates/score", "sim-core record failure node outcome runner scenario"),
     (
         "crates/cli",
-        "sim-core campaign checker debug failure fuzz go-build kv native node operate process runner \
-         scenario score server text view",
+        "sim-core record campaign checker debug failure fuzz kv native node outcome process runner scenario \
+         score server view",
     ),
 ];
 
 /// The crates above the root package.
-const TOP: [&str; 4] = ["crates/features", "engines/go", "crates/playground", "engines/go"];
+const TOP: [&str; 3] = ["crates/features", "engines/go", "crates/playground"];
 
 fn manifest_of(folder: &str) -> String {
     std::fs::read_to_string(root().join(folder).join("Cargo.toml")).expect("the manifest is there")
@@ -179,7 +171,7 @@ fn every_crate_has_a_layer_and_is_tested_by_default() {
         assert_eq!(members.contains(&format!("\"{folder}\"")), is_default, "is {folder} a default member?");
     }
 
-    for parent in ["crates", "engines", "engines/go", "engines/native"] {
+    for parent in ["crates", "engines"] {
         for entry in std::fs::read_dir(root().join(parent)).expect("the directory is readable") {
             let folder =
                 format!("{parent}/{}", entry.expect("the directory is readable").file_name().display());
@@ -236,7 +228,7 @@ fn only_the_adapter_uses_the_raft_node() {
 #[test]
 fn only_the_adapter_knows_our_server_and_its_files() {
     // The second and third implement `NodeKind`.
-    let inside = ["/adapter/", "kind/in_server.rs", "build/program.rs", "tests.rs", "compat.rs"];
+    let inside = ["/adapter/", "kind/in_server.rs", "build/program.rs", "tests.rs"];
     let outside =
         |path: &str| path.starts_with("crates/runner/src/") && !inside.iter().any(|part| path.contains(part));
     for (path, text) in texts(&[".rs"]).into_iter().filter(|(path, _)| outside(path)) {

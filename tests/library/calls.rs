@@ -47,7 +47,7 @@ pub(crate) fn drawn<M>(search: &Search<M>, count: usize) -> Vec<Scenario> {
     (0..count).map(|_| search.new_tree(&mut runner).unwrap().0).collect()
 }
 
-fn calls(scenario: &Scenario) -> impl Iterator<Item = &seaworthy::scenario::Call> {
+fn calls(scenario: &Scenario) -> impl Iterator<Item = &seaworthy_scenario::Call> {
     scenario.steps.iter().filter_map(|step| match step {
         Step::Call(call) if call.client.to_string().starts_with("user") => Some(call),
         _ => None,

@@ -6,7 +6,8 @@ use seaworthy::node::{
     Declaration, Event, Host, Implementation, MessageFacts, Node, NodeId, Start, TimeoutRange, Timer,
 };
 use seaworthy::prelude::*;
-use seaworthy::scenario::{End, Sleep, Step};
+use seaworthy::scenario::{End, Step};
+use seaworthy_scenario::Sleep;
 use std::cell::Cell;
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};

@@ -4,7 +4,7 @@
 use crate::support::{assert_has, folder, line, paste, runner};
 use core::sync::atomic::{AtomicU64, Ordering};
 use seaworthy::prelude::*;
-use seaworthy::scenario::document;
+use seaworthy_scenario::document;
 use std::io::Write;
 
 const OTHER_RUN: &str = "this build gives another run";

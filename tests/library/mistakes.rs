@@ -4,7 +4,8 @@ use crate::queue::{CORRECT, queue, search_of};
 use crate::support::{CAPSULE, assert_has, failure, found};
 use seaworthy::Run;
 use seaworthy::prelude::*;
-use seaworthy::scenario::{Crash, Step, Target};
+use seaworthy::scenario::{Step, Target};
+use seaworthy_scenario::Crash;
 
 /// Asserts that the test panics in the line of the caller.
 #[track_caller]

@@ -4,7 +4,7 @@ use crate::support::{assert_has, capsule_path, folder, found, line, paste, runne
 use proptest::strategy::ValueTree;
 use proptest::test_runner::{FileFailurePersistence, RngAlgorithm, TestRng, TestRunner};
 use seaworthy::prelude::*;
-use seaworthy::strategy::{HORIZON, check_in, fault_plan, proposals, scenario_of};
+use seaworthy::strategy::check_in;
 use seaworthy_fuzz::{LIMITS, draw, within_model};
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -76,8 +76,7 @@ fn a_regression_file_repeats_the_failure() {
 fn a_failure_is_shrunk_once_while_proptest_shrinks_other_inputs() {
     let folder = folder("once");
     let failures = Cell::new(0);
-    let result = runner(256).run(&(fault_plan(5, HORIZON), proposals(5, HORIZON)), |(faults, proposals)| {
-        let mut scenario = scenario_of(5, &faults, &proposals, HORIZON);
+    let result = runner(256).run(&(search(), any::<u64>()), |(mut scenario, _)| {
         scenario.mutation = Some("vote_not_persisted".into());
         check_in(&scenario, &folder).inspect_err(|_| failures.set(failures.get() + 1))
     });
@@ -88,21 +87,11 @@ fn a_failure_is_shrunk_once_while_proptest_shrinks_other_inputs() {
 }
 
 #[test]
-fn scenarios_from_parts_have_their_own_seeds() {
-    let parts = (fault_plan(3, HORIZON), proposals(3, HORIZON));
-    assert!(
-        distinct_seeds(&sample(
-            parts.prop_map(|(faults, proposals)| scenario_of(3, &faults, &proposals, HORIZON))
-        )) > 45
-    );
-}
-
-#[test]
 #[ignore = "slow"]
 fn a_registered_raft_is_replayed_by_its_test() {
     let node = crate::raft::implementation("registered", "1", true);
     seaworthy::node::register(node.clone());
-    let message = found(seaworthy::strategy::drawn(Default::default()).prop_map(|mut scenario| {
+    let message = found(search().prop_map(|mut scenario| {
         seaworthy_runner::adapt(&mut scenario, node.declaration());
         scenario
     }));

@@ -11,7 +11,8 @@ mod several;
 mod typed;
 
 use refused::{assert_reported, field_refused, refused, steps_refused};
-use seaworthy::scenario::{Scenario, document};
+use seaworthy::scenario::Scenario;
+use seaworthy_scenario::document;
 
 #[test]
 fn lines_and_columns_are_counted_from_1() {
@@ -518,7 +519,7 @@ fn truncated_and_changed_files_never_panic() {
 #[test]
 fn unknown_injected_bugs_are_refused() {
     let text = br#"{ "name": "bad", "nodes": 3, "mutation": "retry_aplied" }"#;
-    let read = Scenario::of_bytes("bad.json".as_ref(), text, seaworthy_runner::unknown_mutation);
+    let read = Scenario::of_bytes("bad.json".as_ref(), text, seaworthy_runner::unknown_name);
     let error = read.expect_err("there is no such bug").render(false, 120);
     assert!(error.contains("`retry_aplied`") && error.contains("`retry_applied`"), "{error}");
 }

@@ -1,7 +1,6 @@
 //! Every kind of warning is in every form of report.
 
 use crate::support::{directory_with, passes, play, printed, root, scenario, text};
-use seaworthy::strategy::{StateMachine, check_machine};
 use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
 use seaworthy_failure::report;
 use seaworthy_fuzz::Tally;
@@ -307,17 +306,6 @@ fn a_cluster_prints_its_warnings_once() {
     assert_omits(&output, &["no client made a call"]);
 }
 
-#[test]
-fn the_check_of_a_machine_with_texts_prints_the_warnings() {
-    let (Source::Fields(fields), words) = example(CaveatKind::SkippedDrill) else {
-        unreachable!("it has a file")
-    };
-    let directory = directory_with("caveats/machine", &[("a.json", &scenario(&fields).to_text())]);
-
-    let output = output_of_test("a_machine_with_texts_is_checked", &directory.join("a.json"), false);
-    assert!(output.contains(words), "{output}");
-}
-
 /// The variable that gives a file to the tests below.
 const FILE: &str = "CAVEATS_OF_FILE";
 
@@ -347,29 +335,6 @@ fn a_folder_is_checked() {
 fn a_scenario_is_checked() {
     let scenario = seaworthy::Scenario::read(given_file()).unwrap();
     seaworthy::strategy::check(&scenario).unwrap();
-}
-
-#[derive(Clone, Debug, Default, PartialEq)]
-struct Stateless;
-
-impl StateMachine for Stateless {
-    fn apply(&mut self, _: &str) -> String {
-        String::new()
-    }
-
-    fn snapshot(&self) -> Vec<u8> {
-        Vec::new()
-    }
-
-    fn restore(_: &[u8]) -> Result<Self, String> {
-        Ok(Self)
-    }
-}
-
-#[test]
-fn a_machine_with_texts_is_checked() {
-    let scenario = seaworthy::Scenario::read(given_file()).unwrap();
-    check_machine::<Stateless>(&scenario).unwrap();
 }
 
 #[test]

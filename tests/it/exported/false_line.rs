@@ -2,7 +2,7 @@
 
 use seaworthy_record::events::{Event, What};
 use seaworthy_record::record::Role;
-use sim_core::Stream;
+use sim_core::RandomStream;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What can be false, in the order in which it is tried from a random start.
@@ -11,7 +11,7 @@ const KINDS: [&str; 4] =
 
 /// Returns the possible places of each kind, one of which is drawn.
 fn draw(mut places: impl FnMut(usize) -> Vec<usize>, seed: u64) -> Option<(usize, usize)> {
-    let mut draw = Stream::new(seed, "false line", 0);
+    let mut draw = RandomStream::new(seed, "false line", 0);
     let first = usize::try_from(draw.below(KINDS.len() as u64)).expect("there are few");
     (0..KINDS.len()).map(|step| (first + step) % KINDS.len()).find_map(|kind| {
         let places = places(kind);

@@ -12,9 +12,9 @@ use seaworthy_record::events::{Event, Events, Header};
 use seaworthy_record::readers::events::EventReader;
 use seaworthy_record::readers::test_logs;
 use seaworthy_record::record::Record;
-use seaworthy_runner::{Limits, run};
+use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
-use sim_core::{Stamp, Stream};
+use sim_core::{RandomStream, Stamp};
 
 fn runs() -> u64 {
     let runs = std::env::var_os("SEAWORTHY_EXPORTED_RUNS");
@@ -23,7 +23,7 @@ fn runs() -> u64 {
 
 /// Draws a scenario in which links fail and nodes restart, but no disk loses anything.
 fn scenario(seed: u64) -> Scenario {
-    let mut draw = Stream::new(seed, "exported", 0);
+    let mut draw = RandomStream::new(seed, "exported", 0);
     let nodes = if draw.below(2) == 0 { 3 } else { 5 };
 
     let mut steps = vec![r#"{ "until": { "that": "single_leader", "within": "20s" } }"#.to_string()];
@@ -56,7 +56,9 @@ fn scenario(seed: u64) -> Scenario {
 }
 
 fn records(scenario: &Scenario, seed: u64) -> Vec<(Stamp, Record)> {
-    let (outcome, records) = run(scenario, seed, Limits::default(), Vec::new()).expect("no bug is injected");
+    let mut records = Vec::new();
+    let outcome =
+        Run::unchecked(scenario).seed(seed).observer(&mut records).run().expect("no bug is injected");
     assert_eq!(outcome.violations, [], "seed {seed}");
     records
 }

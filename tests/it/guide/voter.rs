@@ -108,7 +108,7 @@ impl Process for Voter {
                 self.advance_to(term, fx);
                 if term == self.term && granted && self.role == Role::Candidate {
                     self.votes += 1;
-                    if self.votes > fx.processes() / 2 {
+                    if self.votes > fx.process_count() / 2 {
                         self.change_role(Role::Leader, fx);
                         self.send_heartbeats(fx);
                     }
@@ -151,7 +151,7 @@ impl Process for Voter {
 
 impl Voter {
     fn wait_for_leader(&mut self, fx: &mut Effects<'_, Self>) {
-        fx.draw_timer(ELECTION, Span::from_millis(150), Span::from_millis(300), self.term);
+        fx.set_random_timer(ELECTION, Span::from_millis(150), Span::from_millis(300), self.term);
     }
 
     fn send_heartbeats(&mut self, fx: &mut Effects<'_, Self>) {

@@ -5,7 +5,7 @@ use super::history_file::read_back;
 use super::random::{DrawnHistory, Shape, draw};
 use seaworthy_checker::linear::{Verdict, certify, check, check_by_search, check_by_zones};
 use seaworthy_record::history::{Action, History, OperationId, Outcome};
-use sim_core::Stream;
+use sim_core::RandomStream;
 
 /// How many histories of each kind were compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(crate) struct Tally {
 }
 
 /// Draws a small history of a random shape.
-pub(super) fn draw_small(stream: &mut Stream) -> DrawnHistory {
+pub(super) fn draw_small(stream: &mut RandomStream) -> DrawnHistory {
     let weights = match stream.below(5) {
         0 => [4, 4, 0, 0, 0],
         1 => [3, 2, 4, 0, 0],
@@ -57,7 +57,7 @@ pub(crate) enum Source {
 
 /// Draws history number `index` and compares the verdict of each method with the definition.
 pub(crate) fn compare(index: u64, source: Source, tally: &mut Tally) {
-    let mut stream = Stream::new(7, "linear", index);
+    let mut stream = RandomStream::new(7, "linear", index);
     let DrawnHistory { history, positions, model, initial, honest } = draw_small(&mut stream);
     let history = match source {
         Source::Memory => history,
@@ -141,7 +141,7 @@ pub(crate) fn only(history: &History, wanted: &[OperationId]) -> History {
 /// Returns whether the zones applied and whether the history is linearizable, or `None` if the search would
 /// take long.
 pub(crate) fn compare_long(index: u64) -> Option<(bool, bool)> {
-    let mut stream = Stream::new(7, "long", index);
+    let mut stream = RandomStream::new(7, "long", index);
     let unique = stream.below(4) > 0;
     let weights = *stream.pick(&[[4, 2, 2, 0, 0], [4, 0, 0, 3, 0], [5, 1, 1, 2, 0], [4, 2, 2, 0, 1]]);
     let shape = Shape {

@@ -2,8 +2,8 @@
 
 use super::cli::{reports, run};
 use seaworthy_record::history::{Action, History, Model, Value};
-use seaworthy_record::readers::history::parse;
-use sim_core::Stream;
+use seaworthy_record::readers::history::{parse, value_named};
+use sim_core::RandomStream;
 use std::collections::{BTreeMap, BTreeSet};
 use test_host::bulk;
 
@@ -40,7 +40,7 @@ enum Form {
 }
 
 /// Draws a value from a few atoms, so that many values are nearly equal.
-fn draw(stream: &mut Stream, atoms: &[usize], depth: u32) -> Form {
+fn draw(stream: &mut RandomStream, atoms: &[usize], depth: u32) -> Form {
     let kind = if depth == 0 { 0 } else { stream.below(6) };
     let length = stream.below(3);
     let is_first_tag = stream.coin();
@@ -56,7 +56,7 @@ fn draw(stream: &mut Stream, atoms: &[usize], depth: u32) -> Form {
 }
 
 /// Writes a value in one of its spellings.
-fn spell(form: &Form, stream: &mut Stream) -> String {
+fn spell(form: &Form, stream: &mut RandomStream) -> String {
     let gap = *stream.pick(&[" ", ", ", " #_ignored ", "\t"]);
     let (open, mut parts, close): (_, Vec<String>, _) = match form {
         Form::Atom(row) => return (*stream.pick(ATOMS[*row])).to_string(),
@@ -116,7 +116,7 @@ fn drawn_values_are_equal_exactly_if_clojure_says_so() {
     let mut equal = 0;
     let count = bulk(3_000, 200_000);
     for index in 0..count {
-        let stream = &mut Stream::new(3, "equality", index);
+        let stream = &mut RandomStream::new(3, "equality", index);
         let first = stream.index(ATOMS.len());
         let atoms = [first, (first + 1) % ATOMS.len(), stream.index(ATOMS.len())];
         let depth = u32::try_from(stream.below(4)).expect("it is small");
@@ -158,7 +158,7 @@ fn a_token_that_only_begins_like_a_number_is_a_word_in_columns() {
             let history = parsed(&format!("{prefix}0 :invoke :write {word}"));
             let Action::Put(value) = &history.operations()[0].action else { panic!("{word}") };
             assert_eq!(value.to_string(), word);
-            assert_eq!(history.value_named(word), *value);
+            assert_eq!(value_named(&history, word), *value);
             assert_eq!(seen.insert(Some(value.clone())), prefix.is_empty(), "{word}");
         }
 
@@ -188,7 +188,7 @@ fn hashes_that_would_be_equal_as_floats_differ_in_columns() {
     }
 
     let history = parsed("0 :invoke :write 12e4567");
-    assert_eq!(history.operations()[0].action, Action::Put(history.value_named("12e4567")));
+    assert_eq!(history.operations()[0].action, Action::Put(value_named(&history, "12e4567")));
 }
 
 #[test]

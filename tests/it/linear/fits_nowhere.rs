@@ -6,7 +6,7 @@ use super::random::{DrawnHistory, Shape, draw};
 use crate::support::root;
 use seaworthy_checker::linear::{Verdict, check, check_by_search, check_by_zones};
 use seaworthy_record::history::Model;
-use sim_core::Stream;
+use sim_core::RandomStream;
 use test_host::bulk;
 
 #[test]
@@ -15,7 +15,7 @@ fn the_first_wrong_return_is_named_whichever_key_it_has() {
     let mut violations = 0;
     let count = bulk(3_000, 100_000);
     for index in 0..count {
-        let stream = &mut Stream::new(9, "fits nowhere", index);
+        let stream = &mut RandomStream::new(9, "fits nowhere", index);
         let keys = stream.between(1, 4);
         let shape = Shape {
             clients: stream.index(5) + 1,

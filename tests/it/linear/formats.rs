@@ -4,7 +4,7 @@ use super::random::{DrawnHistory, Shape, draw};
 use seaworthy_record::history::{Action, History, Model, Operation, Outcome, Value};
 use seaworthy_record::readers::history::parse;
 use serde_json::{Value as Json, json};
-use sim_core::Stream;
+use sim_core::RandomStream;
 
 /// How a history is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,7 +23,7 @@ pub(super) enum Format {
 
 const FORMATS: [Format; 5] = [Format::Array, Format::Pretty, Format::Edn, Format::Keyed, Format::Columns];
 
-fn history(stream: &mut Stream, format: Format) -> DrawnHistory {
+fn history(stream: &mut RandomStream, format: Format) -> DrawnHistory {
     let shape = Shape {
         clients: stream.index(4) + 1,
         operations: stream.index(12) + 1,
@@ -139,7 +139,7 @@ fn operations(history: &History, format: Format) -> Vec<(u64, Value, Action, Out
 #[ignore = "slow"]
 fn histories_are_read_back_from_every_format() {
     for index in 0..2_000 {
-        let mut stream = Stream::new(7, "formats", index);
+        let mut stream = RandomStream::new(7, "formats", index);
         for format in FORMATS {
             let drawn = history(&mut stream, format);
             let text = written(&drawn.history, format);
@@ -203,7 +203,7 @@ const PIECES: [&str; 40] = [
 fn damaged_files_never_panic() {
     let mut valid = 0;
     for index in 0..4_000 {
-        let mut stream = Stream::new(7, "damaged", index);
+        let mut stream = RandomStream::new(7, "damaged", index);
         let format = *stream.pick(&FORMATS);
         let mut text = match stream.below(4) {
             0 => String::new(),

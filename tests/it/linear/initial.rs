@@ -7,7 +7,7 @@ use super::random::{Shape, draw};
 use seaworthy_checker::linear::{BUDGET_DEFAULT, Verdict, check, other_initial};
 use seaworthy_record::history::{Action, History, Model, Outcome, Value};
 use seaworthy_record::readers::history::parse;
-use sim_core::Stream;
+use sim_core::RandomStream;
 use std::collections::BTreeSet;
 use test_host::bulk;
 
@@ -38,7 +38,7 @@ fn a_verdict_names_the_initial_value_if_and_only_if_it_depends_on_it() {
     let mut independent = 0;
     let count = bulk(4_000, 200_000);
     for index in 0..count {
-        let stream = &mut Stream::new(7, "initial", index);
+        let stream = &mut RandomStream::new(7, "initial", index);
         let shape = Shape {
             clients: stream.index(3) + 1,
             operations: stream.index(8) + 1,

@@ -5,7 +5,7 @@ use super::compare::draw_small;
 use super::random::DrawnHistory;
 use seaworthy_checker::linear::{Order, OrderEnd, check, orders};
 use seaworthy_record::history::{History, Operation, Outcome};
-use sim_core::Stream;
+use sim_core::RandomStream;
 use test_host::bulk;
 
 /// Returns what is known about the calls on a key once all that return up to event `last` have.
@@ -42,7 +42,8 @@ fn an_order_is_valid_and_ends_at_the_first_return_that_no_order_gets_past() {
     let mut complete = 0;
     let mut blocked = 0;
     for index in 0..bulk(4_000, 100_000) {
-        let DrawnHistory { history, model, initial, .. } = draw_small(&mut Stream::new(8, "orders", index));
+        let DrawnHistory { history, model, initial, .. } =
+            draw_small(&mut RandomStream::new(8, "orders", index));
         let checked = check(&history, &model, 1_000_000);
         let all = orders(&history, &model, &checked, 9, 1_000_000);
         assert_eq!(all, orders(&history, &model, &checked, 9, 1_000_000));

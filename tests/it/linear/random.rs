@@ -2,7 +2,7 @@
 //! wrong answers.
 
 use seaworthy_record::history::{Action, History, Model, Outcome, Value};
-use sim_core::{Stream, VirtualTime};
+use sim_core::{RandomStream, VirtualTime};
 
 /// The parameters of a random history.
 #[derive(Clone, Debug)]
@@ -48,7 +48,7 @@ struct Object {
     past: Vec<Option<Value>>,
 }
 
-pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> DrawnHistory {
+pub(crate) fn draw(shape: &Shape, stream: &mut RandomStream) -> DrawnHistory {
     let model = match &shape.initial {
         Some(initial) => Model::kv().starting_with(initial.clone()),
         None => Model::kv(),
@@ -65,7 +65,7 @@ pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> DrawnHistory {
     let mut now = 0;
     let mut index = 0;
     let mut written = 0;
-    let happens = |stream: &mut Stream, thousandths: u64| stream.below(1_000) < thousandths;
+    let happens = |stream: &mut RandomStream, thousandths: u64| stream.below(1_000) < thousandths;
 
     loop {
         let open = clients.iter().filter(|client| !matches!(client, Client::Idle)).count();
@@ -119,7 +119,7 @@ pub(crate) fn draw(shape: &Shape, stream: &mut Stream) -> DrawnHistory {
     }
 }
 
-fn action(shape: &Shape, stream: &mut Stream, object: &Object, written: &mut u64) -> Action {
+fn action(shape: &Shape, stream: &mut RandomStream, object: &Object, written: &mut u64) -> Action {
     let mut value = || -> Value {
         *written += 1;
         if shape.unique {
@@ -146,7 +146,7 @@ fn action(shape: &Shape, stream: &mut Stream, object: &Object, written: &mut u64
 
 /// Executes an action. A wrong answer is one from another time, or says something about the effect that is
 /// not true.
-fn serve(object: &mut Object, action: &Action, lie: bool, stream: &mut Stream) -> Outcome {
+fn serve(object: &mut Object, action: &Action, lie: bool, stream: &mut RandomStream) -> Outcome {
     let old = stream.pick(&object.past).clone();
     let after = match action {
         Action::Get => return Outcome::Read(if lie { old } else { object.value.clone() }),

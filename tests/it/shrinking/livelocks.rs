@@ -26,7 +26,8 @@ fn livelocks_shrink_to_a_small_cluster() {
     let scenario = Scenario::parse("later", &text).unwrap_or_else(|error| panic!("{error:?}"));
 
     let seeds = (0..200).filter(|seed| {
-        let outcome = run(&scenario, *seed, LIMITS, ()).expect("the build has the bug").0;
+        let outcome =
+            Run::unchecked(&scenario).seed(*seed).limits(LIMITS).run().expect("the build has the bug");
         outcome.violation().is_some_and(|found| found.property == Property::Convergence)
     });
     let results: Vec<Shrunk> = seeds.take(3).map(|seed| shrunk(&scenario, seed)).collect();
@@ -82,7 +83,11 @@ fn livelocks_caused_by_disks_have_no_steps() {
     for key in scenario.initial.keys() {
         let mut shorter = scenario.clone();
         shorter.initial.remove(key);
-        let (outcome, ()) = run(&shorter, shorter.seed.0, LIMITS, ()).expect("the build has the bug");
+        let outcome = Run::unchecked(&shorter)
+            .seed(shorter.seed.0)
+            .limits(LIMITS)
+            .run()
+            .expect("the build has the bug");
         assert_eq!(outcome.violation(), None, "the disk of node {key} is not needed");
     }
 
@@ -114,7 +119,13 @@ fn livelocks_caused_by_disks_have_no_steps() {
             };
             let passes = |scenario: &Scenario, seed: u64| {
                 let correct = Scenario { mutation: None, expect: Expect::Pass, ..scenario.clone() };
-                run(&correct, seed, LIMITS, ()).expect("no bug is named").0.violation().is_none()
+                Run::unchecked(&correct)
+                    .seed(seed)
+                    .limits(LIMITS)
+                    .run()
+                    .expect("no bug is named")
+                    .violation()
+                    .is_none()
             };
             assert!(
                 !passes(&scenario, seed) || passes(&result.scenario, result.scenario.seed.0),
@@ -163,7 +174,7 @@ fn shrink_livelock(text: &str, events_max: u64) -> Shrunk {
         Scenario::parse("storm", text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     let limits = Limits { events_max };
     let result = shrink(&scenario, 1, limits).expect("no bug is named").expect("it fails");
-    let (again, ()) = run(&result.scenario, result.scenario.seed.0, Limits::default(), ()).expect("no bug");
+    let again = Run::unchecked(&result.scenario).seed(result.scenario.seed.0).run().expect("no bug");
     assert_eq!(again, result.outcome, "the file gives the same run");
     assert_eq!(again.stats.events, result.scenario.events_max.expect("the file has an event limit"));
     result
@@ -227,7 +238,7 @@ fn scenarios_may_set_their_own_event_limit() {
         Scenario::parse("long", r#"{ "name": "long", "nodes": 3, "steps": [{ "sleep": "60s" }] }"#)
             .unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     let events = |scenario: &Scenario, limits| {
-        let (outcome, ()) = run(scenario, 1, limits, ()).expect("no bug is named");
+        let outcome = Run::unchecked(scenario).seed(1).limits(limits).run().expect("no bug is named");
         (outcome.stats.events, outcome.violation().map(|found| found.property))
     };
     let (whole, violation) = events(&scenario, Limits::of(&scenario));

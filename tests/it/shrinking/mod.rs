@@ -9,7 +9,7 @@ use seaworthy_failure::shrink::{REPLAYS_MAX, Shrunk, shrink};
 use seaworthy_fuzz::{LIMITS, draw, run_seed};
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::Property;
-use seaworthy_runner::{Limits, Manner, Nearest, run, run_logged};
+use seaworthy_runner::{Limits, Manner, Nearest, Run};
 use seaworthy_scenario::{End, Expect, Live, Scenario, Step};
 use sim_core::Span;
 use std::ops::RangeBounds;
@@ -38,7 +38,8 @@ fn first_failure(bug: &str) -> (Scenario, Outcome) {
 
 fn saved_failure(bug: &str) -> (Scenario, Outcome) {
     let scenario = crate::support::saved_draw(bug).1;
-    let outcome = run(&scenario, scenario.seed.0, LIMITS, ()).expect("the build has the bug").0;
+    let outcome =
+        Run::unchecked(&scenario).seed(scenario.seed.0).limits(LIMITS).run().expect("the build has the bug");
     (scenario, outcome)
 }
 
@@ -48,7 +49,8 @@ fn first_failure_in(bug: &str, campaign: u64, nodes: impl RangeBounds<u16>) -> (
     let drawn = seeds.map(|seed| (seed, draw(seed))).filter(|(_, drawn)| nodes.contains(&drawn.nodes));
     let drawn = drawn.map(|(seed, drawn)| {
         let scenario = Scenario { mutation: Some(bug.to_string()), ..drawn };
-        let outcome = run(&scenario, seed, LIMITS, ()).expect("the build has the bug").0;
+        let outcome =
+            Run::unchecked(&scenario).seed(seed).limits(LIMITS).run().expect("the build has the bug");
         (scenario, outcome)
     });
     drawn
@@ -67,8 +69,8 @@ fn fails_like(scenario: &Scenario, result: &Shrunk) -> bool {
     let expected = result.outcome.violation().expect("a minimal reproduction fails");
     let manners = [Manner::Strict, Manner::AsNear(Nearest::Oldest), Manner::AsNear(Nearest::Newest)];
     manners.into_iter().any(|manner| {
-        let (outcome, (), _) =
-            run_logged(&scenario, scenario.seed.0, LIMITS, (), manner).expect("the build has the bug");
+        let outcome =
+            Run::unchecked(&scenario).limits(LIMITS).manner(manner).run().expect("the build has the bug");
         let same = |found: &seaworthy_record::violation::Violation| {
             found.property == expected.property && found.signature() == expected.signature()
         };
@@ -99,11 +101,13 @@ fn reproductions_fail_in_the_same_way_and_need_every_event() {
 
         let read = Scenario::parse(bug, &result.scenario.to_text()).expect("it can be read");
         assert_eq!(read, result.scenario, "{bug}: the file is complete");
-        let again = run(&read, read.seed.0, LIMITS, ()).expect("the build has the bug").0;
+        let again =
+            Run::unchecked(&read).seed(read.seed.0).limits(LIMITS).run().expect("the build has the bug");
         assert_eq!((again.digest, again.records), (result.outcome.digest, result.outcome.records), "{bug}");
         assert!(again.verdict.as_expected(), "{bug}: the scenario expects the violation");
         let fixed = Scenario { mutation: None, ..read };
-        let correct = run(&fixed, fixed.seed.0, LIMITS, ()).expect("no bug is named").0;
+        let correct =
+            Run::unchecked(&fixed).seed(fixed.seed.0).limits(LIMITS).run().expect("no bug is named");
         assert_ne!(correct.violation().map(|found| found.property), Some(violation.property), "{bug}");
 
         assert!(result.size.events() <= result.before.events(), "{bug}");

@@ -214,7 +214,6 @@ fn a_test_that_drives_a_cluster_gets_the_same_error() {
     let predicate = Predicate::from_json(ON_MAJORITY).expect("a predicate");
     for predicate in [predicate.clone(), predicate.negated()] {
         assert!(recorder.evaluator().evaluate(&predicate).is_err());
-        assert!(!recorder.evaluator().holds(&predicate));
     }
 
     let step = Step::from_json(&format!(r#"{{ "assert": {{ "not": {ON_MAJORITY} }} }}"#)).expect("a step");

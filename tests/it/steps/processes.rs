@@ -122,8 +122,8 @@ fn the_keep_option_of_a_crash_applies_only_to_that_crash() {
         let scenario = scenario(&crash_with(keep));
         (0..8)
             .filter(|seed| {
-                let run = seaworthy_runner::run(&scenario, *seed, seaworthy_runner::Limits::default(), ());
-                run.expect("no bug is named").0.verdict == Verdict::Passed
+                let run = seaworthy_runner::Run::unchecked(&scenario).seed(*seed).run();
+                run.expect("no bug is named").verdict == Verdict::Passed
             })
             .count()
     };

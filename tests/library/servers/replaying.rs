@@ -3,7 +3,8 @@
 use super::server;
 use crate::support::{assert_has, line, paste, runner};
 use seaworthy::prelude::*;
-use seaworthy::scenario::{Step, document};
+use seaworthy::scenario::Step;
+use seaworthy_scenario::document;
 use test_host::needs;
 
 const SEARCH: &str = "servers::replaying::the_server_survives_a_power_loss";

@@ -1,7 +1,7 @@
 //! Reads and merges the stored results of campaigns.
 
 use crate::program::{directory, printed, read};
-use seaworthy_failure::campaign_results::CampaignResults;
+use seaworthy_campaign::results::CampaignResults;
 use serde_json::{Value, json};
 use std::fs;
 
