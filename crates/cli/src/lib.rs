@@ -24,6 +24,7 @@
 //! | `bundle` | the examples, the templates and the manual |
 //! | `edition` | `seaworthy` or `seaworthy-go` |
 //! | `code_coverage` | the blocks of a Go program, or the functions of a native server, that have run |
+//! | [`go_build`] | builds Go packages: the clients of native servers, and programs for the Go engine |
 //! | `exit` | exit codes and errors |
 //! | `node_check` | the steps that check an adapter, and their advice |
 //!

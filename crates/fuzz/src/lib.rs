@@ -32,6 +32,7 @@
 // | `programs/`, `servers/` | what whole programs get in addition; the one strategy for servers |
 // | `trials/` | single faults at the injection points that runs of a native server reveal |
 // | `scope/`, `fault_kinds/`, `timing.rs`, `duration.rs` | narrow a drawn scenario to what a test allows |
+// | `stepwise/` | runs whose steps are chosen one at a time: the exhaustive search, and tests |
 // | `tally/`, `coverage.rs` | what the runs have reached |
 //
 // The weights, odds and budgets are judgements, unless a comment derives them. Their comments say what they

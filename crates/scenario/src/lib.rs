@@ -33,6 +33,7 @@
 //! | `steps/`, `target/` | the language: steps with their checks, `predicate/`, and the ways to name nodes |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
+//! | `adapt/` | adapts a scenario to what an implementation can do |
 //! | `unused/` | finds the keys that have no effect |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.

@@ -1,20 +1,21 @@
 //! The Go engine: builds a Go package for WebAssembly, and runs it on wasmtime. [`main`] is Seaworthy's
-//! command line with that ability; `engines/go` makes the program `seaworthy-go` of it.
+//! command line with that ability: the program `seaworthy-go`.
 //!
-//! This crate gives the simulator a [`Module`] whose instances take steps. It does not know what their frames
-//! mean, or what a fault is.
+//! The module `engine` gives `host` a [`Module`] whose instances take steps. It does not know what their
+//! frames mean, or what a fault is.
 //!
 //! | module | job |
 //! |---|---|
 //! | `guest` | builds a package with the user's Go |
 //! | `overlay` | patches Go's standard library, and adds the code in the directory `overlay/` |
 //! | `engine` | rewrites, compiles and runs the result; its `loops` lets time pass in loops |
+//! | `host` | makes simulated processes of programs, and infers what a Raft library has done |
 //! | `cache` | keeps builds and machine code |
 //! | `server` | makes a node of a server and its client |
 //!
 //! To add a system call, add its case in `go/internal/linux/`, and a case in `tests/linux/`, which compares
 //! it with Linux. If it needs the disk or the network, it also needs a call in `engines/linux`, which
-//! `engines/go/src/host` reads from its frame.
+//! `host` reads from its frame.
 //!
 //! To add a function that programs import, define it in `engine/host.rs`, and list it in
 //! `engine/rewrite/imports.rs`.

@@ -35,6 +35,7 @@
 //! | `library`, `inventory` | reads the real machine; stored files in its place |
 //! | `root` | an unpacked image in place of the real system |
 //! | `processor`, `identity` | what `cpuid`, `uname` and the like say |
+//! | [`binary`] | reads ELF files, source lines and stacks |
 //! | `stalls` | stacks, and threads that stall |
 //! | `tracing` | what gdb sees, and its breakpoints and steps |
 //!

@@ -1,7 +1,7 @@
 //! Builds Go packages with the user's Go, and with our module `seaworthy`. It changes none of their files.
 //!
 //! [`native_client`] builds the client of a server for Linux. The Go engine builds for WebAssembly with the
-//! same parts. This crate must not depend on that engine: `seaworthy` has no wasmtime.
+//! same parts. This module must not depend on that engine: `seaworthy` has no wasmtime.
 //!
 //! | module | job |
 //! |---|---|

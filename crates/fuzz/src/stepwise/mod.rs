@@ -8,7 +8,7 @@
 //! Both give their steps to the runner's executor and write them down, so what they find is an ordinary
 //! scenario that reproduces it. They must not change the simulation in any other way.
 //!
-//! This crate is not optimised. What a search does for every event (copying, hashing and freeing a cluster)
+//! This module is not optimised. What a search does for every event (copying, hashing and freeing a cluster)
 //! is in the runner, as [`BranchState`](seaworthy_runner::internals::BranchState).
 
 pub mod explore;

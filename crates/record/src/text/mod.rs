@@ -1,6 +1,6 @@
 //! Text for terminals: escapes untrusted text, measures and breaks lines, reads files and shows their errors.
 //!
-//! Must not depend on another crate of the workspace.
+//! Must not depend on the rest of this crate.
 
 pub mod diagnostics;
 pub mod file;

@@ -1,7 +1,7 @@
 //! Hosts Go programs in a simulation. It must not know how they are built or executed.
 //!
 //! An engine runs a program step by step ([`Module`](sim_core::program::Module)). In each step the program
-//! gets *frames* and returns others; `go/sim` is the other end of that protocol. This crate turns the events
+//! gets *frames* and returns others; `go/sim` is the other end of that protocol. This module turns the events
 //! of the simulator into frames, and the frames of the program into effects and records.
 //!
 //! A process is one of three types around the same `RunningProgram`:
