@@ -10,15 +10,14 @@
 //! |---|---|
 //! | a history of client calls | [`linear::check`] |
 //! | the events of any Raft | [`external::judge`] |
-//! | records while a run happens | [`oracles::Judge`], an observer of [`record::Record`]s |
+//! | records while a run happens | [`oracles::Judge`], an observer of records |
 //!
-//! [`violation::Property`] lists the properties with their sources. [`cluster_state::ClusterState`] is the
-//! state of a cluster after the records so far. [`inference`] derives the reports that a node leaves out.
-//! [`oracles`] says how to add a check.
+//! [`Property`](seaworthy_record::violation::Property) lists the properties with their sources.
+//! [`cluster_state::ClusterState`] is the state of a cluster after the records so far. [`oracles`] says how to
+//! add a check.
 //!
 //! This crate holds the checks, which run for every event, so optimise it in every profile. The types that
-//! they read are in `seaworthy-record`, which needs no optimisation: records, violations, histories and
-//! events. `seaworthy-cli` reads files.
+//! they read are in `seaworthy-record`, which needs no optimisation.
 
 pub mod cluster_state;
 pub mod external;
