@@ -85,7 +85,7 @@ test("a stale read is red in the history, and has its marks in the diagram", { s
   await page.close();
 });
 
-test("the page of a campaign links to the report of each failure, and of its harm", { skip }, async () => {
+test("the page of a campaign links to the report of each failure, and of its impact", { skip }, async () => {
   const { page } = await openPage();
   await page.goto(`file://${found("commit_not_capped").campaign}`);
   await page.getByText("Open the report", { exact: true }).click();

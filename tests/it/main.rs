@@ -38,11 +38,11 @@ mod fresh_bugs;
 mod fuzzing;
 mod golden;
 mod guide;
-#[cfg(feature = "mutations")]
-mod harm;
 mod hostile_text;
 mod html_reports;
 mod idle_steps;
+#[cfg(feature = "mutations")]
+mod impact;
 mod imported;
 #[cfg(unix)]
 mod inspection_lines;

@@ -15,7 +15,7 @@
 // | `undecided.rs` | how many runs of a search may be undecided |
 // | `shrink/`, `cost.rs` | minimal reproductions; what a run costs the budget of a search |
 // | `capsule/`, `save.rs` | the file of a failure and its replay; the one way to save a failure |
-// | `harm/` | searches on from a broken rule for a lost write, a wrong answer or two states |
+// | `impact/` | searches on from a broken rule for a lost write, a wrong answer or two states |
 // | `point_of_no_return/` | finds when a failure became certain |
 // | `report/` | a run as text, JSON and HTML; the conditions of a server's failure |
 // | `file_kind/` | recognizes files by their contents; which of them an output may replace |
@@ -33,7 +33,7 @@ pub mod file_kind;
 #[doc(hidden)]
 pub mod fingerprint;
 #[doc(hidden)]
-pub mod harm;
+pub mod impact;
 #[doc(hidden)]
 pub mod point_of_no_return;
 #[doc(hidden)]

@@ -29,7 +29,7 @@ const PARTS: &[Part] = &[
         paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ engines/ src/ tests/it/servers/",
     },
     Part {
-        modules: "campaigns capsules explaining harm interruptions shrinking",
+        modules: "campaigns capsules explaining impact interruptions shrinking",
         paths: "crates/campaign/ crates/cli/ crates/failure/ crates/fuzz/ crates/view/",
     },
     Part {

@@ -120,8 +120,8 @@ pub(crate) struct ReportOptions {
     #[arg(long, help_heading = "Search")]
     pub(crate) no_shrink: bool,
     /// Do not search for the client-visible impact of the broken rule, such as a lost write
-    #[arg(long)]
-    pub(crate) no_harm: bool,
+    #[arg(long = "no-harm", id = "no_harm")]
+    pub(crate) no_impact: bool,
     /// Write a JUnit report
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,

@@ -139,8 +139,8 @@ pub(crate) struct Shrink {
     #[arg(long, value_name = "FILE")]
     pub(crate) output: Option<PathBuf>,
     /// For a capsule: do not search for the client-visible impact of the broken rule, such as a lost write
-    #[arg(long)]
-    pub(crate) no_harm: bool,
+    #[arg(long = "no-harm", id = "no_harm")]
+    pub(crate) no_impact: bool,
     #[arg(long, help = STORE_FILES)]
     pub(crate) store_files: bool,
     #[command(flatten)]

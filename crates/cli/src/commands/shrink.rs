@@ -78,7 +78,7 @@ pub(crate) fn shrink(args: &Shrink, context: &Context, output: &mut Output) -> R
         }
 
         print_reproduction(&capsule, Expect::Pass, args, context, output)?;
-        if path.is_file() && written.is_ok() && !args.no_harm && exit == Exit::Clean {
+        if path.is_file() && written.is_ok() && !args.no_impact && exit == Exit::Clean {
             let found = impact::search(path, &capsule, context, output)
                 .map_err(|error| Failure::file(path, error))?;
             for line in found.iter().flat_map(impact_lines) {

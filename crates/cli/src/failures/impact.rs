@@ -7,7 +7,7 @@ use crate::failures::saving::{self, SavedCapsule};
 use crate::input::files;
 use crate::terminal::output::Output;
 use seaworthy_failure::capsule::{Capsule, KeepError};
-use seaworthy_failure::harm::{self, Harm, Searched};
+use seaworthy_failure::impact::{self, ImpactKind, Searched};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::save::{self, Destination, Saved};
 use seaworthy_failure::words::shown;
@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 pub(crate) struct Impact {
     /// The number of runs that the search has made.
     pub(crate) runs: u32,
-    pub(crate) found: Option<(Harm, SavedCapsule)>,
+    pub(crate) found: Option<(ImpactKind, SavedCapsule)>,
 }
 
 /// Returns the folder for the impact of the capsule at `path`.
@@ -34,13 +34,13 @@ pub(crate) fn search(
     context: &Context,
     output: &mut Output,
 ) -> Result<Option<Impact>, Unavailable> {
-    if !harm::is_worth_a_search(failure) {
+    if !impact::is_worth_a_search(failure) {
         return Ok(None);
     }
 
     output.detail("searching for the client-visible impact of the broken rule; --no-harm skips this");
-    let Searched { runs, found } = harm::search(failure, harm::EVENTS_MAX)?;
-    let found = found.map(|(harm, capsule)| {
+    let Searched { runs, found } = impact::search(failure, impact::EVENTS_MAX)?;
+    let found = found.map(|(kind, capsule)| {
         let name = failure.file_name();
         let heading = &saving::headings(context);
         let destination = Destination { folder: &folder(path), name: Some(&name), heading };
@@ -51,15 +51,15 @@ pub(crate) fn search(
             output.warn(&format!("warning: the impact capsule is not saved: {}: {error}", shown(path)));
         }
         let page = saving::written(page, output).flatten();
-        (harm, SavedCapsule { capsule, path: path.ok(), page })
+        (kind, SavedCapsule { capsule, path: path.ok(), page })
     });
     Ok(Some(Impact { runs, found }))
 }
 
 impl Impact {
     /// Returns the impact, if one was found.
-    pub(crate) fn harm(&self) -> Option<Harm> {
-        self.found.as_ref().map(|(harm, _)| *harm)
+    pub(crate) fn kind(&self) -> Option<ImpactKind> {
+        self.found.as_ref().map(|(kind, _)| *kind)
     }
 
     /// Returns the HTML report of the impact.
@@ -72,6 +72,6 @@ impl Impact {
 pub(crate) fn saved(path: &Path, failure: &Capsule) -> Option<String> {
     let path = Some(folder(path).join(failure.file_name())).filter(|path| path.is_file())?;
     let capsule = Capsule::parse(&files::read_text(&path).ok()?).ok()?;
-    let harm = harm::shown_by(&capsule).ok()??;
-    Some(format!("Impact in a longer run: {}. Its capsule: {}", harm.phrase(), shown(&path)))
+    let kind = impact::shown_by(&capsule).ok()??;
+    Some(format!("Impact in a longer run: {}. Its capsule: {}", kind.phrase(), shown(&path)))
 }

@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 
 /// Describes the impact, or says that none was found.
 pub(crate) fn summary(impact: &Impact) -> String {
-    let Some((harm, SavedCapsule { capsule, .. })) = &impact.found else {
+    let Some((kind, SavedCapsule { capsule, .. })) = &impact.found else {
         return format!("none found in {}", counted(impact.runs, "run"));
     };
     let Scenario { nodes, steps, .. } = capsule.story.as_ref().map_or(&capsule.scenario, |it| &it.scenario);
-    format!("{}, in {} on {}", harm.phrase(), counted(steps.len(), "step"), counted(*nodes, "node"))
+    format!("{}, in {} on {}", kind.phrase(), counted(steps.len(), "step"), counted(*nodes, "node"))
 }
 
 /// Returns the result and its files as lines of text.
@@ -31,7 +31,7 @@ pub(crate) fn json(impact: &Impact) -> Value {
     let found = impact.found.as_ref();
     json!({
         "runs": impact.runs,
-        "kind": found.map(|(harm, _)| harm.name()),
+        "kind": found.map(|(kind, _)| kind.name()),
         "capsule": found.map(|(_, saved)| capsules::about(saved.path.as_deref(), &saved.capsule)),
     })
 }

@@ -133,7 +133,7 @@ impl Examination<'_> {
     /// Searches for the client-visible impact of a failure that was saved, unless `--no-harm` is set.
     fn find_impact(&self, saved: &SavedCapsule, output: &mut Output) -> Result<Option<Impact>, Failure> {
         let Some(path) = &saved.path else { return Ok(None) };
-        if self.args.no_harm {
+        if self.args.no_impact {
             return Ok(None);
         }
         let impact = impact::search(path, &saved.capsule, self.context, output);

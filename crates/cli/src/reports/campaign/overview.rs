@@ -4,7 +4,7 @@ use super::reach;
 use crate::failures::impact::Impact;
 use crate::failures::kind::FailureKind;
 use core::fmt;
-use seaworthy_failure::harm::Harm;
+use seaworthy_failure::impact::ImpactKind;
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::FaultKind;
@@ -55,11 +55,11 @@ impl Severity {
         }
     }
 
-    const fn of_harm(harm: Harm) -> Self {
-        match harm {
-            Harm::LostWrite => Self::LostData,
-            Harm::WrongAnswer => Self::WrongAnswer,
-            Harm::TwoStates => Self::Divergence,
+    const fn of_impact(impact: ImpactKind) -> Self {
+        match impact {
+            ImpactKind::LostWrite => Self::LostData,
+            ImpactKind::WrongAnswer => Self::WrongAnswer,
+            ImpactKind::TwoStates => Self::Divergence,
         }
     }
 
@@ -104,8 +104,8 @@ impl<'a> Row<'a> {
             };
         };
 
-        let harm = kind.impact.as_ref().and_then(Impact::harm);
-        let severity = harm.map_or(Severity::Other, Severity::of_harm).min(Severity::of(worst));
+        let impact = kind.impact.as_ref().and_then(Impact::kind);
+        let severity = impact.map_or(Severity::Other, Severity::of_impact).min(Severity::of(worst));
         let what = if worst.is_failed_step() { worst.first_line() } else { worst.headline() };
         Self { kind, severity, what }
     }

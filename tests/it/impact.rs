@@ -3,7 +3,7 @@
 use crate::support::{directory_with, printed, root, scenario};
 use seaworthy::{Limits, Outcome, Run, Scenario, Verdict};
 use seaworthy_failure::capsule::Capsule;
-use seaworthy_failure::harm::{self, Harm, Searched};
+use seaworthy_failure::impact::{self, ImpactKind, Searched};
 use seaworthy_failure::shrink::shrink;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_runner::{Manner, Nearest};
@@ -49,7 +49,7 @@ fn with_check_only_a_run_goes_on_after_a_broken_rule() {
     assert_eq!(outcome, run(&with_check_only(STALE_LEADER)));
     assert_eq!((outcome.tolerated[0].signature(), outcome.tolerated[0].at), (rule.signature(), rule.at));
     let [violation] = &outcome.violations[..] else { panic!("{:?}", outcome.violations) };
-    assert_eq!(Harm::of(violation, &outcome), Some(Harm::LostWrite));
+    assert_eq!(ImpactKind::of(violation, &outcome), Some(ImpactKind::LostWrite));
     let text = seaworthy_failure::report::text(&with_check_only(STALE_LEADER), &outcome, "");
     assert!(text.contains("leader_completeness was broken, in a run with `check_only`"), "{text}");
     assert_omits(&text, &["a fault that Raft need not survive"]);
@@ -74,16 +74,16 @@ fn figure_8_on_a_sole_voter_has_an_impact_among_three_or_more() {
     // A search can be unlucky. Its draws depend on the seed of the capsule.
     let search = |seed| {
         let failure = capsule_of(&scenario(SOLE_VOTER).seeded(Seed(seed)));
-        harm::search(&failure, harm::EVENTS_MAX).expect("the build has the bug").found
+        impact::search(&failure, impact::EVENTS_MAX).expect("the build has the bug").found
     };
     let (_, capsule) = (0..3).find_map(search).expect("Figure 8 does harm");
-    assert!(!harm::is_worth_a_search(&capsule));
+    assert!(!impact::is_worth_a_search(&capsule));
     let minimal = capsule.story.expect("the harm is shrunk").scenario;
     assert!(
         minimal.members.as_ref().map_or_else(|| minimal.nodes.into(), |members| members.voters.len()) >= 3
     );
     let outcome = run(&minimal);
-    assert!(Harm::of(&outcome.violations[0], &outcome).is_some());
+    assert!(ImpactKind::of(&outcome.violations[0], &outcome).is_some());
     assert!(outcome.causes.iter().all(|(cause, _)| !cause.is_fault()), "{:?}", outcome.causes);
 
     let strict = run(&Scenario { check_only: Vec::new(), ..minimal.clone() });
@@ -98,7 +98,7 @@ fn figure_8_on_a_sole_voter_has_an_impact_among_three_or_more() {
 #[ignore = "slow"]
 fn a_search_gives_the_same_result_twice() {
     let failure = capsule_of(&example("vote_not_persisted"));
-    let search = || harm::search(&failure, harm::EVENTS_MAX / 4).expect("the build has the bug");
+    let search = || impact::search(&failure, impact::EVENTS_MAX / 4).expect("the build has the bug");
     let once = search();
     assert!(once.found.is_some());
     assert_eq!(once, search());
@@ -110,7 +110,7 @@ fn a_search_gives_the_same_result_twice() {
 fn a_search_without_a_result_ends_with_its_budget() {
     let failure = capsule_of(&example("commit_goes_back"));
     let [few, more] =
-        [20_000, 200_000].map(|events| harm::search(&failure, events).expect("the build has the bug"));
+        [20_000, 200_000].map(|events| impact::search(&failure, events).expect("the build has the bug"));
     assert!(matches!(few, Searched { runs: 1..=67, found: None }), "a run costs over 300 events: {few:?}");
     assert!(more.found.is_none() && more.runs > few.runs, "{more:?}");
 }
@@ -125,11 +125,11 @@ fn an_impact_after_a_wiped_disk_does_not_count() {
     );
     let lost = run(&with_check_only(&wiped));
     assert!(
-        lost.tolerated.iter().any(|violation| Harm::of(violation, &lost).is_some()),
+        lost.tolerated.iter().any(|violation| ImpactKind::of(violation, &lost).is_some()),
         "{:?}",
         lost.tolerated
     );
-    let searched = harm::search(&capsule_of(&scenario(&wiped)), 1).expect("the build has the bug");
+    let searched = impact::search(&capsule_of(&scenario(&wiped)), 1).expect("the build has the bug");
     assert_eq!(searched, Searched { runs: 1, found: None });
 }
 
@@ -146,12 +146,12 @@ fn shrinking_keeps_the_rule_that_broke_first() {
 
 #[test]
 fn no_search_follows_an_impact_or_a_failure_of_liveness_or_of_a_step() {
-    assert!(harm::is_worth_a_search(&capsule_of(&scenario(STALE_LEADER))));
+    assert!(impact::is_worth_a_search(&capsule_of(&scenario(STALE_LEADER))));
     let stuck = scenario(r#""end": { "live": { "within": "1ms" } }"#);
     let wrong = scenario(r#""steps": [{ "assert": { "up": 2 } }]"#);
     for scenario in [stuck, wrong, example("read_before_applied"), with_check_only(STALE_LEADER)] {
         let capsule = capsule_of(&scenario);
-        assert!(!harm::is_worth_a_search(&capsule), "{}", capsule.signature);
+        assert!(!impact::is_worth_a_search(&capsule), "{}", capsule.signature);
     }
 }
 
@@ -170,10 +170,10 @@ fn the_commands_save_and_show_the_impact_unless_it_is_switched_off() {
     let json: Value =
         serde_json::Deserializer::from_str(&json).into_iter().next().expect("JSON").expect("JSON");
     let failure = &json["runs"][0]["capsule"]["file"];
-    let harm = &json["runs"][0]["harm"];
+    let impact = &json["runs"][0]["harm"];
     let failure = failure.as_str().expect("a path");
-    let path = harm["capsule"]["file"].as_str().expect("a path");
-    assert_eq!(harm["kind"], "lost_write");
+    let path = impact["capsule"]["file"].as_str().expect("a path");
+    assert_eq!(impact["kind"], "lost_write");
     assert!(text.contains(path) && directory.join(path).with_extension("html").is_file(), "{text}");
 
     assert!(printed(&directory, &format!("replay {path}"), 1).contains("reproduced"));

@@ -8,7 +8,7 @@
 //! commands.
 
 use super::candidates::Candidates;
-use super::{Harm, is_about_safety};
+use super::{ImpactKind, is_about_safety};
 use crate::capsule::Capsule;
 use crate::cost::{Meter, SET_UP};
 use crate::shrink::{LeadUp, up_to};
@@ -143,7 +143,7 @@ impl<'a> Search<'a> {
 
     /// Returns whether a violation is an impact that follows the broken rule.
     fn counts(&self, violation: &Violation, outcome: &Outcome) -> bool {
-        Harm::of(violation, outcome).is_some() && LeadUp::of(outcome, violation) == self.lead_up
+        ImpactKind::of(violation, outcome).is_some() && LeadUp::of(outcome, violation) == self.lead_up
     }
 
     /// Keeps the capsule of a run, if its impact recurs when the steps run exactly as written.

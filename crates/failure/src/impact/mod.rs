@@ -1,5 +1,5 @@
 //! Searches for the client-visible impact of a broken rule: wrong answers to clients, or nodes that apply
-//! different commands. The API calls that impact [`Harm`].
+//! different commands.
 //!
 //! A run ends at its first violation, usually before any data is lost. The runs of this search set
 //! `check_only`, so they continue. A run counts if it first breaks the rule of the failure, stays within the
@@ -28,7 +28,7 @@ const SLOW_NODE_DIVISOR: u64 = 4;
 
 /// What users of the cluster would suffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Harm {
+pub enum ImpactKind {
     /// The cluster replaced an acknowledged write, and the answers to clients are not linearizable.
     LostWrite,
     /// The answers to clients are not linearizable for another reason, such as a stale read.
@@ -38,7 +38,7 @@ pub enum Harm {
     TwoStates,
 }
 
-impl Harm {
+impl ImpactKind {
     /// Returns the impact that a violation of a run shows, if any.
     #[must_use]
     pub fn of(violation: &Violation, outcome: &Outcome) -> Option<Self> {
@@ -79,7 +79,7 @@ pub struct Searched {
     /// The number of runs, without those that shrank the result.
     pub runs: u32,
     /// The impact, and the capsule of the run that shows it.
-    pub found: Option<(Harm, Capsule)>,
+    pub found: Option<(ImpactKind, Capsule)>,
 }
 
 /// Returns whether a search could add to a failure. It can if the failure concerns safety and shows no impact
@@ -129,8 +129,8 @@ pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
 /// # Errors
 ///
 /// When the scenario names a node or an injected bug that this build does not have.
-pub fn shown_by(capsule: &Capsule) -> Result<Option<Harm>, Unavailable> {
+pub fn shown_by(capsule: &Capsule) -> Result<Option<ImpactKind>, Unavailable> {
     let scenario = capsule.story.as_ref().map_or(&capsule.scenario, |reproduction| &reproduction.scenario);
     let outcome = seaworthy_runner::Run::unchecked(scenario).limits(capsule.limits()).run()?;
-    Ok(outcome.violation().and_then(|violation| Harm::of(violation, &outcome)))
+    Ok(outcome.violation().and_then(|violation| ImpactKind::of(violation, &outcome)))
 }

@@ -1,6 +1,6 @@
 //! Measures for which injected bugs the search finds a client-visible impact.
 //!
-//! `cargo bench --profile release --bench harm` prints a row for each bug. Arguments select bugs by name, or
+//! `cargo bench --profile release --bench impact` prints a row for each bug. Arguments select bugs by name, or
 //! the lists `known`, `fresh` and `held_out`. The search was tuned on the known bugs. All results except the
 //! times are the same on every machine.
 //!
@@ -16,7 +16,7 @@
 
 use seaworthy::{Run, Scenario};
 use seaworthy_failure::capsule::Capsule;
-use seaworthy_failure::harm::{self, Harm};
+use seaworthy_failure::impact::{self, ImpactKind};
 use seaworthy_fuzz::{LIMITS, Strategy, draw, explored, run_seed};
 use seaworthy_record::violation::Property;
 use seaworthy_runner::adapter::Mutation;
@@ -55,17 +55,17 @@ fn first_failure(bug: Mutation, campaign: u64) -> Option<Capsule> {
 
 /// Returns the result of a campaign in words, and whether a search found an impact. Adds the time of that
 /// search to `times`.
-fn measure(bug: Mutation, campaign: u64, times: &mut Vec<Duration>) -> (String, Option<Harm>) {
+fn measure(bug: Mutation, campaign: u64, times: &mut Vec<Duration>) -> (String, Option<ImpactKind>) {
     let Some(failure) = first_failure(bug, campaign) else { return ("bug not found".to_string(), None) };
-    if !harm::is_worth_a_search(&failure) {
+    if !impact::is_worth_a_search(&failure) {
         return (format!("no search: `{}`", failure.violation.property), None);
     }
     let began = Instant::now();
-    let searched = harm::search(&failure, harm::EVENTS_MAX).expect(HAS_BUG);
+    let searched = impact::search(&failure, impact::EVENTS_MAX).expect(HAS_BUG);
     times.push(began.elapsed());
-    let Some((harm, capsule)) = searched.found else { return ("none".to_string(), None) };
+    let Some((kind, capsule)) = searched.found else { return ("none".to_string(), None) };
     let steps = capsule.story.map_or(capsule.scenario, |reproduction| reproduction.scenario).steps.len();
-    (format!("{} ({steps})", harm.name().replace('_', " ")), Some(harm))
+    (format!("{} ({steps})", kind.name().replace('_', " ")), Some(kind))
 }
 
 fn main() {
@@ -82,7 +82,7 @@ fn main() {
         let mut shown = Vec::new();
         for bug in bugs.iter().filter(is_selected).filter(|bug| is_named(list) || is_named(bug.name())) {
             let results = CAMPAIGNS.map(|campaign| measure(*bug, campaign, &mut times));
-            shown.push(results.iter().filter(|(_, harm)| harm.is_some()).count());
+            shown.push(results.iter().filter(|(_, kind)| kind.is_some()).count());
             println!("| `{}` | {list} | {} |", bug.name(), results.map(|(text, _)| text).join(" | "));
         }
         let at_least = |count: usize| shown.iter().filter(|shown| **shown >= count).count();
