@@ -64,7 +64,8 @@ fn measure(bug: Mutation, campaign: u64, times: &mut Vec<Duration>) -> (String, 
     let searched = impact::search(&failure, impact::EVENTS_MAX).expect(HAS_BUG);
     times.push(began.elapsed());
     let Some((kind, capsule)) = searched.found else { return ("none".to_string(), None) };
-    let steps = capsule.story.map_or(capsule.scenario, |reproduction| reproduction.scenario).steps.len();
+    let steps =
+        capsule.reproduction.map_or(capsule.scenario, |reproduction| reproduction.scenario).steps.len();
     (format!("{} ({steps})", kind.name().replace('_', " ")), Some(kind))
 }
 

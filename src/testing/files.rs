@@ -22,7 +22,7 @@ pub(crate) fn load(path: &Path, test: &Scenario, case: &TestCase) -> Result<Stor
     let misfit = match &stored {
         Stored::Scenario(scenario) => misfit(scenario, test, case),
         Stored::Capsule(capsule) => misfit(&capsule.scenario, test, case)
-            .or_else(|| misfit(&capsule.story.as_ref()?.scenario, test, case)),
+            .or_else(|| misfit(&capsule.reproduction.as_ref()?.scenario, test, case)),
     };
 
     let Some(misfit) = misfit else { return Ok(stored) };
@@ -55,7 +55,7 @@ pub(crate) fn prepare(
 
 /// Gives both runs of a capsule the code of a test.
 pub(crate) fn attach(capsule: &mut Capsule, test: &Scenario, case: &TestCase) {
-    let reproduction = capsule.story.as_mut().map(|reproduction| &mut reproduction.scenario);
+    let reproduction = capsule.reproduction.as_mut().map(|reproduction| &mut reproduction.scenario);
     for scenario in core::iter::once(&mut capsule.scenario).chain(reproduction) {
         // A capsule does not hold the lines of its steps, but the test may have read them from a file.
         scenario.source.clone_from(&test.source);

@@ -126,7 +126,7 @@ impl<'a> InspectedRun<'a> {
             Stored::Capsule(mut capsule) => {
                 files::attach(&mut capsule, test, case);
                 if environment::shrinks() == Some(false) {
-                    capsule.story = None;
+                    capsule.reproduction = None;
                 }
                 let scenario = page::shown_run(&capsule);
                 Ok(Self { scenario, case, limits: capsule.limits(), file, capsule: Some(capsule) })
@@ -168,7 +168,7 @@ impl<'a> InspectedRun<'a> {
     }
 
     fn is_minimal(&self) -> bool {
-        self.capsule.as_ref().is_some_and(|capsule| capsule.story.is_some())
+        self.capsule.as_ref().is_some_and(|capsule| capsule.reproduction.is_some())
     }
 
     fn heading(&self) -> String {

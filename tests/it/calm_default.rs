@@ -97,7 +97,7 @@ fn fuzz_prints_the_finding_of_its_capsule() {
     let path = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
     let capsule = seaworthy_failure::capsule::Capsule::parse(&read(path)).unwrap();
 
-    let shrunk = capsule.story.unwrap().violation.details();
+    let shrunk = capsule.reproduction.unwrap().violation.details();
     for report in [&output, &read("r.xml")] {
         assert!(report.contains(&shrunk) && !report.contains(&capsule.violation.details()), "{report}");
     }

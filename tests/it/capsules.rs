@@ -131,7 +131,7 @@ fn regress_reports_fixed_changed_and_invalid_capsules() {
     let (path, _) = find_capsule("suite", "vote_not_persisted", &["--no-shrink"]);
     let suite = path.parent().expect("the file has a parent");
     let whole = std::fs::read_to_string(&path).expect("the file exists");
-    assert!(Capsule::parse(&whole).expect("it is valid").story.is_none(), "--no-shrink was given");
+    assert!(Capsule::parse(&whole).expect("it is valid").reproduction.is_none(), "--no-shrink was given");
     let mut capsule: Value = serde_json::from_str(&whole).expect("JSON");
     let write = |name: &str, capsule: &Value| {
         std::fs::write(suite.join(name), capsule.to_string()).expect("the directory is writable");

@@ -78,7 +78,7 @@ fn figure_8_on_a_sole_voter_has_an_impact_among_three_or_more() {
     };
     let (_, capsule) = (0..3).find_map(search).expect("Figure 8 does harm");
     assert!(!impact::is_worth_a_search(&capsule));
-    let minimal = capsule.story.expect("the harm is shrunk").scenario;
+    let minimal = capsule.reproduction.expect("the harm is shrunk").scenario;
     assert!(
         minimal.members.as_ref().map_or_else(|| minimal.nodes.into(), |members| members.voters.len()) >= 3
     );

@@ -74,7 +74,7 @@ fn failures_are_shrunk_into_a_capsule_and_print_a_replay_line() {
         capsule.replay().expect("the build has the bug").answer,
         seaworthy_failure::capsule::Answer::Reproduced
     );
-    let reproduction = capsule.story.expect("it was shrunk");
+    let reproduction = capsule.reproduction.expect("it was shrunk");
     assert!(reproduction.one_minimal && reproduction.size.events() <= 20, "{:?}", reproduction.size);
 }
 

@@ -78,7 +78,7 @@ fn a_violation_fails_a_test_that_asks_for_nothing() {
     let capsule = capsule(&message);
     assert_eq!(capsule.violation.property, Property::DurableVote);
     assert_eq!(capsule.replay().unwrap().answer, Answer::Reproduced);
-    assert!(capsule.story.is_some());
+    assert!(capsule.reproduction.is_some());
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn an_invariant_sees_the_states_between_two_actions() {
     let capsule = capsule(&message);
     assert_eq!(capsule.violation.rule_id(), Some(RuleId::InvariantBroken));
     assert_has(&capsule.replay().unwrap_err().to_string(), &["needs the invariant \"no candidate\""]);
-    assert_eq!(capsule.story.unwrap().size.events(), 1);
+    assert_eq!(capsule.reproduction.unwrap().size.events(), 1);
 }
 
 #[test]
@@ -164,12 +164,12 @@ fn the_reproduction_of_a_broken_invariant_keeps_the_size_and_the_options() {
     let builder = Cluster::builder().nodes(5).options(|raft| raft.pre_vote = true);
     let builder =
         builder.invariant("three are up", |view| view.nodes().filter(|node| node.is_up()).count() >= 3);
-    let shrunk = capsule(&failure(|| builder.start().crash(0..3))).story.unwrap().scenario;
+    let shrunk = capsule(&failure(|| builder.start().crash(0..3))).reproduction.unwrap().scenario;
     assert_eq!((shrunk.nodes, shrunk.raft.pre_vote), (5, true));
 
     let builder =
         Cluster::builder().invariant("no commit", |view| view.nodes().all(|node| node.commit_index() == 0));
-    let shrunk = capsule(&failure(|| builder.start().commit("x", 1))).story.unwrap().scenario;
+    let shrunk = capsule(&failure(|| builder.start().commit("x", 1))).reproduction.unwrap().scenario;
     assert_eq!(shrunk.members, None);
 }
 

@@ -59,7 +59,7 @@ fn a_snapshot_that_forgets_a_field_has_one_command_and_no_retries() {
     assert_has(&message, &["the field `changes` differs: 1 (taken), 0 (restored)"]);
     assert_eq!(commands(&message), ["2 -> 2"]);
 
-    let reproduction = capsule(&message).story.unwrap();
+    let reproduction = capsule(&message).reproduction.unwrap();
     assert_eq!(reproduction.scenario.nodes, 1);
     assert!(reproduction.size.events() <= 5, "{message}");
 }
@@ -135,7 +135,7 @@ fn a_bug_of_hash_order_shrinks_to_two_voters_and_three_commands() {
     );
     assert_eq!(commands(&message).len(), 3, "{message}");
 
-    let shrunk = capsule(&message).story.unwrap().scenario;
+    let shrunk = capsule(&message).reproduction.unwrap().scenario;
     assert_eq!((shrunk.nodes, shrunk.members), (2, None));
 }
 

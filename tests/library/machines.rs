@@ -16,7 +16,7 @@ fn assert_found<const BUG: u8>(builder: Builder<Queue<BUG>>, rule: RuleId, calls
 
     let capsule = capsule(&message);
     assert_eq!(capsule.violation.rule_id(), Some(rule), "{message}");
-    let shrunk = capsule.story.unwrap().scenario;
+    let shrunk = capsule.reproduction.unwrap().scenario;
     assert!(shrunk.steps.iter().filter(|step| step.verb() == "call").count() <= calls, "{message}");
 }
 
@@ -192,7 +192,7 @@ fn a_bug_in_raft_is_not_blamed_on_the_machine() {
     let message = found(search_of(queue::<CORRECT>().bug("prior_term_commit_by_counting")));
     let capsule = capsule(&message);
     assert_eq!(capsule.violation.property, Property::CommitLegality);
-    assert!(capsule.story.unwrap().size.events() <= 25, "{message}");
+    assert!(capsule.reproduction.unwrap().size.events() <= 25, "{message}");
 }
 
 #[test]

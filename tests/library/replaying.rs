@@ -84,10 +84,10 @@ fn a_broken_invariant_replays() {
 #[ignore = "slow"]
 fn a_replay_does_not_shrink_again() {
     let first = run("PROPTEST_RNG_SEED=1 cargo test failing::invariant", "unshrunk/here");
-    assert!(capsule(&first).story.is_some());
+    assert!(capsule(&first).reproduction.is_some());
 
     let again = run(line(&first, "replay: "), "unshrunk/elsewhere");
-    assert!(capsule(&again).story.is_none());
+    assert!(capsule(&again).reproduction.is_none());
     assert_eq!(line(&again, "replay: "), line(&first, "replay: "));
 }
 

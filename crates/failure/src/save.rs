@@ -78,7 +78,9 @@ impl Capsule {
             return;
         }
         let Ok(text) = std::fs::read_to_string(path) else { return };
-        let Ok(Self { story: Some(minimal), digest, functions, .. }) = Self::parse(&text) else { return };
+        let Ok(Self { reproduction: Some(minimal), digest, functions, .. }) = Self::parse(&text) else {
+            return;
+        };
         if digest != self.digest || minimal.scenario.implementation != self.scenario.implementation {
             return;
         }
@@ -90,7 +92,7 @@ impl Capsule {
         };
         if keeps {
             self.functions.extend(functions);
-            self.story = Some(minimal);
+            self.reproduction = Some(minimal);
         }
     }
 }

@@ -117,7 +117,7 @@ fn a_failure_is_shrunk_and_replays_until_it_is_fixed() {
     let capsule = Capsule::with_reproduction(&failing, &outcome, LIMITS).expect("the node can run");
     let capsule = Capsule::parse(&capsule.expect("the run fails").to_json()).expect("the capsule is valid");
 
-    let shrunk = run(&capsule.story.as_ref().expect("the failure is shrunk").scenario);
+    let shrunk = run(&capsule.reproduction.as_ref().expect("the failure is shrunk").scenario);
     assert_eq!(shrunk.violation().map(|it| it.property), Some(capsule.violation.property));
     assert!(shrunk.records < outcome.records, "{} of {} records", shrunk.records, outcome.records);
     assert_eq!(capsule.replay().expect("the node can run").answer, Answer::Reproduced);

@@ -228,7 +228,7 @@ impl Failure<'_> {
 
     /// Returns the finding in the shortest run of a capsule, and what has led to it.
     fn explain(&self, capsule: &Capsule, findings: &Findings) -> Vec<String> {
-        let name = if capsule.story.is_some() { "the minimal reproduction" } else { "the run" };
+        let name = if capsule.reproduction.is_some() { "the minimal reproduction" } else { "the run" };
         let mut lines = vec![self.heading(&capsule.violation)];
         match &findings.run {
             Some(run) => {

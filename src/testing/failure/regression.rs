@@ -24,7 +24,7 @@ impl Failure<'_> {
     /// Writes the minimal reproduction of a capsule to a file of its own, unless the capsule is needed whole.
     pub(super) fn write_regression(&self, capsule: &Capsule) -> Option<Result<PathBuf, KeepError>> {
         // After an edit of a program, the search for its failure also varies the original run.
-        if capsule.story.is_none() || build::abilities(self.scenario).is_sensitive_to_edits {
+        if capsule.reproduction.is_none() || build::abilities(self.scenario).is_sensitive_to_edits {
             return None;
         }
 

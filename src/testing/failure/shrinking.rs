@@ -45,14 +45,14 @@ impl Failure<'_> {
         match environment::shrinks() {
             Some(true) if !capsule.lacks_verdict() => is_steady = self.shrink(capsule, outcome)?,
             None if would_shrink && !environment::is_replay() => is_steady = self.shrink(capsule, outcome)?,
-            None if would_shrink && capsule.story.is_none() => {
+            None if would_shrink && capsule.reproduction.is_none() => {
                 environment::warn(&format!("a replay is not shrunk; {}=1 shrinks it", environment::SHRINK));
             }
             _ => {}
         }
 
         let shown = page::shown_run(capsule);
-        let attempts = if capsule.story.is_some() { 2 * ATTEMPTS_MAX } else { REPEATS };
+        let attempts = if capsule.reproduction.is_some() { 2 * ATTEMPTS_MAX } else { REPEATS };
         for _ in 0..attempts {
             let run = ExplainedRun::of(&shown, self.limits, &self.recordings)?;
             if run.outcome.violation().is_some_and(|found| capsule.is_same_failure(found)) {

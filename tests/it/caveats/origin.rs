@@ -63,7 +63,7 @@ fn a_capsule_keeps_the_origins_of_its_scenarios() {
 
     for capsule in [Capsule::parse(&capsule.to_json()).unwrap(), capsule] {
         assert_eq!(Strategy::of_scenario(&capsule.scenario), Some(Strategy::Dense));
-        assert_eq!(*capsule.story.unwrap().scenario.origin, Origin::Shrunk);
+        assert_eq!(*capsule.reproduction.unwrap().scenario.origin, Origin::Shrunk);
     }
 }
 
@@ -76,7 +76,7 @@ fn an_old_capsule_has_the_origin_in_the_name_of_its_scenario() {
     assert_eq!(origin("fuzz_aimed"), Strategy::Aimed.origin());
     assert_eq!(origin("shrunk_durable_vote"), Origin::Shrunk);
     assert_eq!(origin("fuzz_of_mine"), Origin::Written);
-    assert_eq!(*Capsule::parse(&text).unwrap().story.unwrap().scenario.origin, Origin::Shrunk);
+    assert_eq!(*Capsule::parse(&text).unwrap().reproduction.unwrap().scenario.origin, Origin::Shrunk);
 }
 
 #[test]

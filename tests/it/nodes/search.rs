@@ -77,9 +77,9 @@ fn a_capsule_tells_whether_the_next_version_fixes_the_bug() {
     let capsule = Capsule::with_reproduction(&scenario, &run(&scenario), LIMITS).unwrap().unwrap();
     let capsule = Capsule::parse(&capsule.to_json()).unwrap();
     assert_eq!(capsule.violation.property, Property::CommitLegality);
-    let story = capsule.story.as_ref().unwrap();
-    assert!(story.size.deliveries <= 12, "{:?}", story.size);
-    assert_eq!(story.scenario.implementation.as_deref(), Some("evolving@1"));
+    let reproduction = capsule.reproduction.as_ref().unwrap();
+    assert!(reproduction.size.deliveries <= 12, "{:?}", reproduction.size);
+    assert_eq!(reproduction.scenario.implementation.as_deref(), Some("evolving@1"));
     assert_eq!(capsule.replay().unwrap().answer, Answer::Reproduced);
     release("2", true);
     assert_eq!(capsule.replay().unwrap().answer, Answer::StillFails);

@@ -120,9 +120,9 @@ fn a_damaged_node_starts_after_the_others_or_at_once_if_it_must_serve() {
     write_steps_for_three(&project, &format!(r#"{damage}, {{ "restart": "all" }}"#));
     project.ends(RUN, 0, &["takes a write without the damaged node 1"]);
 
-    let story =
+    let scenario =
         format!(r#"{{ "name": "story", "nodes": 3, "check_anyway": ["convergence"], "steps": [{damage}] }}"#);
-    project.write("story.json", &story);
+    project.write("story.json", &scenario);
     assert!(!project.ends(RUN, 0, &[]).contains(STAYED_DOWN));
 }
 

@@ -3,7 +3,7 @@
 use super::Project;
 use test_host::needs;
 
-fn write_story(project: &Project, work: &str, steps: &str) {
+fn write_scenario(project: &Project, work: &str, steps: &str) {
     let workload = format!(r#""clients": 3, "operations": 1000, "think": ["50ms", "150ms"], {work}"#);
     let fields = format!(r#""nodes": 1, "workload": {{ {workload} }}, "steps": [{steps}]"#);
     project.write("story.json", &format!(r#"{{ "name": "story", {fields} }}"#));
@@ -14,7 +14,7 @@ fn write_story(project: &Project, work: &str, steps: &str) {
 fn an_old_lease_must_leave_a_newer_value_only_if_the_client_declares_that() {
     needs!(native_engine);
     let project = Project::raft_store("habits-leases", "", "detaches");
-    write_story(&project, r#""server": { "lease": 12 }"#, r#"{ "sleep": "7s" }"#);
+    write_scenario(&project, r#""server": { "lease": 12 }"#, r#"{ "sleep": "7s" }"#);
     project.ends("run story.json --seed 1", 0, &["PASS"]);
 
     project.switch("old_lease_keeps_key", "");
@@ -32,7 +32,7 @@ fn a_purge_deletes_every_key() {
     let project = Project::raft_store("habits-purge", "", "");
     let work = r#""keys": 8, "mix": { "put": 1 }, "server": { "purge": "2s" }"#;
     let absent = |key| format!(r#", {{ "call": {{ "get": "k{key}", "expect": "not_found" }} }}"#);
-    write_story(
+    write_scenario(
         &project,
         work,
         &format!(r#"{{ "sleep": "2500ms" }}{}"#, String::from_iter((0..8).map(absent))),

@@ -92,7 +92,7 @@ fn regress_finds_a_site_whose_line_has_moved() {
 fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
     needs!(native_engine);
     let project = Project::raft_store("printed", "", "");
-    let story = r#"{ "name": "story", "nodes": 3, "steps": [
+    let scenario = r#"{ "name": "story", "nodes": 3, "steps": [
         { "assert": { "printed": "leads in term", "bind": "old" } },
         { "mark": "before" },
         { "assert": { "not": { "printed": { "text": "leads", "since": "before" } } } },
@@ -102,11 +102,11 @@ fn a_wait_binds_the_node_of_a_new_line_with_and_without_a_copy_of_the_start() {
         { "assert": { "not": { "printed": { "text": "leads", "nodes": "old", "since": "before" } } } },
         { "always": { "not": { "printed": "leads" }, "for": "10ms" } },
         { "until": { "leader_is": "new" } }] }"#;
-    project.write("story.json", story);
+    project.write("story.json", scenario);
 
     assert_copies_agree(&project, 2..4, 1);
 
-    project.write("story.json", &story.replace("INFO *", "WARN *"));
+    project.write("story.json", &scenario.replace("INFO *", "WARN *"));
     project.ends(RUN, 1, &["no such line was printed"]);
 }
 

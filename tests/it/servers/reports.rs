@@ -95,9 +95,12 @@ fn a_failure_that_an_ordered_journal_hides_has_the_counts_of_both_disks() {
     assert!(output.contains("; harsh disk: probably needed; "), "{output}");
     project.ends("explain --quick", 0, &facts);
 
-    let story = &project.json("fuzz story.json --seed 1 --runs 1")["runs"][0]["capsule"]["story"];
-    assert_eq!(story["milder_disk"], json!({ "seeds": 6, "failures_on_own_disk": 6, "other_failures": 0 }));
-    assert_eq!(story["server"]["power_losses"]["without_journal"], 1);
+    let reproduction = &project.json("fuzz story.json --seed 1 --runs 1")["runs"][0]["capsule"]["story"];
+    assert_eq!(
+        reproduction["milder_disk"],
+        json!({ "seeds": 6, "failures_on_own_disk": 6, "other_failures": 0 })
+    );
+    assert_eq!(reproduction["server"]["power_losses"]["without_journal"], 1);
 }
 
 #[test]

@@ -65,11 +65,11 @@ fn a_run_from_a_copy_repeats_in_a_new_process() {
     needs!(native_engine);
     let project = Project::raft_store("copies", "", "");
     for program in ["{}", r#"{ "while_forming": true }"#] {
-        let story = format!(
+        let scenario = format!(
             r#"{{ "name": "story", "nodes": 3, "program": {program}, "workload": {{ "clients": 2, "operations": 9 }},
                 "steps": [{{ "start_clients": {{}} }}, {{ "sleep": "50ms" }}, {{ "crash": 0 }}, {{ "restart": 0 }}] }}"#
         );
-        project.write("story.json", &story);
+        project.write("story.json", &scenario);
         project.allow_idle(&["start_clients"]);
 
         assert_copies_agree(&project, 2..7, 2);

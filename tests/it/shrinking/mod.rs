@@ -273,7 +273,7 @@ fn reproductions_may_use_a_smaller_cluster_and_another_seed() {
     let capsule = Capsule::of(&scenario, &outcome, LIMITS).expect("the build has the bug");
     let mut capsule = capsule.expect("it failed");
     assert!(capsule.shrink().expect("the build has the bug"));
-    let kept = capsule.story.as_ref().map(|kept| kept.scenario.clone());
+    let kept = capsule.reproduction.as_ref().map(|kept| kept.scenario.clone());
     assert_eq!(kept, Some(result.scenario), "the capsule has it");
     let replayed = capsule.replay().expect("the build has the bug");
     assert_eq!(replayed.answer, Answer::Reproduced, "each by its own seed");

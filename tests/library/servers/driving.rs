@@ -84,7 +84,7 @@ fn a_lost_write_is_shrunk_and_shows_the_log_without_colours() {
         &message,
         &["FAIL linearizability", "Recent log lines of node 0:", "WARN store: has no replicas"],
     );
-    assert!(capsule(&message).story.is_some());
+    assert!(capsule(&message).reproduction.is_some());
 }
 
 #[test]

@@ -93,7 +93,7 @@ fn the_search_passes_a_queue_and_shrinks_the_failure_of_a_stack() {
         &message,
         &["FAIL linearizability", "which no order of the calls allows", "the model is Queue(["],
     );
-    let steps = capsule(&message).story.unwrap().scenario.steps;
+    let steps = capsule(&message).reproduction.unwrap().scenario.steps;
     assert!(steps.iter().filter(|step| matches!(step, Step::Call(_))).count() <= 5, "{steps:?}");
 }
 

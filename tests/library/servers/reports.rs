@@ -74,7 +74,7 @@ fn a_failure_is_reported_without_shrinking_on_request() {
         &message,
         &["on 1 node, with the injected bug no_sync", "crash node 0", "disk: power is lost"],
     );
-    assert_eq!(capsule(&message).story, None);
+    assert_eq!(capsule(&message).reproduction, None);
 }
 
 #[test]

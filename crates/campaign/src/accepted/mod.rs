@@ -265,7 +265,7 @@ impl Accepted {
         if !self.is_in_use() {
             return Ok(None);
         }
-        let Some(minimal) = &capsule.story else { return Ok(None) };
+        let Some(minimal) = &capsule.reproduction else { return Ok(None) };
         let outcome = recordings.run(&minimal.scenario, capsule.limits())?;
         failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug, recordings).map(Some)
     }
@@ -275,7 +275,7 @@ impl Accepted {
     pub fn review(&self, capsule: &mut Capsule, recordings: &Recordings) -> Result<Review, Unavailable> {
         match self.minimal_run(capsule, recordings)? {
             Some(minimal) if self.covers(&minimal, minimal.signature.as_ref()) => {
-                capsule.story = None;
+                capsule.reproduction = None;
                 Ok(Review::Removed)
             }
             minimal => Ok(Review::Kept(minimal.map(Box::new))),

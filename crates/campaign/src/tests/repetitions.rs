@@ -76,7 +76,7 @@ fn the_report_of_a_minimal_reproduction_makes_no_run() {
         Capsule::of_recorded(&scenario, &run(&scenario, 1), limits, &recordings).unwrap().unwrap();
 
     let (_, runs) = runs_in(|| capsule.shrink_until(|| false, EVENTS_MAX, &recordings, |_| {}).unwrap());
-    assert_eq!(runs.len(), capsule.story.as_ref().unwrap().replays as usize);
+    assert_eq!(runs.len(), capsule.reproduction.as_ref().unwrap().replays as usize);
 
     let shown = page::shown_run(&capsule);
     assert_eq!(shown.expect, Expect::Pass);

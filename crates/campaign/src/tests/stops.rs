@@ -158,7 +158,7 @@ fn an_interruption_keeps_the_minimal_reproduction_of_an_earlier_capsule() {
 
     let _watching = Watcher::abandon_when(|| true);
     let saved = save(&scenario, &outcome, limits, &recordings, destination, |_| Ok(())).unwrap().unwrap();
-    assert!(saved.capsule.story.is_some());
+    assert!(saved.capsule.reproduction.is_some());
 }
 
 #[test]
@@ -172,5 +172,5 @@ fn a_shrink_abandons_its_candidate_and_verifies_the_best_result_so_far() {
     let stop = StopFlag::default();
     let _watching = stop_after(3, &stop);
     assert!(capsule.shrink_until(move || stop.is_set(), EVENTS_MAX, &recordings, |_| {}).unwrap());
-    assert_eq!(capsule.story.unwrap().replays, 3 + 2);
+    assert_eq!(capsule.reproduction.unwrap().replays, 3 + 2);
 }

@@ -43,7 +43,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     } else {
         None
     };
-    let stored = subject.capsule.as_ref().and_then(|capsule| capsule.story.as_ref());
+    let stored = subject.capsule.as_ref().and_then(|capsule| capsule.reproduction.as_ref());
     let has_reproduction = stored.is_some();
     let minimal = if args.run.whole { None } else { shrunk.as_ref().or(stored) };
     let is_minimal = minimal.is_some();
@@ -258,7 +258,7 @@ fn shrunk(
         output.info("--whole explains the run at once, without shrinking it");
     }
     shrink_with_spinner(&mut capsule, recordings, output)?;
-    Ok(capsule.story)
+    Ok(capsule.reproduction)
 }
 
 fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {

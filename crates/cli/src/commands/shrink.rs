@@ -119,7 +119,7 @@ fn find_reproduction(
     output: &mut Output,
 ) -> Result<Exit, Failure> {
     let stop = interrupt::listen();
-    let earlier = capsule.story.as_ref().map(|reproduction| reproduction.scenario.steps.len());
+    let earlier = capsule.reproduction.as_ref().map(|reproduction| reproduction.scenario.steps.len());
     let signal = stop.clone();
     let result = stop.unless_abandoned(shrink_until(move || signal.is_set(), capsule, recordings, output));
     interrupt::stop_listening();
@@ -127,14 +127,14 @@ fn find_reproduction(
 
     let exit = if stop.is_set() { Exit::Interrupted } else { Exit::Clean };
     if stop.is_set() {
-        let steps = capsule.story.as_ref().map_or(0, |reproduction| reproduction.scenario.steps.len());
+        let steps = capsule.reproduction.as_ref().map_or(0, |reproduction| reproduction.scenario.steps.len());
         if !found || earlier.is_some_and(|earlier| earlier <= steps) {
             return Err(Failure::new(exit, "interrupted before a shorter scenario was found"));
         }
         output.info("interrupted; this is the best result so far");
     }
 
-    let new = if found { capsule.story.as_ref() } else { None };
+    let new = if found { capsule.reproduction.as_ref() } else { None };
     let Some(reproduction) = new else {
         let message = format!(
             "could not shrink: {why}no shorter scenario reproduces the failure, or the budget ran out"
@@ -158,7 +158,7 @@ fn print_reproduction(
     context: &Context,
     output: &mut Output,
 ) -> Result<(), Failure> {
-    let Some(MinimalReproduction { scenario, .. }) = &capsule.story else { return Ok(()) };
+    let Some(MinimalReproduction { scenario, .. }) = &capsule.reproduction else { return Ok(()) };
     let text = Scenario { expect, ..scenario.clone() }.to_text();
 
     let Some(path) = &args.output else {

@@ -134,7 +134,7 @@ pub(crate) fn check_unedited(path: &Path, capsule: &Capsule) -> Result<(), Failu
     }
 
     let answer = capsule.replay().map_err(|error| Failure::file(path, error))?.answer;
-    if matches!(answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::StoryDiffers { .. }) {
+    if matches!(answer, Answer::OtherViolation | Answer::Edited { .. } | Answer::ReproductionDiffers { .. }) {
         let what = answer.describe(capsule);
         return Err(Failure::new(Exit::NotReproduced, format!("{}: {what}", shown(path))));
     }

@@ -43,7 +43,7 @@ pub(crate) fn length(capsule: &Capsule, reproduction: &MinimalReproduction) -> S
 
 /// Returns a capsule as JSON, with its whole reproduction if it has no file.
 pub(crate) fn about(path: Option<&Path>, capsule: &Capsule) -> Value {
-    let reproduction = capsule.story.as_ref().map(|reproduction| {
+    let reproduction = capsule.reproduction.as_ref().map(|reproduction| {
         let mut about = json!({
             "violation": reproduction.violation,
             "size": reproduction.size,
@@ -83,7 +83,7 @@ pub(crate) fn word(answer: &Answer, standing: Standing) -> &'static str {
         Answer::Fixed => "fixed",
         Answer::NotPossible { .. } => "not_possible",
         Answer::Differs { .. } => "differs",
-        Answer::StoryDiffers { .. } => "story_differs",
+        Answer::ReproductionDiffers { .. } => "story_differs",
         Answer::OtherViolation => "other_violation",
         Answer::Edited { .. } => "edited",
     }

@@ -14,7 +14,8 @@ pub(crate) fn summary(impact: &Impact) -> String {
     let Some((kind, SavedCapsule { capsule, .. })) = &impact.found else {
         return format!("none found in {}", counted(impact.runs, "run"));
     };
-    let Scenario { nodes, steps, .. } = capsule.story.as_ref().map_or(&capsule.scenario, |it| &it.scenario);
+    let Scenario { nodes, steps, .. } =
+        capsule.reproduction.as_ref().map_or(&capsule.scenario, |it| &it.scenario);
     format!("{}, in {} on {}", kind.phrase(), counted(steps.len(), "step"), counted(*nodes, "node"))
 }
 

@@ -247,7 +247,7 @@ impl Play<'_> {
         let mut earlier = Vec::from_iter(self.expected);
         if let Some(capsule) = capsule {
             earlier.push(&capsule.digest);
-            earlier.extend(capsule.story.as_ref().map(|reproduction| &reproduction.digest));
+            earlier.extend(capsule.reproduction.as_ref().map(|reproduction| &reproduction.digest));
         }
 
         let is_replay = earlier.iter().any(|digest| digest.check(outcome).is_ok());

@@ -144,7 +144,7 @@ fn failure_text(capsule: &Capsule, replayed: &Replayed, result: &str) -> Failure
         Answer::Fixed => FailureText::new("The injected bug is no longer found".to_string())
             .with("recorded", recorded.details()),
         Answer::Differs { .. }
-        | Answer::StoryDiffers { .. }
+        | Answer::ReproductionDiffers { .. }
         | Answer::OtherViolation
         | Answer::Edited { .. }
         | Answer::NotPossible { .. } => {

@@ -32,7 +32,7 @@ impl Answer {
                 "the run is reproduced, but `{field}` in the capsule does not match it: \
                  the capsule was edited, or another build wrote it"
             ),
-            Self::StoryDiffers { divergence } => {
+            Self::ReproductionDiffers { divergence } => {
                 format!("the run is reproduced, but its minimal reproduction is not: {divergence}")
             }
             Self::Differs { divergence, event } => {

@@ -59,14 +59,14 @@ impl Capsule {
     /// Returns whether an outcome is that of the recorded run, or of its minimal reproduction.
     #[must_use]
     pub fn has_run(&self, outcome: &Outcome) -> bool {
-        let minimal = self.story.iter().map(|reproduction| &reproduction.digest);
+        let minimal = self.reproduction.iter().map(|reproduction| &reproduction.digest);
         [&self.digest].into_iter().chain(minimal).any(|digest| digest.check(outcome).is_ok())
     }
 
     /// Returns whether a recorded run of a native server has another violation than the capsule says.
     #[must_use]
     pub fn contradicts(&self, outcome: &Outcome) -> bool {
-        let minimal = self.story.iter().map(|reproduction| &reproduction.violation);
+        let minimal = self.reproduction.iter().map(|reproduction| &reproduction.violation);
         let mut recorded = [&self.violation].into_iter().chain(minimal);
         let is_comparable = !self.files.is_empty() && !self.lacks_verdict() && self.version_note().is_none();
         is_comparable

@@ -100,8 +100,8 @@ pub struct Capsule {
     #[serde(default, skip_serializing_if = "LoadedFiles::is_empty")]
     pub files: LoadedFiles,
     /// The minimal reproduction, or `None` if there was no search for one, or the search failed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub story: Option<MinimalReproduction>,
+    #[serde(rename = "story", default, skip_serializing_if = "Option::is_none")]
+    pub reproduction: Option<MinimalReproduction>,
     /// The Rust test that wrote it, if its run needs the code of that test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test: Option<RustTest>,
@@ -184,7 +184,7 @@ impl Capsule {
             },
             files: outcome.files.clone(),
             scenario,
-            story: None,
+            reproduction: None,
             test: None,
         }))
     }
@@ -275,7 +275,7 @@ impl Capsule {
         if Basis::of(&found.scenario) == Basis::Scenario {
             self.functions.extend(functions_of_lines(&found.scenario, self.limits(), recordings)?);
         }
-        self.story = Some(found);
+        self.reproduction = Some(found);
         Ok(true)
     }
 
@@ -289,7 +289,7 @@ impl Capsule {
     /// Returns the runs of the minimal reproduction on a milder disk, if none of them had the failure.
     #[must_use]
     pub fn milder_disk(&self) -> Option<DiskTrial> {
-        self.story.as_ref()?.milder_disk
+        self.reproduction.as_ref()?.milder_disk
     }
 
     /// Returns the file name: the property and the digest of the run.

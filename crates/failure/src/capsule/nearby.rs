@@ -204,7 +204,8 @@ impl Capsule {
         let draws = &mut RandomStream::new(self.seed.0, "nearby", number);
         let is_whole = number == 2
             || self.lacks_verdict()
-            || (number > 2 && (is_fixed || draws.below(if self.story.is_some() { 4 } else { 2 }) == 0));
+            || (number > 2
+                && (is_fixed || draws.below(if self.reproduction.is_some() { 4 } else { 2 }) == 0));
         let mut scenario = match number {
             _ if is_whole => self.scenario.clone(),
             1 => scheduled(),
@@ -284,13 +285,13 @@ impl Capsule {
     /// Returns the minimal reproduction. That of a node with its own timers gets its original time limit
     /// back: shrinking may have set one that a correct cluster misses with other timeouts.
     pub(super) fn reproduction_with_full_limit(&self) -> Option<Scenario> {
-        let mut story = self.story.as_ref()?.scenario.clone();
-        if abilities(&story).owns_timers
-            && matches!((&story.end, &self.scenario.end), (End::Live(_), End::Live(_)))
+        let mut minimal = self.reproduction.as_ref()?.scenario.clone();
+        if abilities(&minimal).owns_timers
+            && matches!((&minimal.end, &self.scenario.end), (End::Live(_), End::Live(_)))
         {
-            story.end = self.scenario.end.clone();
+            minimal.end = self.scenario.end.clone();
         }
-        Some(story)
+        Some(minimal)
     }
 
     /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does

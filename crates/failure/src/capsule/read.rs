@@ -98,21 +98,21 @@ impl Capsule {
 
         if capsule.scenario.implementation.is_some() && !capsule.lenient {
             capsule.scenario.strict = true;
-            if let Some(reproduction) = &mut capsule.story {
+            if let Some(reproduction) = &mut capsule.reproduction {
                 reproduction.scenario.strict = true;
             }
         }
 
         let origin = capsule.origin.clone().unwrap_or_else(|| origin_in_old_name(&capsule.scenario));
         capsule.scenario.origin = origin.into();
-        if let Some(reproduction) = &mut capsule.story {
+        if let Some(reproduction) = &mut capsule.reproduction {
             reproduction.scenario.origin = Origin::Shrunk.into();
         }
 
         capsule.check_scenario("scenario", &capsule.scenario)?;
         let scheduled = capsule.schedule.scenario(&capsule.scenario, &capsule.violation);
         capsule.check_scenario("schedule", &scheduled)?;
-        if let Some(reproduction) = &capsule.story {
+        if let Some(reproduction) = &capsule.reproduction {
             capsule.check_scenario("story.scenario", &reproduction.scenario)?;
             if let Err(why) = capsule.check_reproduction(reproduction) {
                 return wrong(format!("its `story` {why}"));

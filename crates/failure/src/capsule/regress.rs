@@ -68,7 +68,7 @@ impl Standing {
                 Self::Unexpected
             }
             Answer::Differs { .. }
-            | Answer::StoryDiffers { .. }
+            | Answer::ReproductionDiffers { .. }
             | Answer::OtherViolation
             | Answer::Edited { .. }
             | Answer::NotPossible { .. } => Self::NotReproduced,
@@ -129,7 +129,7 @@ impl Capsule {
         let binary_note = self.binary_note(&replayed.outcome);
         let is_same_run = matches!(replayed.answer, Answer::Reproduced | Answer::OtherViolation);
         // The small capsule of a test has only one run, which may need luck in another version.
-        let may_be_unlucky = self.story.is_none()
+        let may_be_unlucky = self.reproduction.is_none()
             && self.test.is_some()
             && self.version_note().is_some()
             && replayed.answer == Answer::Fixed;
@@ -223,7 +223,7 @@ impl Capsule {
         let is_sensitive_to_edits = abilities(&self.scenario).is_sensitive_to_edits;
         let may_be_fixed = match exact.answer {
             // An edit of a program also moves the lines in its capsule.
-            Answer::StoryDiffers { .. } | Answer::Edited { .. } => is_sensitive_to_edits,
+            Answer::ReproductionDiffers { .. } | Answer::Edited { .. } => is_sensitive_to_edits,
             Answer::Differs { .. } => is_sensitive_to_edits || !self.is_injected(),
             _ => false,
         };

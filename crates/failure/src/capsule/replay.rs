@@ -50,7 +50,7 @@ pub enum Answer {
         event: Option<(usize, String, String)>,
     },
     /// The run was reproduced, but its minimal reproduction gives a different run.
-    StoryDiffers {
+    ReproductionDiffers {
         /// Where the digests differ.
         divergence: Divergence,
     },
@@ -170,7 +170,7 @@ impl Capsule {
 
     /// Replays the minimal reproduction after the run itself was reproduced.
     fn replay_reproduction(&self, recordings: &Recordings) -> Result<Answer, Unavailable> {
-        let Some(reproduction) = &self.story else { return Ok(Answer::Reproduced) };
+        let Some(reproduction) = &self.reproduction else { return Ok(Answer::Reproduced) };
         let (outcome, size) = run_reproduction(&reproduction.scenario, self.limits(), recordings)?;
         let has_violation = self.has_violation(&outcome, &reproduction.violation);
         Ok(match reproduction.digest.check(&outcome) {
@@ -180,7 +180,7 @@ impl Capsule {
             Ok(()) => Answer::Reproduced,
             Err(divergence) => {
                 recordings.confirm_always(&reproduction.scenario, self.limits(), &outcome)?;
-                Answer::StoryDiffers { divergence }
+                Answer::ReproductionDiffers { divergence }
             }
         })
     }

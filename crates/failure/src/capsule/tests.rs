@@ -110,7 +110,7 @@ fn a_capsule_is_reproduced_whatever_its_sentences_say() {
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));
     capsule.violation.what = "1 gave two votes in term 1: to 0 and to 2".to_string();
-    capsule.story.as_mut().expect("the search found it").violation.what = "other words".to_string();
+    capsule.reproduction.as_mut().expect("the search found it").violation.what = "other words".to_string();
     let read = Capsule::parse(&capsule.to_json()).expect("no signature depends on a sentence");
     assert_eq!(answer(&read), Answer::Reproduced);
 }
@@ -210,9 +210,9 @@ fn a_different_minimal_reproduction_is_reported_even_if_the_run_is_reproduced() 
     let mut capsule = capsule();
     assert_eq!(capsule.shrink(), Ok(true));
     assert_eq!(answer(&capsule), Answer::Reproduced);
-    let reproduction = capsule.story.as_mut().expect("the search found it");
+    let reproduction = capsule.reproduction.as_mut().expect("the search found it");
     reproduction.digest.digest ^= 1;
-    assert!(matches!(answer(&capsule), Answer::StoryDiffers { .. }), "{:?}", answer(&capsule));
+    assert!(matches!(answer(&capsule), Answer::ReproductionDiffers { .. }), "{:?}", answer(&capsule));
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
 
     let refused = |change: fn(&mut MinimalReproduction), expected: &str| {
         let mut other = capsule.clone();
-        change(other.story.as_mut().expect("the search found it"));
+        change(other.reproduction.as_mut().expect("the search found it"));
         let error =
             Capsule::parse(&other.to_json()).expect_err("the reproduction does not match").to_string();
         assert!(error.contains(expected), "{expected}: {error}");
@@ -244,7 +244,7 @@ fn a_minimal_reproduction_of_another_failure_is_rejected() {
 
     // The scenario expects the violation, but does nothing that causes it.
     let mut other = capsule.clone();
-    let reproduction = other.story.as_mut().expect("the search found it");
+    let reproduction = other.reproduction.as_mut().expect("the search found it");
     reproduction.scenario.steps.clear();
     let outcome =
         Run::new(&reproduction.scenario).limits(capsule.limits()).run().expect("the build has the bug");

@@ -32,7 +32,7 @@ impl<'a> Candidates<'a> {
     /// Returns the run of the capsule, and its minimal reproduction.
     pub(super) fn of_capsule(&self) -> Vec<Scenario> {
         let original = self.capsule.scenario.clone().seeded(self.capsule.seed);
-        let minimal = self.capsule.story.iter().map(|reproduction| reproduction.scenario.clone());
+        let minimal = self.capsule.reproduction.iter().map(|reproduction| reproduction.scenario.clone());
         minimal.chain([original]).map(|scenario| self.watched(scenario)).collect()
     }
 
@@ -67,7 +67,7 @@ impl<'a> Candidates<'a> {
     /// Returns a cluster of voters with fast links and disks. It has the options of the failure, which the
     /// bug may need.
     fn calm_cluster(&self, draws: &mut RandomStream) -> Scenario {
-        let model = match &self.capsule.story {
+        let model = match &self.capsule.reproduction {
             Some(reproduction) if !draws.one_in(4) => &reproduction.scenario,
             _ => &self.capsule.scenario,
         };

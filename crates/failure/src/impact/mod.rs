@@ -130,7 +130,8 @@ pub fn search(capsule: &Capsule, events: u64) -> Result<Searched, Unavailable> {
 ///
 /// When the scenario names a node or an injected bug that this build does not have.
 pub fn shown_by(capsule: &Capsule) -> Result<Option<ImpactKind>, Unavailable> {
-    let scenario = capsule.story.as_ref().map_or(&capsule.scenario, |reproduction| &reproduction.scenario);
+    let scenario =
+        capsule.reproduction.as_ref().map_or(&capsule.scenario, |reproduction| &reproduction.scenario);
     let outcome = seaworthy_runner::Run::unchecked(scenario).limits(capsule.limits()).run()?;
     Ok(outcome.violation().and_then(|violation| ImpactKind::of(violation, &outcome)))
 }

@@ -77,7 +77,7 @@ pub struct Subject {
 impl Subject {
     /// Returns the minimal reproduction of a capsule; its original run if it has none, or if `whole` is set.
     pub fn of_capsule(capsule: Capsule, replay: Replay, whole: bool) -> Self {
-        let scenario = match &capsule.story {
+        let scenario = match &capsule.reproduction {
             Some(reproduction) if !whole => reproduction.scenario.clone(),
             _ => Scenario { seed: capsule.seed, ..capsule.scenario.clone() },
         };

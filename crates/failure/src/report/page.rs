@@ -44,7 +44,7 @@ pub fn read(
 
 /// Returns the run that explains a capsule: its minimal reproduction, or the whole run if there is none.
 pub fn shown_run(capsule: &Capsule) -> Scenario {
-    let shown = match &capsule.story {
+    let shown = match &capsule.reproduction {
         Some(reproduction) => reproduction.scenario.clone(),
         None => capsule.scenario.clone().seeded(capsule.seed),
     };
@@ -70,7 +70,7 @@ pub fn next_to(
     heading: Heading,
 ) -> Result<Option<PathBuf>, KeepError> {
     let page_path = path.with_extension("html");
-    let size = capsule.story.as_ref().map_or(capsule.size, |reproduction| reproduction.size);
+    let size = capsule.reproduction.as_ref().map_or(capsule.size, |reproduction| reproduction.size);
     if size.events() > EVENTS_MAX || page_path == path {
         return Ok(None);
     }
@@ -88,7 +88,7 @@ pub fn next_to(
 
     let Heading { replay, warning } = heading;
     let mut about =
-        About { is_minimal: capsule.story.is_some(), ..likelihood.about(&shown, &outcome, replay) };
+        About { is_minimal: capsule.reproduction.is_some(), ..likelihood.about(&shown, &outcome, replay) };
     about.warnings.extend(warning);
     write(page_path, &kept, &about).map(Some)
 }

@@ -106,7 +106,7 @@ impl<'a> FailureKind<'a> {
 
     /// Returns the minimal reproduction, if reports describe it. A failed step is best described by its file.
     pub(crate) fn shrunk(&self) -> Option<&MinimalReproduction> {
-        self.saved.as_ref()?.capsule.story.as_ref().filter(|it| !it.violation.is_failed_step())
+        self.saved.as_ref()?.capsule.reproduction.as_ref().filter(|it| !it.violation.is_failed_step())
     }
 
     /// Returns the entry that would accept the failure.

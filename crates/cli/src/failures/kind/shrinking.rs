@@ -59,7 +59,7 @@ impl Examination<'_> {
     ) -> Result<(), Failure> {
         let Some(run) = &kind.replayed else { return Ok(()) };
         let shrinks = self.shrinks(kind);
-        let is_unfinished = !shrinks && self.wants_shrink(kind) && saved.capsule.story.is_none();
+        let is_unfinished = !shrinks && self.wants_shrink(kind) && saved.capsule.reproduction.is_none();
         let mut shrunk = Shrunk { minimal: None, is_unfinished };
 
         let watching = self.stop.is_set().then(|| self.stop.watch(&run.scenario));
@@ -71,7 +71,7 @@ impl Examination<'_> {
             let destination = Destination { folder: &self.args.capsules, name: None, heading };
             saved = save::write(saved.capsule, &run.recordings, destination);
         }
-        if saved.capsule.story.is_some() {
+        if saved.capsule.reproduction.is_some() {
             kind.minimal_outcome = run.recordings.run(&page::shown_run(&saved.capsule), run.limits).ok();
         }
         drop(watching);
@@ -95,7 +95,7 @@ impl Examination<'_> {
         shrunk: &mut Shrunk,
         output: &mut Output,
     ) -> Result<(), Unavailable> {
-        let earlier = capsule.story.clone();
+        let earlier = capsule.reproduction.clone();
         match shrink_until(self.stop_condition(), capsule, &run.recordings, output) {
             // A replay has confirmed the whole run, and other kinds are still to be reported.
             Err(error) if abilities(&run.scenario).may_diverge => {
@@ -107,7 +107,7 @@ impl Examination<'_> {
         if self.stop_condition()() {
             // Half a shrink must not replace the result of an earlier one.
             shrunk.is_unfinished = earlier.is_none();
-            capsule.story = earlier.or_else(|| capsule.story.take());
+            capsule.reproduction = earlier.or_else(|| capsule.reproduction.take());
         }
 
         let _watching = self.stop.watch(&run.scenario);
@@ -125,7 +125,7 @@ impl Examination<'_> {
     fn offer_shrink(&self, saved: &SavedCapsule, output: &mut Output) {
         let Some(path) = &saved.path else { return };
         let why = if self.stop.is_set() { "interrupted before it could" } else { "no time is left to" };
-        let further = if saved.capsule.story.is_some() { " further" } else { "" };
+        let further = if saved.capsule.reproduction.is_some() { " further" } else { "" };
         let command = self.context.replay_of(path).command("shrink", None);
         output.info(&format!("{why} shrink the failure{further}; to do that: {command}"));
     }

@@ -85,7 +85,7 @@ fn with_reproduction(failure: FailureText, kind: &FailureKind<'_>) -> FailureTex
     let failure = failure.with(runs, kind.group.all.len()).with("replay", &kind.line);
     let failure = failure.with_lines(Vec::from_iter(kind.trial_line()));
     let failure = kind.objections().iter().fold(failure, |failure, why| failure.with("project file", why));
-    match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.story)) {
+    match kind.saved.as_ref().map(|saved| (&saved.path, &saved.capsule.reproduction)) {
         Some((Some(path), _)) => failure.with("capsule", shown(path)),
         Some((None, Some(minimal))) => failure.with("minimal reproduction", minimal.scenario.to_text()),
         Some((None, None)) | None => failure,

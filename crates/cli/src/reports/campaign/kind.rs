@@ -111,7 +111,7 @@ impl FailureKind<'_> {
 
     /// Returns the conditions of a server's minimal reproduction as JSON.
     fn minimal_conditions(&self) -> Option<Value> {
-        let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
+        let scenario = &self.saved.as_ref()?.capsule.reproduction.as_ref()?.scenario;
         Some(Conditions::of(scenario, self.minimal_outcome.as_ref()?)?.json())
     }
 
@@ -254,7 +254,7 @@ fn print_saved(
         if let Some(logs) = path.as_deref().map(report::logs_of).filter(|logs| logs.is_dir()) {
             output.line(&format!("whole logs: {}", shown(&logs)))?;
         }
-        if let Some(reproduction) = &capsule.story {
+        if let Some(reproduction) = &capsule.reproduction {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
             if !one.defers_finding {
                 print_stalls(one, reproduction.scenario.nodes, output)?;

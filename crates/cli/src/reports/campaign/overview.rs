@@ -118,7 +118,7 @@ impl<'a> Row<'a> {
 
     /// Returns the steps of its minimal reproduction.
     fn minimal_steps(&self) -> Option<&[Step]> {
-        Some(&self.kind.saved.as_ref()?.capsule.story.as_ref()?.scenario.steps[..])
+        Some(&self.kind.saved.as_ref()?.capsule.reproduction.as_ref()?.scenario.steps[..])
     }
 
     /// Names the faults of its shortest known run. A library's are known only after shrinking.
