@@ -151,7 +151,7 @@ impl<'a> InspectedRun<'a> {
         self.check_failure(&run.outcome)?;
         // What there is to explain may be that the run does not repeat.
         if self.capsule.is_none() {
-            recordings.confirm_or_withhold(&self.scenario, self.limits, &mut run.outcome)?;
+            recordings.confirm_verdict(&self.scenario, self.limits, &mut run.outcome)?;
         }
         self.explain(&run.outcome, &run.kept, &run.machine_lines(COMMANDS_MAX))
     }

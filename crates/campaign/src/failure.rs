@@ -47,7 +47,7 @@ pub(crate) fn confirmed_run(
                 is_provisional: true,
             });
         }
-        recordings.confirm_or_withhold(scenario, limits, &mut outcome)?;
+        recordings.confirm_verdict(scenario, limits, &mut outcome)?;
     }
     Ok(outcome)
 }

@@ -59,7 +59,7 @@ Exit codes:
             Verdict::Passed | Verdict::FailedAsExpected(_) => Self::Clean,
             Verdict::Failed | Verdict::FailedToFail(_) => Self::Violation,
             Verdict::Undecided => Self::Undecided,
-            Verdict::Withheld => Self::BadInput,
+            Verdict::NoVerdict => Self::BadInput,
         }
     }
 

@@ -151,7 +151,7 @@ pub fn remove_verdict(outcome: &mut Outcome, difference: Unavailable) {
     let facts = Facts::NoVerdict { hindrance, what: with_failure(difference, outcome).message };
     let end = Stamp { number: outcome.records, at: outcome.at };
     outcome.violations = vec![Violation::of(facts, end, None)];
-    outcome.verdict = Verdict::Withheld;
+    outcome.verdict = Verdict::NoVerdict;
 }
 
 /// Replays a run with other options, which `again` has too, if its verdict [needs that](needs_replay).

@@ -258,7 +258,7 @@ impl Recordings {
     /// # Errors
     ///
     /// If the replay is abandoned.
-    pub fn confirm_or_withhold(
+    pub fn confirm_verdict(
         &self,
         scenario: &Scenario,
         limits: Limits,

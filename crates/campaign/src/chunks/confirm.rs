@@ -91,7 +91,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
 
         if !outcome.verdict.is_failure() || !determinism::needs_replay(scenario, outcome) {
             if is_sampled {
-                recordings.confirm_or_withhold(scenario, limits, outcome)?;
+                recordings.confirm_verdict(scenario, limits, outcome)?;
             }
             return describe(outcome);
         }
@@ -116,7 +116,7 @@ impl<F: FrontEnd + ?Sized> Worker<'_, '_, F> {
                 is_provisional: true,
             });
         }
-        recordings.confirm_or_withhold(scenario, limits, outcome)?;
+        recordings.confirm_verdict(scenario, limits, outcome)?;
 
         let failed = describe(outcome)?;
         if let Some(found) = failed.as_ref().filter(|found| !found.lacks_verdict()) {

@@ -100,7 +100,7 @@ impl Search<'_> {
     ) -> Result<(), Unavailable> {
         let recordings = Recordings::default();
         let message = failure_of(&outcome).map(Message);
-        recordings.confirm_or_withhold(&scenario, limits, &mut outcome)?;
+        recordings.confirm_verdict(&scenario, limits, &mut outcome)?;
 
         let run = run.unwrap_or_else(|| results.end().saturating_sub(1));
         let has_bug = self.plan.campaign.mutation.is_some();

@@ -59,7 +59,7 @@ impl ReplayedFailure {
         let Some(mut outcome) = stop.unless_abandoned(outcome)? else { return Ok(None) };
 
         if found.digest.check(&outcome).is_err() {
-            let replayed = recordings.confirm_or_withhold(&scenario, limits, &mut outcome);
+            let replayed = recordings.confirm_verdict(&scenario, limits, &mut outcome);
             if stop.unless_abandoned(replayed)?.is_none() {
                 return Ok(None);
             }

@@ -35,7 +35,7 @@ fn a_nearby_run_and_its_capsule_do_not_take_the_name_of_a_trial() {
 }
 
 #[test]
-fn only_the_limit_in_the_name_of_a_trial_withholds_the_verdict() {
+fn only_the_limit_in_the_name_of_a_trial_leaves_it_without_a_verdict() {
     Fake::register("limited");
     let mut scenario = scenario("limited", IDLE);
     // The limit must fall into the `sleep`. Each later wait ends with its first event, and so never fails.
@@ -44,8 +44,8 @@ fn only_the_limit_in_the_name_of_a_trial_withholds_the_verdict() {
     let name = format!("restart+limit:{events}");
 
     for (trial, verdict) in [
-        (as_trial(&name, &scenario), Verdict::Withheld),
-        (as_trial(&name, &scenario).derived(), Verdict::Withheld),
+        (as_trial(&name, &scenario), Verdict::NoVerdict),
+        (as_trial(&name, &scenario).derived(), Verdict::NoVerdict),
         (as_trial("restart", &scenario), Verdict::Failed),
         (as_trial("restart+limit:200000", &scenario), Verdict::Failed),
     ] {

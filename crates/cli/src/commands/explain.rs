@@ -56,7 +56,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     // What there is to explain may be that the run does not repeat.
     let is_unconfirmed = |capsule: &Capsule| capsule.lacks_verdict() || !capsule.has_run(&outcome);
     if subject.capsule.as_ref().map_or(!is_minimal, is_unconfirmed) {
-        recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
+        recordings.confirm_verdict(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
     }
 
     compare_with_capsule(&subject, &outcome, output)?;

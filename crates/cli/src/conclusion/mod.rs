@@ -22,7 +22,7 @@ pub(crate) enum Verdict {
     /// The runs differ from the baseline, and the user has asked for that to fail.
     Different,
     /// A run has no verdict, or a capsule cannot be read.
-    Withheld,
+    NoVerdict,
     /// The run of a capsule cannot be repeated.
     NotReproduced,
     /// A check has given up.
@@ -36,10 +36,10 @@ pub(crate) enum Verdict {
 impl Verdict {
     /// Returns the verdict on scenarios or capsules that have these exit codes: the worst of them.
     pub(crate) fn worst(exits: &[Exit]) -> Self {
-        let ranked = [Self::Fail, Self::Withheld, Self::NotReproduced, Self::Undecided];
+        let ranked = [Self::Fail, Self::NoVerdict, Self::NotReproduced, Self::Undecided];
         let worst = ranked.into_iter().find(|verdict| exits.contains(&verdict.exit()));
         let is_clean = exits.iter().all(|exit| *exit == Exit::Clean);
-        worst.unwrap_or(if is_clean { Self::Pass } else { Self::Withheld })
+        worst.unwrap_or(if is_clean { Self::Pass } else { Self::NoVerdict })
     }
 
     /// Returns its name in every format.
@@ -48,7 +48,7 @@ impl Verdict {
             Self::Pass => "PASS",
             Self::Fail => "FAIL",
             Self::Different => "DIFFERENT",
-            Self::Withheld => "NO VERDICT",
+            Self::NoVerdict => "NO VERDICT",
             Self::NotReproduced => "NOT REPRODUCED",
             Self::Undecided => "UNDECIDED",
             Self::Incomplete => "INCOMPLETE",
@@ -61,7 +61,7 @@ impl Verdict {
         match self {
             Self::Pass => Exit::Clean,
             Self::Fail | Self::Different => Exit::Violation,
-            Self::Withheld => Exit::BadInput,
+            Self::NoVerdict => Exit::BadInput,
             Self::NotReproduced => Exit::NotReproduced,
             Self::Undecided | Self::Incomplete => Exit::Undecided,
             Self::Interrupted => Exit::Interrupted,
@@ -120,9 +120,9 @@ mod tests {
             (&[Exit::Clean, Exit::Clean][..], Verdict::Pass),
             (&[Exit::Clean, Exit::Undecided], Verdict::Undecided),
             (&[Exit::Undecided, Exit::NotReproduced], Verdict::NotReproduced),
-            (&[Exit::NotReproduced, Exit::BadInput], Verdict::Withheld),
+            (&[Exit::NotReproduced, Exit::BadInput], Verdict::NoVerdict),
             (&[Exit::BadInput, Exit::Violation], Verdict::Fail),
-            (&[Exit::Clean, Exit::Usage], Verdict::Withheld),
+            (&[Exit::Clean, Exit::Usage], Verdict::NoVerdict),
         ] {
             assert_eq!(Verdict::worst(exits), verdict, "{exits:?}");
         }

@@ -258,7 +258,7 @@ impl Play<'_> {
         }
 
         provisional::print(scenario, outcome, output);
-        Ok(self.recordings.confirm_or_withhold(scenario, *limits, outcome)?)
+        Ok(self.recordings.confirm_verdict(scenario, *limits, outcome)?)
     }
 
     /// Writes the whole logs of a run without a verdict, if its records were kept. Returns a line about them.

@@ -38,7 +38,7 @@ pub(crate) fn row(verdict: String, caveats: &Caveats) -> String {
 pub(crate) fn print_reason(conclusion: &Conclusion, output: &mut Output) {
     let Some(reason) = &conclusion.reason else { return };
     match conclusion.verdict {
-        Verdict::Fail | Verdict::Different | Verdict::Withheld | Verdict::NotReproduced => {
+        Verdict::Fail | Verdict::Different | Verdict::NoVerdict | Verdict::NotReproduced => {
             output.info(reason)
         }
         Verdict::Undecided | Verdict::Incomplete | Verdict::NothingRun => output.error(reason),

@@ -202,7 +202,7 @@ impl Exporter<'_> {
             Verdict::Passed | Verdict::FailedToFail(_) => "passes",
             Verdict::Failed | Verdict::FailedAsExpected(_) => "fails",
             Verdict::Undecided => "is undecided",
-            Verdict::Withheld => "has no verdict",
+            Verdict::NoVerdict => "has no verdict",
         };
         let mut rows = vec![
             (report::FILE, format!("a report for a maintainer; the whole run {verdict}")),

@@ -38,7 +38,7 @@ pub(super) fn real_violation(outcome: &Outcome) -> Option<&Violation> {
 
 /// Returns whether a check has given up in a run, or the run has no verdict.
 pub(super) const fn is_undecided(outcome: &Outcome) -> bool {
-    matches!(outcome.verdict, Verdict::Undecided | Verdict::Withheld)
+    matches!(outcome.verdict, Verdict::Undecided | Verdict::NoVerdict)
 }
 
 /// Returns a run that follows its steps as closely as it can.

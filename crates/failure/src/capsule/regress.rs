@@ -48,7 +48,7 @@ impl Standing {
             Self::AsExpected => Verdict::Passed,
             Self::Unexpected | Self::NotReproduced => Verdict::Failed,
             Self::Undecided => Verdict::Undecided,
-            Self::NoVerdict => Verdict::Withheld,
+            Self::NoVerdict => Verdict::NoVerdict,
         }
     }
 

@@ -280,7 +280,7 @@ impl Capsule {
         if self.violation.hindrance() == Some(Hindrance::Replay)
             || determinism::needs_replay(&scenario, &outcome)
         {
-            recordings.confirm_or_withhold(&scenario, self.limits(), &mut outcome)?;
+            recordings.confirm_verdict(&scenario, self.limits(), &mut outcome)?;
         }
 
         let answer = match outcome.violation() {

@@ -53,7 +53,7 @@ pub fn verdict(word: &str, property: Option<Property>) -> String {
         Some(property) if word == Verdict::Passed.word() => {
             format!("BUG FOUND: violates {property}, as the scenario demands")
         }
-        Some(_) if word == Verdict::Withheld.word() => word.to_string(),
+        Some(_) if word == Verdict::NoVerdict.word() => word.to_string(),
         Some(property) => format!("{word} {property}"),
         None => word.to_string(),
     }

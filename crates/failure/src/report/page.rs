@@ -79,7 +79,7 @@ pub fn next_to(
     let shown = shown_run(capsule);
     let (mut outcome, kept) = read(&shown, shown.seed.0, capsule.limits(), recordings).map_err(unknown)?;
     if capsule.lacks_verdict() {
-        recordings.confirm_or_withhold(&shown, capsule.limits(), &mut outcome).map_err(unknown)?;
+        recordings.confirm_verdict(&shown, capsule.limits(), &mut outcome).map_err(unknown)?;
         write_logs(&logs_of(path), shown.nodes, &kept)?;
     }
 

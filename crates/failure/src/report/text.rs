@@ -49,7 +49,7 @@ pub fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
     let ended = |word: &str| format!("{word} {name}  seed {seed}  ended at {end}");
 
     let mut lines = match (outcome.verdict, outcome.violation()) {
-        (Verdict::Passed | Verdict::Undecided, _) | (Verdict::Failed | Verdict::Withheld, None) => {
+        (Verdict::Passed | Verdict::Undecided, _) | (Verdict::Failed | Verdict::NoVerdict, None) => {
             vec![ended(outcome.verdict.word())]
         }
         (Verdict::FailedAsExpected(property), _) => {
@@ -64,7 +64,7 @@ pub fn verdict_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
                 format!("  the scenario demands a violation of {property}, but there was none"),
             ]
         }
-        (Verdict::Failed | Verdict::Withheld, Some(violation)) => failure(scenario, outcome, violation),
+        (Verdict::Failed | Verdict::NoVerdict, Some(violation)) => failure(scenario, outcome, violation),
     };
 
     lines[0] += &role_counts(scenario);

@@ -29,7 +29,7 @@ pub enum Verdict {
     Undecided,
     /// The run has no verdict, and its only "violation" says why. Only reports have such an outcome:
     /// `Run::run` returns an error instead.
-    Withheld,
+    NoVerdict,
 }
 
 impl Verdict {
@@ -52,7 +52,7 @@ impl Verdict {
             Self::Passed | Self::FailedAsExpected(_) => "PASS",
             Self::Failed | Self::FailedToFail(_) => "FAIL",
             Self::Undecided => "UNDECIDED",
-            Self::Withheld => "NO VERDICT",
+            Self::NoVerdict => "NO VERDICT",
         }
     }
 }
@@ -161,10 +161,10 @@ impl Outcome {
         self
     }
 
-    /// Returns whether the run has [no verdict](Verdict::Withheld).
+    /// Returns whether the run has [no verdict](Verdict::NoVerdict).
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {
-        self.verdict == Verdict::Withheld
+        self.verdict == Verdict::NoVerdict
     }
 
     /// Returns the first violation.

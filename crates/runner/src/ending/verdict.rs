@@ -97,7 +97,7 @@ pub(super) fn failing_warnings(driver: &Driver<'_>, is_complete: bool) -> Vec<Vi
 /// Compares the violations of a run with its expectation.
 pub(super) fn of(expect: Expect, violations: &[Violation], has_given_up: bool) -> Verdict {
     if violations.iter().any(|found| found.hindrance().is_some()) {
-        return Verdict::Withheld;
+        return Verdict::NoVerdict;
     }
 
     match expect {

@@ -25,7 +25,7 @@ use invariants::Invariants;
 use seaworthy_kv::Script;
 use seaworthy_record::record::{ClientNote, Observation};
 use seaworthy_runner::adapter::program::{
-    ClientStatus, Fx, count_call, die, scripted_call, withhold_verdict,
+    ClientStatus, Fx, count_call, die, leave_without_verdict, scripted_call,
 };
 use seaworthy_runner::adapter::{ClientConfig, Request};
 use sim_core::program::Death;
@@ -187,7 +187,7 @@ impl Caller {
 
     /// Ends the process of a client whose program has died. The run then has no verdict.
     pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
-        withhold_verdict(&death, fx);
+        leave_without_verdict(&death, fx);
         die(death, fx)
     }
 

@@ -52,7 +52,7 @@ pub(super) fn administer(driver: &mut Driver<'_>, node: ProcessId, step: &Admini
         Reply::NoEffect(error) | Reply::Unconnected(error) | Reply::Unknown(error) if !step.may_fail => {
             if let Some(call) = state(driver).commands.unsupported_call.take() {
                 let why = format!("`{name}` has failed after Seaworthy had refused it `{call}`: {error}");
-                driver.sim.notebook_mut::<Notebook>().withhold_verdict(by.unwrap_or(node), why);
+                driver.sim.notebook_mut::<Notebook>().leave_without_verdict(by.unwrap_or(node), why);
             }
             return Err(driver.impossible(format!("`{name}` failed: {}", escaped(&error))));
         }

@@ -29,14 +29,14 @@ impl Reason {
     }
 
     /// Leaves the run without a verdict. `error` is the last one of the client.
-    pub(super) fn withhold_verdict(self, driver: &mut Driver<'_>, error: &str) {
+    pub(super) fn leave_without_verdict(self, driver: &mut Driver<'_>, error: &str) {
         let why = if error.is_empty() { self.text } else { format!("{}: {error}", self.text) };
         let has_unsupported_call = !state(driver).unsupported_calls.open.is_empty();
         let notebook = driver.sim.notebook_mut::<Notebook>();
         if self.is_mistake && !has_unsupported_call {
             notebook.blame_table(self.node, why);
         } else {
-            notebook.withhold_verdict(self.node, why);
+            notebook.leave_without_verdict(self.node, why);
         }
     }
 }
@@ -57,7 +57,7 @@ pub(super) fn rule_on(
     let ruling = rule(incident, state(driver).phase, &status);
 
     if let Some(reason) = reasons.into_iter().find(|reason| ruling == Ruling::Inconclusive(reason.kind)) {
-        reason.withhold_verdict(driver, error);
+        reason.leave_without_verdict(driver, error);
     }
     ruling
 }

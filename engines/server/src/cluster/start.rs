@@ -80,7 +80,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
     driver.check()
 }
 
-/// Withholds the verdict if a cluster has served without the events that its configuration declares.
+/// Leaves the run without a verdict if its cluster has served without the declared events.
 fn require_events(driver: &mut Driver<'_>, server: &ConnectedServer, node: ProcessId) -> Result<(), Halt> {
     let Some(lines) = &server.server.events else { return Ok(()) };
     let notebook = driver.sim.notebook();
@@ -104,7 +104,7 @@ fn require_after_start(
     let Some((node, obstacle)) = unready else { return Ok(()) };
 
     let why = with_obstacle(driver, UNFINISHED.into());
-    Reason::of_command(node, why.clone(), &obstacle, Past::Calm).withhold_verdict(driver, "");
+    Reason::of_command(node, why.clone(), &obstacle, Past::Calm).leave_without_verdict(driver, "");
     Err(driver.impossible(escaped(&why)))
 }
 

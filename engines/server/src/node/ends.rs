@@ -8,7 +8,7 @@ use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
 use seaworthy_record::record::{Assertion, ProgramNote};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Facts;
-use seaworthy_runner::adapter::program::{Fx, Notebook, die, panic_report, withhold_verdict};
+use seaworthy_runner::adapter::program::{Fx, Notebook, die, leave_without_verdict, panic_report};
 use sim_core::DeathKind;
 use sim_core::program::Death;
 
@@ -125,7 +125,7 @@ impl ServerNode {
                     if end.is_mistake(fx) {
                         fx.notebook::<Notebook>().blame_table(self.id, message.clone());
                     }
-                    withhold_verdict(&Death { message, ..end.death.clone() }, fx);
+                    leave_without_verdict(&Death { message, ..end.death.clone() }, fx);
                 }
                 die(end.death, fx)
             }
@@ -154,7 +154,7 @@ impl ServerNode {
                 let call = unsupported_call(fx).unwrap_or_default();
                 let message =
                     format!("a thread died after Seaworthy had refused `{call}`: {}", death.message);
-                withhold_verdict(&Death { message, ..death.clone() }, fx);
+                leave_without_verdict(&Death { message, ..death.clone() }, fx);
             }
             _ => {
                 defer_death(death, fx);
@@ -204,7 +204,7 @@ impl ServerNode {
             let node = fx.id();
             let call = unsupported_call(fx).unwrap_or_default();
             let why = format!("the assertion `{message}` failed after Seaworthy had refused `{call}`");
-            fx.notebook::<Notebook>().withhold_verdict(node, why);
+            fx.notebook::<Notebook>().leave_without_verdict(node, why);
         }
     }
 

@@ -44,7 +44,7 @@ impl Extent {
         match self {
             _ if findings.has_failure => Verdict::Fail,
             _ if findings.fails_comparison => Verdict::Different,
-            _ if findings.has_run_without_verdict => Verdict::Withheld,
+            _ if findings.has_run_without_verdict => Verdict::NoVerdict,
             Self::Complete => Verdict::Pass,
             Self::Nothing(_) => Verdict::NothingRun,
             Self::Interrupted => Verdict::Interrupted,
@@ -94,11 +94,11 @@ mod tests {
 
     #[test]
     fn the_worst_finding_outranks_every_extent() {
-        let withheld = Findings { has_run_without_verdict: true, ..Findings::default() };
-        let different = Findings { fails_comparison: true, ..withheld };
+        let no_verdict = Findings { has_run_without_verdict: true, ..Findings::default() };
+        let different = Findings { fails_comparison: true, ..no_verdict };
         let failed = Findings { has_failure: true, ..different };
         for (extent, ..) in extents() {
-            assert_eq!(concluded(&extent, withheld), ("NO VERDICT", 3));
+            assert_eq!(concluded(&extent, no_verdict), ("NO VERDICT", 3));
             assert_eq!(concluded(&extent, different), ("DIFFERENT", 1));
             assert_eq!(concluded(&extent, failed), ("FAIL", 1));
         }

@@ -37,7 +37,7 @@ impl FailureKind<'_> {
     }
 
     fn word(&self) -> &'static str {
-        if self.lacks_verdict() { Verdict::Withheld.word() } else { Verdict::Failed.word() }
+        if self.lacks_verdict() { Verdict::NoVerdict.word() } else { Verdict::Failed.word() }
     }
 
     /// Returns whether the first violation is accepted, and only a later one is new.

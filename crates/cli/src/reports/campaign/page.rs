@@ -82,7 +82,7 @@ fn headline(concluded: &CampaignConclusion<'_>) -> String {
             format!("{} of {runs} failed, with {kinds} of failure", reach::count(&failures))
         }
         Verdict::Different => "The runs differ from the baseline".to_string(),
-        Verdict::Withheld => {
+        Verdict::NoVerdict => {
             format!("No verdict in {} of {runs}", reach::count(&concluded.without_verdict()))
         }
         Verdict::Undecided => format!("A check gave up too often in {runs}"),

@@ -71,7 +71,7 @@ impl<'a> Properties<'a> {
                     self.add_inconclusive(Property::Linearizability, caveat.to_string(), failure);
                 }
             }
-            Verdict::Withheld => {
+            Verdict::NoVerdict => {
                 let nodes = self.scenario.map_or(0, |scenario| scenario.nodes);
                 for found in &outcome.violations {
                     let failure = FailureText::of(found).with_lines(log_lines(outcome, nodes));

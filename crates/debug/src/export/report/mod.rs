@@ -193,13 +193,13 @@ impl<'a> Report<'a> {
         }
 
         match (outcome.verdict, self.violation) {
-            (Verdict::Withheld, Some(found)) if found.hindrance().is_some_and(Hindrance::is_count) => {
+            (Verdict::NoVerdict, Some(found)) if found.hindrance().is_some_and(Hindrance::is_count) => {
                 out.paragraph(
                     "**This run has no verdict.** It was cut short, because it reached a limit on its \
                      events or messages. That can mean a livelock in the server, but does not prove one.",
                 );
             }
-            (Verdict::Withheld, _) => out.paragraph(
+            (Verdict::NoVerdict, _) => out.paragraph(
                 "**This run has no verdict.** The simulator, the test client or the test's configuration may \
                  be at fault, so this report is no evidence of a bug in the server.",
             ),

@@ -14,7 +14,7 @@ use sim_core::{DeathKind, PanicReport};
 /// Ends the process with a panic in the program's code.
 pub fn die(death: Death, fx: Fx<'_, '_>) -> ! {
     if death.kind == DeathKind::Unsupported {
-        withhold_verdict(&death, fx);
+        leave_without_verdict(&death, fx);
     }
 
     let report = panic_report(&death);
@@ -40,10 +40,10 @@ pub fn panic_report(Death { kind, message, stack }: &Death) -> PanicReport {
 }
 
 /// Lets the run end without a verdict, because of this death of the current process.
-pub fn withhold_verdict(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
+pub fn leave_without_verdict(Death { message, stack, .. }: &Death, fx: Fx<'_, '_>) {
     let what = stack.first().map_or_else(|| message.clone(), |place| format!("{message} (at {place})"));
     let id = fx.id();
-    fx.notebook::<Notebook>().withhold_verdict(id, what);
+    fx.notebook::<Notebook>().leave_without_verdict(id, what);
 }
 
 /// Returns the death of a program that has broken the protocol of its engine.

@@ -14,7 +14,9 @@ mod sites;
 pub use super::client::{ClientStatus, KeyedDraws, call, scripted_call};
 pub use super::notes::{answer, effect, process, read_kind};
 pub use super::service::{Reader, answer_to};
-pub use deaths::{beyond_limit, die, has_run_away, invalid, invalid_action, panic_report, withhold_verdict};
+pub use deaths::{
+    beyond_limit, die, has_run_away, invalid, invalid_action, leave_without_verdict, panic_report,
+};
 pub(crate) use floods::{Allowance, Bucket, EventMeter, Flood, Progress};
 pub use floods::{admit_event, count_call};
 pub(crate) use kept::Kept;

@@ -131,7 +131,7 @@ impl Notebook {
     }
 
     /// Leaves the run without a verdict, because the simulator or the client may be at fault.
-    pub fn withhold_verdict(&mut self, process: ProcessId, what: String) {
+    pub fn leave_without_verdict(&mut self, process: ProcessId, what: String) {
         self.no_verdict.get_or_insert(NoVerdictReason { process, what, is_misconfigured: false });
     }
 

@@ -169,7 +169,7 @@ impl Program for RunningProgram {
             );
 
             let id = fx.id();
-            fx.notebook::<Notebook>().withhold_verdict(id, what);
+            fx.notebook::<Notebook>().leave_without_verdict(id, what);
         }
         fx.note(Note::from(ProgramNote::Threads(threads)));
     }
