@@ -47,7 +47,8 @@ pub struct Transaction {
 /// The first line of the simulator.
 #[derive(Deserialize)]
 pub(crate) struct Hello {
-    pub(crate) founders: Vec<Node>,
+    #[serde(rename = "founders")]
+    pub(crate) initial_members: Vec<Node>,
     #[serde(default)]
     pub(crate) users: Vec<String>,
     #[serde(default)]

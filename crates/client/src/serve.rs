@@ -26,7 +26,7 @@ static OUTPUTS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 /// Before the first operation.
 #[track_caller]
 pub fn founders() -> &'static [Node] {
-    &HELLO.get().expect("only operations ask for the founders").founders
+    &HELLO.get().expect("only operations ask for the initial members").initial_members
 }
 
 /// Returns the users that `setup` must create, without their permission. Only a run with `permit` has any.

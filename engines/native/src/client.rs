@@ -82,7 +82,7 @@ impl NativeClient {
         fx.notebook::<Notebook>().files.extend(self.modules.sources.iter().cloned());
 
         let layout = Caller::layout(fx);
-        let initial_members = caller.founders(fx);
+        let initial_members = caller.initial_members(fx);
         let conversation =
             Conversation::begin(layout.clone(), &initial_members, caller.users(), Caller::settings(fx));
         let mut program = RunningKernel::new(machine, conversation);

@@ -167,7 +167,7 @@ fn each_success_has_the_fields_of_its_operation() {
 }
 
 #[test]
-fn operations_get_the_founders_and_their_member() {
+fn operations_get_the_initial_members_and_their_own_member() {
     let mut probe = Probe::start();
     for (operation, error) in [("setup", "node4"), ("join", "10.0.0.4"), ("remove", "4")] {
         assert_eq!(

@@ -22,7 +22,7 @@ pub struct BuiltinSettings {
     /// Whether the state on the disk is durable only with write 0; see [`RaftNode::start_repairing`].
     pub is_repairing: bool,
     /// Whether a node that is not in the initial configuration knows it anyway.
-    pub knows_founders: bool,
+    pub knows_initial_members: bool,
 }
 
 /// The placeholder for a message that was moved out of the outputs.
@@ -154,7 +154,7 @@ impl Node for Builtin {
     type Settings = BuiltinSettings;
 
     fn start(settings: &BuiltinSettings, start: &Start, host: &mut impl Host<Message>) -> Self {
-        let knows = settings.knows_founders || start.configuration.contains(start.id);
+        let knows = settings.knows_initial_members || start.configuration.contains(start.id);
         let membership = if knows { start.configuration.clone() } else { Configuration::default() };
         let config = Config { id: start.id, membership, options: start.options.clone() };
         let begin = if settings.is_repairing { RaftNode::start_repairing } else { RaftNode::start };

@@ -257,7 +257,7 @@ impl Process for AnyProcess {
     ) -> Self {
         match config {
             ProcessConfig::Node(config) => {
-                let settings = |is_repairing| BuiltinSettings { is_repairing, knows_founders: true };
+                let settings = |is_repairing| BuiltinSettings { is_repairing, knows_initial_members: true };
                 RaftProcess::boot(life, config, settings, false, disk, fx).map_or(Self::Refused, Self::Node)
             }
             ProcessConfig::Guest(guest) => {

@@ -130,7 +130,7 @@ fn of_servers(scenario: &Scenario, node: &Declaration, unused: &mut UnusedKeys) 
     let may_start = |step: &Step| {
         matches!(step, Step::Administer(_) | Step::Restart(_) | Step::Reboot(_) | Step::RestartWith(_))
     };
-    for spare in (0..scenario.nodes).filter(|node| !scenario.is_founder(*node)) {
+    for spare in (0..scenario.nodes).filter(|node| !scenario.is_initial_member(*node)) {
         let index = scenario.down.iter().position(|node| *node == spare);
         let mut keys = Vec::from_iter(index.map(|index| format!("down[{index}]")));
         if !scenario.has_step(&may_start) {

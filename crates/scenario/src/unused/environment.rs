@@ -14,7 +14,7 @@ pub(super) fn find(scenario: &Scenario, unused: &mut UnusedKeys) {
 
 fn of_nodes(scenario: &Scenario, unused: &mut UnusedKeys) {
     for node in scenario.past.iter().flat_map(|past| past.behind.keys()) {
-        if !scenario.is_founder(node.0) {
+        if !scenario.is_initial_member(node.0) {
             unused
                 .add(format!("past.behind.{node}"), "on a node that is not in `members`: its disk is empty");
         }
@@ -102,7 +102,7 @@ impl Scenario {
     /// Returns whether a node is in the initial configuration.
     #[doc(hidden)]
     #[must_use]
-    pub fn is_founder(&self, node: u16) -> bool {
+    pub fn is_initial_member(&self, node: u16) -> bool {
         self.members.as_ref().is_none_or(|it| it.voters.contains(&node) || it.learners.contains(&node))
     }
 

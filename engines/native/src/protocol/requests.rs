@@ -41,7 +41,8 @@ impl<'a> Node<'a> {
 struct Greeting<'a> {
     operation: &'static str,
     protocol: u64,
-    founders: Vec<Node<'a>>,
+    #[serde(rename = "founders")]
+    initial_members: Vec<Node<'a>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     users: &'a [&'a str],
     #[serde(skip_serializing_if = "NamedTexts::is_empty")]
@@ -106,8 +107,8 @@ pub(super) fn write_greeting(
     settings: &NamedTexts,
     out: &mut Vec<u8>,
 ) {
-    let founders = Node::all(initial_members, layout);
-    write_line(&Greeting { operation: "hello", protocol: VERSION, founders, users, settings }, out);
+    let initial_members = Node::all(initial_members, layout);
+    write_line(&Greeting { operation: "hello", protocol: VERSION, initial_members, users, settings }, out);
 }
 
 pub(super) fn write_task(

@@ -160,7 +160,7 @@ impl Caller {
     }
 
     /// Returns the nodes with which the cluster begins.
-    pub fn founders(&self, fx: Fx<'_, '_>) -> Vec<ProcessId> {
+    pub fn initial_members(&self, fx: Fx<'_, '_>) -> Vec<ProcessId> {
         state(fx).layout.initial_members(&self.surroundings.initial_members)
     }
 

@@ -107,7 +107,8 @@ pub(super) fn prepare_join(driver: &mut Driver<'_>, node: ProcessId) {
 /// Returns all nodes that were damaged so far. Returns none unless the cluster must survive their damage, and
 /// earlier damage was confined.
 fn minority(driver: &mut Driver<'_>, server: &ConnectedServer) -> Vec<ProcessId> {
-    let initial_members = layout(driver).initial_members(&adapter::members(&driver.founders()).voters);
+    let initial_members =
+        layout(driver).initial_members(&adapter::members(&driver.initial_configuration()).voters);
     let started = state(driver).nodes_where(|node| node.is_damaged);
     let is_damaged = |node: &ProcessId| started.contains(node) || driver.damages.affects(*node);
     let damaged: Vec<ProcessId> = all_nodes(&driver.sim).filter(is_damaged).collect();

@@ -30,7 +30,7 @@ use sim_core::{Fault, ProcessId, Span};
 /// Starts the clients and the initial members, role by role, and waits for a first write.
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     let layout = server.layout(driver.scenario.nodes, &driver.scenario.roles);
-    let initial_members = layout.initial_members(&adapter::members(&driver.founders()).voters);
+    let initial_members = layout.initial_members(&adapter::members(&driver.initial_configuration()).voters);
     let while_forming = driver.scenario.program.while_forming;
     let initial_standing = if while_forming { Standing::Joining } else { Standing::Member };
     let standing = |node| if initial_members.contains(&node) { initial_standing } else { Standing::Spare };

@@ -305,7 +305,7 @@ impl<'r, 's> Liveness<'r, 's> {
     }
 
     fn first_members(&self, node: ProcessId) -> Members {
-        let initial_members = adapter::members(&self.driver.founders());
+        let initial_members = adapter::members(&self.driver.initial_configuration());
         if initial_members.contains(node) { initial_members } else { Members::default() }
     }
 

@@ -53,7 +53,7 @@ impl Driver<'_> {
     }
 
     /// Returns the configuration that a node with an empty disk starts in, if it is a member of it.
-    pub fn founders(&self) -> Configuration {
+    pub fn initial_configuration(&self) -> Configuration {
         self.operated
             .sole_initial_member
             .map_or_else(|| setup::first_membership(&self.scenario), |node| alone(node_id(node)))
@@ -116,8 +116,11 @@ impl Driver<'_> {
         let mut rules = Vec::new();
         for node in all_nodes(&self.sim) {
             let kind = &self.kinds[node];
-            let initial_members =
-                if self.operated.blank == Some(node) { Configuration::default() } else { self.founders() };
+            let initial_members = if self.operated.blank == Some(node) {
+                Configuration::default()
+            } else {
+                self.initial_configuration()
+            };
             let options = self.options_of(node.0);
             self.sim.set_config(
                 node,

@@ -51,7 +51,7 @@ pub(crate) enum ToProgram {
     /// The number of a signal.
     Signal,
     /// The nodes with which the cluster of a client begins.
-    Founders,
+    InitialMembers,
     /// See `write_task` in `server/frames.rs`.
     Task,
     /// The number by which to end it, and the name of the operation.

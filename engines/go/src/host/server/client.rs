@@ -46,8 +46,8 @@ pub(super) fn start(client: &dyn Module, caller: &Caller, life: u32, fx: Fx<'_, 
     let (mut program, _) = RunningProgram::start(instance, false, life, fx);
 
     write_launch(fx.id(), caller.node_count(), "client", &Launch::default(), &mut program.frames);
-    let initial_members = Value::list(caller.founders(fx));
-    ToProgram::Founders
+    let initial_members = Value::list(caller.initial_members(fx));
+    ToProgram::InitialMembers
         .write(&mut program.frames, [initial_members, Value::list(caller.users().iter().copied())]);
     program
 }

@@ -274,7 +274,7 @@ impl Instance for Store {
             if is(ToProgram::Describe) {
                 let fields = Value::list(self.fields.split(' '));
                 emit([Value::Number(0), fields, Value::Nil, Value::Number(2_000)], outputs);
-            } else if is(ToProgram::Founders) {
+            } else if is(ToProgram::InitialMembers) {
                 self.data.lock().unwrap().users = frame.at(&[2]).items().iter().map(Value::text).collect();
             } else if is(ToProgram::Task) {
                 self.answer(&frame, input.now, outputs);
