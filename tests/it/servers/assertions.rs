@@ -176,18 +176,18 @@ fn a_campaign_lists_what_was_never_reached_or_never_true() {
 fn an_assertion_is_an_injection_point_for_trials() {
     needs!(native_engine);
     let project = asserting("moment", "(sleep 0.5; say sometimes true true true 'a late step') &", "");
-    let tried_moment = |runs: u64| {
+    let tried_point = |runs: u64| {
         project.ends(&format!("fuzz --seed 1 --runs {runs} --results results"), 0, &[]);
         let learned =
             json!(results(&project, "results").chunks().next_back()?.trials.as_ref()?.aiming.learned());
-        let moment = &learned["all"]["the assertion `a late step`"];
-        (moment["tries"].is_object() && moment["skips"].is_null()).then(|| moment.clone())
+        let point = &learned["all"]["the assertion `a late step`"];
+        (point["tries"].is_object() && point["skips"].is_null()).then(|| point.clone())
     };
-    let moment = (4..=40).step_by(4).find_map(tried_moment).expect("a trial aims at it");
+    let point = (4..=40).step_by(4).find_map(tried_point).expect("a trial aims at it");
 
     // A fault at the place that the search has noted hits the node in the instant of the assertion.
     let [seed, parent, place] =
-        ["seed", "parent", "place"].map(|key| moment["sightings"][0][key].as_str().unwrap());
+        ["seed", "parent", "place"].map(|key| point["sightings"][0][key].as_str().unwrap());
     project.ends(&format!("replay {seed} --trial {parent}+kill,0,{place} --trace trace"), 0, &[]);
     let trace = std::fs::read_to_string(project.path().join("trace")).unwrap();
     let times = |text: &str| {

@@ -18,9 +18,11 @@ pub struct Reach {
     /// Those at which the disk has never returned an error.
     pub sites_without_error: Vec<String>,
     /// The number of lines, assertions and stages of work.
-    pub other_moments: usize,
+    #[serde(rename = "other_moments")]
+    pub other_points: usize,
     /// Those that no trial targeted.
-    pub untried_moments: Vec<String>,
+    #[serde(rename = "untried_moments")]
+    pub untried_points: Vec<String>,
     /// How many injection points first appeared in the last quarter. `None` if the search is too short to
     /// say.
     pub new_in_last_quarter: Option<usize>,
@@ -59,8 +61,8 @@ impl Reach {
             sites,
             sites_without_crash: names(|it| it.kind == Kind::Site && !it.has_crash),
             sites_without_error: names(|it| it.kind == Kind::Site && !it.has_error),
-            other_moments: points.all.len() - sites,
-            untried_moments: names(|it| it.kind != Kind::Site && it.all_tries() <= it.skips),
+            other_points: points.all.len() - sites,
+            untried_points: names(|it| it.kind != Kind::Site && it.all_tries() <= it.skips),
             new_in_last_quarter: (with_trials >= PARTS).then_some(new),
             is_full: counts.values().any(|count| *count >= POINTS_MAX),
             overlaps: points.pieces.pairs().count(),
@@ -77,8 +79,8 @@ impl Reach {
             self.sites,
             self.sites - self.sites_without_crash.len(),
             self.sites - self.sites_without_error.len(),
-            self.other_moments,
-            self.other_moments - self.untried_moments.len(),
+            self.other_points,
+            self.other_points - self.untried_points.len(),
         );
         let trend = match self.new_in_last_quarter {
             _ if self.is_full => {

@@ -25,7 +25,7 @@ impl TrialPlanner {
         for _ in 0..AHEAD_MAX {
             future.count(cost, Ending::Passed);
             let Some(next) = future.next(context) else { break };
-            if future.planned.last().is_some_and(|it| it.moment.is_none() || self.planned.contains(it)) {
+            if future.planned.last().is_some_and(|it| it.point.is_none() || self.planned.contains(it)) {
                 trials.push(next);
             }
         }

@@ -215,8 +215,8 @@ impl TrialPlanner {
     /// Returns the name of the injection point that the next trial targets, if it has a fault.
     #[must_use]
     pub fn next_point(&self) -> Option<String> {
-        let Planned { trial, moment, held, .. } = self.planned.last()?;
-        let Some(held) = held else { return moment.as_ref().map(|(name, _)| name.clone()) };
+        let Planned { trial, point, held, .. } = self.planned.last()?;
+        let Some(held) = held else { return point.as_ref().map(|(name, _)| name.clone()) };
         Some(match &trial.injections.last()?.place.visit {
             Some((site, _)) => format!("{site}, within {}", held.in_words()),
             None => format!("the start of {}", held.in_words()),
@@ -225,7 +225,7 @@ impl TrialPlanner {
 
     /// Learns from the run of the next trial.
     pub fn add_trial(&mut self, run: ObservedRun<'_>, context: &TrialContext<'_>) {
-        let Some(Planned { trial, moment, shared_cost, .. }) = self.planned.last().cloned() else { return };
+        let Some(Planned { trial, point, shared_cost, .. }) = self.planned.last().cloned() else { return };
         let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, context.node), true);
         let cost = cost.map_or_else(|| self.budget() / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
 
@@ -241,7 +241,7 @@ impl TrialPlanner {
 
         // The later trials of this group with the same fault would probably fail in the same way.
         if is_repetition
-            && moment.is_some()
+            && point.is_some()
             && let Some(injection) = trial.injections.last()
         {
             add(self.learned.wasted.entry(injection.action.to_string()).or_default(), cost);
@@ -252,10 +252,10 @@ impl TrialPlanner {
 
     /// Counts the next trial. Each costs something, so that a budget ends.
     fn count(&mut self, cost: u64, ending: Ending) {
-        let Some(Planned { trial, moment, held, .. }) = self.planned.pop() else { return };
+        let Some(Planned { trial, point: target, held, .. }) = self.planned.pop() else { return };
         let cost = cost.max(PROCESS_COST);
 
-        match (trial.injections.last().map(|injection| &injection.action), moment, held) {
+        match (trial.injections.last().map(|injection| &injection.action), target, held) {
             (Some(Action::Overlap(_, other)), _, Some(held)) => {
                 self.learned.pieces.count(held, other, ending != Ending::Skipped);
                 add(&mut self.learned.overlap_cost, cost);
@@ -324,7 +324,7 @@ impl TrialPlanner {
         }
 
         let trial = Trial { discovery: Some(discovery), ..Trial::default() };
-        Planned { seed, trial, moment: None, held: None, shared_cost: 0 }
+        Planned { seed, trial, point: None, held: None, shared_cost: 0 }
     }
 }
 

@@ -14,8 +14,9 @@ use sim_core::order::sort_by_key;
 pub(super) struct Planned {
     pub(super) seed: Seed,
     pub(super) trial: Trial,
-    /// The injection point of a fault. Results files store this field's name.
-    pub(super) moment: Option<(String, Kind)>,
+    /// The injection point of a fault.
+    #[serde(rename = "moment")]
+    pub(super) point: Option<(String, Kind)>,
     /// The work that an overlap holds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) held: Option<Work>,
@@ -27,7 +28,7 @@ impl Planned {
     /// Returns the trial that adds an action to the parent of a sighting.
     pub(super) fn at(Sighting { seed, parent, place, .. }: &Sighting, action: Action, round: u64) -> Self {
         let trial = parent.with(Injection { action, round, place: place.clone() });
-        Self { seed: *seed, trial, moment: None, held: None, shared_cost: 0 }
+        Self { seed: *seed, trial, point: None, held: None, shared_cost: 0 }
     }
 }
 

@@ -162,8 +162,8 @@ pub(super) fn group(
 
     let chosen = with_one_parent(&pairs, if wants_basic { GROUP_MAX } else { OTHERS_MAX }, stream);
     in_order(chosen.into_iter().map(|(pair, sighting)| {
-        let moment = Some((pair.name.to_string(), pair.point.kind));
-        (sighting, Planned { moment, ..Planned::at(sighting, pair.action.clone(), pair.tries) })
+        let point = Some((pair.name.to_string(), pair.point.kind));
+        (sighting, Planned { point, ..Planned::at(sighting, pair.action.clone(), pair.tries) })
     }))
 }
 
@@ -223,7 +223,7 @@ mod tests {
             TrialContext { node, draw, scope, seed: 1, chunk: 0, known: all, lane: whole, shard: whole };
 
         let is_it =
-            |it: &Planned| it.moment.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
+            |it: &Planned| it.point.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
         (0..60)
             .filter(|seed| group(all, &context, &mut RandomStream::new(*seed, "", 0)).iter().any(is_it))
             .count()

@@ -208,8 +208,8 @@ fn the_reach_lists_what_was_not_tried_and_has_a_trend_from_four_chunks_with_tria
     let reach = Reach::of(&chunks.each_ref());
     assert_eq!(reach.sites_without_crash, ["failed", "untouched"]);
     assert_eq!(reach.sites_without_error, ["crashed", "untouched"]);
-    assert_eq!(reach.untried_moments, ["skipped"]);
-    assert_eq!((reach.sites, reach.other_moments, reach.new_in_last_quarter), (3, 2, Some(2)));
+    assert_eq!(reach.untried_points, ["skipped"]);
+    assert_eq!((reach.sites, reach.other_points, reach.new_in_last_quarter), (3, 2, Some(2)));
     assert_eq!(Reach::of(&chunks.each_ref()[1..]).new_in_last_quarter, None);
 
     let sites = reach.untried_sites();

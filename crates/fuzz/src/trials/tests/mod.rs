@@ -494,5 +494,5 @@ fn a_random_word_is_learned_across_runs_and_chunks_and_from_stored_results() {
     assert_eq!(chunks[4].names_of(&[points::Kind::Line]), ["the line `got *`"]);
     // The last of these four chunks joins the lines of the others.
     let reach = Reach::of(&Vec::from_iter(&chunks[..4]));
-    assert_eq!((reach.other_moments, reach.new_in_last_quarter), (1, Some(1)));
+    assert_eq!((reach.other_points, reach.new_in_last_quarter), (1, Some(1)));
 }
