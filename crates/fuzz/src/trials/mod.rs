@@ -9,8 +9,6 @@
 //!
 //! The scenario of a trial depends only on its seed, its name and the node.
 //!
-//! Results files call an injection point a `moment`, and a discovery run a `tour`.
-//!
 //! | module | job |
 //! |---|---|
 //! | `discovery.rs`, `actions.rs`, `script.rs` | the steps of discovery runs and of faults |

@@ -68,7 +68,7 @@ enum TrialKind {
 impl TrialKind {
     const fn cost_in(self, points: &InjectionPoints) -> u64 {
         match self {
-            Self::Discovery => points.tour_cost,
+            Self::Discovery => points.discovery_cost,
             Self::Fault => points.aimed_cost,
             Self::Overlap => points.overlap_cost,
         }
@@ -150,8 +150,9 @@ impl TrialPlanner {
     /// file format: a planner that knew pieces of work had twice that of the earlier ones.
     #[must_use]
     pub fn was_done_in_older_results(&self) -> bool {
-        let InjectionPoints { tour_cost, aimed_cost, overlap_cost, random_cost, pieces, .. } = &self.learned;
-        let cost = tour_cost.saturating_add(*aimed_cost).saturating_add(*overlap_cost);
+        let InjectionPoints { discovery_cost, aimed_cost, overlap_cost, random_cost, pieces, .. } =
+            &self.learned;
+        let cost = discovery_cost.saturating_add(*aimed_cost).saturating_add(*overlap_cost);
         let factor = if *pieces == Pieces::default() { 1 } else { 2 };
         cost >= random_cost.saturating_mul(factor)
     }
@@ -267,7 +268,7 @@ impl TrialPlanner {
                 add(&mut point.skips, (ending == Ending::Skipped).into());
                 add(&mut self.learned.aimed_cost, cost);
             }
-            _ => add(&mut self.learned.tour_cost, cost),
+            _ => add(&mut self.learned.discovery_cost, cost),
         }
 
         if self.is_done() {
@@ -310,7 +311,7 @@ impl TrialPlanner {
     /// Takes the next discovery run of this lane. The runs of one round share a cluster checkpoint.
     fn discovery(&mut self, context: &TrialContext<'_>) -> Planned {
         let mut number = context.lane.index;
-        while context.known.tours.contains(&number) || !self.learned.tours.insert(number) {
+        while context.known.discovery_runs.contains(&number) || !self.learned.discovery_runs.insert(number) {
             number += context.lane.count;
         }
 

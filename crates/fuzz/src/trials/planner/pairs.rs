@@ -19,7 +19,7 @@ pub(super) fn group(all: &InjectionPoints, context: &TrialContext<'_>) -> Vec<Pl
 
     let (round, due_pieces) = due(&all.pieces, &works);
     // The pieces that no discovery run has shown yet come before any repetition.
-    if round > 0 && !(0..Discovery::ALL.len() as u64).all(|number| all.tours.contains(&number)) {
+    if round > 0 && !(0..Discovery::ALL.len() as u64).all(|number| all.discovery_runs.contains(&number)) {
         return Vec::new();
     }
 

@@ -32,8 +32,10 @@ pub struct InjectionPoints {
     /// The cost of the trials that have only repeated such a failure, by their action.
     pub(super) wasted: BTreeMap<String, u64>,
     /// The numbers of the planned discovery runs, including those that the server does not allow.
-    pub(super) tours: BTreeSet<u64>,
-    pub(super) tour_cost: u64,
+    #[serde(rename = "tours")]
+    pub(super) discovery_runs: BTreeSet<u64>,
+    #[serde(rename = "tour_cost")]
+    pub(super) discovery_cost: u64,
     /// The cost of the trials that inject a fault.
     pub(super) aimed_cost: u64,
     /// The pieces of work, for overlaps.
@@ -130,8 +132,8 @@ impl InjectionPoints {
 
         self.signatures.extend(later.signatures.iter().cloned());
         add_counts(&mut self.wasted, &later.wasted);
-        self.tours.extend(&later.tours);
-        add(&mut self.tour_cost, later.tour_cost);
+        self.discovery_runs.extend(&later.discovery_runs);
+        add(&mut self.discovery_cost, later.discovery_cost);
         add(&mut self.aimed_cost, later.aimed_cost);
         self.pieces.merge(&later.pieces);
         add(&mut self.overlap_cost, later.overlap_cost);
@@ -185,7 +187,7 @@ impl InjectionPoints {
     }
 
     pub(super) const fn trial_cost(&self) -> u64 {
-        self.tour_cost.saturating_add(self.aimed_cost).saturating_add(self.overlap_cost)
+        self.discovery_cost.saturating_add(self.aimed_cost).saturating_add(self.overlap_cost)
     }
 
     /// Removes what adds little to the `known` injection points, so that results stay small. Only a discovery

@@ -60,7 +60,7 @@ fn the_choices_of_the_planner_are_unchanged() {
     let random_run = observed(&parent, &records_of(&parent), TrialPlanner::points_of);
 
     // After the first rounds, the seed of a discovery run needs no search.
-    let mut known = InjectionPoints { tours: (0..700).collect(), ..InjectionPoints::default() };
+    let mut known = InjectionPoints { discovery_runs: (0..700).collect(), ..InjectionPoints::default() };
     let mut lines = Vec::new();
     for (chunk, (index, count)) in (0..).zip([(0, 1), (0, 2), (1, 2)]) {
         let lane = Share { index, count };

@@ -182,7 +182,7 @@ fn a_trial_outside_the_scope_is_skipped() {
     let first_discovery = |scope: &Scope| {
         let draw = &|_| Scope { nodes: Some(vec![3]), ..Scope::default() }.draw(1, Some(node)).unwrap();
         // After the first rounds, the seed of a discovery run needs no search.
-        let known = &InjectionPoints { tours: (0..700).collect(), ..InjectionPoints::default() };
+        let known = &InjectionPoints { discovery_runs: (0..700).collect(), ..InjectionPoints::default() };
         let whole = Share { index: 0, count: 1 };
         let context = TrialContext { node, draw, scope, seed: 1, chunk: 0, known, lane: whole, shard: whole };
 
@@ -226,7 +226,7 @@ fn a_trial_targets_the_node_and_the_instant_of_an_assertion() {
     }));
 
     // With this cost, no discovery run is due.
-    let known = &InjectionPoints { tour_cost: 1, ..InjectionPoints::default() };
+    let known = &InjectionPoints { discovery_cost: 1, ..InjectionPoints::default() };
     let draw = &|_| scenario.clone();
     let scope = &Scope::default();
     let whole = Share { index: 0, count: 1 };
@@ -408,7 +408,7 @@ fn the_discovery_run_of_the_operations_deletes_keys() {
     let node = &linux_server(&[ClientOperation::Put, ClientOperation::Get, ClientOperation::Delete]);
     let draw = &|seed| draw_for(Strategy::Portfolio, seed, node);
     let scope = &Scope::default();
-    let known = &InjectionPoints { tours: (0..702).collect(), ..InjectionPoints::default() };
+    let known = &InjectionPoints { discovery_runs: (0..702).collect(), ..InjectionPoints::default() };
     let whole = Share { index: 0, count: 1 };
     for seed in 0..6 {
         let context = TrialContext { node, draw, scope, seed, chunk: 0, known, lane: whole, shard: whole };
@@ -486,7 +486,7 @@ fn a_random_word_is_learned_across_runs_and_chunks_and_from_stored_results() {
         resumed.merge(&chunk);
         known.merge(&chunk);
         assert_eq!(known, resumed);
-        chunks.push(InjectionPoints { tour_cost: 1, ..chunk });
+        chunks.push(InjectionPoints { discovery_cost: 1, ..chunk });
     }
 
     assert_eq!(known.all.len(), 1);
