@@ -69,7 +69,7 @@ impl TrialKind {
     const fn cost_in(self, points: &InjectionPoints) -> u64 {
         match self {
             Self::Discovery => points.discovery_cost,
-            Self::Fault => points.aimed_cost,
+            Self::Fault => points.targeted_cost,
             Self::Overlap => points.overlap_cost,
         }
     }
@@ -150,9 +150,9 @@ impl TrialPlanner {
     /// file format: a planner that knew pieces of work had twice that of the earlier ones.
     #[must_use]
     pub fn was_done_in_older_results(&self) -> bool {
-        let InjectionPoints { discovery_cost, aimed_cost, overlap_cost, random_cost, pieces, .. } =
+        let InjectionPoints { discovery_cost, targeted_cost, overlap_cost, random_cost, pieces, .. } =
             &self.learned;
-        let cost = discovery_cost.saturating_add(*aimed_cost).saturating_add(*overlap_cost);
+        let cost = discovery_cost.saturating_add(*targeted_cost).saturating_add(*overlap_cost);
         let factor = if *pieces == Pieces::default() { 1 } else { 2 };
         cost >= random_cost.saturating_mul(factor)
     }
@@ -266,7 +266,7 @@ impl TrialPlanner {
                 add(point.tries.entry(action.to_string()).or_default(), 1);
                 add(&mut point.failures, (ending == Ending::Failed).into());
                 add(&mut point.skips, (ending == Ending::Skipped).into());
-                add(&mut self.learned.aimed_cost, cost);
+                add(&mut self.learned.targeted_cost, cost);
             }
             _ => add(&mut self.learned.discovery_cost, cost),
         }

@@ -140,7 +140,7 @@ pub(super) fn group(
     stream: &mut RandomStream,
 ) -> Vec<Planned> {
     let is_wasteful =
-        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.aimed_cost / WASTE_PARTS));
+        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.targeted_cost / WASTE_PARTS));
     let actions = [false, true].map(|is_at_file| {
         Vec::from_iter(Action::faults(is_at_file).iter().filter(|action| !is_wasteful(action)))
     });
@@ -210,7 +210,7 @@ mod tests {
             InjectionPoint { kind: Kind::Site, visits, sightings, ..InjectionPoint::default() }
         };
         let all = [("frequent".to_string(), site(900)), ("rare".to_string(), site(1))].into();
-        InjectionPoints { all, aimed_cost: 1_600, ..InjectionPoints::default() }
+        InjectionPoints { all, targeted_cost: 1_600, ..InjectionPoints::default() }
     }
 
     /// Returns how many of 60 groups try this action at this injection point.
@@ -278,7 +278,7 @@ mod tests {
         assert_eq!(groups_with(&all, "frequent", &Action::Crash), 0);
         assert!(groups_with(&all, "frequent", &Action::Error) > 40);
 
-        all.aimed_cost *= 2;
+        all.targeted_cost *= 2;
         assert!(groups_with(&all, "frequent", &Action::Crash) > 40);
     }
 }

@@ -37,7 +37,8 @@ pub struct InjectionPoints {
     #[serde(rename = "tour_cost")]
     pub(super) discovery_cost: u64,
     /// The cost of the trials that inject a fault.
-    pub(super) aimed_cost: u64,
+    #[serde(rename = "aimed_cost")]
+    pub(super) targeted_cost: u64,
     /// The pieces of work, for overlaps.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) pieces: Pieces,
@@ -134,7 +135,7 @@ impl InjectionPoints {
         add_counts(&mut self.wasted, &later.wasted);
         self.discovery_runs.extend(&later.discovery_runs);
         add(&mut self.discovery_cost, later.discovery_cost);
-        add(&mut self.aimed_cost, later.aimed_cost);
+        add(&mut self.targeted_cost, later.targeted_cost);
         self.pieces.merge(&later.pieces);
         add(&mut self.overlap_cost, later.overlap_cost);
         add(&mut self.random_cost, later.random_cost);
@@ -187,7 +188,7 @@ impl InjectionPoints {
     }
 
     pub(super) const fn trial_cost(&self) -> u64 {
-        self.discovery_cost.saturating_add(self.aimed_cost).saturating_add(self.overlap_cost)
+        self.discovery_cost.saturating_add(self.targeted_cost).saturating_add(self.overlap_cost)
     }
 
     /// Removes what adds little to the `known` injection points, so that results stay small. Only a discovery

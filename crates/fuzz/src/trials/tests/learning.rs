@@ -203,7 +203,7 @@ fn the_reach_lists_what_was_not_tried_and_has_a_trend_from_four_chunks_with_tria
         ("skipped", tried(2), 1),
         ("untouched", site(), 0),
     ]
-    .map(|(name, point, aimed_cost)| InjectionPoints { aimed_cost, ..only(name, point) });
+    .map(|(name, point, targeted_cost)| InjectionPoints { targeted_cost, ..only(name, point) });
 
     let reach = Reach::of(&chunks.each_ref());
     assert_eq!(reach.sites_without_crash, ["failed", "untouched"]);

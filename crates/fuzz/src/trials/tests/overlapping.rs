@@ -179,7 +179,7 @@ fn each_pair_is_tried_before_one_is_repeated_and_no_two_lanes_make_the_same_over
 fn each_kind_of_trial_gets_its_share_also_in_wide_waves_and_an_eighth_get_the_full_check() {
     for (waves, lanes) in [(12, 1), (5, 20)] {
         let (trials, known) = planned(&offering_everything(), waves, lanes);
-        let costs = [known.discovery_cost, known.aimed_cost, known.overlap_cost];
+        let costs = [known.discovery_cost, known.targeted_cost, known.overlap_cost];
         let percent = costs.map(|it| 100 * it / known.trial_cost());
         let is_near = percent.iter().zip([12, 37, 50]).all(|(share, expected)| share.abs_diff(expected) < 6);
         assert!(is_near, "{lanes} lanes: {percent:?}");
