@@ -17,7 +17,7 @@ const ADVICE: &str = "this is a debug build of the simulator; `cargo test --rele
 pub(super) fn count_case(outcome: &Outcome) {
     static ADVISED: Once = Once::new();
 
-    let weight = if outcome.happened.server.is_some() { CASES_PER_SERVER_RUN } else { 1 };
+    let weight = if outcome.run_stats.server.is_some() { CASES_PER_SERVER_RUN } else { 1 };
     let cases = RunningTest::with(|test| {
         test.weighted_cases.update(|cases| cases.saturating_add(weight));
         test.weighted_cases.get()

@@ -202,7 +202,7 @@ impl<'a> InspectedRun<'a> {
         remarks.extend(Conditions::of(scenario, outcome).iter().flat_map(Conditions::lines_without_steps));
         remarks.extend(self.capsule.as_ref().and_then(|it| it.milder_disk()).map(report::milder_disk));
         remarks.extend(report::remarks(scenario, outcome, violation));
-        if outcome.happened.server.is_some() {
+        if outcome.run_stats.server.is_some() {
             remarks.push(
                 "For a report to send, the logs, the files and the traffic, use `export` in the debugger."
                     .into(),

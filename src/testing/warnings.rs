@@ -131,7 +131,7 @@ pub(crate) fn print(
 
     // A server warning may reveal a bug by itself, such as a panic that the server survived.
     match holder() {
-        Some(held) if outcome.happened.server.is_none() => {
+        Some(held) if outcome.run_stats.server.is_none() => {
             held.0.lock().unwrap_or_else(PoisonError::into_inner).push((run.to_string(), lines));
         }
         _ => lines.print(&run),

@@ -221,7 +221,7 @@ fn removed_nodes_are_ignored_and_implicit_joint_configurations_end() {
         let members = last.expect("a configuration is recorded");
         assert_eq!((members.voters.len(), members.is_joint()), (3, false), "seed {seed}");
         assert!(
-            outcome.happened.changes >= 2,
+            outcome.run_stats.changes >= 2,
             "seed {seed}: the change enters and leaves the joint configuration"
         );
     }
@@ -233,6 +233,6 @@ fn pending_calls_are_answered_during_the_liveness_check() {
     let steps = r#""steps": [ { "until": { "that": "single_leader" } }, { "sleep": "50ms" },
         { "isolate": "leader" }, { "sleep": "20ms" } ]"#;
     let (outcome, _) = play(3, &format!("{workload}, {steps}"), 3);
-    assert!(outcome.happened.calls > 3);
-    assert_eq!(outcome.happened.calls, outcome.happened.answers, "every call has an answer");
+    assert!(outcome.run_stats.calls > 3);
+    assert_eq!(outcome.run_stats.calls, outcome.run_stats.answers, "every call has an answer");
 }

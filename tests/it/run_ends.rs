@@ -24,13 +24,13 @@ fn only_a_violation_of_the_expected_property_is_expected() {
 fn the_commits_of_the_liveness_check_are_counted_apart_from_those_of_the_steps() {
     let steps = r#""steps": [{ "elect": 0 }, { "propose": "a" }, { "propose": "b" }, { "sleep": "60ms" }]"#;
     let live = passes(steps);
-    assert_eq!(live.happened.committed, 2);
-    assert!(live.happened.committed_at_end > 2);
-    assert!(live.happened.recovered_at.is_some() && live.ending.is_some());
+    assert_eq!(live.run_stats.committed, 2);
+    assert!(live.run_stats.committed_at_end > 2);
+    assert!(live.run_stats.recovered_at.is_some() && live.ending.is_some());
 
     let stopped = passes(&format!(r#"{steps}, "end": {{ "stop": "checked" }}"#));
-    assert_eq!((stopped.happened.committed, stopped.happened.committed_at_end), (2, 2));
-    assert_eq!((stopped.happened.recovered_at, stopped.ending), (None, None));
+    assert_eq!((stopped.run_stats.committed, stopped.run_stats.committed_at_end), (2, 2));
+    assert_eq!((stopped.run_stats.recovered_at, stopped.ending), (None, None));
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn the_statistics_count_what_the_steps_caused() {
         { "crash_at": { "node": 1, "operation": "+1" } }, { "propose": "x" }, { "sleep": "20ms" },
         { "crash": 2 }, { "call": { "put": { "key": "k", "value": "2" }, "within": "50ms" } }]"#,
     )
-    .happened;
+    .run_stats;
     assert_eq!((stats.elections, stats.installed, stats.operation_crashes), (1, 1, 1));
     assert_eq!((stats.calls, stats.answers), (2, 1));
 }

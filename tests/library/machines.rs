@@ -183,7 +183,7 @@ fn the_liveness_check_waits_for_a_long_queue_of_calls() {
     for _ in 0..4_000 {
         cluster.send("busy", Command::Pop);
     }
-    assert_eq!(cluster.finish().outcome.happened.answers, 4_000);
+    assert_eq!(cluster.finish().outcome.run_stats.answers, 4_000);
 }
 
 #[test]

@@ -93,7 +93,7 @@ pub fn failed_run(
         fails_without_bug,
         evidence,
         features: outcome
-            .happened
+            .run_stats
             .server
             .iter()
             .flat_map(|run| run.activity.features().into_keys())

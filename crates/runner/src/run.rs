@@ -272,7 +272,7 @@ mod tests {
         let scenario = example(include_str!("lib.rs"));
         let outcome = Run::new(&scenario).seed(7).run().unwrap();
         assert!(outcome.verdict.as_expected(), "{:?}", outcome.violation());
-        assert!(outcome.happened.elections >= 2);
+        assert!(outcome.run_stats.elections >= 2);
     }
 
     #[test]

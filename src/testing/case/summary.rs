@@ -68,7 +68,7 @@ impl Summary {
             return;
         }
 
-        let Some(run) = &outcome.happened.server else { return };
+        let Some(run) = &outcome.run_stats.server else { return };
         runs.node = report::node(scenario).to_string();
         let about_node = outcome.caveats.iter().filter(|warning| warning.kind().is_about_node());
         runs.unchecked = about_node.map(ToString::to_string).collect();
@@ -107,7 +107,7 @@ impl Summary {
     pub(crate) fn covers(outcome: &Outcome, warning: &Caveat) -> bool {
         let is_repeated =
             warning.warning_kind() == Some(WarningKind::UnservedOperation) && is_unserved(outcome);
-        outcome.happened.server.is_some() && (warning.kind().is_about_node() || is_repeated)
+        outcome.run_stats.server.is_some() && (warning.kind().is_about_node() || is_repeated)
     }
 
     fn runs(&self) -> MutexGuard<'_, Runs> {
@@ -126,7 +126,7 @@ impl Runs {
 }
 
 const fn is_unserved(outcome: &Outcome) -> bool {
-    outcome.happened.calls > 0 && outcome.happened.answers == 0
+    outcome.run_stats.calls > 0 && outcome.run_stats.answers == 0
 }
 
 impl Drop for Summary {

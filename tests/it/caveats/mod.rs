@@ -101,5 +101,5 @@ fn a_thousand_clients_are_served() {
     let outcome = passes(
         r#""workload": { "clients": 1000, "operations": 1 }, "steps": [{ "await_clients": { "within": "60s" } }]"#,
     );
-    assert_eq!((outcome.happened.calls, outcome.happened.answers), (1_000, 1_000));
+    assert_eq!((outcome.run_stats.calls, outcome.run_stats.answers), (1_000, 1_000));
 }

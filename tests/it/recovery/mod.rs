@@ -68,7 +68,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
         let lines = Warnings::of_run(&outcome);
         assert!(lines[0].starts_with("warning: an acknowledged write was lost"), "{lines:?}");
         assert!(lines[1].starts_with("the checks started again, because"), "{lines:?}");
-        assert_eq!(outcome.happened.operations_judged, 3);
+        assert_eq!(outcome.run_stats.operations_judged, 3);
 
         let (again, records) = recorded(&fields, 1);
         assert_eq!(again.digest, outcome.digest);

@@ -73,13 +73,13 @@ fn checks_count_only_until_their_waiver() {
         let steps = format!(
             r#"LED, {{ "crash": "f" }}, {{ "wipe": "f" }}, {{ "restart": "f" }}, {{ "sleep": "{time}" }}"#
         );
-        let happened =
+        let run_stats =
             passes(&format!(r#""workload": {{ "clients": 1, "operations": 500 }}, "steps": [{steps}]"#))
-                .happened;
+                .run_stats;
         let count = |property| {
-            Judge::SAFETY.iter().position(|own| *own == property).map(|index| happened.judged[index])
+            Judge::SAFETY.iter().position(|own| *own == property).map(|index| run_stats.judged[index])
         };
-        (count(Property::MessageSanity), happened.operations_judged, count(Property::CommitMonotonic))
+        (count(Property::MessageSanity), run_stats.operations_judged, count(Property::CommitMonotonic))
     };
     let short = counts("1ms");
     let long = counts("1s");

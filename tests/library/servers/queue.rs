@@ -63,7 +63,7 @@ fn a_test_makes_typed_calls_and_gets_the_same_run_twice() {
 
     let outcome = run();
     assert_eq!(
-        outcome.happened.operations_judged, 8,
+        outcome.run_stats.operations_judged, 8,
         "the end adds the query three times, and the last command"
     );
     assert_eq!(run().digest, outcome.digest);

@@ -43,12 +43,12 @@ impl Figure {
 
     /// Returns its value in a run, or `None` if the run has not measured it.
     fn of(self, outcome: &Outcome) -> Option<u64> {
-        let happened = &outcome.happened;
+        let run_stats = &outcome.run_stats;
         Some(match self {
-            Self::Elections => happened.elections,
-            Self::UnansweredCalls => happened.calls.saturating_sub(happened.answers),
-            Self::TimeToRecover => happened.recovered_at?.since(outcome.ending?.at).nanos() / 1_000,
-            Self::TimeWithoutService => happened.service.outages.nanos() / 1_000,
+            Self::Elections => run_stats.elections,
+            Self::UnansweredCalls => run_stats.calls.saturating_sub(run_stats.answers),
+            Self::TimeToRecover => run_stats.recovered_at?.since(outcome.ending?.at).nanos() / 1_000,
+            Self::TimeWithoutService => run_stats.service.outages.nanos() / 1_000,
             Self::Messages => outcome.stats.traffic(None, None).messages,
             Self::MessageBytes => outcome.stats.traffic(None, None).bytes,
             Self::Syncs => outcome.stats.writes,

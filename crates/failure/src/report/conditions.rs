@@ -34,7 +34,7 @@ impl<'a> Conditions<'a> {
     /// Returns the conditions of a run, if its nodes are servers.
     #[must_use]
     pub fn of(scenario: &'a Scenario, outcome: &'a Outcome) -> Option<Self> {
-        let run = outcome.happened.server.as_deref()?;
+        let run = outcome.run_stats.server.as_deref()?;
         Some(Self {
             node: node_of(scenario)?,
             scenario,

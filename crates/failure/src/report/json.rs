@@ -78,7 +78,7 @@ pub fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Ou
 fn program_json(outcome: &Outcome) -> Value {
     let mut stack = None;
     let mut goroutines = Vec::new();
-    for (_, record) in &outcome.happened.evidence {
+    for (_, record) in &outcome.run_stats.evidence {
         let Record::Noted { process, note: Note::Program(note) } = record else { continue };
         match &**note {
             ProgramNote::Stack(frames) => stack = stack.or(Some(frames)),
@@ -91,7 +91,7 @@ fn program_json(outcome: &Outcome) -> Value {
             _ => {}
         }
     }
-    json!({ "stalls": outcome.happened.stalls, "stack": stack, "goroutines": goroutines })
+    json!({ "stalls": outcome.run_stats.stalls, "stack": stack, "goroutines": goroutines })
 }
 
 /// Adds what was recognised in a whole program to the fields of a document.
@@ -108,8 +108,8 @@ pub fn with_recognition(mut fields: Value, recognition: Option<&Recognition>) ->
 
 /// Returns the service figures of a whole run. A figure is null if there was nothing to measure.
 fn service_json(outcome: &Outcome) -> Value {
-    let stats = &outcome.happened;
-    let service = &outcome.happened.service;
+    let stats = &outcome.run_stats;
+    let service = &outcome.run_stats.service;
     let mut messages = 0;
     let mut bytes = 0;
     for (kind, _) in (0u8..).zip(MESSAGE_KINDS).filter(|(_, name)| !name.starts_with("Client")) {

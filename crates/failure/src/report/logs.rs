@@ -17,7 +17,7 @@ const OTHER_LINES: usize = 3;
 /// of the other nodes. Returns nothing for any other run.
 #[must_use]
 pub fn log_lines(outcome: &Outcome, nodes: u16) -> Vec<String> {
-    let Some((finding, run)) = outcome.violation().zip(outcome.happened.server.as_ref()) else {
+    let Some((finding, run)) = outcome.violation().zip(outcome.run_stats.server.as_ref()) else {
         return Vec::new();
     };
     let suspect = match finding.hindrance() {

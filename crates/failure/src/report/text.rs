@@ -30,8 +30,8 @@ pub fn recognition(recognition: Option<&Recognition>) -> Vec<String> {
 /// Returns indented lines with the redirected calls, the stack, the lost files and the stalls of a failure.
 fn gist(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let gist =
-        Records::whole(scenario.nodes, &outcome.happened.evidence).gist(violation, outcome.happened.stalls);
-    let responses = outcome.happened.server.as_ref().map(|run| run.redirected.as_slice());
+        Records::whole(scenario.nodes, &outcome.run_stats.evidence).gist(violation, outcome.run_stats.stalls);
+    let responses = outcome.run_stats.server.as_ref().map(|run| run.redirected.as_slice());
     let redirects = view::redirects(violation, responses.unwrap_or_default());
     redirects.iter().chain(&gist).map(|line| format!("  {}", clipped(line))).collect()
 }
@@ -149,7 +149,7 @@ fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec
     }
 
     let others = &outcome.violations[1..];
-    if outcome.happened.server.is_some() {
+    if outcome.run_stats.server.is_some() {
         // Each has a cause of its own, and may be the only one that no entry accepts.
         lines.extend(others.iter().map(|other| format!("  also: {}", clipped(other.signature().as_str()))));
     } else {

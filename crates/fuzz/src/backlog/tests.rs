@@ -50,16 +50,16 @@ fn each_declared_limit_holds_a_leader_back_in_several_runs() {
         (Feature::UncommittedBytes, |raft| raft.uncommitted_bytes = None),
     ];
     // The built-in node follows every limit, so it stands in for the declared one.
-    let happened = |scenario: &Scenario| {
+    let run_stats = |scenario: &Scenario| {
         let scenario = Scenario { implementation: None, ..scenario.clone() };
-        Run::new(&scenario).limits(LIMITS).run().unwrap().happened
+        Run::new(&scenario).limits(LIMITS).run().unwrap().run_stats
     };
 
     for (feature, lift) in limits {
         let is_held_back = |scenario: &Scenario| {
             let mut free = scenario.clone();
             lift(&mut free.raft);
-            happened(scenario) != happened(&free)
+            run_stats(scenario) != run_stats(&free)
         };
         let count = campaign(&[feature]).filter(is_held_back).count();
         assert!(count >= 5, "{feature}: {count}");

@@ -157,7 +157,7 @@ impl Tally {
     /// Adds the next run. `is_live` says whether its scenario ends with a liveness check.
     pub fn add(&mut self, outcome: &Outcome, is_live: bool) {
         self.add_with(outcome, is_live, &Caveats::of(outcome));
-        if let Some(server) = &outcome.happened.server {
+        if let Some(server) = &outcome.run_stats.server {
             self.activity.merge(&server.activity);
         }
     }
@@ -166,47 +166,47 @@ impl Tally {
     #[doc(hidden)]
     pub fn add_trial(&mut self, outcome: &Outcome, is_live: bool, trial: &Trial) {
         self.add_with(outcome, is_live, &Caveats::of(outcome).in_trial(&trial.to_string()));
-        if let Some(server) = &outcome.happened.server {
+        if let Some(server) = &outcome.run_stats.server {
             self.activity.merge(&server.activity.clone().into_calm());
         }
     }
 
     fn add_with(&mut self, outcome: &Outcome, is_live: bool, caveats: &Caveats) {
-        let happened = &outcome.happened;
+        let run_stats = &outcome.run_stats;
         let one = u64::from;
         let is_first = self.runs == 0;
 
         self.runs += 1;
         self.events += outcome.stats.events;
-        self.committed += one(happened.committed > 0);
-        self.elected_again += one(happened.elections > 1);
-        self.installed_snapshot += one(happened.installed > 0);
-        self.changed_members += one(happened.changes > 0);
+        self.committed += one(run_stats.committed > 0);
+        self.elected_again += one(run_stats.elections > 1);
+        self.installed_snapshot += one(run_stats.installed > 0);
+        self.changed_members += one(run_stats.changes > 0);
         self.lost_unsynced += one(outcome.stats.unsynced_lost > 0);
-        self.crashed_at_operation += one(happened.operation_crashes > 0);
-        for (name, count) in DISK_FAULTS.into_iter().zip(happened.disk_faults) {
+        self.crashed_at_operation += one(run_stats.operation_crashes > 0);
+        for (name, count) in DISK_FAULTS.into_iter().zip(run_stats.disk_faults) {
             add_to(&mut self.disk_faults, name, one(count > 0), is_first);
         }
-        self.stalled += one(happened.stalls > 0);
+        self.stalled += one(run_stats.stalls > 0);
         keep_common(&mut self.recognition, outcome.recognition.as_ref());
-        self.used_clients += one(happened.calls > 0);
-        self.client_calls += happened.calls;
-        self.client_answers += happened.answers;
+        self.used_clients += one(run_stats.calls > 0);
+        self.client_calls += run_stats.calls;
+        self.client_answers += run_stats.answers;
         self.add_caveats(caveats);
         self.step_effects.add(outcome);
-        self.situations.add(&happened.situations);
+        self.situations.add(&run_stats.situations);
 
-        let counts = Judge::SAFETY.into_iter().zip(happened.judged);
+        let counts = Judge::SAFETY.into_iter().zip(run_stats.judged);
         let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
         let ends =
-            [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
+            [(Property::Linearizability, run_stats.operations_judged), (Property::Convergence, one(lives))];
         for (property, count) in
             counts.chain(ends).chain(Property::SERVICE.into_iter().zip(outcome.service_checks))
         {
             add_to(&mut self.judged, property.name(), count, is_first);
         }
         if self.is_seen_inside() {
-            add_to(&mut self.judged, Property::Conformance.name(), happened.steps_judged, is_first);
+            add_to(&mut self.judged, Property::Conformance.name(), run_stats.steps_judged, is_first);
         } else {
             for (property, count) in Property::OUTSIDE.into_iter().zip(outcome.outside_checks) {
                 add_to(&mut self.judged, property.name(), count, is_first);

@@ -66,9 +66,9 @@ fn only_data_that_a_crash_removes_counts_as_lost() {
 }
 
 /// Returns the text for one run in which only this happened, as lines.
-fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
+fn rows(run_stats: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
-    outcome.happened = happened;
+    outcome.run_stats = run_stats;
     outcome.caveats = Vec::new();
     outcome.excused = None;
     outcome.voided = Vec::new();
@@ -82,8 +82,8 @@ fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
 #[test]
 fn each_count_changes_only_its_own_row() {
     let quiet = rows(RunStats::default(), |_| ());
-    let moved = |happened: RunStats, row: &str| {
-        let rows = rows(happened, |_| ());
+    let moved = |run_stats: RunStats, row: &str| {
+        let rows = rows(run_stats, |_| ());
         let moved: Vec<&String> = rows.iter().filter(|row| !quiet.contains(row)).collect();
         assert_eq!(moved, [row]);
     };
@@ -98,14 +98,14 @@ fn each_count_changes_only_its_own_row() {
     moved(RunStats { operations_judged: 2, ..none() }, "linearizability 2");
 
     for (sort, name) in DISK_FAULTS.into_iter().enumerate() {
-        let mut happened = none();
-        happened.disk_faults[sort] = 3;
-        moved(happened, &format!("{name} 1 (100.0%)"));
+        let mut run_stats = none();
+        run_stats.disk_faults[sort] = 3;
+        moved(run_stats, &format!("{name} 1 (100.0%)"));
     }
     for (position, property) in Judge::SAFETY.into_iter().enumerate() {
-        let mut happened = none();
-        happened.judged[position] = 3;
-        moved(happened, &format!("{} 3", property.name()));
+        let mut run_stats = none();
+        run_stats.judged[position] = 3;
+        moved(run_stats, &format!("{} 3", property.name()));
     }
 
     assert_eq!(rows(RunStats { elections: 1, ..none() }, |_| ()), quiet);

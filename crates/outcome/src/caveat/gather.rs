@@ -93,19 +93,20 @@ fn follows(step: &str, earlier: &str) -> bool {
 }
 
 /// Returns what the calls of a run that has passed do not show.
-pub fn of_clients(scenario: &Scenario, happened: &RunStats, judge: &Judge) -> Vec<Caveat> {
+pub fn of_clients(scenario: &Scenario, run_stats: &RunStats, judge: &Judge) -> Vec<Caveat> {
     let workload = scenario.workload.as_ref();
     let was_waived = judge.waivers().iter().any(|(property, _)| *property == Property::Linearizability);
 
     let mut facts = Vec::new();
-    if happened.calls == 0 && workload.is_none() && scenario.callers().is_empty() {
+    if run_stats.calls == 0 && workload.is_none() && scenario.callers().is_empty() {
         facts.push(CaveatFacts::NoCalls);
-    } else if happened.answers == 0 {
+    } else if run_stats.answers == 0 {
         facts.push(CaveatFacts::NoCallServed);
     } else {
         // A queue has its own rules.
-        let is_queue = happened.server.as_ref().is_some_and(|run| run.activity.calls.contains_key("Enqueue"));
-        if happened.operations_judged == 0 && !was_waived && !is_queue {
+        let is_queue =
+            run_stats.server.as_ref().is_some_and(|run| run.activity.calls.contains_key("Enqueue"));
+        if run_stats.operations_judged == 0 && !was_waived && !is_queue {
             facts.push(CaveatFacts::NoCallChecked);
         }
         if workload.is_some_and(|it| it.mix.get > 0 && it.reads.local > 0) {

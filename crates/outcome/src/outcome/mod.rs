@@ -108,7 +108,7 @@ pub struct Outcome {
     /// How often each property of [`Property::OUTSIDE`] was checked.
     pub outside_checks: [u64; Property::OUTSIDE.len()],
     /// Statistics of what happened.
-    pub happened: RunStats,
+    pub run_stats: RunStats,
     /// When the steps were done and the liveness check began. `None` if the run did not get there.
     pub ending: Option<Stamp>,
     /// When the run ended.

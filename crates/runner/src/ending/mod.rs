@@ -253,9 +253,9 @@ impl Ending {
         let verdict = verdict::of(scenario.expect, &violations, !self.undecided.is_empty());
 
         let server = collector.server.take();
-        let mut happened = collector.conclude(&judge, misdirected, at);
-        let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));
-        happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
+        let mut run_stats = collector.conclude(&judge, misdirected, at);
+        let server = server.map(|server| server.conclude(whole, calls, &run_stats.disk_faults));
+        run_stats.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
 
         let mut caveats = gather::of_checks(&judge, recognition);
         caveats.extend(self.take_warnings());
@@ -265,7 +265,7 @@ impl Ending {
         caveats.extend(gather::of_conformance(&judge));
         // A violation ends a run before the clients and the options have had their turn.
         if violations.is_empty() {
-            caveats.extend(gather::of_clients(whole, &happened, &judge));
+            caveats.extend(gather::of_clients(whole, &run_stats, &judge));
             let kind = &kinds[ProcessId(0)];
             let unused = || {
                 seaworthy_scenario::adapt::unused(whole, kind.declaration(), |keys| {
@@ -296,7 +296,7 @@ impl Ending {
             stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
             outside_checks: judge.outside_counts(),
-            happened,
+            run_stats,
             ending: self.began,
             at,
             records,

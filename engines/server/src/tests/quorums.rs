@@ -83,9 +83,9 @@ fn the_workload_goes_on_in_a_sustained_round_and_calls_only_the_quorum() {
     let [short, sustained, again] = [SHORT, SUSTAINED, SUSTAINED].map(run);
     assert_eq!(sustained.digest, again.digest);
 
-    let further_calls = sustained.happened.calls - short.happened.calls;
+    let further_calls = sustained.run_stats.calls - short.run_stats.calls;
     assert!(further_calls > 40, "{further_calls}");
-    assert_eq!(sustained.happened.answers - short.happened.answers, further_calls);
+    assert_eq!(sustained.run_stats.answers - short.run_stats.answers, further_calls);
 }
 
 #[test]

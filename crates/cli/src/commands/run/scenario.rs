@@ -43,7 +43,7 @@ impl Observed<'_> {
         if let Some(properties) = &mut self.properties {
             properties.add_run(outcome, &subject.replay);
         }
-        if let Some(server) = &outcome.happened.server
+        if let Some(server) = &outcome.run_stats.server
             && outcome.violation().is_none()
         {
             self.activity.merge(&server.activity);

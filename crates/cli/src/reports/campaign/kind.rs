@@ -211,8 +211,8 @@ fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> io::Result<()> {
 fn print_stalls(one: &FailureKind<'_>, nodes: u16, output: &mut Output) -> io::Result<()> {
     let Some(outcome) = &one.minimal_outcome else { return Ok(()) };
     let Some(violation) = outcome.violation() else { return Ok(()) };
-    let records = Records::whole(nodes, &outcome.happened.evidence);
-    for line in records.last_stalls(violation, outcome.happened.stalls) {
+    let records = Records::whole(nodes, &outcome.run_stats.evidence);
+    for line in records.last_stalls(violation, outcome.run_stats.stalls) {
         output.line(&format!("  {line}"))?;
     }
     Ok(())

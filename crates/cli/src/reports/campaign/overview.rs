@@ -113,7 +113,7 @@ impl<'a> Row<'a> {
     /// Returns the shortest known run of a server with this failure.
     fn server_run(&self) -> Option<&ServerRun> {
         let whole = &self.kind.replayed.as_ref()?.outcome;
-        self.kind.minimal_outcome.as_ref().unwrap_or(whole).happened.server.as_deref()
+        self.kind.minimal_outcome.as_ref().unwrap_or(whole).run_stats.server.as_deref()
     }
 
     /// Returns the steps of its minimal reproduction.

@@ -122,7 +122,7 @@ pub(super) fn text(
     out.block("In this run as a whole:", &disk);
 
     captured.commands.write(&mut out);
-    if let Some((violation, run)) = report.violation.zip(outcome.happened.server.as_deref()) {
+    if let Some((violation, run)) = report.violation.zip(outcome.run_stats.server.as_deref()) {
         report.write_recipe(violation, run, &mut out);
     }
     report.write_timeline(&mut out);

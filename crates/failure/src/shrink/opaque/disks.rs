@@ -16,7 +16,7 @@ pub(super) const SEEDS: u32 = 6;
 
 /// Returns how the disks of a run have lost power.
 pub(super) fn power_losses(outcome: &Outcome) -> PowerLosses {
-    outcome.happened.server.as_ref().map(|run| run.power_losses).unwrap_or_default()
+    outcome.run_stats.server.as_ref().map(|run| run.power_losses).unwrap_or_default()
 }
 
 /// Gives all disks an ordered journal, for all crashes.

@@ -19,7 +19,7 @@ fn warnings(outcome: &Outcome) -> Vec<(WarningKind, Option<ProcessId>)> {
 }
 
 fn quorum_checks(outcome: &Outcome) -> u64 {
-    outcome.happened.server.as_ref().unwrap().activity.quorum_checks
+    outcome.run_stats.server.as_ref().unwrap().activity.quorum_checks
 }
 
 /// Returns whether a call falls into the first round of [`ONE_DOWN`], if that round waits until its limit.

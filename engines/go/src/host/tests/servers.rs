@@ -49,8 +49,8 @@ pub(super) fn only_the_leader(asked: &Asked) -> Deed {
 fn healthy_servers_serve_every_call_and_their_final_check_does_not_wait() {
     for fields in [STORE, LOG, "Put Get", "Put Get StaleReads"] {
         let outcome = passes(&Fake::new(fields, |_| Serve), WORK);
-        assert_eq!(outcome.happened.calls, 80, "{fields}");
-        assert_eq!(outcome.happened.answers, 80, "{fields}");
+        assert_eq!(outcome.run_stats.calls, 80, "{fields}");
+        assert_eq!(outcome.run_stats.answers, 80, "{fields}");
         assert_eq!(outcome.at.since(outcome.ending.unwrap().at), Span::ZERO);
         assert_eq!(outcome.program_caveats, [""; 0]);
         assert!(outcome.recognition.unwrap().is_opaque());
@@ -77,7 +77,7 @@ fn a_client_needs_a_store_or_a_log() {
 #[test]
 fn clients_and_steps_find_the_only_node_that_serves() {
     for fields in [STORE, LOG, "Put Get", "Put Get Leader"] {
-        assert!(passes(&Fake::new(fields, only_the_leader), WORK).happened.answers > 50);
+        assert!(passes(&Fake::new(fields, only_the_leader), WORK).run_stats.answers > 50);
     }
 
     let steps = r#""steps": [{ "call": { "op": { "put": { "key": "x", "value": "1" } }, "bind": "old" } },
@@ -226,7 +226,7 @@ fn a_write_with_an_unknown_outcome_is_never_repeated() {
 
 #[test]
 fn a_cluster_may_start_slowly_but_must_serve() {
-    assert_eq!(passes(&Fake::new(STORE, |it| when(it.at < 50, Hang)), WORK).happened.answers, 80);
+    assert_eq!(passes(&Fake::new(STORE, |it| when(it.at < 50, Hang)), WORK).run_stats.answers, 80);
 
     let never = failure(&Fake::new(STORE, |_| Fail), WORK);
     assert_eq!(never.rule_id(), Some(RuleId::NoFirstWrite));

@@ -11,7 +11,7 @@ fn counts(fields: &str) -> Vec<(&'static str, u64)> {
         Scenario::parse("disks.json", &text).unwrap_or_else(|error| panic!("{}", error.render(false, 100)));
     let outcome = Run::new(&scenario).seed(1).run().expect("no bug is named");
     assert!(outcome.violations.is_empty(), "{fields}: {:?}", outcome.violations);
-    let counts = DISK_FAULTS.into_iter().zip(outcome.happened.disk_faults);
+    let counts = DISK_FAULTS.into_iter().zip(outcome.run_stats.disk_faults);
     counts.filter(|(_, count)| *count > 0).collect()
 }
 
