@@ -124,7 +124,7 @@ fn the_check_is_skipped_if_no_quorum_can_start_from_its_disks() {
     };
     let two = passes(&damaged("[0, 1]"));
     let because = "nodes 0 and 1 cannot start from the disk, which leaves no quorum of nodes 0, 1 and 2";
-    assert_eq!((two.excused.as_deref(), two.voided), (Some(because), Vec::new()));
+    assert_eq!((two.excused.as_deref(), two.waived), (Some(because), Vec::new()));
     assert_eq!(passes(&damaged("[1]")).excused, None);
 }
 

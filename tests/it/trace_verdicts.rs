@@ -58,7 +58,7 @@ fn the_trace_of_every_example_scenario_gives_its_verdict() {
         };
         let expected = (
             outcome.violations,
-            (outcome.voided, outcome.tolerated, outcome.lost_entry),
+            (outcome.waived, outcome.tolerated, outcome.lost_entry),
             outcome.service_checks,
         );
         assert_eq!(result(judged(scenario.nodes, &records)), expected, "{}", path.display());

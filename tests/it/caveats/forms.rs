@@ -250,10 +250,10 @@ fn the_older_fields_repeat_the_warnings() {
 
     let lost = outcome(CaveatKind::LostWrite);
     assert!(lost.lost_entry.is_some_and(|lost| lost.was_acknowledged) && !lost.tolerated.is_empty());
-    assert!(lost.is_waived(Property::Durability) && lost.voided[0].1 == lost.causes[0].1);
+    assert!(lost.is_waived(Property::Durability) && lost.waived[0].1 == lost.causes[0].1);
 
     let restarted = outcome(CaveatKind::ChecksRestarted);
-    assert_eq!((restarted.causes.len(), restarted.voided.len()), (1, 0));
+    assert_eq!((restarted.causes.len(), restarted.waived.len()), (1, 0));
 
     let skipped = outcome(CaveatKind::LivenessSkipped);
     assert!(skipped.excused.is_some() && skipped.refusals.len() == 2);

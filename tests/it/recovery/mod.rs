@@ -56,7 +56,7 @@ fn judged(records: &[(Stamp, Record)]) -> Judge {
 fn checked_in_full(fields: &str, seed: u64) -> Outcome {
     let outcome = Run::new(&scenario(fields)).seed(seed).run().expect("this build has the bug");
     assert_eq!(outcome.verdict, Verdict::Passed, "{outcome}: {fields}");
-    assert_eq!((&outcome.voided[..], &outcome.excused), (&[][..], &None), "seed {seed}: {fields}");
+    assert_eq!((&outcome.waived[..], &outcome.excused), (&[][..], &None), "seed {seed}: {fields}");
     outcome
 }
 

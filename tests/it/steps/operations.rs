@@ -57,7 +57,7 @@ const RESTORED: &str = r#""steps": [LED, { "backup": "f" }, { "propose": "x" }, 
 const PUT: &str = r#"{ "call": { "op": { "put": { "key": "k", "value": "v" } }, "expect": "ok" } }"#;
 
 fn waived(outcome: &Outcome) -> Vec<Property> {
-    outcome.voided.iter().map(|(property, _)| *property).collect()
+    outcome.waived.iter().map(|(property, _)| *property).collect()
 }
 
 #[test]

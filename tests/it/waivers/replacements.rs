@@ -22,7 +22,7 @@ fn outcomes(fields: &str, steps: &[&str]) -> impl Iterator<Item = Outcome> + use
 #[track_caller]
 fn assert_waives(is_waived: bool, fields: &str, steps: &[&str]) {
     for outcome in outcomes(fields, steps) {
-        let result = (outcome.verdict, !outcome.voided.is_empty());
+        let result = (outcome.verdict, !outcome.waived.is_empty());
         assert_eq!(
             result,
             (Verdict::Passed, is_waived),
@@ -122,7 +122,7 @@ fn wiping_a_removed_node_hides_no_bug() {
     );
     let outcome = Run::new(&scenario(&text)).run().unwrap();
     assert_eq!(
-        (outcome.violation().map(|found| found.property.name()), outcome.voided),
+        (outcome.violation().map(|found| found.property.name()), outcome.waived),
         (Some("exactly_once"), vec![])
     );
 }

@@ -74,7 +74,7 @@ pub(crate) fn verdict(
     lines.extend(notes.iter().map(|note| format!("  {note}")));
 
     if output.verbose {
-        let waived: Vec<&str> = outcome.voided.iter().map(|(property, _)| property.name()).collect();
+        let waived: Vec<&str> = outcome.waived.iter().map(|(property, _)| property.name()).collect();
         lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
         let tolerated = outcome.tolerated.iter();
         lines.extend(

@@ -18,8 +18,8 @@ pub const SCHEMA_VERSION: u32 = 1;
 #[must_use]
 pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let traffic = outcome.stats.traffic(None, None);
-    let voided =
-        outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
+    let waived =
+        outcome.waived.iter().map(|(property, because)| json!({ "property": property, "because": because }));
     let lost_entry =
         outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
     let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
@@ -32,7 +32,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "expected": scenario.expect,
         "violations": outcome.violations,
         "notes": outcome.notes,
-        "voided": voided.collect::<Vec<_>>(),
+        "voided": waived.collect::<Vec<_>>(),
         "broken_after_waiver": outcome.tolerated,
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),

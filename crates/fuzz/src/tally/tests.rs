@@ -71,7 +71,7 @@ fn rows(run_stats: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     outcome.run_stats = run_stats;
     outcome.caveats = Vec::new();
     outcome.excused = None;
-    outcome.voided = Vec::new();
+    outcome.waived = Vec::new();
     outcome.stats.unsynced_lost = 0;
     change(&mut outcome);
     let mut tally = Tally::default();
@@ -122,6 +122,6 @@ fn convergence_counts_only_runs_with_a_liveness_check() {
     };
     assert_eq!(convergence(|_| ()).as_deref(), Some("1"));
     assert_eq!(convergence(|outcome| outcome.excused = Some(String::new())).as_deref(), Some("0"));
-    let voided = |outcome: &mut Outcome| outcome.voided.push((Property::Convergence, String::new()));
-    assert_eq!(convergence(voided).as_deref(), Some("0"));
+    let waived = |outcome: &mut Outcome| outcome.waived.push((Property::Convergence, String::new()));
+    assert_eq!(convergence(waived).as_deref(), Some("0"));
 }

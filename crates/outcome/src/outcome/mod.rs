@@ -73,8 +73,8 @@ pub struct Outcome {
     pub notes: Vec<Violation>,
     /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked
     /// until that fault.
-    pub voided: Vec<(Property, String)>,
-    /// The faults that waived them, in order, each with its sentence in `voided`.
+    pub waived: Vec<(Property, String)>,
+    /// The faults that waived them, in order, each with its sentence in `waived`.
     pub causes: Vec<(Cause, String)>,
     /// For whole programs: what was recognised in them, and which properties are not checked. Those do not
     /// count as waived.
@@ -140,7 +140,7 @@ impl Outcome {
                 }
                 CaveatFacts::Waiver { cause, because } | CaveatFacts::ChecksRestarted { cause, because } => {
                     self.causes.push((*cause, because.clone()));
-                    self.voided.extend(caveat.properties.iter().map(|property| (*property, because.clone())));
+                    self.waived.extend(caveat.properties.iter().map(|property| (*property, because.clone())));
                 }
                 CaveatFacts::Breach { violation } => self.tolerated.push(Violation::clone(violation)),
                 CaveatFacts::NodeStayedDown { node, error } => self.refusals.push((*node, error.clone())),
@@ -180,10 +180,10 @@ impl Outcome {
         self.violations.iter().map(Violation::signature).collect()
     }
 
-    /// Returns whether a property is among [`Self::voided`].
+    /// Returns whether a property is among [`Self::waived`].
     #[must_use]
     pub fn is_waived(&self, property: Property) -> bool {
-        self.voided.iter().any(|(waived, _)| *waived == property)
+        self.waived.iter().any(|(waived, _)| *waived == property)
     }
 
     /// Returns the sentences of the minor warnings, except notes and warnings about the node. A warning is

@@ -281,7 +281,7 @@ impl Ending {
             violations,
             caveats: Vec::new(),
             notes: Vec::new(),
-            voided: Vec::new(),
+            waived: Vec::new(),
             causes: Vec::new(),
             recognition: recognition.cloned(),
             tolerated: Vec::new(),

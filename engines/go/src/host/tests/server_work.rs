@@ -84,7 +84,7 @@ fn a_wrong_clock_excuses_a_short_lease_with_a_warning() {
         let outcome = Store::new(KEYS, "short_leases").run(r#""lease": 6"#, &jump);
         assert_eq!(outcome.violations, []);
         assert_eq!(outcome.tolerated[0].rule_id(), Some(RuleId::LeaseEndedEarly));
-        assert!(outcome.voided[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided);
+        assert!(outcome.waived[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.waived);
     }
 }
 

@@ -187,7 +187,7 @@ fn a_wiped_majority_waives_what_rests_on_its_disks() {
 fn a_wiped_minority_waives_nothing_and_stays_down_with_a_warning() {
     let wipe = r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#;
     let outcome = passes(&Fake::new(STORE, |it| when(it.node == 1 && it.at > 0, Fail)), wipe);
-    assert_eq!(outcome.voided.iter().find(|(property, _)| !property.is_inner()), None);
+    assert_eq!(outcome.waived.iter().find(|(property, _)| !property.is_inner()), None);
     assert_eq!(outcome.program_caveats, ["the liveness check has left out the damaged node 1"]);
 
     let differs = Fake::new(STORE, |it| when(it.operation == "State" && it.node == 2, Return("a")));
