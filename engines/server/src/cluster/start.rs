@@ -31,21 +31,21 @@ use sim_core::{Fault, ProcessId, Span};
 pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result<(), Halt> {
     let layout = server.layout(driver.scenario.nodes, &driver.scenario.roles);
     let initial_members = layout.initial_members(&adapter::members(&driver.initial_configuration()).voters);
-    let while_forming = driver.scenario.program.while_forming;
-    let initial_standing = if while_forming { Standing::Joining } else { Standing::Member };
+    let during_bootstrap = driver.scenario.program.while_forming;
+    let initial_standing = if during_bootstrap { Standing::Joining } else { Standing::Member };
     let standing = |node| if initial_members.contains(&node) { initial_standing } else { Standing::Spare };
     let new_node = |node| NodeState { standing: standing(node), ..NodeState::default() };
     state(driver).nodes = all_nodes(&driver.sim).map(new_node).collect();
     state(driver).layout = layout.clone();
     state(driver).phase =
-        if while_forming { Phase::StepsInBootstrap { has_waited: false } } else { Phase::Starting };
+        if during_bootstrap { Phase::StepsInBootstrap { has_waited: false } } else { Phase::Starting };
     note_hooks_and_settings(driver, server);
 
     for process in ProcessId::all(driver.sim.count()).skip(driver.scenario.nodes.into()) {
         driver.inject(&Fault::Restart { process })?;
     }
     // The start ends before any call, and should still spare its runs the loading of their clients.
-    if while_forming {
+    if during_bootstrap {
         let within = wait_limit(driver, server);
         driver.await_state(within, &|sim| state_in(sim).is_some_and(|it| it.clients.loading.is_empty()))?;
     }
@@ -61,7 +61,7 @@ pub(super) fn start(driver: &mut Driver<'_>, server: &ConnectedServer) -> Result
         }
     }
     driver.check()?;
-    if while_forming {
+    if during_bootstrap {
         return Ok(());
     }
 

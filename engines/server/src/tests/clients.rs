@@ -101,9 +101,9 @@ fn a_workload_runs_only_between_its_start_and_its_stop() {
         (worker(), "{ 'sleep': '9s' }".to_string(), 5),
         (worker(), format!("{sleep}, 'stop_clients', {sleep}"), 2),
         (worker(), format!("'stop_clients', {sleep}, 'start_clients', {sleep}"), 2),
-        (worker().while_forming(), sleep.to_string(), 0),
-        (worker().while_forming(), "{ 'pause': 'client 0' }, 'start_clients'".to_string(), 0),
-        (worker().while_forming(), format!("'start_clients', {sleep}"), 2),
+        (worker().during_bootstrap(), sleep.to_string(), 0),
+        (worker().during_bootstrap(), "{ 'pause': 'client 0' }, 'start_clients'".to_string(), 0),
+        (worker().during_bootstrap(), format!("'start_clients', {sleep}"), 2),
     ] {
         assert_eq!(tasks(&fake.run(&steps)).len(), calls, "{steps}");
     }
@@ -117,7 +117,7 @@ fn the_admin_client_checks_invariants_until_the_end() {
         (checking().answers(ALL, "rule", 2..3, Assertion), SLEEP, "client_assertion"),
         (checking().answers(ALL, "rule", 4.., Assertion), SLEEP, "client_assertion"),
         (
-            checking().while_forming().answers(ALL, "rule", .., Assertion),
+            checking().during_bootstrap().answers(ALL, "rule", .., Assertion),
             PUT,
             "client_assertion, unserved_operation",
         ),

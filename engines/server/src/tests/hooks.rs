@@ -24,7 +24,7 @@ fn the_first_node_runs_setup_once_and_each_start_runs_after_start() {
 
 #[test]
 fn setup_goes_on_after_a_restart_with_the_command_that_has_not_succeeded() {
-    let fake = fake().hook(Setup).hook(Setup).while_forming().answers("0", "setup", 1..2, Silent);
+    let fake = fake().hook(Setup).hook(Setup).during_bootstrap().answers("0", "setup", 1..2, Silent);
     let ran = fake.run("{ 'sleep': '100000001ns' }, { 'reboot': 0 }");
     assert_eq!((ran.summary().as_str(), ran.journal.hooks), ("passed", vec![(0, 0), (0, 1)]));
 }
@@ -50,8 +50,8 @@ fn a_hook_that_never_succeeds_is_a_mistake_unless_a_fault_or_a_limit_explains_it
         ),
         (setup().answers("0", "setup", .., Killed), "", "no_verdict@0"),
         (setup().answers("0", "setup", .., Unsupported), "", "no_verdict@0"),
-        (setup().answers("0", "setup", .., Unknown).while_forming(), SLEEP, "mistake@0"),
-        (setup().answers("0", "setup", .., Unknown).while_forming(), "{ 'reboot': 0 }", "passed, excused"),
+        (setup().answers("0", "setup", .., Unknown).during_bootstrap(), SLEEP, "mistake@0"),
+        (setup().answers("0", "setup", .., Unknown).during_bootstrap(), "{ 'reboot': 0 }", "passed, excused"),
         (after_start().answers("1", "after_start", ..65, Unknown), "", "passed"),
         (after_start().answers("1", "after_start", .., Unknown), "", "mistake@1"),
         (after_start().answers("1", "after_start", .., Killed), "", "no_verdict@1, unfinished_command@1"),

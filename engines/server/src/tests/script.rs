@@ -122,7 +122,7 @@ impl Fake {
         self
     }
 
-    pub(super) fn while_forming(self) -> Self {
+    pub(super) fn during_bootstrap(self) -> Self {
         self.keys("'program': { 'while_forming': true }")
     }
 

@@ -30,7 +30,7 @@ fn a_new_cluster_must_serve_unless_it_begins_with_a_fault() {
         (late(), sleep, "no_first_write"),
         (late().keys("'down': [2]"), sleep, "passed"),
         (late().keys("'network': { 'loss': '1%' }"), sleep, "passed"),
-        (late().while_forming(), sleep, "passed"),
+        (late().during_bootstrap(), sleep, "passed"),
         (late().acts("1", Start(1), UnsupportedCall), sleep, "no_verdict@1"),
         (fake().answers("1", "*", .., Silent), "", "no_first_write@1"),
         (fake().offers(&[Setup]).answers(ALL, "setup", .., Refused), "", "no_first_write"),
@@ -226,7 +226,7 @@ fn a_bare_quorum_must_serve_if_the_server_promises_that() {
         (needing(2, FaultTolerance::Minority), SLEEP, "passed"),
         (needing(3, FaultTolerance::Minority), SLEEP, "no_quorum_service"),
         (needing(3, FaultTolerance::Voters(0)), SLEEP, "passed"),
-        (needing(3, FaultTolerance::Minority).while_forming(), SLEEP, "passed"),
+        (needing(3, FaultTolerance::Minority).during_bootstrap(), SLEEP, "passed"),
         (
             needing(2, FaultTolerance::Minority).answers(ALL, "get", 1.., Refused),
             SLEEP,

@@ -82,7 +82,7 @@ fn a_trial_returns_only_to_a_visit_at_which_the_steps_can_be_cut() {
 #[test]
 fn a_parent_has_passed_within_the_model_and_has_finished_its_bootstrap() {
     let start = r#"{ "start_clients": {} }"#;
-    for (first, while_forming, verdict, expected) in [
+    for (first, during_bootstrap, verdict, expected) in [
         (SLEEP, false, Verdict::Passed, 1),
         (SLEEP, false, Verdict::Undecided, 0),
         (r#"{ "wipe": 2 }"#, false, Verdict::Passed, 0),
@@ -90,7 +90,7 @@ fn a_parent_has_passed_within_the_model_and_has_finished_its_bootstrap() {
         (start, true, Verdict::Passed, 1),
     ] {
         let mut scenario = scenario(&format!("{first}, {SLEEP}"));
-        scenario.program.while_forming = while_forming;
+        scenario.program.while_forming = during_bootstrap;
         let points = observed(&scenario, &[(1, 5, sync(0))], |run| {
             TrialPlanner::points_of(ObservedRun {
                 outcome: &Outcome { verdict, ..run.outcome.clone() },
@@ -98,7 +98,7 @@ fn a_parent_has_passed_within_the_model_and_has_finished_its_bootstrap() {
             })
         });
         let sightings = Vec::from_iter(points.all.values().map(|point| point.sightings.len()));
-        assert_eq!(sightings, [expected], "{first} {while_forming} {verdict:?}");
+        assert_eq!(sightings, [expected], "{first} {during_bootstrap} {verdict:?}");
     }
 }
 

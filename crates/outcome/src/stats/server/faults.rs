@@ -57,7 +57,7 @@ kinds! {
     LostFile "lost file"
     WipedDisk "wiped disk"
 
-    WhileForming "fault while the cluster forms"
+    DuringBootstrap "fault while the cluster forms"
 }
 
 impl Kind {

@@ -182,7 +182,7 @@ impl ServerObserver {
         }
         self.kinds.insert(kind);
         if !self.has_served {
-            self.kinds.insert(Kind::WhileForming);
+            self.kinds.insert(Kind::DuringBootstrap);
         }
     }
 

@@ -195,7 +195,7 @@ fn a_wiped_minority_waives_nothing_and_stays_down_with_a_warning() {
 }
 
 #[test]
-fn a_server_that_ends_at_its_first_start_and_never_serves_has_no_verdict_while_forming() {
+fn a_server_that_ends_during_bootstrap_and_never_serves_has_no_verdict() {
     let fake = Fake { exiting: Some(1), ..Fake::new(STORE, |_| Fail) };
     let error =
         fake.run(r#""program": { "while_forming": true }, "steps": [{ "sleep": "3s" }]"#).unwrap_err();

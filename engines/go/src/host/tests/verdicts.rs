@@ -157,7 +157,7 @@ fn an_exit_before_the_first_write_has_no_verdict() {
     let error = fake.run(WORK).unwrap_err();
     assert!(error.message.contains("it ended before the cluster had served"), "{}", error.message);
 
-    let forming = r#""program": { "while_forming": true }, "steps": [{ "sleep": "3s" }]"#;
-    let outcome = passes(&Fake { exiting: Some(1), ..healthy() }, forming);
+    let bootstrap = r#""program": { "while_forming": true }, "steps": [{ "sleep": "3s" }]"#;
+    let outcome = passes(&Fake { exiting: Some(1), ..healthy() }, bootstrap);
     assert_eq!(warnings(&outcome), [(WarningKind::EarlyExit, Some(ProcessId(1)))]);
 }
