@@ -103,7 +103,7 @@ impl<C: 'static> Client<C> {
         self
     }
 
-    /// Declares the settings of the table that the client reads with [`setting`](crate::setting).
+    /// Declares the configured settings that the client reads with [`setting`](crate::setting).
     pub fn settings<'a>(mut self, names: impl IntoIterator<Item = &'a str>) -> Self {
         self.offer.settings = names.into_iter().map(String::from).collect();
         self

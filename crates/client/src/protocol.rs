@@ -28,7 +28,7 @@ pub struct Node {
     pub host: String,
     /// Its address.
     pub ip: Ipv4Addr,
-    /// Its role. It is empty if the table has no roles.
+    /// Its role. It is empty if the server configuration has no roles.
     #[serde(default)]
     pub role: String,
 }

@@ -50,7 +50,7 @@ pub fn setting(name: &str) -> &'static str {
     value
 }
 
-/// Returns what a command of the table's `operator` has printed, or an error if none has so far.
+/// Returns what a hook has printed, or an error if none has so far.
 pub fn output(name: &str) -> Result<String> {
     let outputs = OUTPUTS.lock().unwrap_or_else(PoisonError::into_inner);
     outputs.get(name).cloned().ok_or_else(|| format!("there is no output `{name}` so far").into())

@@ -8,7 +8,7 @@
 //! Times are nanoseconds on the clock of the node.
 
 use crate::commands::{CommandRule, Obstacle, Occasion, OpenSetup, Order, first_and_last};
-use crate::node::{ServerNode, blame_table};
+use crate::node::{ServerNode, blame_config};
 use crate::state::{command_log, own_state, state};
 use crate::task::{Reply, Served, bytes, line};
 use core::mem::take;
@@ -371,10 +371,10 @@ fn name_of(index: usize, node: &ServerNode) -> String {
 
 fn keep_output(name: &str, output: &[u8], fx: Fx<'_, '_>) {
     if output.len() > CommandEnd::OUTPUT_MAX {
-        blame_table(&format!("the output `{name}` has more than {} bytes", CommandEnd::OUTPUT_MAX), fx);
+        blame_config(&format!("the output `{name}` has more than {} bytes", CommandEnd::OUTPUT_MAX), fx);
     }
     let Ok(text) = String::from_utf8(output.to_vec()) else {
-        blame_table(&format!("the output `{name}` is not UTF-8: let its command encode it"), fx)
+        blame_config(&format!("the output `{name}` is not UTF-8: let its command encode it"), fx)
     };
     command_log(fx).outputs.insert(name.into(), text.trim_end_matches(['\r', '\n']).into());
 }

@@ -6,8 +6,8 @@ use test_host::needs;
 /// Returns a project with a second server configuration, `old`, which has the keys `of_old`.
 pub(super) fn with_old(name: &str, keys: &str, of_old: &str) -> Project {
     let project = Project::new(name, keys);
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it was written");
-    project.write("seaworthy.toml", &format!("{table}[node.old]\nlike = 'store'\n{of_old}"));
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it was written");
+    project.write("seaworthy.toml", &format!("{config}[node.old]\nlike = 'store'\n{of_old}"));
     project
 }
 

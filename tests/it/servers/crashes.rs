@@ -171,17 +171,17 @@ fn a_survived_panic_fails_unless_the_configuration_asks_for_a_warning_in_each_re
     let project = with_child("survived", "echo \"thread 'task' panicked at a.rs:1:2:\nno index\" >&2");
     project.ends("run story.json", 1, &["no_panic", "no index", "a.rs:1"]);
 
-    let table = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap() + "panics = 'warn'\n";
-    project.write("seaworthy.toml", &table);
+    let config = std::fs::read_to_string(project.0.join("seaworthy.toml")).unwrap() + "panics = 'warn'\n";
+    project.write("seaworthy.toml", &config);
     project.ends("run story.json --quiet", 0, &[PANIC]);
     project.ends("run story.json story.json --quiet", 0, &[PANIC, "story with seed 0x"]);
     project.ends("fuzz --seed 1 --runs 2 --no-trials --quiet", 0, &[PANIC, "such as seed 0x"]);
     let json = project.ends("run story.json --format json", 0, &[]);
     assert!(json.contains(&format!(r#""warnings":["{PANIC}"#)), "{json}");
 
-    project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panic']"));
+    project.write("seaworthy.toml", &format!("{config}fail_on = ['survived_panic']"));
     project.ends("run story.json", 1, &["no_panic", "no index"]);
-    project.write("seaworthy.toml", &format!("{table}fail_on = ['survived_panics']"));
+    project.write("seaworthy.toml", &format!("{config}fail_on = ['survived_panics']"));
     project.ends("run story.json", 3, &["there is no kind of warning `survived_panics`"]);
 }
 

@@ -165,18 +165,18 @@ fn the_search_passes_on_a_correct_store_also_beyond_the_model() {
 #[ignore = "slow"]
 fn a_busy_file_hides_no_missing_sync_of_another_and_gets_a_warning() {
     needs!(native_engine);
-    let table = |sync: &str| {
+    let config = |sync: &str| {
         let script = format!(
             "(while :; do seq 200 | sed -u n; sleep 0.1; done >/lines &); exec store serve /data {sync}"
         );
         format!("program = 'sh'\nfolders = ['store']\narguments = ['-c', '{script}']")
     };
-    let project = Project::new("written-back", &table("on"));
+    let project = Project::new("written-back", &config("on"));
     project.write_scenario(&format!(
         r#""steps": [{PUT}, {{ "sleep": "1s" }}, {{ "crash": {{ "nodes": 0, "keep": "lose" }} }}, {{ "restart": 0 }}]"#
     ));
     passes_twice(&project, &["a limit made unsynced changes in /lines durable"]);
 
-    project.set(&table("off"));
+    project.set(&config("off"));
     project.ends("run story.json", 1, &["FAIL linearizability"]);
 }

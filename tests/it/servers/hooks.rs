@@ -110,7 +110,7 @@ fn an_outage_names_an_after_start_that_still_runs() {
 fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
     needs!(native_engine);
     let project = Project::raft_store("after-start", "fails:delete", "");
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     project.write(
         "story.json",
         r#"{ "name": "story", "nodes": 3, "steps": [{ "call": { "delete": "a" } }, { "kill": "all" }],
@@ -119,7 +119,7 @@ fn an_operation_that_keeps_failing_names_an_unfinished_after_start() {
 
     for (seconds, text) in [("25", UNFINISHED), ("wrong", "`after_start` fails")] {
         let command = format!(r#"['sleep', '{{{{ "{seconds}" if restart else 0 }}}}']"#);
-        project.write("seaworthy.toml", &format!("{table}operator.after_start = [{command}]"));
+        project.write("seaworthy.toml", &format!("{config}operator.after_start = [{command}]"));
         let output = project.ends("run story.json --seed 1", 1, &["no node served Delete", text]);
 
         // The error decides the signature, which must not depend on these commands.
@@ -204,8 +204,8 @@ fn a_failed_join_has_no_effect_only_if_the_configuration_says_so() {
 #[ignore = "slow"]
 fn a_replica_that_serves_despite_a_failing_after_start_gives_a_warning() {
     needs!(native_engine);
-    let table = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
-    let project = Project::new("operator-failing", table);
+    let config = "operator.after_start = [['test', '{{ 1 if restart else 0 }}', '=', '0']]";
+    let project = Project::new("operator-failing", config);
     project.write_scenario(r#""steps": [{ "kill": 0 }]"#);
     project.ends("run story.json", 0, &["on node 0, command 1 of `after_start` fails"]);
 }

@@ -92,10 +92,10 @@ const TOOLS: &str = "sh cat chmod chown id ln ls mkdir mv rm rmdir sed sleep sta
 /// Returns a project whose image has a shell, some tools and a user. It runs a script before the store.
 fn with_entry_script(name: &str, keys: &str, script: &str) -> Project {
     let project = with_image(name, "");
-    let table = IN_IMAGE
+    let config = IN_IMAGE
         .replace("program = 'store'", "program = 'sh'")
         .replace("'serve', '/var/lib/store', 'on'", "'/start', '{{ restart }}'");
-    project.set(&format!("{table}\n{keys}"));
+    project.set(&format!("{config}\n{keys}"));
     project.write("rootfs/start", &format!("{script}\nexec store serve /var/lib/store ${{mode:-on}}\n"));
     project.write("rootfs/etc/passwd", "store:x:999:998::/home/store:/bin/sh\n");
     project.write("rootfs/etc/group", "store:x:998:\n");
@@ -219,10 +219,10 @@ fn another_version_gets_its_own_files_and_each_start_gets_the_generated_hosts() 
 fn a_client_and_a_new_name_in_a_folder_only_get_an_error() {
     needs!(native_engine);
     let project = with_entry_script("image-harmless", "", "mkdir /opt/extra/__pycache__");
-    let table = fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let config = fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     let client = "['/bin/sh', '-c', 'touch /opt/extra/a; exec store client']\n\
         folders = ['extra']\nclient_folders = ['extra']";
-    project.write("seaworthy.toml", &table.replace("['/bin/store', 'client']", client));
+    project.write("seaworthy.toml", &config.replace("['/bin/store', 'client']", client));
     project.write("extra/a", "");
     project.write_scenario(POWER_LOSS);
     project.ends(RUN, 0, &["Read-only file system"]);

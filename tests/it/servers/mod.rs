@@ -61,7 +61,7 @@ use std::time::Duration;
 use test_host::{assert_compiles, c_compiler};
 
 /// The keys and values of a working server configuration.
-const TABLE: [(&str, &str); 5] = [
+const CONFIG: [(&str, &str); 5] = [
     ("program", "'./store'"),
     ("client", "['./store', 'client']"),
     ("before", "[['mkdir', '/data'], ['store', 'format', '/data']]"),
@@ -84,7 +84,7 @@ struct Project(PathBuf);
 
 impl Project {
     /// Returns a project whose server configuration begins with `keys` at line 2. The other keys come from
-    /// [`TABLE`].
+    /// [`CONFIG`].
     fn new(name: &str, keys: &str) -> Self {
         let project = Self(directory_with(&format!("servers-{name}"), &[]));
         // A copy could not be executed while another thread's child has it open for writing.
@@ -96,7 +96,7 @@ impl Project {
     fn set(&self, keys: &str) {
         let has = |key: &str| keys.lines().any(|line| line.starts_with(&format!("{key} =")));
         let others =
-            TABLE.iter().filter(|(key, _)| !has(key)).map(|(key, value)| format!("{key} = {value}\n"));
+            CONFIG.iter().filter(|(key, _)| !has(key)).map(|(key, value)| format!("{key} = {value}\n"));
         self.write("seaworthy.toml", &format!("[node.store]\n{keys}\n{}", String::from_iter(others)));
     }
 

@@ -46,11 +46,11 @@ while True:
 fn broker(name: &str, mode: &str, fields: &str) -> Project {
     let read =
         |path: &str| std::fs::read_to_string(root().join(path)).expect("the file is in the repository");
-    let table = format!(
+    let config = format!(
         "program = './broker.py'\narguments = ['{mode}']\nbefore = []\n\
          client = ['python3', '-S', 'client.py']\nclient_folders = ['seaworthy_client.py']"
     );
-    let project = Project::new(&format!("queue-{name}"), &table);
+    let project = Project::new(&format!("queue-{name}"), &config);
     project.write_program("broker.py", &read("tests/it/servers/broker.py"));
     project.write("seaworthy_client.py", &read("templates/server/seaworthy_client.py"));
     project.write_scenario(fields);
@@ -63,7 +63,7 @@ fn broker(name: &str, mode: &str, fields: &str) -> Project {
 
 /// Returns a project with a correct broker, and a proxy whose role has these keys.
 fn behind_proxy(name: &str, keys: &str, fields: &str) -> Project {
-    let table = "[node.store]
+    let config = "[node.store]
         client = ['python3', '-S', 'client.py']
         client_folders = ['seaworthy_client.py']
         roles.broker = { program = './broker.py', arguments = ['correct'], votes = true }
@@ -71,7 +71,7 @@ fn behind_proxy(name: &str, keys: &str, fields: &str) -> Project {
         program = './proxy.py'
         serves_clients = true";
     let project = broker(name, "correct", fields);
-    project.write("seaworthy.toml", &format!("{table}\n{keys}"));
+    project.write("seaworthy.toml", &format!("{config}\n{keys}"));
     project.write_program("proxy.py", PROXY);
     project
 }
@@ -170,12 +170,12 @@ fn no_cumulative_acknowledgement_of_a_workload_or_of_the_drain_hides_a_loss() {
 fn a_proxy_that_refuses_every_call_to_a_queue_gives_a_warning() {
     needs!(native_engine, system_python);
     let project = broker("proxy", "correct", WORKLOAD);
-    let table = r#"[node.store]
+    let config = r#"[node.store]
         client = ['sh', '-c', 'python3 -S $0 | sed -u s/unconnected/no_effect/', './client.py']
         client_folders = ['seaworthy_client.py']
         roles.broker = { program = './broker.py', arguments = ["ok"], votes = true, serves_clients = true }
         roles.proxy = { program = 'sleep', arguments = ['9999'], serves_clients = true }"#;
-    project.write("seaworthy.toml", table);
+    project.write("seaworthy.toml", config);
     project.ends("run story.json --seed 1", 0, &["node 1 has refused the last reads"]);
 }
 

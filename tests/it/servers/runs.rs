@@ -263,10 +263,10 @@ fn the_configuration_sets_the_limit_of_the_disk() {
 fn a_previous_version_takes_its_keys_from_the_configuration_that_it_is_like() {
     needs!(native_engine);
     let project = Project::new("previous", "");
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
     project.write(
         "seaworthy.toml",
-        &format!("{table}[node.old]\nlike = 'store'\narguments = ['serve', '/data', 'off']"),
+        &format!("{config}[node.old]\nlike = 'store'\narguments = ['serve', '/data', 'off']"),
     );
     project.write_scenario(POWER_LOSS);
 
@@ -289,8 +289,8 @@ fn the_healing_shortens_the_queue_of_a_client_program() {
                 "steps": [{{ "call": {{ "get": "queued", "wait": false, "within": "5s" }} }}] }} }}],
             "end": {{ "live": {{ {limit} }} }}"#
         ));
-        let table = project.ends("run story.json --view full", 0, &["PASS"]);
-        table.lines().filter(|line| line.contains("starts call") && line.contains("queued")).count()
+        let view = project.ends("run story.json --view full", 0, &["PASS"]);
+        view.lines().filter(|line| line.contains("starts call") && line.contains("queued")).count()
     };
 
     assert_eq!(started(""), 10);

@@ -136,10 +136,10 @@ arguments = ['serve', '/data', '{{ "abort" if settings.aborts else "on" }}']"#;
     let run = || project.ends("run story.json", 1, &["no_panic", "--digest"]);
     assert_eq!(run(), run());
 
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it is written");
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml")).expect("it is written");
     let entry =
         "node = 'store'\nscenario = 'story'\nrule = 'panicked'\noption = 'aborts=true'\nreason = 'known'";
-    project.write("seaworthy.toml", &format!("{table}[[accept]]\n{entry}"));
+    project.write("seaworthy.toml", &format!("{config}[[accept]]\n{entry}"));
     project.ends("run story.json", 0, &["known"]);
 }
 

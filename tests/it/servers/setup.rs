@@ -43,8 +43,8 @@ fn initialised(name: &str, options: &str, texts: &[&str]) -> Project {
     std::fs::remove_file(&file).expect("the file can be read and written");
     project.ends(&format!("init --server store{options}"), 0, texts);
 
-    let table = std::fs::read_to_string(&file).expect("the file can be read");
-    let (before, rest) = table.split_once("arguments = [").expect("the table has arguments");
+    let config = std::fs::read_to_string(&file).expect("the file can be read");
+    let (before, rest) = config.split_once("arguments = [").expect("the table has arguments");
     let (_, after) = rest.split_once("\n]").expect("they end");
     let own = "arguments = ['serve', '/', 'on']\nbefore = [['store', 'format', '/']]";
     project.write("seaworthy.toml", &format!("{before}{own}{}", after.replace("sizes = [3]", "sizes = [1]")));

@@ -103,13 +103,13 @@ fn the_search_passes_a_correct_server_and_finds_a_missing_sync() {
 fn a_folder_runs_on_the_configuration_of_a_project_file_with_the_keys_of_the_test() {
     needs!(native_engine);
     let folder = folder("server-project");
-    let table = "[node.store]\nprogram = 'missing'\narguments = ['0', '{{ \"no_sync\" if bugs.lazy }}']\n\
+    let config = "[node.store]\nprogram = 'missing'\narguments = ['0', '{{ \"no_sync\" if bugs.lazy }}']\n\
         bugs = { lazy = 'It never syncs.' }\n";
     let scenario = json!({ "name": "power_loss", "nodes": 1, "steps": [
         { "call": { "put": { "key": "x", "value": "1" } } },
         { "crash": { "nodes": 0, "keep": "lose" } },
     ] });
-    std::fs::write(folder.join("seaworthy.toml"), table).unwrap();
+    std::fs::write(folder.join("seaworthy.toml"), config).unwrap();
     std::fs::write(folder.join("power_loss.json"), scenario.to_string()).unwrap();
 
     let server =

@@ -47,7 +47,7 @@ fn the_setup_of_a_client_follows_the_commands_and_shows_its_first_error() {
 fn a_test_takes_the_hooks_of_a_project() {
     needs!(native_engine);
     let file = folder("server-operator").join("seaworthy.toml");
-    let table = "[node.store.operator]\nsetup = [{ run = ['echo', 't0'], output = 'token' }]";
-    std::fs::write(&file, table).unwrap();
+    let config = "[node.store.operator]\nsetup = [{ run = ['echo', 't0'], output = 'token' }]";
+    std::fs::write(&file, config).unwrap();
     assert_gets_token(Server::from_project(file, "store").program(&*PROGRAM).arguments(["0"]).sizes([1]));
 }

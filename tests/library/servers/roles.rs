@@ -44,10 +44,10 @@ fn a_test_describes_roles_and_names_them_in_faults() {
 fn a_test_replaces_single_keys_of_the_roles_of_a_project() {
     needs!(native_engine);
     let file = folder("server-roles").join("seaworthy.toml");
-    let table = "[node.store.roles]\n\
+    let config = "[node.store.roles]\n\
                  store = { program = 'missing', arguments = ['0'], votes = true, serves_clients = true }\n\
                  worker = { program = 'sleep', arguments = ['9999'], count = 2 }";
-    std::fs::write(&file, table).unwrap();
+    std::fs::write(&file, config).unwrap();
 
     let server = Server::from_project(file, "store").role("store", ServerRole::new().program(&*PROGRAM));
     let mut cluster = Cluster::builder().server(server.client(client)).start();

@@ -334,8 +334,8 @@ impl Accepted {
         minimal: Option<&FailedRun>,
         results: Option<&CampaignResults>,
     ) -> Option<String> {
-        let blames_table = run.signature.as_ref().is_some_and(Signature::blames_table);
-        if run.fails_check_steps || lacks_evidence(run) || blames_table || blames_host(run) {
+        let blames_config = run.signature.as_ref().is_some_and(Signature::blames_config);
+        if run.fails_check_steps || lacks_evidence(run) || blames_config || blames_host(run) {
             return None;
         }
         let node = self.node.as_ref()?;

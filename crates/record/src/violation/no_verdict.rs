@@ -13,7 +13,7 @@ const LAST_LINE: &str = "; its last line: ";
 const LOCATION: &str = " (at ";
 
 /// The second part of the signature of a mistake in a server configuration.
-const TABLE: &str = "table";
+const CONFIG: &str = "table";
 
 /// The same for a change on the host.
 const HOST: &str = "host";
@@ -44,7 +44,7 @@ impl Hindrance {
                 "the host is the cause, so this says nothing about the server or its client; try again while \
                  no program changes the host's files"
             }
-            Self::Table => {
+            Self::Config => {
                 "this points to a mistake in the server configuration, so it does not count as a server \
                  failure"
             }
@@ -64,7 +64,7 @@ impl Hindrance {
             Self::Replay | Self::TrialLimit | Self::Host => what.to_string(),
             Self::MessageFlood => format!("a flood of messages: {what}"),
             Self::EventFlood => format!("a flood of events: {what}"),
-            Self::Table => format!("the server configuration does not work on {node}: {what}"),
+            Self::Config => format!("the server configuration does not work on {node}: {what}"),
             Self::Events => format!("cannot check the events of {node}: {what}"),
         }
     }
@@ -83,7 +83,7 @@ impl Hindrance {
             Self::MessageFlood => "message_flood".to_string(),
             Self::EventFlood => "event_flood".to_string(),
             Self::Events => format!("events: {}", without_numbers(reason)),
-            Self::Table => format!("{TABLE}: {}", with_names_of_calls(reason)),
+            Self::Config => format!("{CONFIG}: {}", with_names_of_calls(reason)),
         };
 
         // Only a program that exits has had the time to say why.
@@ -132,8 +132,8 @@ impl Signature {
 
     /// Returns whether it identifies a mistake in a server configuration.
     #[must_use]
-    pub fn blames_table(&self) -> bool {
-        self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(TABLE)
+    pub fn blames_config(&self) -> bool {
+        self.lacks_verdict() && self.as_str().split(": ").nth(1) == Some(CONFIG)
     }
 
     /// Returns whether it identifies a change on the host.

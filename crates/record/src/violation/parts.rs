@@ -418,7 +418,8 @@ pub enum Hindrance {
     /// A replay has given another run.
     Replay,
     /// The server configuration contains a mistake.
-    Table,
+    #[serde(rename = "table")]
+    Config,
     /// A trial has used up the events that its search allows it.
     TrialLimit,
     /// A Raft event of a server is invalid or missing.

@@ -47,7 +47,7 @@ pub(super) fn no_verdict(driver: &Driver<'_>) -> Option<Violation> {
     let is_node = process.0 < driver.scenario.nodes;
     let hindrance = match (is_misconfigured, is_node) {
         _ if what.contains(Death::HOST_CHANGED) => Hindrance::Host,
-        (true, _) => Hindrance::Table,
+        (true, _) => Hindrance::Config,
         (false, true) => Hindrance::Node,
         (false, false) => Hindrance::Client(process),
     };
@@ -130,7 +130,7 @@ pub fn require_verdict(scenario: &Scenario, outcome: &Outcome) -> Result<(), Una
         (Hindrance::TrialLimit, _) => "the event limit was reached".into(),
         (Hindrance::MessageFlood | Hindrance::EventFlood, _) => "there was a flood".into(),
         (_, None) => "the client ended".into(),
-        (Hindrance::Table, Some(node)) => format!("the server configuration does not work on node {node}"),
+        (Hindrance::Config, Some(node)) => format!("the server configuration does not work on node {node}"),
         (Hindrance::Events, Some(node)) => format!("cannot check the events of node {node}"),
         (_, Some(node)) => format!("cannot simulate node {node}"),
     };

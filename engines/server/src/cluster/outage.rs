@@ -34,7 +34,7 @@ impl Reason {
         let has_unsupported_call = !state(driver).unsupported_calls.open.is_empty();
         let notebook = driver.sim.notebook_mut::<Notebook>();
         if self.is_mistake && !has_unsupported_call {
-            notebook.blame_table(self.node, why);
+            notebook.blame_config(self.node, why);
         } else {
             notebook.leave_without_verdict(self.node, why);
         }

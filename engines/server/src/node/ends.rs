@@ -123,7 +123,7 @@ impl ServerNode {
                 if let Some(reason) = end.reason(kind, fx) {
                     let message = format!("{reason}: {}{}", end.death.message, end.last_words);
                     if end.is_mistake(fx) {
-                        fx.notebook::<Notebook>().blame_table(self.id, message.clone());
+                        fx.notebook::<Notebook>().blame_config(self.id, message.clone());
                     }
                     leave_without_verdict(&Death { message, ..end.death.clone() }, fx);
                 }

@@ -1,6 +1,6 @@
 //! Picks the Raft events out of the lines that a node prints. The judge checks their records.
 
-use super::blame_table;
+use super::blame_config;
 use crate::machine::MachineHost;
 use crate::server::EventLines;
 use seaworthy_linux::Host as _;
@@ -109,7 +109,7 @@ fn ends_with_colour(text: &str) -> bool {
 /// Ends the run without a verdict if the process prints events, because the engine has dropped some lines.
 pub fn note_dropped_lines(fx: Fx<'_, '_>) {
     if printer(fx).is_some() {
-        blame_table("it prints more lines at once than Seaworthy keeps, so events may be missing", fx);
+        blame_config("it prints more lines at once than Seaworthy keeps, so events may be missing", fx);
     }
 }
 

@@ -115,7 +115,7 @@ impl ServerNode {
     /// Returns what the program starts with. Call it again while an output is [awaited](Launch::awaited).
     pub fn fill_launch(&self, fx: Fx<'_, '_>) -> Launch {
         let launch = (self.server.server.launch)(&self.placement(fx));
-        let mut launch = launch.unwrap_or_else(|error| blame_table(&error.to_string(), fx));
+        let mut launch = launch.unwrap_or_else(|error| blame_config(&error.to_string(), fx));
 
         let own = own_state(fx);
         if !own.is_new_disk {
@@ -138,7 +138,7 @@ impl ServerNode {
         let operator =
             self.server.server.operator.as_ref().expect("the server configuration has this command");
         let launch = (operator.launch)(index, &placement);
-        launch.unwrap_or_else(|error| blame_table(&error.to_string(), fx))
+        launch.unwrap_or_else(|error| blame_config(&error.to_string(), fx))
     }
 
     fn placement(&self, fx: Fx<'_, '_>) -> Placement {
@@ -185,8 +185,8 @@ impl ServerNode {
 }
 
 /// Ends the run without a verdict, because of a mistake in the server configuration.
-pub(crate) fn blame_table(what: &str, fx: Fx<'_, '_>) -> ! {
+pub(crate) fn blame_config(what: &str, fx: Fx<'_, '_>) -> ! {
     let node = fx.id();
-    fx.notebook::<Notebook>().blame_table(node, what.into());
+    fx.notebook::<Notebook>().blame_config(node, what.into());
     beyond_limit(what, fx)
 }

@@ -143,7 +143,7 @@ fn a_hook_waits_for_the_output_that_it_reads() {
     let ran = reading("setup");
     assert!(ran.journal.hooks.is_sorted_by_key(|(_, index)| *index));
     assert_eq!(ran.summary(), "passed");
-    assert!(reading("other").outcome.violations[0].signature().blames_table());
+    assert!(reading("other").outcome.violations[0].signature().blames_config());
 }
 
 #[test]

@@ -73,7 +73,7 @@ impl Ran {
 
 fn rule_of(violation: &Violation) -> String {
     let rule = match violation.rule_id() {
-        _ if violation.signature().blames_table() => "mistake",
+        _ if violation.signature().blames_config() => "mistake",
         _ if violation.signature().lacks_verdict() => "no_verdict",
         Some(rule) => rule.name(),
         None => violation.label(),

@@ -65,7 +65,7 @@ impl Project {
             arguments.push_str(MEMBER_ARGUMENTS);
         }
 
-        let table = [
+        let config = [
             "[node.store]",
             "program = './server'",
             &format!("client = ['./client'{}]", further_items(options)),
@@ -73,7 +73,7 @@ impl Project {
             "election_timeout = ['500ms', '1s']",
             "heartbeat = '150ms'\n",
         ];
-        self.write("seaworthy.toml", &table.join("\n"));
+        self.write("seaworthy.toml", &config.join("\n"));
     }
 
     /// Adds an entry to the project file that accepts the failures with this signature.

@@ -69,12 +69,12 @@ fn with_exit_in_second_reading(name: &str, server: &str, after_start: &str) -> P
     let after_exit = "test -e /exited &&";
     let server = format!("{after_exit} {server}; store $0 $@ & sleep 25; touch /exited; exit 4");
     let after_start = format!("{after_exit} exec {after_start}; sleep 20");
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml"))
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml"))
         .expect("the project has a table")
         .replace("program = './store'", "folders = ['store']\nmay_exit = true")
         .replace("['serve',", &format!("['-c', '{server}', 'serve',"))
         .replace("['sleep', '20']", &format!("['sh', '-c', '{after_start}']"));
-    project.write("seaworthy.toml", &table);
+    project.write("seaworthy.toml", &config);
     project
 }
 
@@ -218,9 +218,9 @@ fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_re
     let put = r#"{ "call": { "put": { "key": "k0", "value": "a" }, "to": 0 } }"#;
     // After a fault, the client would start again for the second reading, and sed with it.
     write_steps(&project, put);
-    let table = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
+    let config = std::fs::read_to_string(project.path().join("seaworthy.toml")).unwrap();
 
-    let table = table.replace("count = 2", "count = 1");
+    let config = config.replace("count = 2", "count = 1");
 
     // The client sends the tasks for the second replica and the worker to the first replica. Those that this
     // address of sed selects go to the master, which does not listen.
@@ -229,7 +229,7 @@ fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_re
         let routes = ["10.0.0.2", "10.0.0.4"].map(route).join(";");
         let script = format!(r#"sed -u "{routes}" | $0 client | sed -u s/unconnected/no_effect/"#);
         let client = format!("['sh', '-c', '{script}', './store']");
-        project.write("seaworthy.toml", &table.replace("['./store', 'client']", &client));
+        project.write("seaworthy.toml", &config.replace("['./store', 'client']", &client));
 
         let output = project.ends(RUN, 0, &[]);
         assert_eq!(output.contains("node 3 has refused the last reads"), has_caveat, "{output}");

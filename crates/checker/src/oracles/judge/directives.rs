@@ -279,7 +279,7 @@ impl Judge {
             let mut wrong_answers = Vec::new();
             let keeps_crashes = finding.hindrance().is_some_and(Hindrance::is_count);
             let is_limit =
-                matches!(finding.hindrance(), Some(Hindrance::Node | Hindrance::Table | Hindrance::Host));
+                matches!(finding.hindrance(), Some(Hindrance::Node | Hindrance::Config | Hindrance::Host));
             if self.outside.is_some() && (is_limit || keeps_crashes) {
                 let counts = |it: &&Violation| keeps_crashes || it.property != Property::NoPanic;
                 wrong_answers.extend(self.violations().iter().filter(counts).cloned());

@@ -146,13 +146,13 @@ fn from_project(folder: &Path, server: &str) -> String {
 /// Writes the files of the client, and a server configuration that begins with `keys`. If there is a project
 /// file already, prints the configuration instead.
 fn write_files(folder: &Path, keys: &str, client: Vec<File>, output: &mut Output) -> Result<(), Failure> {
-    let table = format!("{keys}\n{}", template("server/start.toml"));
+    let config = format!("{keys}\n{}", template("server/start.toml"));
     let project = folder.join("seaworthy.toml");
     let has_project = project.is_file();
 
     let mut new = Vec::new();
     if !has_project {
-        new.push((project.clone(), table.clone()));
+        new.push((project.clone(), config.clone()));
     }
     for (name, text) in client {
         new.push((folder.join(CLIENT).join(name), text));
@@ -162,7 +162,7 @@ fn write_files(folder: &Path, keys: &str, client: Vec<File>, output: &mut Output
 
     if has_project {
         output.line(&format!("add this to {}:\n", shown(&project)))?;
-        output.raw(format!("{table}\n").as_bytes())?;
+        output.raw(format!("{config}\n").as_bytes())?;
     }
     if !output.quiet {
         output.line("adapt the server configuration to your server's flags, and the client to its API")?;

@@ -136,7 +136,7 @@ impl Notebook {
     }
 
     /// Leaves the run without a verdict, because of a mistake in the server configuration.
-    pub fn blame_table(&mut self, node: ProcessId, what: String) {
+    pub fn blame_config(&mut self, node: ProcessId, what: String) {
         self.no_verdict.get_or_insert(NoVerdictReason { process: node, what, is_misconfigured: true });
     }
 

@@ -7,11 +7,11 @@ use test_host::skips_until_night;
 /// Returns a project whose node `store` is the example with one node and these arguments.
 fn project(arguments: &str, more: &str) -> Package {
     let client = serde_json::json!(root().join(HTTPSTORE).join("client"));
-    let table = format!(
+    let config = format!(
         "[node.store]\ngo = {client}\nserver = '..'\nsizes = [1]\n\
          arguments = ['-host=node0', '-peers=node0', {arguments}]\n{more}"
     );
-    Package::new(&[("seaworthy.toml", &table)])
+    Package::new(&[("seaworthy.toml", &config)])
 }
 
 #[test]
@@ -92,7 +92,7 @@ fn the_files_of_init_find_that_a_server_neither_replicates_nor_stores() {
     go(module.path(), "init --server .").ends(0, &[]);
     go(module.path(), "check-node").ends(1, &["PASS start", "FAIL write", "read nothing", "wrong_answer"]);
 
-    let table = std::fs::read_to_string(module.path().join("seaworthy.toml")).expect("init has written it");
-    module.write("seaworthy.toml", &table.replace("sizes = [3]", "sizes = [1]"));
+    let config = std::fs::read_to_string(module.path().join("seaworthy.toml")).expect("init has written it");
+    module.write("seaworthy.toml", &config.replace("sizes = [3]", "sizes = [1]"));
     go(module.path(), "check-node").ends(1, &["PASS clients", "FAIL restart"]);
 }

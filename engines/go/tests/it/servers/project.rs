@@ -68,11 +68,11 @@ fn the_server_configurations_in_the_reference_and_the_examples_are_valid() {
 #[test]
 fn a_name_or_a_directory_chooses_the_server() {
     // The error in its template shows which one is chosen.
-    let tables = "[node.new]\ngo = 'client'\nserver = '..'\narguments = ['{{ in_new }}']\n\
+    let configs = "[node.new]\ngo = 'client'\nserver = '..'\narguments = ['{{ in_new }}']\n\
         [node.old]\nlike = 'new'\ngo = 'old'\narguments = ['{{ in_old }}']\n";
     let empty = [".git/HEAD", "p/go.mod", "p/client/seaworthy.go", "p/old/a.go", "p/other/a.go"];
     let files = Package::new(&empty.map(|path| (path, "")));
-    files.write("p/seaworthy.toml", tables);
+    files.write("p/seaworthy.toml", configs);
     let check =
         |directory: &str, options: &str| go(files.path().join(directory), &format!("check-node {options}"));
 
@@ -94,7 +94,7 @@ fn a_name_or_a_directory_chooses_the_server() {
     check("p", "--go old --node new").ends(2, &["`--node old`"]);
     go(files.path().join("p"), "nodes").ends(0, &["new  (default, in", "old  (in", "manual servers"]);
 
-    files.write("p/seaworthy.toml", &tables.replace("like = 'new'", "server = '..'"));
+    files.write("p/seaworthy.toml", &configs.replace("like = 'new'", "server = '..'"));
     for options in ["", "--go ."] {
         check("p", options).ends(2, &["--node new", "--node old"]);
     }
