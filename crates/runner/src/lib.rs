@@ -17,7 +17,7 @@
 //! let scenario = Scenario::parse("lost_leader.json", text).expect("the scenario is valid");
 //! let outcome = Run::new(&scenario).seed(7).run().expect("the scenario names no injected bug");
 //! assert!(outcome.verdict.as_expected(), "{:?}", outcome.violation());
-//! assert!(outcome.happened.elections >= 2);
+//! assert!(outcome.run_stats.elections >= 2);
 //! ```
 //!
 //! | type | use |
