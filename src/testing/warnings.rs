@@ -43,7 +43,7 @@ impl Subject {
             | CaveatFacts::UnusedOption { .. }
             | CaveatFacts::RulesOff { .. }
             | CaveatFacts::NotChecked { .. } => Self::Text(caveat.to_string()),
-            CaveatFacts::RefusedCall { call } => Self::Text(call.clone()),
+            CaveatFacts::UnsupportedCall { call } => Self::Text(call.clone()),
             _ => Self::Kind(caveat.kind()),
         }
     }
@@ -68,7 +68,7 @@ fn without_callers(sentence: &str) -> &str {
 fn is_of_node(caveat: &Caveat) -> bool {
     let kind = caveat.kind();
     kind.is_about_node()
-        || kind == CaveatKind::RefusedCall
+        || kind == CaveatKind::UnsupportedCall
         || caveat.warning_kind() == Some(WarningKind::LimitedClient)
 }
 

@@ -127,8 +127,8 @@ impl Audit {
         let notebook = fx.notebook::<Notebook>();
         notebook.files.extend(self.files);
         for call in self.unsupported {
-            if notebook.refused_calls.len() < UNSUPPORTED_CALLS_MAX {
-                notebook.refused_calls.insert(call);
+            if notebook.unsupported_calls.len() < UNSUPPORTED_CALLS_MAX {
+                notebook.unsupported_calls.insert(call);
             }
         }
     }

@@ -273,7 +273,10 @@ impl RunningKernel<Node> {
     fn end(&self, death: Death, shell_status: Option<u8>, node: &ServerNode, fx: Fx<'_, '_>) {
         let process = if self.is_preparing() && !self.role.is_cancelled {
             let program = self.role.current.clone();
-            NodeProcessKind::Preparation { program, has_missed_call: self.unsupported_calls.is_any_open() }
+            NodeProcessKind::Preparation {
+                program,
+                has_unsupported_call: self.unsupported_calls.is_any_open(),
+            }
         } else {
             NodeProcessKind::Server
         };

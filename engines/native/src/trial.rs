@@ -76,12 +76,13 @@ impl Trial {
     /// Runs a command of the user to its end. It has no input, and no limit of events.
     pub(crate) fn run_command(setup: Setup, conditions: Conditions, print: Print<'_>) -> Finished {
         let (mut trial, ending) = Self::run_whole(|| Self::boot(setup, Vec::new(), conditions), print);
-        let refused_calls = trial.sim.notebook_mut::<Notebook>().refused_calls.iter().cloned().collect();
+        let unsupported_calls =
+            trial.sim.notebook_mut::<Notebook>().unsupported_calls.iter().cloned().collect();
         // A command has no cluster, so its digest serves only to check that it repeats itself.
         let mut digest = Digest::new();
         digest.word(trial.sim.digest());
         digest.word(trial.sim.notebook_mut::<Notebook>().system_calls.strict_hash());
-        Finished { ending, refused_calls, digest: digest.value() }
+        Finished { ending, unsupported_calls, digest: digest.value() }
     }
 
     /// Runs a command without input to its end. Also returns its standard output, and the real files that it

@@ -61,7 +61,7 @@ pub struct Finished {
     /// How it has ended.
     pub ending: Ending,
     /// The names of the unsupported system calls that the program made.
-    pub refused_calls: Vec<String>,
+    pub unsupported_calls: Vec<String>,
     /// The digest of its simulation.
     pub digest: u64,
 }

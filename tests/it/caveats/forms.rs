@@ -103,8 +103,8 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
         CaveatKind::WrittenBack => {
             (Source::Constructed(CaveatFacts::WrittenBack { path: "/log".into() }), "changes in /log durable")
         }
-        CaveatKind::RefusedCall => {
-            let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
+        CaveatKind::UnsupportedCall => {
+            let facts = CaveatFacts::UnsupportedCall { call: "io_uring_setup".into() };
             (Source::Constructed(facts), "unsupported system calls: io_uring_setup")
         }
         CaveatKind::NotChecked => {

@@ -105,7 +105,7 @@ impl Engine for Fake {
         let process = fx.id();
         let state = fx.notebook::<Notebook>();
         state.system_calls.add(process, now, &[call]);
-        state.refused_calls.insert(if life == 1 { "io_uring_setup" } else { "fallocate" }.into());
+        state.unsupported_calls.insert(if life == 1 { "io_uring_setup" } else { "fallocate" }.into());
         let files = [("libc.so.6", 7), ("server", switches.build)];
         state.files.extend(files.map(|(name, hash)| LoadedFile { name: name.into(), hash: Hash64(hash) }));
 

@@ -95,7 +95,7 @@ fn unsupported_system_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
     let mut sum = Caveats::of(&run(&scenario("refusing", IDLE), 0));
     sum.add(&pass);
     let read: Caveats = serde_json::from_str(&serde_json::to_string(&sum).unwrap()).unwrap();
-    let lines = read.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::RefusedCall);
+    let lines = read.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::UnsupportedCall);
     assert_eq!(Vec::from_iter(lines.map(|line| line.to_string())), [LINE]);
     assert!(!read.is_urgent());
 }

@@ -43,7 +43,7 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
         .map_err(|error| server::failure("exec", &project, error, output))?;
 
     let mut is_within_line = false;
-    let Finished { ending, refused_calls, digest } =
+    let Finished { ending, unsupported_calls, digest } =
         strace::record(args.strace.as_deref(), output, |output| {
             command(&mut |printed| pass_on(printed, &mut is_within_line, output))
         })?;
@@ -52,8 +52,8 @@ pub(crate) fn exec(args: &Exec, context: &Context, output: &mut Output) -> Resul
     let status = status_of(ending, args);
 
     let mut notes = Vec::new();
-    if !refused_calls.is_empty() && !output.quiet {
-        notes.push(format!("unsupported system calls: {}", escaped(&refused_calls.join(", "))));
+    if !unsupported_calls.is_empty() && !output.quiet {
+        notes.push(format!("unsupported system calls: {}", escaped(&unsupported_calls.join(", "))));
     }
     if output.verbose && has_digest {
         notes.push(format!("seed {}, digest {digest:016x}", args.seed));

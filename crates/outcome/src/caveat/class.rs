@@ -79,7 +79,7 @@ impl CaveatKind {
             // The node or the simulator lacks something.
             Self::OpaqueEntries
             | Self::WrittenBack
-            | Self::RefusedCall
+            | Self::UnsupportedCall
             | Self::UnusedOption
             | Self::RulesOff
             | Self::NotChecked => Class::Limit,

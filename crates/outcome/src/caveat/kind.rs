@@ -85,15 +85,19 @@ impl From<IdleStep> for Caveat {
     }
 }
 
-/// Defines the kinds and their facts. A row has the name, the summary and the fields.
+/// Defines the kinds and their facts. A row has the name, the summary and the fields. A `serde` attribute
+/// before it sets its key in JSON.
 macro_rules! kinds {
-    ($($kind:ident $summary:literal $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,)+) => {
+    ($(
+        $(#[$key:meta])? $kind:ident $summary:literal
+        $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,
+    )+) => {
         /// A kind of [`Caveat`]. Reports list them in this order.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
         #[non_exhaustive]
         pub enum CaveatKind {
-            $(#[doc = concat!("Says: ", $summary, ".")] $kind,)+
+            $(#[doc = concat!("Says: ", $summary, ".")] $(#[$key])? $kind,)+
         }
 
         /// The kind of a [`Caveat`], with the data for its sentence. Texts may come from a user or a node.
@@ -101,7 +105,11 @@ macro_rules! kinds {
         #[serde(tag = "kind", rename_all = "snake_case")]
         #[non_exhaustive]
         pub enum CaveatFacts {
-            $(#[doc = concat!("Says: ", $summary, ".")] $kind $({ $($(#[$doc])+ $field: $type,)+ })?,)+
+            $(
+                #[doc = concat!("Says: ", $summary, ".")]
+                $(#[$key])?
+                $kind $({ $($(#[$doc])+ $field: $type,)+ })?,
+            )+
         }
 
         impl CaveatKind {
@@ -222,7 +230,8 @@ kinds! {
         /// The file, or the directory within which names have changed.
         path: String,
     },
-    RefusedCall "a program made an unsupported system call" {
+    #[serde(rename = "refused_call")]
+    UnsupportedCall "a program made an unsupported system call" {
         /// The call, such as `io_uring_setup` or `socket(SOCK_RAW)`.
         call: String,
     },
@@ -265,7 +274,7 @@ impl CaveatKind {
     /// Returns whether it can help to explain a failure.
     #[must_use]
     pub const fn explains_failure(self) -> bool {
-        self.is_warning() || matches!(self, Self::LivenessSkipped | Self::RefusedCall)
+        self.is_warning() || matches!(self, Self::LivenessSkipped | Self::UnsupportedCall)
     }
 
     /// Returns whether it is the same for all runs of a node, so that a report needs it only once.
@@ -302,7 +311,7 @@ impl CaveatKind {
             | Self::ServerProblem
             | Self::ExcusedExit
             | Self::WrittenBack
-            | Self::RefusedCall
+            | Self::UnsupportedCall
             | Self::UnusedOption
             | Self::RulesOff
             | Self::NotChecked => false,

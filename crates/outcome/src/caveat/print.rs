@@ -53,11 +53,12 @@ impl CaveatLine {
     /// Returns one line about all unsupported system calls among these warnings, if there are any.
     pub(crate) fn of_refusals<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
         let calls = caveats.filter_map(|caveat| match &caveat.facts {
-            CaveatFacts::RefusedCall { call } => Some(call.as_str()),
+            CaveatFacts::UnsupportedCall { call } => Some(call.as_str()),
             _ => None,
         });
         let calls = Vec::from_iter(calls).join(", ");
-        (!calls.is_empty()).then(|| Self::new(CaveatKind::RefusedCall, &[], format!("{REFUSED}: {calls}")))
+        (!calls.is_empty())
+            .then(|| Self::new(CaveatKind::UnsupportedCall, &[], format!("{REFUSED}: {calls}")))
     }
 
     pub(crate) fn in_runs(self, runs: u64, example: &str, total: u64) -> Self {
@@ -135,7 +136,7 @@ impl fmt::Display for Caveat {
             CaveatFacts::WrittenBack { path } => {
                 write!(f, "a limit made unsynced changes in {path} durable, which can hide a missing sync")
             }
-            CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
+            CaveatFacts::UnsupportedCall { call } => write!(f, "{REFUSED}: {call}"),
             CaveatFacts::RulesOff { because } => write!(f, "{}: {because}", self.kind().summary()),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))

@@ -31,7 +31,7 @@ impl Caveats {
                     format!("a node with a damaged disk never started again in {runs}")
                 }
                 CaveatKind::Note => format!("notes (legal, and failures only with --strict): {}", rules(sum)),
-                CaveatKind::RefusedCall => {
+                CaveatKind::UnsupportedCall => {
                     let line = CaveatLine::of_refusals(sum.cases.iter().map(|case| &case.caveat));
                     let sentence = line.map_or_else(|| kind.summary().to_string(), |line| line.sentence);
                     if sum.has_more { format!("{sentence} and others") } else { sentence }

@@ -135,7 +135,7 @@ impl<'a> Key<'a> {
             | CaveatFacts::ServerProblem { what: text }
             | CaveatFacts::ExcusedExit { what: text }
             | CaveatFacts::WrittenBack { path: text }
-            | CaveatFacts::RefusedCall { call: text }
+            | CaveatFacts::UnsupportedCall { call: text }
             | CaveatFacts::UnusedOption { what: text }
             | CaveatFacts::RulesOff { because: text }
             | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),

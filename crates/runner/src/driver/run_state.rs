@@ -54,8 +54,8 @@ pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &S
     for path in notebook.written_back.iter().cloned() {
         caveats.push(Caveat::new(CaveatFacts::WrittenBack { path }, &[]));
     }
-    for call in notebook.refused_calls.iter().cloned() {
-        caveats.push(Caveat::new(CaveatFacts::RefusedCall { call }, &[]));
+    for call in notebook.unsupported_calls.iter().cloned() {
+        caveats.push(Caveat::new(CaveatFacts::UnsupportedCall { call }, &[]));
     }
     caveats
 }

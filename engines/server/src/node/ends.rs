@@ -32,7 +32,7 @@ pub enum NodeProcessKind {
         /// Its program.
         program: String,
         /// Whether it made an unsupported system call, and did not work around it.
-        has_missed_call: bool,
+        has_unsupported_call: bool,
     },
 }
 
@@ -68,7 +68,7 @@ impl ProcessEnd {
     /// Returns whether the server configuration must be the cause: a command exits by itself during
     /// bootstrap, before any step.
     fn is_mistake(&self, fx: Fx<'_, '_>) -> bool {
-        matches!(self.process, NodeProcessKind::Preparation { has_missed_call: false, .. })
+        matches!(self.process, NodeProcessKind::Preparation { has_unsupported_call: false, .. })
             && self.death.kind == DeathKind::Exit
             && state(fx).phase == Phase::Starting
     }

@@ -139,8 +139,8 @@ impl Scripted {
 
     fn act(&mut self, act: Act, node: &ServerNode, fx: Fx<'_, '_>) {
         let of_server = |kind| ProcessEnd::of_server(death(kind));
-        let of_before = |has_missed_call| ProcessEnd {
-            process: NodeProcessKind::Preparation { program: "format".into(), has_missed_call },
+        let of_before = |has_unsupported_call| ProcessEnd {
+            process: NodeProcessKind::Preparation { program: "format".into(), has_unsupported_call },
             ..of_server(DeathKind::Exit)
         };
 

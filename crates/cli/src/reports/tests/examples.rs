@@ -19,7 +19,7 @@ pub(super) fn examples() -> [(CaveatFacts, &'static str); 9] {
         (CaveatFacts::OpenCall { node, call: "Apply".into() }, "Apply had not returned on node 1"),
         (CaveatFacts::ExcusedExit { what: "it panicked".into() }, "excused: it panicked"),
         (
-            CaveatFacts::RefusedCall { call: "io_uring_setup".into() },
+            CaveatFacts::UnsupportedCall { call: "io_uring_setup".into() },
             "unsupported system calls: io_uring_setup",
         ),
         (CaveatFacts::NotChecked { because: "it hides its votes".into() }, "because it hides its votes"),

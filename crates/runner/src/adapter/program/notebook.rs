@@ -35,7 +35,7 @@ pub struct Notebook {
     /// What was excused or left out. The first sentence about each warning stays.
     pub(crate) warnings: BTreeMap<ServerWarning, Caveat>,
     /// The system calls that have failed as on a Linux that lacks them.
-    pub refused_calls: BTreeSet<String>,
+    pub unsupported_calls: BTreeSet<String>,
     /// The files and directories whose unsynced changes a limit has made durable.
     pub(crate) written_back: BTreeSet<String>,
     /// The system calls of native programs.
