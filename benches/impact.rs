@@ -1,8 +1,8 @@
 //! Measures for which injected bugs the search finds a client-visible impact.
 //!
 //! `cargo bench --profile release --bench impact` prints a row for each bug. Arguments select bugs by name,
-//! or the lists `known`, `fresh` and `held_out`. The search was tuned on the known bugs. All results except the
-//! times are the same on every machine.
+//! or the lists `known`, `fresh` and `held_out`. The search was tuned on the known bugs. All results except
+//! the times are the same on every machine.
 //!
 //! Each campaign runs until its first failure, which is shrunk and searched as in `fuzz`. The number in a
 //! cell counts the steps of the shrunk result. A liveness failure or a stale read gets no search, and counts

@@ -8,7 +8,7 @@ use test_host::{assert_compiles, assert_omits, c_compiler, needs, skipped, skips
 const POWER_LOSS: &str = r#""steps": [{ "call": { "put": { "key": "a", "value": "1" }, "expect": "ok" } },
     { "crash": { "nodes": 0, "keep": "lose" } }, { "restart": 0 }]"#;
 
-const REFUSED: &str = "unsupported system calls: io_uring_setup";
+const UNSUPPORTED: &str = "unsupported system calls: io_uring_setup";
 
 /// Returns a project whose server is `start.c`, built with these options.
 pub(super) fn project(name: &str, options: &str) -> Project {
@@ -64,13 +64,13 @@ fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
     let project = project("copies", r#"-DSYNC="on" -DDELAY=1"#);
     let mut digest = sim_core::Digest::new();
     for seed in 4..6 {
-        let output = project.ends(&format!("run story.json --seed {seed}"), 0, &[REFUSED]);
+        let output = project.ends(&format!("run story.json --seed {seed}"), 0, &[UNSUPPORTED]);
         let own = line_after(&output, "replay: ").rsplit(' ').next().unwrap();
         digest.word(u64::from_str_radix(own, 16).unwrap());
     }
 
     let of_all = format!("digest of all runs: {:016x}", digest.value());
-    project.ends("run story.json --seeds 4..6 -v", 0, &[&of_all, REFUSED]);
+    project.ends("run story.json --seeds 4..6 -v", 0, &[&of_all, UNSUPPORTED]);
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn runs_from_a_copy_have_the_digests_of_runs_that_start_themselves() {
 fn a_new_build_does_not_look_like_a_fix() {
     needs!(native_engine);
     let project = project("rebuilt", r#"-DSYNC="off" -DDELAY=1"#);
-    let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &[REFUSED]);
+    let output = project.ends("fuzz story.json --seed 1 --runs 1 --no-shrink", 1, &[UNSUPPORTED]);
     let capsule = line_after(&output, "capsule: ");
     let replay = format!("replay {capsule}");
     project.ends(&replay, 1, &["reproduced: the digest is the same"]);

@@ -16,7 +16,7 @@ pub(crate) const NAMED_MAX: usize = 3;
 const IDLE_LINES_MAX: usize = 20;
 
 /// The text before the names of unsupported system calls.
-const REFUSED: &str = "unsupported system calls";
+const UNSUPPORTED: &str = "unsupported system calls";
 
 /// A line of a report about warnings of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,14 +51,14 @@ impl CaveatLine {
     }
 
     /// Returns one line about all unsupported system calls among these warnings, if there are any.
-    pub(crate) fn of_refusals<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
+    pub(crate) fn of_unsupported_calls<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
         let calls = caveats.filter_map(|caveat| match &caveat.facts {
             CaveatFacts::UnsupportedCall { call } => Some(call.as_str()),
             _ => None,
         });
         let calls = Vec::from_iter(calls).join(", ");
         (!calls.is_empty())
-            .then(|| Self::new(CaveatKind::UnsupportedCall, &[], format!("{REFUSED}: {calls}")))
+            .then(|| Self::new(CaveatKind::UnsupportedCall, &[], format!("{UNSUPPORTED}: {calls}")))
     }
 
     pub(crate) fn in_runs(self, runs: u64, example: &str, total: u64) -> Self {
@@ -136,7 +136,7 @@ impl fmt::Display for Caveat {
             CaveatFacts::WrittenBack { path } => {
                 write!(f, "a limit made unsynced changes in {path} durable, which can hide a missing sync")
             }
-            CaveatFacts::UnsupportedCall { call } => write!(f, "{REFUSED}: {call}"),
+            CaveatFacts::UnsupportedCall { call } => write!(f, "{UNSUPPORTED}: {call}"),
             CaveatFacts::RulesOff { because } => write!(f, "{}: {because}", self.kind().summary()),
             CaveatFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))

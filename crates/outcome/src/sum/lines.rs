@@ -32,7 +32,7 @@ impl Caveats {
                 }
                 CaveatKind::Note => format!("notes (legal, and failures only with --strict): {}", rules(sum)),
                 CaveatKind::UnsupportedCall => {
-                    let line = CaveatLine::of_refusals(sum.cases.iter().map(|case| &case.caveat));
+                    let line = CaveatLine::of_unsupported_calls(sum.cases.iter().map(|case| &case.caveat));
                     let sentence = line.map_or_else(|| kind.summary().to_string(), |line| line.sentence);
                     if sum.has_more { format!("{sentence} and others") } else { sentence }
                 }
