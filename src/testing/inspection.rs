@@ -126,7 +126,7 @@ impl<'a> InspectedRun<'a> {
             Stored::Capsule(mut capsule) => {
                 files::attach(&mut capsule, test, case);
                 if environment::shrinks() == Some(false) {
-                    capsule.story = None;
+                    capsule.reproduction = None;
                 }
                 let scenario = page::shown_run(&capsule);
                 Ok(Self { scenario, case, limits: capsule.limits(), file, capsule: Some(capsule) })
@@ -151,7 +151,7 @@ impl<'a> InspectedRun<'a> {
         self.check_failure(&run.outcome)?;
         // What there is to explain may be that the run does not repeat.
         if self.capsule.is_none() {
-            recordings.confirm_or_withhold(&self.scenario, self.limits, &mut run.outcome)?;
+            recordings.confirm_verdict(&self.scenario, self.limits, &mut run.outcome)?;
         }
         self.explain(&run.outcome, &run.kept, &run.machine_lines(COMMANDS_MAX))
     }
@@ -168,7 +168,7 @@ impl<'a> InspectedRun<'a> {
     }
 
     fn is_minimal(&self) -> bool {
-        self.capsule.as_ref().is_some_and(|capsule| capsule.story.is_some())
+        self.capsule.as_ref().is_some_and(|capsule| capsule.reproduction.is_some())
     }
 
     fn heading(&self) -> String {
@@ -202,7 +202,7 @@ impl<'a> InspectedRun<'a> {
         remarks.extend(Conditions::of(scenario, outcome).iter().flat_map(Conditions::lines_without_steps));
         remarks.extend(self.capsule.as_ref().and_then(|it| it.milder_disk()).map(report::milder_disk));
         remarks.extend(report::remarks(scenario, outcome, violation));
-        if outcome.happened.server.is_some() {
+        if outcome.run_stats.server.is_some() {
             remarks.push(
                 "For a report to send, the logs, the files and the traffic, use `export` in the debugger."
                     .into(),

@@ -39,7 +39,7 @@ fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
     let waives = |seed: &u64| {
         let scenario = draw(*seed);
         scenario != within_model(scenario.clone())
-            && !Run::new(&scenario).seed(*seed).run().unwrap().voided.is_empty()
+            && !Run::new(&scenario).seed(*seed).run().unwrap().waived.is_empty()
     };
     let seed = (0..10_000).find(waives).unwrap();
 
@@ -97,7 +97,7 @@ fn fuzz_prints_the_finding_of_its_capsule() {
     let path = output.lines().find_map(|line| line.strip_prefix("capsule: ")).unwrap();
     let capsule = seaworthy_failure::capsule::Capsule::parse(&read(path)).unwrap();
 
-    let shrunk = capsule.story.unwrap().violation.details();
+    let shrunk = capsule.reproduction.unwrap().violation.details();
     for report in [&output, &read("r.xml")] {
         assert!(report.contains(&shrunk) && !report.contains(&capsule.violation.details()), "{report}");
     }

@@ -47,7 +47,7 @@ pub(crate) fn confirmed_run(
                 is_provisional: true,
             });
         }
-        recordings.confirm_or_withhold(scenario, limits, &mut outcome)?;
+        recordings.confirm_verdict(scenario, limits, &mut outcome)?;
     }
     Ok(outcome)
 }
@@ -93,7 +93,7 @@ pub fn failed_run(
         fails_without_bug,
         evidence,
         features: outcome
-            .happened
+            .run_stats
             .server
             .iter()
             .flat_map(|run| run.activity.features().into_keys())

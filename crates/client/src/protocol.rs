@@ -28,7 +28,7 @@ pub struct Node {
     pub host: String,
     /// Its address.
     pub ip: Ipv4Addr,
-    /// Its role. It is empty if the table has no roles.
+    /// Its role. It is empty if the server configuration has no roles.
     #[serde(default)]
     pub role: String,
 }
@@ -47,7 +47,8 @@ pub struct Transaction {
 /// The first line of the simulator.
 #[derive(Deserialize)]
 pub(crate) struct Hello {
-    pub(crate) founders: Vec<Node>,
+    #[serde(rename = "founders")]
+    pub(crate) initial_members: Vec<Node>,
     #[serde(default)]
     pub(crate) users: Vec<String>,
     #[serde(default)]

@@ -26,7 +26,7 @@ static OUTPUTS: Mutex<BTreeMap<String, String>> = Mutex::new(BTreeMap::new());
 /// Before the first operation.
 #[track_caller]
 pub fn founders() -> &'static [Node] {
-    &HELLO.get().expect("only operations ask for the founders").founders
+    &HELLO.get().expect("only operations ask for the initial members").initial_members
 }
 
 /// Returns the users that `setup` must create, without their permission. Only a run with `permit` has any.
@@ -50,7 +50,7 @@ pub fn setting(name: &str) -> &'static str {
     value
 }
 
-/// Returns what a command of the table's `operator` has printed, or an error if none has so far.
+/// Returns what a hook has printed, or an error if none has so far.
 pub fn output(name: &str) -> Result<String> {
     let outputs = OUTPUTS.lock().unwrap_or_else(PoisonError::into_inner);
     outputs.get(name).cloned().ok_or_else(|| format!("there is no output `{name}` so far").into())

@@ -265,7 +265,7 @@ impl Accepted {
         if !self.is_in_use() {
             return Ok(None);
         }
-        let Some(minimal) = &capsule.story else { return Ok(None) };
+        let Some(minimal) = &capsule.reproduction else { return Ok(None) };
         let outcome = recordings.run(&minimal.scenario, capsule.limits())?;
         failed_run(0, &minimal.scenario, capsule.limits(), &outcome, self.has_bug, recordings).map(Some)
     }
@@ -275,7 +275,7 @@ impl Accepted {
     pub fn review(&self, capsule: &mut Capsule, recordings: &Recordings) -> Result<Review, Unavailable> {
         match self.minimal_run(capsule, recordings)? {
             Some(minimal) if self.covers(&minimal, minimal.signature.as_ref()) => {
-                capsule.story = None;
+                capsule.reproduction = None;
                 Ok(Review::Removed)
             }
             minimal => Ok(Review::Kept(minimal.map(Box::new))),
@@ -334,8 +334,8 @@ impl Accepted {
         minimal: Option<&FailedRun>,
         results: Option<&CampaignResults>,
     ) -> Option<String> {
-        let blames_table = run.signature.as_ref().is_some_and(Signature::blames_table);
-        if run.fails_check_steps || lacks_evidence(run) || blames_table || blames_host(run) {
+        let blames_config = run.signature.as_ref().is_some_and(Signature::blames_config);
+        if run.fails_check_steps || lacks_evidence(run) || blames_config || blames_host(run) {
             return None;
         }
         let node = self.node.as_ref()?;

@@ -43,7 +43,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     } else {
         None
     };
-    let stored = subject.capsule.as_ref().and_then(|capsule| capsule.story.as_ref());
+    let stored = subject.capsule.as_ref().and_then(|capsule| capsule.reproduction.as_ref());
     let has_reproduction = stored.is_some();
     let minimal = if args.run.whole { None } else { shrunk.as_ref().or(stored) };
     let is_minimal = minimal.is_some();
@@ -56,7 +56,7 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
     // What there is to explain may be that the run does not repeat.
     let is_unconfirmed = |capsule: &Capsule| capsule.lacks_verdict() || !capsule.has_run(&outcome);
     if subject.capsule.as_ref().map_or(!is_minimal, is_unconfirmed) {
-        recordings.confirm_or_withhold(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
+        recordings.confirm_verdict(&scenario, subject.limits, &mut outcome).map_err(unknown)?;
     }
 
     compare_with_capsule(&subject, &outcome, output)?;
@@ -258,7 +258,7 @@ fn shrunk(
         output.info("--whole explains the run at once, without shrinking it");
     }
     shrink_with_spinner(&mut capsule, recordings, output)?;
-    Ok(capsule.story)
+    Ok(capsule.reproduction)
 }
 
 fn other_failure(path: &Path, capsule: &Capsule, subject: &Subject) -> Failure {

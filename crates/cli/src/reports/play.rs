@@ -74,7 +74,7 @@ pub(crate) fn verdict(
     lines.extend(notes.iter().map(|note| format!("  {note}")));
 
     if output.verbose {
-        let waived: Vec<&str> = outcome.voided.iter().map(|(property, _)| property.name()).collect();
+        let waived: Vec<&str> = outcome.waived.iter().map(|(property, _)| property.name()).collect();
         lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
         let tolerated = outcome.tolerated.iter();
         lines.extend(
@@ -247,7 +247,7 @@ impl Play<'_> {
         let mut earlier = Vec::from_iter(self.expected);
         if let Some(capsule) = capsule {
             earlier.push(&capsule.digest);
-            earlier.extend(capsule.story.as_ref().map(|reproduction| &reproduction.digest));
+            earlier.extend(capsule.reproduction.as_ref().map(|reproduction| &reproduction.digest));
         }
 
         let is_replay = earlier.iter().any(|digest| digest.check(outcome).is_ok());
@@ -258,7 +258,7 @@ impl Play<'_> {
         }
 
         provisional::print(scenario, outcome, output);
-        Ok(self.recordings.confirm_or_withhold(scenario, *limits, outcome)?)
+        Ok(self.recordings.confirm_verdict(scenario, *limits, outcome)?)
     }
 
     /// Writes the whole logs of a run without a verdict, if its records were kept. Returns a line about them.

@@ -18,8 +18,8 @@ pub const SCHEMA_VERSION: u32 = 1;
 #[must_use]
 pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let traffic = outcome.stats.traffic(None, None);
-    let voided =
-        outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
+    let waived =
+        outcome.waived.iter().map(|(property, because)| json!({ "property": property, "because": because }));
     let lost_entry =
         outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
     let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
@@ -32,7 +32,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "expected": scenario.expect,
         "violations": outcome.violations,
         "notes": outcome.notes,
-        "voided": voided.collect::<Vec<_>>(),
+        "voided": waived.collect::<Vec<_>>(),
         "broken_after_waiver": outcome.tolerated,
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
@@ -78,7 +78,7 @@ pub fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Ou
 fn program_json(outcome: &Outcome) -> Value {
     let mut stack = None;
     let mut goroutines = Vec::new();
-    for (_, record) in &outcome.happened.evidence {
+    for (_, record) in &outcome.run_stats.evidence {
         let Record::Noted { process, note: Note::Program(note) } = record else { continue };
         match &**note {
             ProgramNote::Stack(frames) => stack = stack.or(Some(frames)),
@@ -91,7 +91,7 @@ fn program_json(outcome: &Outcome) -> Value {
             _ => {}
         }
     }
-    json!({ "stalls": outcome.happened.stalls, "stack": stack, "goroutines": goroutines })
+    json!({ "stalls": outcome.run_stats.stalls, "stack": stack, "goroutines": goroutines })
 }
 
 /// Adds what was recognised in a whole program to the fields of a document.
@@ -108,8 +108,8 @@ pub fn with_recognition(mut fields: Value, recognition: Option<&Recognition>) ->
 
 /// Returns the service figures of a whole run. A figure is null if there was nothing to measure.
 fn service_json(outcome: &Outcome) -> Value {
-    let stats = &outcome.happened;
-    let service = &outcome.happened.service;
+    let stats = &outcome.run_stats;
+    let service = &outcome.run_stats.service;
     let mut messages = 0;
     let mut bytes = 0;
     for (kind, _) in (0u8..).zip(MESSAGE_KINDS).filter(|(_, name)| !name.starts_with("Client")) {

@@ -29,7 +29,7 @@ pub enum Verdict {
     Undecided,
     /// The run has no verdict, and its only "violation" says why. Only reports have such an outcome:
     /// `Run::run` returns an error instead.
-    Withheld,
+    NoVerdict,
 }
 
 impl Verdict {
@@ -52,7 +52,7 @@ impl Verdict {
             Self::Passed | Self::FailedAsExpected(_) => "PASS",
             Self::Failed | Self::FailedToFail(_) => "FAIL",
             Self::Undecided => "UNDECIDED",
-            Self::Withheld => "NO VERDICT",
+            Self::NoVerdict => "NO VERDICT",
         }
     }
 }
@@ -73,8 +73,8 @@ pub struct Outcome {
     pub notes: Vec<Violation>,
     /// The waived properties, each with the fault outside Raft's model that is the reason. They were checked
     /// until that fault.
-    pub voided: Vec<(Property, String)>,
-    /// The faults that waived them, in order, each with its sentence in `voided`.
+    pub waived: Vec<(Property, String)>,
+    /// The faults that waived them, in order, each with its sentence in `waived`.
     pub causes: Vec<(Cause, String)>,
     /// For whole programs: what was recognised in them, and which properties are not checked. Those do not
     /// count as waived.
@@ -108,7 +108,7 @@ pub struct Outcome {
     /// How often each property of [`Property::OUTSIDE`] was checked.
     pub outside_checks: [u64; Property::OUTSIDE.len()],
     /// Statistics of what happened.
-    pub happened: RunStats,
+    pub run_stats: RunStats,
     /// When the steps were done and the liveness check began. `None` if the run did not get there.
     pub ending: Option<Stamp>,
     /// When the run ended.
@@ -140,7 +140,7 @@ impl Outcome {
                 }
                 CaveatFacts::Waiver { cause, because } | CaveatFacts::ChecksRestarted { cause, because } => {
                     self.causes.push((*cause, because.clone()));
-                    self.voided.extend(caveat.properties.iter().map(|property| (*property, because.clone())));
+                    self.waived.extend(caveat.properties.iter().map(|property| (*property, because.clone())));
                 }
                 CaveatFacts::Breach { violation } => self.tolerated.push(Violation::clone(violation)),
                 CaveatFacts::NodeStayedDown { node, error } => self.refusals.push((*node, error.clone())),
@@ -161,10 +161,10 @@ impl Outcome {
         self
     }
 
-    /// Returns whether the run has [no verdict](Verdict::Withheld).
+    /// Returns whether the run has [no verdict](Verdict::NoVerdict).
     #[must_use]
     pub fn lacks_verdict(&self) -> bool {
-        self.verdict == Verdict::Withheld
+        self.verdict == Verdict::NoVerdict
     }
 
     /// Returns the first violation.
@@ -180,10 +180,10 @@ impl Outcome {
         self.violations.iter().map(Violation::signature).collect()
     }
 
-    /// Returns whether a property is among [`Self::voided`].
+    /// Returns whether a property is among [`Self::waived`].
     #[must_use]
     pub fn is_waived(&self, property: Property) -> bool {
-        self.voided.iter().any(|(waived, _)| *waived == property)
+        self.waived.iter().any(|(waived, _)| *waived == property)
     }
 
     /// Returns the sentences of the minor warnings, except notes and warnings about the node. A warning is

@@ -8,7 +8,7 @@ use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
 use seaworthy_record::record::{Assertion, ProgramNote};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Facts;
-use seaworthy_runner::adapter::program::{Fx, Notebook, die, panic_report, withhold_verdict};
+use seaworthy_runner::adapter::program::{Fx, Notebook, die, leave_without_verdict, panic_report};
 use sim_core::DeathKind;
 use sim_core::program::Death;
 
@@ -32,7 +32,7 @@ pub enum NodeProcessKind {
         /// Its program.
         program: String,
         /// Whether it made an unsupported system call, and did not work around it.
-        has_missed_call: bool,
+        has_unsupported_call: bool,
     },
 }
 
@@ -68,7 +68,7 @@ impl ProcessEnd {
     /// Returns whether the server configuration must be the cause: a command exits by itself during
     /// bootstrap, before any step.
     fn is_mistake(&self, fx: Fx<'_, '_>) -> bool {
-        matches!(self.process, NodeProcessKind::Preparation { has_missed_call: false, .. })
+        matches!(self.process, NodeProcessKind::Preparation { has_unsupported_call: false, .. })
             && self.death.kind == DeathKind::Exit
             && state(fx).phase == Phase::Starting
     }
@@ -123,9 +123,9 @@ impl ServerNode {
                 if let Some(reason) = end.reason(kind, fx) {
                     let message = format!("{reason}: {}{}", end.death.message, end.last_words);
                     if end.is_mistake(fx) {
-                        fx.notebook::<Notebook>().blame_table(self.id, message.clone());
+                        fx.notebook::<Notebook>().blame_config(self.id, message.clone());
                     }
-                    withhold_verdict(&Death { message, ..end.death.clone() }, fx);
+                    leave_without_verdict(&Death { message, ..end.death.clone() }, fx);
                 }
                 die(end.death, fx)
             }
@@ -154,7 +154,7 @@ impl ServerNode {
                 let call = unsupported_call(fx).unwrap_or_default();
                 let message =
                     format!("a thread died after Seaworthy had refused `{call}`: {}", death.message);
-                withhold_verdict(&Death { message, ..death.clone() }, fx);
+                leave_without_verdict(&Death { message, ..death.clone() }, fx);
             }
             _ => {
                 defer_death(death, fx);
@@ -204,7 +204,7 @@ impl ServerNode {
             let node = fx.id();
             let call = unsupported_call(fx).unwrap_or_default();
             let why = format!("the assertion `{message}` failed after Seaworthy had refused `{call}`");
-            fx.notebook::<Notebook>().withhold_verdict(node, why);
+            fx.notebook::<Notebook>().leave_without_verdict(node, why);
         }
     }
 

@@ -37,7 +37,7 @@ impl FailureKind<'_> {
     }
 
     fn word(&self) -> &'static str {
-        if self.lacks_verdict() { Verdict::Withheld.word() } else { Verdict::Failed.word() }
+        if self.lacks_verdict() { Verdict::NoVerdict.word() } else { Verdict::Failed.word() }
     }
 
     /// Returns whether the first violation is accepted, and only a later one is new.
@@ -111,7 +111,7 @@ impl FailureKind<'_> {
 
     /// Returns the conditions of a server's minimal reproduction as JSON.
     fn minimal_conditions(&self) -> Option<Value> {
-        let scenario = &self.saved.as_ref()?.capsule.story.as_ref()?.scenario;
+        let scenario = &self.saved.as_ref()?.capsule.reproduction.as_ref()?.scenario;
         Some(Conditions::of(scenario, self.minimal_outcome.as_ref()?)?.json())
     }
 
@@ -211,8 +211,8 @@ fn print_finding(one: &FailureKind<'_>, output: &mut Output) -> io::Result<()> {
 fn print_stalls(one: &FailureKind<'_>, nodes: u16, output: &mut Output) -> io::Result<()> {
     let Some(outcome) = &one.minimal_outcome else { return Ok(()) };
     let Some(violation) = outcome.violation() else { return Ok(()) };
-    let records = Records::whole(nodes, &outcome.happened.evidence);
-    for line in records.last_stalls(violation, outcome.happened.stalls) {
+    let records = Records::whole(nodes, &outcome.run_stats.evidence);
+    for line in records.last_stalls(violation, outcome.run_stats.stalls) {
         output.line(&format!("  {line}"))?;
     }
     Ok(())
@@ -254,7 +254,7 @@ fn print_saved(
         if let Some(logs) = path.as_deref().map(report::logs_of).filter(|logs| logs.is_dir()) {
             output.line(&format!("whole logs: {}", shown(&logs)))?;
         }
-        if let Some(reproduction) = &capsule.story {
+        if let Some(reproduction) = &capsule.reproduction {
             output.line(&format!("minimal reproduction: {}", capsules::length(capsule, reproduction)))?;
             if !one.defers_finding {
                 print_stalls(one, reproduction.scenario.nodes, output)?;

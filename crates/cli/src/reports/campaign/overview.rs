@@ -4,7 +4,7 @@ use super::reach;
 use crate::failures::impact::Impact;
 use crate::failures::kind::FailureKind;
 use core::fmt;
-use seaworthy_failure::harm::Harm;
+use seaworthy_failure::impact::ImpactKind;
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::shown;
 use seaworthy_fuzz::FaultKind;
@@ -55,11 +55,11 @@ impl Severity {
         }
     }
 
-    const fn of_harm(harm: Harm) -> Self {
-        match harm {
-            Harm::LostWrite => Self::LostData,
-            Harm::WrongAnswer => Self::WrongAnswer,
-            Harm::TwoStates => Self::Divergence,
+    const fn of_impact(impact: ImpactKind) -> Self {
+        match impact {
+            ImpactKind::LostWrite => Self::LostData,
+            ImpactKind::WrongAnswer => Self::WrongAnswer,
+            ImpactKind::TwoStates => Self::Divergence,
         }
     }
 
@@ -104,8 +104,8 @@ impl<'a> Row<'a> {
             };
         };
 
-        let harm = kind.impact.as_ref().and_then(Impact::harm);
-        let severity = harm.map_or(Severity::Other, Severity::of_harm).min(Severity::of(worst));
+        let impact = kind.impact.as_ref().and_then(Impact::kind);
+        let severity = impact.map_or(Severity::Other, Severity::of_impact).min(Severity::of(worst));
         let what = if worst.is_failed_step() { worst.first_line() } else { worst.headline() };
         Self { kind, severity, what }
     }
@@ -113,12 +113,12 @@ impl<'a> Row<'a> {
     /// Returns the shortest known run of a server with this failure.
     fn server_run(&self) -> Option<&ServerRun> {
         let whole = &self.kind.replayed.as_ref()?.outcome;
-        self.kind.minimal_outcome.as_ref().unwrap_or(whole).happened.server.as_deref()
+        self.kind.minimal_outcome.as_ref().unwrap_or(whole).run_stats.server.as_deref()
     }
 
     /// Returns the steps of its minimal reproduction.
     fn minimal_steps(&self) -> Option<&[Step]> {
-        Some(&self.kind.saved.as_ref()?.capsule.story.as_ref()?.scenario.steps[..])
+        Some(&self.kind.saved.as_ref()?.capsule.reproduction.as_ref()?.scenario.steps[..])
     }
 
     /// Names the faults of its shortest known run. A library's are known only after shrinking.

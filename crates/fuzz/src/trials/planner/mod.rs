@@ -68,8 +68,8 @@ enum TrialKind {
 impl TrialKind {
     const fn cost_in(self, points: &InjectionPoints) -> u64 {
         match self {
-            Self::Discovery => points.tour_cost,
-            Self::Fault => points.aimed_cost,
+            Self::Discovery => points.discovery_cost,
+            Self::Fault => points.targeted_cost,
             Self::Overlap => points.overlap_cost,
         }
     }
@@ -150,8 +150,9 @@ impl TrialPlanner {
     /// file format: a planner that knew pieces of work had twice that of the earlier ones.
     #[must_use]
     pub fn was_done_in_older_results(&self) -> bool {
-        let InjectionPoints { tour_cost, aimed_cost, overlap_cost, random_cost, pieces, .. } = &self.learned;
-        let cost = tour_cost.saturating_add(*aimed_cost).saturating_add(*overlap_cost);
+        let InjectionPoints { discovery_cost, targeted_cost, overlap_cost, random_cost, pieces, .. } =
+            &self.learned;
+        let cost = discovery_cost.saturating_add(*targeted_cost).saturating_add(*overlap_cost);
         let factor = if *pieces == Pieces::default() { 1 } else { 2 };
         cost >= random_cost.saturating_mul(factor)
     }
@@ -215,8 +216,8 @@ impl TrialPlanner {
     /// Returns the name of the injection point that the next trial targets, if it has a fault.
     #[must_use]
     pub fn next_point(&self) -> Option<String> {
-        let Planned { trial, moment, held, .. } = self.planned.last()?;
-        let Some(held) = held else { return moment.as_ref().map(|(name, _)| name.clone()) };
+        let Planned { trial, point, held, .. } = self.planned.last()?;
+        let Some(held) = held else { return point.as_ref().map(|(name, _)| name.clone()) };
         Some(match &trial.injections.last()?.place.visit {
             Some((site, _)) => format!("{site}, within {}", held.in_words()),
             None => format!("the start of {}", held.in_words()),
@@ -225,7 +226,7 @@ impl TrialPlanner {
 
     /// Learns from the run of the next trial.
     pub fn add_trial(&mut self, run: ObservedRun<'_>, context: &TrialContext<'_>) {
-        let Some(Planned { trial, moment, shared_cost, .. }) = self.planned.last().cloned() else { return };
+        let Some(Planned { trial, point, shared_cost, .. }) = self.planned.last().cloned() else { return };
         let (mut news, cost) = observe(run, &trial, &trial.phases(run.scenario, context.node), true);
         let cost = cost.map_or_else(|| self.budget() / NO_VERDICT_PARTS, |it| it.saturating_sub(shared_cost));
 
@@ -241,7 +242,7 @@ impl TrialPlanner {
 
         // The later trials of this group with the same fault would probably fail in the same way.
         if is_repetition
-            && moment.is_some()
+            && point.is_some()
             && let Some(injection) = trial.injections.last()
         {
             add(self.learned.wasted.entry(injection.action.to_string()).or_default(), cost);
@@ -252,10 +253,10 @@ impl TrialPlanner {
 
     /// Counts the next trial. Each costs something, so that a budget ends.
     fn count(&mut self, cost: u64, ending: Ending) {
-        let Some(Planned { trial, moment, held, .. }) = self.planned.pop() else { return };
+        let Some(Planned { trial, point: target, held, .. }) = self.planned.pop() else { return };
         let cost = cost.max(PROCESS_COST);
 
-        match (trial.injections.last().map(|injection| &injection.action), moment, held) {
+        match (trial.injections.last().map(|injection| &injection.action), target, held) {
             (Some(Action::Overlap(_, other)), _, Some(held)) => {
                 self.learned.pieces.count(held, other, ending != Ending::Skipped);
                 add(&mut self.learned.overlap_cost, cost);
@@ -265,9 +266,9 @@ impl TrialPlanner {
                 add(point.tries.entry(action.to_string()).or_default(), 1);
                 add(&mut point.failures, (ending == Ending::Failed).into());
                 add(&mut point.skips, (ending == Ending::Skipped).into());
-                add(&mut self.learned.aimed_cost, cost);
+                add(&mut self.learned.targeted_cost, cost);
             }
-            _ => add(&mut self.learned.tour_cost, cost),
+            _ => add(&mut self.learned.discovery_cost, cost),
         }
 
         if self.is_done() {
@@ -310,7 +311,7 @@ impl TrialPlanner {
     /// Takes the next discovery run of this lane. The runs of one round share a cluster checkpoint.
     fn discovery(&mut self, context: &TrialContext<'_>) -> Planned {
         let mut number = context.lane.index;
-        while context.known.tours.contains(&number) || !self.learned.tours.insert(number) {
+        while context.known.discovery_runs.contains(&number) || !self.learned.discovery_runs.insert(number) {
             number += context.lane.count;
         }
 
@@ -324,7 +325,7 @@ impl TrialPlanner {
         }
 
         let trial = Trial { discovery: Some(discovery), ..Trial::default() };
-        Planned { seed, trial, moment: None, held: None, shared_cost: 0 }
+        Planned { seed, trial, point: None, held: None, shared_cost: 0 }
     }
 }
 

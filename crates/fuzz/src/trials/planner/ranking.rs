@@ -140,7 +140,7 @@ pub(super) fn group(
     stream: &mut RandomStream,
 ) -> Vec<Planned> {
     let is_wasteful =
-        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.aimed_cost / WASTE_PARTS));
+        |action: &Action| all.wasted.get(&action.to_string()) > Some(&(all.targeted_cost / WASTE_PARTS));
     let actions = [false, true].map(|is_at_file| {
         Vec::from_iter(Action::faults(is_at_file).iter().filter(|action| !is_wasteful(action)))
     });
@@ -162,8 +162,8 @@ pub(super) fn group(
 
     let chosen = with_one_parent(&pairs, if wants_basic { GROUP_MAX } else { OTHERS_MAX }, stream);
     in_order(chosen.into_iter().map(|(pair, sighting)| {
-        let moment = Some((pair.name.to_string(), pair.point.kind));
-        (sighting, Planned { moment, ..Planned::at(sighting, pair.action.clone(), pair.tries) })
+        let point = Some((pair.name.to_string(), pair.point.kind));
+        (sighting, Planned { point, ..Planned::at(sighting, pair.action.clone(), pair.tries) })
     }))
 }
 
@@ -210,7 +210,7 @@ mod tests {
             InjectionPoint { kind: Kind::Site, visits, sightings, ..InjectionPoint::default() }
         };
         let all = [("frequent".to_string(), site(900)), ("rare".to_string(), site(1))].into();
-        InjectionPoints { all, aimed_cost: 1_600, ..InjectionPoints::default() }
+        InjectionPoints { all, targeted_cost: 1_600, ..InjectionPoints::default() }
     }
 
     /// Returns how many of 60 groups try this action at this injection point.
@@ -223,7 +223,7 @@ mod tests {
             TrialContext { node, draw, scope, seed: 1, chunk: 0, known: all, lane: whole, shard: whole };
 
         let is_it =
-            |it: &Planned| it.moment.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
+            |it: &Planned| it.point.as_ref().unwrap().0 == name && it.trial.injections[0].action == *action;
         (0..60)
             .filter(|seed| group(all, &context, &mut RandomStream::new(*seed, "", 0)).iter().any(is_it))
             .count()
@@ -278,7 +278,7 @@ mod tests {
         assert_eq!(groups_with(&all, "frequent", &Action::Crash), 0);
         assert!(groups_with(&all, "frequent", &Action::Error) > 40);
 
-        all.aimed_cost *= 2;
+        all.targeted_cost *= 2;
         assert!(groups_with(&all, "frequent", &Action::Crash) > 40);
     }
 }

@@ -35,7 +35,7 @@ pub struct Notebook {
     /// What was excused or left out. The first sentence about each warning stays.
     pub(crate) warnings: BTreeMap<ServerWarning, Caveat>,
     /// The system calls that have failed as on a Linux that lacks them.
-    pub refused_calls: BTreeSet<String>,
+    pub unsupported_calls: BTreeSet<String>,
     /// The files and directories whose unsynced changes a limit has made durable.
     pub(crate) written_back: BTreeSet<String>,
     /// The system calls of native programs.
@@ -131,12 +131,12 @@ impl Notebook {
     }
 
     /// Leaves the run without a verdict, because the simulator or the client may be at fault.
-    pub fn withhold_verdict(&mut self, process: ProcessId, what: String) {
+    pub fn leave_without_verdict(&mut self, process: ProcessId, what: String) {
         self.no_verdict.get_or_insert(NoVerdictReason { process, what, is_misconfigured: false });
     }
 
     /// Leaves the run without a verdict, because of a mistake in the server configuration.
-    pub fn blame_table(&mut self, node: ProcessId, what: String) {
+    pub fn blame_config(&mut self, node: ProcessId, what: String) {
         self.no_verdict.get_or_insert(NoVerdictReason { process: node, what, is_misconfigured: true });
     }
 
