@@ -209,6 +209,25 @@ impl ServerWork {
         ]
     }
 
+    /// Returns the field that asks for a client operation, by its key in a scenario.
+    ///
+    /// # Panics
+    ///
+    /// If the key is neither `watches` nor that of a weight.
+    pub fn amount_mut(&mut self, key: &str) -> &mut u32 {
+        if key == "watches" {
+            return &mut self.watches;
+        }
+        let field = self.weights_mut().into_iter().find(|(name, _)| *name == key);
+        field.expect("each key in the table of operations has a field").1
+    }
+
+    /// Returns the value of the field that [`Self::amount_mut`] finds.
+    #[must_use]
+    pub fn amount(mut self, key: &str) -> u32 {
+        *self.amount_mut(key)
+    }
+
     /// Returns whether it asks for nothing.
     #[must_use]
     pub fn is_none(&self) -> bool {
@@ -220,7 +239,7 @@ impl ServerWork {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wrong {
     /// The path of the field, outermost first.
-    pub path: &'static [&'static str],
+    pub path: Vec<&'static str>,
     /// What is wrong, and what was expected.
     pub problem: String,
 }
@@ -238,9 +257,9 @@ impl Workload {
     #[must_use]
     pub fn check(&self) -> Vec<Wrong> {
         let mut wrong = Vec::new();
-        let mut wrong_if = |is_wrong: bool, path, problem: &dyn Fn() -> String| {
+        let mut wrong_if = |is_wrong: bool, path: &[&'static str], problem: &dyn Fn() -> String| {
             if is_wrong {
-                wrong.push(Wrong { path, problem: problem() });
+                wrong.push(Wrong { path: path.to_vec(), problem: problem() });
             }
         };
 
@@ -264,26 +283,23 @@ impl Workload {
             wrong_if(number > most, path, &|| format!("{number} is out of range: expected 0 to {most}"));
         }
 
-        let weights: [(u32, &'static [_]); 16] = [
-            (self.mix.get, &["mix", "get"]),
-            (self.mix.put, &["mix", "put"]),
-            (self.mix.cas, &["mix", "cas"]),
-            (self.mix.append, &["mix", "append"]),
-            (self.mix.delete, &["mix", "delete"]),
-            (self.mix.put_empty, &["mix", "put_empty"]),
-            (self.reads.log, &["reads", "log"]),
-            (self.reads.read_index, &["reads", "read_index"]),
-            (self.reads.lease, &["reads", "lease"]),
-            (self.reads.follower, &["reads", "follower"]),
-            (self.reads.local, &["reads", "local"]),
-            (self.server.range, &["server", "range"]),
-            (self.server.range_at, &["server", "range_at"]),
-            (self.server.transaction, &["server", "transaction"]),
-            (self.server.lease, &["server", "lease"]),
-            (self.server.permission, &["server", "permission"]),
+        let weights = [
+            (self.mix.get, ["mix", "get"]),
+            (self.mix.put, ["mix", "put"]),
+            (self.mix.cas, ["mix", "cas"]),
+            (self.mix.append, ["mix", "append"]),
+            (self.mix.delete, ["mix", "delete"]),
+            (self.mix.put_empty, ["mix", "put_empty"]),
+            (self.reads.log, ["reads", "log"]),
+            (self.reads.read_index, ["reads", "read_index"]),
+            (self.reads.lease, ["reads", "lease"]),
+            (self.reads.follower, ["reads", "follower"]),
+            (self.reads.local, ["reads", "local"]),
         ];
-        for (weight, path) in weights {
-            wrong_if(weight > WEIGHT_MAX, path, &|| {
+        let mut server = self.server;
+        let of_server = server.weights_mut().map(|(key, weight)| (*weight, ["server", key]));
+        for (weight, path) in weights.into_iter().chain(of_server) {
+            wrong_if(weight > WEIGHT_MAX, &path, &|| {
                 format!("{weight} is out of range: expected 0 to {WEIGHT_MAX}")
             });
         }

@@ -46,46 +46,33 @@
 //!
 //! # To add a client operation
 //!
-//! Search for `RangeAt` and `range_at` to see an example of most steps, and for `Dequeue` to see step 6.
+//! `RangeAt` is an example of most steps, and `Dequeue` of step 4.
 //!
-//! 1. **Describe it** in a new last row of `crates/node/src/operations/table.rs`. Its names, its JSON line,
-//!    its Go frame, its statistics and its part in `check-node` follow from that row. If no `Returns` fits
-//!    its result, add one, also in `tests/it/client_operations.rs`. Do not use `Position` for another kind of
-//!    number, because the workload asks for the revisions that it has seen there.
-//! 2. **Give it a [`Job`]** and a `CallKind` in `task/job.rs`. Go through all tables in that file, because
-//!    the compiler checks only some of them.
-//! 3. **Write its calls** in its model in `workload/`, unless its job has no arguments. One function draws a
-//!    call, and one returns the calls with which the admin client demands it after healing. Test both in the
-//!    model's `tests.rs`.
-//! 4. **Connect them** in `workload/dispatch.rs`. Every operation needs `further_calls`, `record_of_job`,
-//!    `answer`, `further_kinds` and `Demand::jobs`. One that writes keys of its own also needs `final_reads`
-//!    and `is_reserved`. For a queue, also let `try_further_operations` in `demands.rs` reach those kinds.
-//! 5. **Give it a weight** in `crates/kv/src/workload.rs`: in `ServerWork`, `weights_mut` and `check`, and in
-//!    that crate's `tests/workload.rs`. The row's `work` names the weight. To let the search use it, add a
-//!    block at the very end of `server_work` in `crates/fuzz/src/servers/workload.rs` that draws the weight
-//!    only if the client offers the operation. The closure `draw` there always takes a random number, so a
-//!    further call of it would change the digests of all searches on servers.
-//! 6. **Check it.** If it can be recorded as an existing `Call` or `Request`, the oracles check it already.
-//!    Otherwise add a `Request` in `crates/record/src/record/outside.rs`, with its words in `wording.rs` next
-//!    to it and its check in `crates/checker/src/oracles/outside/`. If it writes, also give it a kind in
-//!    `crates/runner/src/observers/requests.rs`. `check-node` finds the operation of a record through
-//!    [`operation_of_call`] and [`operation_of_request`].
-//!    - A new `Answer` needs an arm in that `requests.rs` too. The compiler does not ask for its arm in
-//!      `crates/view/src/narration/progress.rs`.
-//!    - A new rule follows the checklist in `crates/record/src/violation/mod.rs`. Describe it in
-//!      `docs/server-checks.md`. Unless it is about a log, list it in `oracles/outside/agreement.rs`.
-//! 7. **Add it to the client libraries**: `crates/client/src/client.rs`; the header and the tables of
-//!    `templates/server/seaworthy_client.py`; and `client.go`, `serve.go` and `lines.go` in `go/client/`.
-//!    `lines.go` has its name, its fields and its result. The libraries run in the simulation, so a change
-//!    can alter the digests of their clients.
-//! 8. **Test the libraries.** In `engines/native/`, add it to `mod.rs`, `libraries.rs` and `probe.rs`
-//!    in `src/protocol/tests/`, and to `tests/clients/probe.py`. Add it to `go/client/lines_test.go`. Then
-//!    add it to a server in `tests/it/servers/`, with a bug that only this operation finds. The store in
-//!    `raft_store/` has keys, and `broker.py` has a queue.
-//! 9. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored`**, which writes `docs/client-operations.md`,
-//!    the schema, the scenario reference and the expected reports. Reports now suggest an operation on keys
-//!    to clients that lack it, and `tests/it/servers/reports.rs` expects that list. Describe the operation in
-//!    `docs/clients.md`, and mention it in `CHANGELOG.md`.
+//! 1. **Describe it** in a row of `crates/node/src/operations/table.rs`. Its names, its encoding, its kind of
+//!    call, its statistics, and its use by the search and by `check-node` follow from that row. The key of
+//!    the row's `work` needs a field of `ServerWork` and a line in `weights_mut`, in
+//!    `crates/kv/src/workload.rs`. Do not return `Position` for another kind of number: the workload asks for
+//!    the revisions that it has seen there.
+//! 2. **Give it a [`Job`]** with its arguments, in `task/job.rs`. It needs arms in `operation` and
+//!    `argument`. If it writes, also see `takes_id` and `values_mut`.
+//! 3. **Write its calls** in its model in `workload/`, and name them in `workload/dispatch.rs`:
+//!    `further_calls` draws one, `Demand::jobs` makes those of the admin client, and `record_of_job` and
+//!    `answer` record it. If it writes keys of its own, add them to `final_reads` and `is_reserved`. For a
+//!    queue, also let `try_further_operations` in `demands.rs` reach it.
+//! 4. **Check it**, unless it is recorded as an existing `Call` or `Request`. Add a `Request` in
+//!    `crates/record/src/record/outside.rs`, its words in `wording.rs` next to it, its check in
+//!    `crates/checker/src/oracles/outside/`, and an arm in [`operation_of_request`]. A write or a new
+//!    `Answer` also needs an arm in `crates/runner/src/observers/requests.rs`, and a new `Answer` one in
+//!    `crates/view/src/narration/progress.rs`. A new rule follows the checklist in
+//!    `crates/record/src/violation/mod.rs`. Unless it is about a log, list it in `outside/agreement.rs`.
+//! 5. **Add it to the client libraries**: `crates/client/src/client.rs`,
+//!    `templates/server/seaworthy_client.py`, and `client.go`, `serve.go` and `lines.go` in `go/client/`. The
+//!    libraries run in the simulation, so a change can alter the digests of their clients.
+//! 6. **Test it** in `engines/native/src/protocol/tests/`, `engines/native/tests/clients/probe.py` and
+//!    `go/client/lines_test.go`. Give a server in `tests/it/servers/` a bug that only this operation finds.
+//! 7. **Run `SEAWORTHY_BLESS=1 cargo gate -- --include-ignored`**. It writes the reference pages, the schema
+//!    and the expected reports, and fails at the tests that list all operations or weights. Describe the
+//!    operation in `docs/clients.md` and `CHANGELOG.md`, and a new rule in `docs/server-checks.md`.
 //!
 //! A new field of a task is a `TaskField` in `crates/node/src/operations/mod.rs`, and the Rust library reads
 //! it in `crates/client/src/protocol.rs`. The engines change only for a new kind of [`Argument`] or of

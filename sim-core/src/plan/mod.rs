@@ -136,8 +136,8 @@ enum PlannedKind {
 }
 
 impl PlannedKind {
-    /// Returns all kinds with their weights. Add new kinds at the end: with a weight of 0, they do not change
-    /// the draws of existing mixes.
+    /// Returns all kinds with their weights. A kind without weight takes no share of a draw, so it changes
+    /// no plan of a mix that lacks it.
     fn weights(mix: &FaultMix) -> [(Self, u32); 12] {
         [
             (Self::Partition, mix.partition),

@@ -175,7 +175,7 @@ fn a_pass_says_what_ran_and_merges_with_results_that_do_not() {
     let facts = [
         "calls answered: 8 of 8 (100%): Put 8 of 8",
         "offered, but never called: Get",
-        "not offered by the client: CompareAndSwap, Delete, Watch, State, Leader, WatchFrom, Range, RangeAt, \
+        "not offered by the client: CompareAndSwap, Delete, Watch, State, Leader, Range, RangeAt, WatchFrom, \
          Transact, Lease, Permit, Administer, Join, Remove, Deduplicates, ValueMax",
         "runs with each fault: power loss 8 faults in no run: kill, ",
         "stalled a thread",

@@ -4,6 +4,7 @@ use super::Drawing;
 use crate::shares::Percent;
 use seaworthy_kv::{Mix, ServerWork, Workload};
 use seaworthy_node::ClientOperation;
+use seaworthy_node::operations::Share;
 use seaworthy_scenario::{ClientSet, Step};
 use sim_core::Span;
 
@@ -22,14 +23,6 @@ const EXPIRY_ONE_IN: u64 = 3;
 /// timeouts, rounded up to seconds, and at least 3 s.
 const BEYOND_LEASE_TIMEOUTS: u64 = 3;
 const BEYOND_LEASE_MIN: Span = Span::from_secs(5);
-
-/// The share of the starts that have a kind of work.
-#[derive(Clone, Copy)]
-enum Share {
-    Quarter,
-    Third,
-    Half,
-}
 
 impl Drawing<'_> {
     pub(super) fn workload(&mut self, server: ServerWork) {
@@ -111,7 +104,6 @@ impl Drawing<'_> {
     /// Draws each further kind of work that the client offers. At least one start of each block gets it. Each
     /// kind takes calls from the others, and so a run has few kinds.
     pub(super) fn server_work(&mut self) -> ServerWork {
-        use ClientOperation::{Lease, Permit, Range, RangeAt, Transact, WatchFrom};
         let Self { server, dealer, stream, .. } = self;
         let mut draw = |name: &str, is_offered: bool, share: Share, amounts: &[u32]| {
             let amount = *stream.pick(amounts);
@@ -127,18 +119,18 @@ impl Drawing<'_> {
             }
         };
 
-        let mut work = ServerWork {
-            range: draw("range", server.offers(Range), Share::Third, &[1, 3]),
-            range_at: draw("range_at", server.offers(RangeAt), Share::Third, &[1, 3]),
-            transaction: draw("transaction", server.offers(Transact), Share::Third, &[3, 10]),
-            lease: draw("lease", server.offers(Lease), Share::Quarter, &[4, 12]),
-            permission: draw("permission", server.offers(Permit), Share::Quarter, &[3, 8]),
-            watches: draw("watches", server.offers(WatchFrom), Share::Half, &[1, 2, 2, 6]),
-            retries: draw("retries", server.deduplicates, Share::Half, &[1, 3]),
-            value_size: draw("value_size", server.value_max > 0, Share::Quarter, &[5_000, 70_000, 300_000])
-                .min(server.value_max),
-            ..ServerWork::default()
-        };
+        let mut work = ServerWork::default();
+        let keys = work.weights_mut().map(|(key, _)| key);
+        for key in keys.into_iter().chain(["watches"]) {
+            for operation in ClientOperation::ALL {
+                let Some(asking) = operation.row().work.filter(|it| it.key == key) else { continue };
+                *work.amount_mut(key) = draw(key, server.offers(operation), asking.share, asking.in_search);
+            }
+        }
+        work.retries = draw("retries", server.deduplicates, Share::Half, &[1, 3]);
+        let value_size = draw("value_size", server.value_max > 0, Share::Quarter, &[5_000, 70_000, 300_000]);
+        work.value_size = value_size.min(server.value_max);
+
         if work.watches > 1 && self.stream.coin() {
             work.watch_pause = self.one_share_of_timeout(&[2, 10, 50].map(Percent));
         }

@@ -1,9 +1,10 @@
 //! Describes the operations of a server's client. `table.rs` has one row for each, and this file has the
 //! columns.
 //!
-//! The rows are only data, because every build optimises this crate. The engines encode tasks from them,
-//! `check-node` takes its workload from them, and a test generates `docs/client-operations.md`. The
-//! documentation of `seaworthy-server` lists what else a new operation needs.
+//! The rows are only data, because every build optimises this crate. The engines encode tasks from them.
+//! The search and `check-node` take their workloads from them, and the liveness check its kinds of call. A
+//! test generates `docs/client-operations.md`. The documentation of `seaworthy-server` lists what else a new
+//! operation needs.
 
 mod table;
 
@@ -34,6 +35,8 @@ pub struct Row {
     pub is_concurrent: bool,
     /// Whether a correct client may answer every call with "no effect". `check-node` then accepts that.
     pub may_refuse: bool,
+    /// The kind of call that a healed cluster must serve again.
+    pub kind: Kind,
     /// Where the statistics of a search count its calls.
     pub counted: Counted,
     /// How a workload asks for it, unless that is through `mix` or another operation.
@@ -57,6 +60,27 @@ pub enum Group {
     Cluster,
 }
 
+/// The kind of call as which the liveness check counts an operation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// None: the admin client never demands it.
+    None,
+    /// The plain write of its store.
+    Write,
+    /// The plain read of its store.
+    Read,
+    /// A kind of its own. It may succeed without a change, as a failed comparison does.
+    Further,
+    /// A kind of its own, whose success shows that the node can write.
+    FurtherWrite,
+    /// Two kinds of its own: the calls that only read, and the others.
+    FurtherReadAndWrite,
+    /// A command of a test's model.
+    Execute,
+    /// A query of a test's model.
+    Query,
+}
+
 /// Where the statistics of a search count the calls of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Counted {
@@ -75,6 +99,21 @@ pub struct Work {
     pub key: &'static str,
     /// The value that `check-node` gives that key.
     pub in_check: u32,
+    /// The share of the starts in which the search sets that key.
+    pub share: Share,
+    /// The values that the search gives it then. Each is equally likely.
+    pub in_search: &'static [u32],
+}
+
+/// The share of a search's starts that have a kind of work.
+#[derive(Clone, Copy, Debug)]
+pub enum Share {
+    /// One of four.
+    Quarter,
+    /// One of three.
+    Third,
+    /// One of two.
+    Half,
 }
 
 /// A field of a task.

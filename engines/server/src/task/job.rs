@@ -1,7 +1,7 @@
 //! The jobs of a client, and the tables that classify them. Outside `workload/`, only this file names the
 //! operations of a data model.
 
-use super::Reply;
+use super::{CallKind, Reply};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::TaskField;
 use seaworthy_record::record::{Action, Bytes, Call, LeaseAction, Request, Transaction};
@@ -93,49 +93,6 @@ pub enum Job {
     },
 }
 
-/// A kind of read or write. A kind comes after those that are needed to try it. Digests depend on the
-/// order, so a new kind goes to the end.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum CallKind {
-    /// A put, an append to a log, or an enqueue.
-    Write,
-    /// A get, a read of a log, or a dequeue.
-    Read,
-    CompareAndSwap,
-    Delete,
-    Range,
-    RangeAt,
-    WatchFrom,
-    ReadingTransaction,
-    WritingTransaction,
-    Lease,
-    Renew,
-    Revoke,
-    Permit,
-    Access,
-    Execute,
-    Query,
-}
-
-impl CallKind {
-    /// Returns whether a success shows that the node can write. Some other kinds may succeed without a
-    /// change, as a failed comparison does.
-    pub(crate) const fn always_writes(self) -> bool {
-        matches!(self, Self::Write | Self::Lease | Self::Execute)
-    }
-
-    /// Returns whether it is neither the plain write or read of a store, nor a call of a test's own model.
-    pub(crate) const fn is_further(self) -> bool {
-        !matches!(self, Self::Write | Self::Read | Self::Execute | Self::Query)
-    }
-
-    /// Returns whether a cluster that has served it must serve it again. A command such as `create` need not
-    /// succeed twice.
-    pub(crate) fn must_succeed_again(self) -> bool {
-        self != Self::Execute
-    }
-}
-
 /// The value of one field of a task. An engine encodes these, and need not know any operation.
 #[derive(Clone, Debug)]
 pub enum Argument<'a> {
@@ -211,31 +168,13 @@ impl Job {
 
     /// Returns its kind, unless it neither reads nor writes the data of users.
     pub(crate) fn kind(&self) -> Option<CallKind> {
-        use ClientOperation::*;
-        Some(match self.operation()? {
-            Put | Append | Publish | Enqueue => CallKind::Write,
-            Get | Read | Dequeue => CallKind::Read,
-            CompareAndSwap => CallKind::CompareAndSwap,
-            Delete => CallKind::Delete,
-            Range if matches!(self, Self::UncheckedRange(_)) => return None,
-            Range => CallKind::Range,
-            RangeAt => CallKind::RangeAt,
-            WatchFrom => CallKind::WatchFrom,
-            Transact if matches!(self, Self::Transact(it) if it.writes.is_empty()) => {
-                CallKind::ReadingTransaction
+        match self {
+            Self::UncheckedRange(_) => None,
+            Self::Transact(transaction) if transaction.writes.is_empty() => {
+                CallKind::reading(ClientOperation::Transact)
             }
-            Transact => CallKind::WritingTransaction,
-            Lease => CallKind::Lease,
-            Renew => CallKind::Renew,
-            Revoke => CallKind::Revoke,
-            Permit => CallKind::Permit,
-            Access => CallKind::Access,
-            Execute => CallKind::Execute,
-            Query => CallKind::Query,
-            // It needs a message, which no single dequeue is sure to get.
-            Acknowledge => return None,
-            Setup | Watch | State | Leader | Ping => return None,
-        })
+            _ => CallKind::of(self.operation()?),
+        }
     }
 
     /// Returns whether a recorded call stands for one about a permission.

@@ -1,9 +1,10 @@
 //! The tasks that the client of a server gets, and what it answers.
 
 mod job;
+mod kind;
 
-pub(crate) use job::CallKind;
 pub use job::{Argument, Job, operation_of_call, operation_of_request};
+pub(crate) use kind::{CallKind, Form};
 
 use seaworthy_record::record::{Bytes, Found, StreamEntry};
 use sim_core::{ProcessId, Span};

@@ -252,7 +252,7 @@ impl AdminClient<'_, '_> {
         let value = self.knowledge().new_value();
         // The position is replaced less and less often: a node that lags needs time to reach it, but the
         // server may also compact it.
-        if demand.needs_position() && demand.attempts.is_power_of_two() {
+        if demand.kind.needs_position() && demand.attempts.is_power_of_two() {
             demand.position = self.recent_position()?;
         }
 

@@ -9,7 +9,7 @@ use super::turn::Turn;
 use super::{Demand, Knowledge, Store, large_values, logs, watches};
 use crate::server::ConnectedServer;
 use crate::tallies::Tallies;
-use crate::task::{CallKind, Job, Reply, Served};
+use crate::task::{CallKind, Form, Job, Reply, Served};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, ServerOffer};
 use seaworthy_outcome::Caveat;
@@ -20,7 +20,8 @@ use seaworthy_runner::Cluster;
 use sim_core::{ProcessId, Span};
 
 /// The reads that the oracles check against the writes of the run, besides the final reads.
-pub(crate) const CHECKED_READS: [CallKind; 2] = [CallKind::Range, CallKind::Access];
+pub(crate) const CHECKED_READS: [CallKind; 2] =
+    [CallKind::further(ClientOperation::Range), CallKind::further(ClientOperation::Access)];
 
 /// What one client remembers between its calls.
 #[derive(Clone, Debug, Default)]
@@ -34,8 +35,8 @@ pub(crate) struct Memory {
 /// Draws a call of one kind.
 type DrawCall = fn(&mut Memory, &Turn<'_>, &mut Knowledge) -> Job;
 
-/// Returns the calls that `workload.server` asks for, each after its weight. Digests depend on the order, so
-/// a new row goes to the end.
+/// Returns the calls that `workload.server` asks for, each after its weight. A row without weight takes no
+/// share of the draw, so it changes no call of a scenario that lacks its key.
 fn further_calls(work: ServerWork) -> [(u32, DrawCall); 5] {
     [
         (work.range, |_, turn, _| ranges::draw(turn)),
@@ -235,28 +236,20 @@ fn answer(job: &Job, served: &Served) -> Answer {
 
 /// Returns the kinds of call that `workload.server` asks for. The admin client tries them before the faults.
 pub(crate) fn further_kinds(work: ServerWork, offer: &ServerOffer) -> Vec<CallKind> {
-    let on_leases = |operation| if offer.offers(operation) { work.lease } else { 0 };
-    let weights = [
-        (CallKind::Range, work.range),
-        (CallKind::RangeAt, work.range_at),
-        (CallKind::WatchFrom, work.watches),
-        (CallKind::ReadingTransaction, work.transaction),
-        (CallKind::WritingTransaction, work.transaction),
-        (CallKind::Lease, work.lease),
-        (CallKind::Renew, on_leases(ClientOperation::Renew)),
-        (CallKind::Revoke, on_leases(ClientOperation::Revoke)),
-        (CallKind::Permit, work.permission),
-        (CallKind::Access, work.permission),
-    ];
-    weights.into_iter().filter(|(_, weight)| *weight > 0).map(|(kind, _)| kind).collect()
+    let mut kinds = Vec::new();
+    for operation in ClientOperation::ALL {
+        let row = operation.row();
+        // The weight of `Lease` also asks for `Renew`, which requires it.
+        let Some(asking) = row.work.or_else(|| row.requires?.row().work) else { continue };
+        if offer.offers(operation) && work.amount(asking.key) > 0 {
+            kinds.extend(CallKind::reading(operation));
+            kinds.extend(CallKind::of(operation));
+        }
+    }
+    kinds
 }
 
 impl Demand {
-    /// Returns whether its calls need the revision or position of a recent write.
-    pub(crate) const fn needs_position(&self) -> bool {
-        matches!(self.kind, CallKind::RangeAt | CallKind::WatchFrom)
-    }
-
     /// Returns the calls of one attempt, unless the admin client can only repeat the last call of its kind.
     /// No call has written `value` yet.
     pub(crate) fn jobs(
@@ -266,6 +259,8 @@ impl Demand {
         server: &ConnectedServer,
         known: &mut Knowledge,
     ) -> Option<Vec<Job>> {
+        use CallKind::Further;
+        use ClientOperation::*;
         let key = &self.key;
         Some(match self.kind {
             CallKind::Write => vec![write(key, value, &server.offer)],
@@ -275,22 +270,23 @@ impl Demand {
                 Store::Queue => queues::FINAL_DEQUEUE,
             }],
 
-            CallKind::CompareAndSwap => key.put_and_swap(value, known.new_value()),
-            CallKind::Delete => key.put_and_delete(value),
-            CallKind::Range => ranges::demand(work, None),
+            Further(CompareAndSwap, _) => key.put_and_swap(value, known.new_value()),
+            Further(Delete, _) => key.put_and_delete(value),
+            Further(Range, _) => ranges::demand(work, None),
             // A client that reports no revision gives nothing to ask for.
-            CallKind::RangeAt if self.position.is_none() => Vec::new(),
-            CallKind::RangeAt => ranges::demand(work, self.position),
-            CallKind::ReadingTransaction => vec![transactions::read_all()],
-            CallKind::WritingTransaction => transactions::demand(&value, &known.new_value()),
-            CallKind::Permit => permissions::grant_and_withdraw(),
-            CallKind::Access => vec![permissions::access(0)],
+            Further(RangeAt, _) if self.position.is_none() => Vec::new(),
+            Further(RangeAt, _) => ranges::demand(work, self.position),
+            Further(Transact, Form::Reading) => vec![transactions::read_all()],
+            Further(Transact, Form::Usual) => transactions::demand(&value, &known.new_value()),
+            Further(Permit, _) => permissions::grant_and_withdraw(),
+            Further(Access, _) => vec![permissions::access(0)],
 
-            CallKind::WatchFrom => watches::demand(self.position),
-            CallKind::Lease => known.leases.demand(value, None, server),
-            CallKind::Renew => known.leases.demand(value, Some(LeaseAction::Renew), server),
-            CallKind::Revoke => known.leases.demand(value, Some(LeaseAction::Revoke), server),
+            Further(WatchFrom, _) => watches::demand(self.position),
+            Further(Lease, _) => known.leases.demand(value, None, server),
+            Further(Renew, _) => known.leases.demand(value, Some(LeaseAction::Renew), server),
+            Further(Revoke, _) => known.leases.demand(value, Some(LeaseAction::Revoke), server),
             CallKind::Execute | CallKind::Query => return None,
+            Further(operation, _) => unreachable!("`{}` has a kind, but no calls for it", operation.name()),
         })
     }
 }

@@ -146,16 +146,16 @@ pub(crate) fn offered_workload(mut workload: Workload, offer: &ServerOffer) -> W
 
 /// Returns the part of a workload's further work that the client offers.
 pub(crate) fn offered_work(mut work: ServerWork, offer: &ServerOffer) -> ServerWork {
-    for (key, weight) in work.weights_mut() {
-        let mut offered = offer.operations.iter().filter_map(|operation| operation.row().work);
-        if !offered.any(|work| work.key == key) {
-            *weight = 0;
+    for operation in ClientOperation::ALL {
+        if let Some(asking) = operation.row().work
+            && !offer.offers(operation)
+        {
+            *work.amount_mut(asking.key) = 0;
         }
     }
 
     let can_purge = offer.offers(ClientOperation::Delete) || offer.is_queue();
     ServerWork {
-        watches: if offer.offers(ClientOperation::WatchFrom) { work.watches } else { 0 },
         retries: if offer.deduplicates { work.retries } else { 0 },
         value_size: work.value_size.min(offer.value_max),
         hold: if offer.offers(ClientOperation::Acknowledge) { work.hold } else { Span::ZERO },

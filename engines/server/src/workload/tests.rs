@@ -6,7 +6,7 @@ use super::*;
 use crate::description::ClientDescription;
 use crate::fixtures::{all_shown, call, found, offer, put, refused, server, shown};
 use crate::tallies::Tallies;
-use crate::task::{Reply, Served};
+use crate::task::{Form, Reply, Served};
 use seaworthy_kv::{Mix, ServerWork, Workload};
 use seaworthy_node::ClientOperation::{self, *};
 use seaworthy_record::record::{Action, Answer, ClientNote, Note, ReadKind};
@@ -44,6 +44,22 @@ fn each_weight_of_a_workload_draws_a_call_of_its_operation() {
             job.operation().unwrap().row().work.map(|work| work.key)
         };
         assert_eq!([0, 1, 2].map(work_at), [Some(key), Some(key), None]);
+    }
+}
+
+#[test]
+fn a_call_without_weight_changes_no_choice_wherever_it_stands() {
+    let mut client = Client::of(KEYS);
+    client.workload.mix = ONLY_PUTS;
+    let choices = |calls: &[(u32, char)]| {
+        [0, 1, 2, 3, u64::MAX]
+            .map(|drawn| client.turn(&[(Draw::Kind, drawn)], |turn| turn.choose_besides_mix(calls)))
+    };
+
+    for index in 0..=2 {
+        let mut calls = vec![(2, 'a'), (1, 'b')];
+        calls.insert(index, (0, 'c'));
+        assert_eq!(choices(&calls), [Some('a'), Some('a'), Some('b'), None, None]);
     }
 }
 
@@ -103,20 +119,20 @@ fn the_admin_client_demands_each_kind_of_call_with_new_values() {
         (KEYS, CallKind::Read, None, "Get Probe."),
         (LOG, CallKind::Read, None, "Read []."),
         (QUEUE, CallKind::Read, None, "Dequeue."),
-        (KEYS, CallKind::CompareAndSwap, None, "Put Probe v, CompareAndSwap Probe v probe.1;."),
-        (KEYS, CallKind::Delete, None, "Put Probe v, Delete Probe."),
-        (KEYS, CallKind::Range, None, "Range k, Range t."),
-        (KEYS, CallKind::RangeAt, Some(5), "RangeAt k 5, RangeAt t 5."),
-        (KEYS, CallKind::RangeAt, None, "."),
-        (KEYS, CallKind::WatchFrom, Some(5), "WatchFrom 5 0"),
-        (KEYS, CallKind::WatchFrom, None, "."),
-        (KEYS, CallKind::ReadingTransaction, None, "Transact [t0 t1 t2 t3] [] []."),
-        (KEYS, CallKind::WritingTransaction, None, &transactions),
-        (KEYS, CallKind::Lease, None, "Lease lease0 v 4s."),
-        (KEYS, CallKind::Renew, None, "Lease lease0 v 4s, Renew."),
-        (KEYS, CallKind::Revoke, None, "Lease lease0 v 4s, Revoke."),
-        (KEYS, CallKind::Permit, None, "Permit user0 true, Permit user0 false."),
-        (KEYS, CallKind::Access, None, "Access user0."),
+        (KEYS, CallKind::further(CompareAndSwap), None, "Put Probe v, CompareAndSwap Probe v probe.1;."),
+        (KEYS, CallKind::further(Delete), None, "Put Probe v, Delete Probe."),
+        (KEYS, CallKind::further(Range), None, "Range k, Range t."),
+        (KEYS, CallKind::further(RangeAt), Some(5), "RangeAt k 5, RangeAt t 5."),
+        (KEYS, CallKind::further(RangeAt), None, "."),
+        (KEYS, CallKind::further(WatchFrom), Some(5), "WatchFrom 5 0"),
+        (KEYS, CallKind::further(WatchFrom), None, "."),
+        (KEYS, CallKind::Further(Transact, Form::Reading), None, "Transact [t0 t1 t2 t3] [] []."),
+        (KEYS, CallKind::further(Transact), None, &transactions),
+        (KEYS, CallKind::further(Lease), None, "Lease lease0 v 4s."),
+        (KEYS, CallKind::further(Renew), None, "Lease lease0 v 4s, Renew."),
+        (KEYS, CallKind::further(Revoke), None, "Lease lease0 v 4s, Revoke."),
+        (KEYS, CallKind::further(Permit), None, "Permit user0 true, Permit user0 false."),
+        (KEYS, CallKind::further(Access), None, "Access user0."),
     ] {
         let demand = Demand { position, ..Demand::new(kind, Key::probe()) };
         let jobs =
@@ -124,7 +140,18 @@ fn the_admin_client_demands_each_kind_of_call_with_new_values() {
         let text = all_shown(&jobs) + ".";
         assert!(text.starts_with(beginning), "{kind:?}: {text}");
         assert!(jobs.last().is_none_or(|job| job.kind() == Some(kind)), "{kind:?}: {text}");
-        assert_eq!(demand.needs_position(), position.is_some() || jobs.is_empty());
+        assert_eq!(kind.needs_position(), position.is_some() || jobs.is_empty());
+    }
+}
+
+#[test]
+fn the_admin_client_can_demand_each_kind_in_the_table() {
+    let everything = server(&ClientOperation::ALL);
+    let kinds = ClientOperation::ALL.into_iter().flat_map(|it| [CallKind::reading(it), CallKind::of(it)]);
+    for kind in kinds.flatten().filter(|kind| kind.is_further()) {
+        let demand = Demand { position: Some(1), ..Demand::new(kind, Key::probe()) };
+        let jobs = demand.jobs(bytes("v"), all_work(), &everything, &mut Knowledge::default()).unwrap();
+        assert_eq!(jobs.last().and_then(Job::kind), Some(kind));
     }
 }
 
@@ -143,7 +170,10 @@ fn the_admin_client_tries_each_further_operation_before_the_faults() {
         assert!(tried.contains(&operation), "`further_kinds` lacks {operation:?}");
     }
     let leases = ServerWork { lease: 1, ..ServerWork::default() };
-    assert_eq!(further_kinds(leases, &offer(&[Lease, Revoke])), [CallKind::Lease, CallKind::Revoke]);
+    assert_eq!(
+        further_kinds(leases, &offer(&[Lease, Revoke])),
+        [CallKind::further(Lease), CallKind::further(Revoke)]
+    );
 }
 
 #[test]

@@ -13,6 +13,7 @@ use super::turn::Turn;
 use crate::server::ConnectedServer;
 use crate::task::{CallKind, Job, Reply, Served, bytes};
 use seaworthy_kv::{Decision, LastSeen, Purpose, Value, choose};
+use seaworthy_node::ClientOperation;
 use seaworthy_record::record::{Action, Bytes, Call, Outcome, ReadKind, Return};
 use seaworthy_runner::Cluster;
 use seaworthy_runner::adapter::program::call;
@@ -71,7 +72,8 @@ impl Key {
 
     /// Returns its name in reports, if the admin client's calls of this kind use it.
     pub(crate) fn name_for(&self, kind: CallKind) -> Option<String> {
-        if !matches!(kind, CallKind::Write | CallKind::Read | CallKind::CompareAndSwap | CallKind::Delete) {
+        use ClientOperation::{CompareAndSwap, Delete};
+        if !matches!(kind, CallKind::Write | CallKind::Read | CallKind::Further(CompareAndSwap | Delete, _)) {
             return None;
         }
         Some(self.name.as_deref().map_or_else(|| format!("k{}", self.number), |name| bytes(name).quoted()))
