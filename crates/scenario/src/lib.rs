@@ -33,6 +33,7 @@
 //! | `steps/`, `target/` | the language: steps with their checks, `predicate/`, and the ways to name nodes |
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
+//! | `migrate.rs` | the old spellings of stored files |
 //! | `unused/` | finds the keys that have no effect |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
@@ -49,6 +50,7 @@ mod form;
 mod initial;
 mod inline;
 mod message_kind;
+pub mod migrate;
 mod name;
 mod network;
 mod node_key;

@@ -1,5 +1,6 @@
 //! The place of a value in a scenario: `steps[3].isolate`.
 
+use crate::migrate;
 use core::fmt;
 use jsonc_parser::ast::{ObjectProp, Value};
 use jsonc_parser::common::{Range, Ranged};
@@ -28,13 +29,13 @@ impl fmt::Display for Path {
     }
 }
 
-/// Returns the other name under which a file may have a field.
-fn other_name(field: &str) -> Option<&'static str> {
-    match field {
-        "of" | "among" | "at" | "node" | "to" | "from" => Some("nodes"),
-        "during" => Some("for"),
-        _ => None,
-    }
+/// Returns the keys under which a file may have a field, the regular one first.
+fn keys_of(field: &str) -> impl Iterator<Item = &str> {
+    let others: &[&str] = match field {
+        "to" | "from" => &["nodes"],
+        _ => migrate::old_keys(field),
+    };
+    [field].into_iter().chain(others.iter().copied())
 }
 
 impl Path {
@@ -49,7 +50,7 @@ impl Path {
         for segment in &self.0 {
             match (segment, value) {
                 (Segment::Key(name), Value::Object(object)) => {
-                    let Some(property) = object.get(name).or_else(|| object.get(other_name(name)?)) else {
+                    let Some(property) = keys_of(name).find_map(|key| object.get(key)) else {
                         continue;
                     };
                     value = &property.value;

@@ -151,8 +151,6 @@ impl FromStr for Mutation {
     type Err = UnknownMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        // Files of earlier versions have this name.
-        let name = if name == "later_term_not_told" { "higher_term_not_sent" } else { name };
         let named = Self::BUGS.iter().copied().find(|mutation| mutation.name() == name);
         named.ok_or_else(|| UnknownMutation(name.to_owned()))
     }

@@ -307,12 +307,7 @@ impl FromStr for Mutation {
     type Err = NoSuchMutation;
 
     fn from_str(name: &str) -> Result<Self, Self::Err> {
-        // Files of earlier versions have these names.
-        let name = match name {
-            "later_term_not_told" => "higher_term_not_sent",
-            "vouches_before_mended" => "acks_before_repair",
-            name => name,
-        };
+        let name = seaworthy_scenario::migrate::bug_name(name);
         let named = Self::every()
             .chain(Self::FRESH)
             .chain(Self::HELD_OUT)

@@ -286,8 +286,17 @@ impl MemberChange {
     }
 }
 
-on_nodes!(LeaveJoint, to);
 on_nodes!(Tick, nodes);
+
+impl StepValue for LeaveJoint {
+    fn check(&self, c: &mut Checker) {
+        c.target_at("to", &self.to);
+    }
+
+    fn targets_mut(&mut self) -> Vec<&mut Target> {
+        vec![&mut self.to]
+    }
+}
 
 impl StepValue for Transfer {
     fn check(&self, c: &mut Checker) {

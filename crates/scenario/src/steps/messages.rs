@@ -203,7 +203,7 @@ impl StepValue for DropAfter {
 
 impl StepValue for Unpin {
     fn check(&self, c: &mut Checker) {
-        c.some_link_target("of", self.of.as_ref());
+        c.some_link_target("nodes", self.of.as_ref());
     }
 
     fn targets_mut(&mut self) -> Vec<&mut Target> {

@@ -93,7 +93,7 @@ shorthand!(
 impl StepValue for HandOver {
     fn check(&self, c: &mut Checker) {
         c.target_at("from", &self.from);
-        c.target_at("among", &self.among);
+        c.target_at("nodes", &self.among);
     }
 
     fn targets_mut(&mut self) -> Vec<&mut Target> {
@@ -140,7 +140,7 @@ impl Replace {
 
 impl StepValue for Replace {
     fn check(&self, c: &mut Checker) {
-        one_node(c, "node", &self.node);
+        one_node(c, "nodes", &self.node);
         if let Some(with) = &self.with {
             one_node(c, "with", with);
             let is_same = with.literal().is_some() && with.literal() == self.node.literal();
@@ -189,7 +189,7 @@ impl StepValue for Redirect {
 /// and may exit. `join` takes a server that is not a member, and starts it with an empty disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[schemars(example = serde_json::json!({ "operation": "compact", "node": "leader" }))]
+#[schemars(example = serde_json::json!({ "operation": "compact", "nodes": "leader" }))]
 pub struct Administer {
     /// The name of the operation.
     pub operation: Name,
@@ -218,7 +218,7 @@ impl Administer {
 }
 
 on_nodes!(Administer, node, |administer, c| {
-    c.under("node", |c| c.only_one(&administer.node));
+    c.under("nodes", |c| c.only_one(&administer.node));
     c.under("within", |c| c.time(administer.within));
 });
 

@@ -197,7 +197,7 @@ on_nodes!(KillAt, node, |kill, c| check_operation(&kill.node, kill.operation, ki
 
 fn check_operation(node: &Target, operation: OperationRef, site: Option<&FileSite>, c: &mut Checker) {
     let many = node.literal().filter(|nodes| nodes.len() > 1);
-    c.under("node", |c| {
+    c.under("nodes", |c| {
         c.wrong_if(many.is_some(), || "operations are counted for each node: expected one node".to_owned());
     });
     let (OperationRef::Number(number) | OperationRef::Coming(number)) = operation;

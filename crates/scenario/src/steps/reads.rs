@@ -115,7 +115,7 @@ impl Read {
 
 impl StepValue for Read {
     fn check(&self, c: &mut Checker) {
-        c.target_at("at", &self.at);
+        c.target_at("nodes", &self.at);
         c.under("within", |c| c.longest(self.within));
 
         let unserved = match self.expect {

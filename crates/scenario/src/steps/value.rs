@@ -17,12 +17,12 @@ pub(crate) trait StepValue {
     }
 }
 
-/// Implements [`StepValue`] for a step on the nodes of one field, with further checks if it has any.
+/// Implements [`StepValue`] for a step whose only target has the key `nodes`, with any further checks.
 macro_rules! on_nodes {
     ($type:ty, $field:ident $(, |$value:ident, $checker:ident| $check:expr)?) => {
         impl crate::steps::StepValue for $type {
             fn check(&self, checker: &mut crate::steps::Checker) {
-                checker.target_at(stringify!($field), &self.$field);
+                checker.target_at("nodes", &self.$field);
                 $(
                     let $value = self;
                     let $checker = checker;

@@ -235,7 +235,7 @@ impl StepValue for Assert {
 impl StepValue for Always {
     fn check(&self, c: &mut Checker) {
         c.under("that", |c| c.predicate(&self.that));
-        c.under("during", |c| c.time(self.during));
+        c.under("for", |c| c.time(self.during));
     }
 }
 

@@ -26,12 +26,12 @@ impl Checker {
             | Predicate::LogsEqual(among)
             | Predicate::Synced(among)
             | Predicate::MachineEqual(among) => {
-                self.some_target("among", among.among.as_ref());
+                self.some_target("nodes", among.among.as_ref());
             }
             Predicate::LeaderIs(target) => self.target(target),
             Predicate::Term(term) => self.term(term),
             Predicate::Role(role) => {
-                self.target_at("of", &role.of);
+                self.target_at("nodes", &role.of);
                 self.under("term", |c| {
                     c.wrong_if(role.term == Some(0) && role.is != Role::Follower, || {
                         "there is no leader or candidate in term 0: expected a term from 1".to_owned()
@@ -39,20 +39,20 @@ impl Checker {
                 });
             }
             Predicate::Vote(vote) => {
-                self.target_at("of", &vote.of);
+                self.target_at("nodes", &vote.of);
                 self.some_target("is", vote.is.as_ref());
             }
 
             Predicate::Committed(committed) => {
                 self.under("command", |c| c.command(&committed.command));
-                self.some_target("among", committed.among.as_ref());
+                self.some_target("nodes", committed.among.as_ref());
                 if let Some(on) = &committed.on {
                     self.under("on", |c| c.node_count(on));
                 }
             }
             Predicate::NotCommitted(not) => {
                 self.under("command", |c| c.command(&not.command));
-                self.some_target("among", not.among.as_ref());
+                self.some_target("nodes", not.among.as_ref());
             }
             Predicate::Entries(entries) => self.entries(entries),
             Predicate::CommittedAt(at) => {
@@ -63,12 +63,12 @@ impl Checker {
             }
             Predicate::CommitIndex(index) | Predicate::LastIndex(index) => self.index(index),
             Predicate::Durable(of) | Predicate::Halted(of) | Predicate::Joint(of) => {
-                self.target_at("of", &of.of)
+                self.target_at("nodes", &of.of)
             }
 
             Predicate::Up(count) => self.node_count(count),
             Predicate::Count(count) => {
-                self.target_at("of", &count.of);
+                self.target_at("nodes", &count.of);
                 let CountOf { at_least, at_most, equals, .. } = *count;
                 self.node_count(&Count { at_least, at_most, equals });
             }
@@ -110,12 +110,12 @@ impl Checker {
             Predicate::LastEntry(entry) => self.last_entry(entry),
             Predicate::LogLength(amount) | Predicate::StorageOperations(amount) => {
                 let Amount { of, at_least, at_most, equals } = amount;
-                self.target_at("of", of);
+                self.target_at("nodes", of);
                 self.bounds(*at_least, *at_most, *equals);
             }
             Predicate::DiskBytes(bytes) => {
                 let DiskBytes { of, at_least, at_most, .. } = bytes;
-                self.target_at("of", of);
+                self.target_at("nodes", of);
                 self.bounds(*at_least, *at_most, None);
             }
 
@@ -127,7 +127,7 @@ impl Checker {
             Predicate::Calls(calls) => self.calls(calls),
             Predicate::Reads(reads) => {
                 let Reads { at, since, at_least, at_most, .. } = reads;
-                self.some_target("at", at.as_ref());
+                self.some_target("nodes", at.as_ref());
                 self.since(since.as_ref());
                 self.bounds(*at_least, *at_most, None);
             }
@@ -147,7 +147,7 @@ impl Checker {
     }
 
     fn single_leader(&mut self, single: &SingleLeader) {
-        for (key, target) in [("not", &single.not), ("is", &single.is), ("among", &single.among)] {
+        for (key, target) in [("not", &single.not), ("is", &single.is), ("nodes", &single.among)] {
             self.some_target(key, target.as_ref());
         }
         for (key, name) in [("term_above", &single.term_above), ("same_term_as", &single.same_term_as)] {
@@ -166,7 +166,7 @@ impl Checker {
     }
 
     fn term(&mut self, term: &TermIs) {
-        self.some_target("of", term.of.as_ref());
+        self.some_target("nodes", term.of.as_ref());
         for (key, bound) in [("above", &term.above), ("equals", &term.equals)] {
             if let Some(TermRef::Name(name)) = bound {
                 self.under(key, |c| c.remembers_term(name));
@@ -182,12 +182,12 @@ impl Checker {
     }
 
     fn index(&mut self, index: &IndexIs) {
-        self.target_at("of", &index.of);
+        self.target_at("nodes", &index.of);
         self.bounds(index.at_least, None, index.equals);
     }
 
     fn one_index(&mut self, index: &Index) {
-        self.target_at("of", &index.of);
+        self.target_at("nodes", &index.of);
         let bounds = [("at_least", &index.at_least), ("at_most", &index.at_most), ("equals", &index.equals)];
         for (key, bound) in bounds {
             if let Some(IndexRef::Mark(mark)) = bound {
@@ -204,7 +204,7 @@ impl Checker {
     }
 
     fn entries(&mut self, Entries { of, are, end_with, count, .. }: &Entries) {
-        self.target_at("of", of);
+        self.target_at("nodes", of);
         for (key, commands) in [("are", are.as_deref().unwrap_or_default()), ("end_with", end_with)] {
             self.under(key, |c| c.each(commands, |c, command| c.command(command)));
         }
@@ -223,7 +223,7 @@ impl Checker {
     }
 
     fn last_entry(&mut self, entry: &LastEntry) {
-        self.target_at("of", &entry.of);
+        self.target_at("nodes", &entry.of);
         self.wrong_if(entry.index.is_none() && entry.term.is_none(), || {
             "nothing to check: expected `index` or `term`".to_owned()
         });
@@ -235,7 +235,7 @@ impl Checker {
     }
 
     fn value_is(&mut self, value: &ValueIs) {
-        self.target_at("of", &value.of);
+        self.target_at("nodes", &value.of);
         if let Some(text) = &value.equals {
             self.under("equals", |c| c.value(text));
         }
@@ -311,7 +311,7 @@ impl Checker {
     }
 
     pub(crate) fn members_are(&mut self, members: &MembersAre) {
-        self.target_at("of", &members.of);
+        self.target_at("nodes", &members.of);
         let lists =
             [("voters", &members.voters), ("outgoing", &members.outgoing), ("learners", &members.learners)];
         for (key, list) in lists {
