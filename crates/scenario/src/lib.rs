@@ -34,6 +34,7 @@
 //! | `shorthand.rs`, `inline.rs` | read the short forms, which `shortest.rs` writes |
 //! | `read/` | reads a file, and reports errors with positions and advice |
 //! | `adapt/` | adapts a scenario to what an implementation can do |
+//! | `migrate.rs` | the old spellings of stored files |
 //! | `unused/` | finds the keys that have no effect |
 //!
 //! `seaworthy-runner` says how to add a step, a predicate or a drill.
@@ -50,6 +51,7 @@ mod form;
 mod initial;
 mod inline;
 mod message_kind;
+pub mod migrate;
 mod name;
 mod network;
 mod node_key;
