@@ -94,9 +94,6 @@ pub use {
 };
 
 // These are rarely needed.
-#[cfg(feature = "serde")]
-#[doc(hidden)]
-pub use trace::old_marks;
 #[doc(hidden)]
 pub use {
     digest::{Checkpoint, Checkpoints},

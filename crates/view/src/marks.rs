@@ -1,8 +1,7 @@
 //! Recognizes the marks that the steps of a scenario leave in the records.
 
 use seaworthy_record::record::Record;
-use sim_core::old_marks::is_note;
-use sim_core::record::MarkKind;
+use sim_core::record::{MarkKind, is_note};
 
 /// Returns whether a record is a mark of the liveness check. The first one begins it.
 pub(crate) fn begins_check(record: &Record) -> bool {

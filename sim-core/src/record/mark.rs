@@ -200,3 +200,14 @@ impl Fault {
         }
     }
 }
+
+/// Returns whether a text is one of the `notes` of a scenario, with any number for `{round}`.
+#[must_use]
+pub fn is_note(text: &str, notes: &[String]) -> bool {
+    notes.iter().any(|note| {
+        let Some((before, _)) = note.split_once("{round}") else { return note == text };
+        let Some(rest) = text.strip_prefix(before) else { return false };
+        let round = &rest[..rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len())];
+        !round.is_empty() && note.replace("{round}", round) == text
+    })
+}

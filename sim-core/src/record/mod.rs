@@ -8,7 +8,7 @@ pub use crate::network::DropReason;
 pub use crate::panics::{DeathKind, PanicReport};
 use crate::{Digest, DiskError, Encode, Fault, FileId, MessageId, ProcessId, TimerId, VirtualTime, WriteId};
 pub use capture::{Capture, Command, CommandKind, Packet, Sequence};
-pub use mark::{FaultKind, MarkKind};
+pub use mark::{FaultKind, MarkKind, is_note};
 pub use observer::{Interest, Observer, RecordKind, Stamp};
 
 /// Something that happened in a run.

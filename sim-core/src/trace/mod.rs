@@ -12,9 +12,9 @@
 //! readers round large numbers.
 
 #[doc(hidden)]
-pub mod old_marks;
+pub mod migrate;
 
-use crate::trace::old_marks::OldMarks;
+use crate::trace::migrate::{OLDEST_VERSION, OldMarks};
 use crate::{Observer, Process, Record, Stamp, VirtualTime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,6 @@ use std::io::{self, Write};
 
 /// The version of the trace format. Readers also accept version 2, and reject all others.
 pub const SCHEMA_VERSION: u32 = 3;
-/// The version that has no [`Record::Captioned`].
-const VERSION_WITHOUT_MARK_KINDS: u32 = 2;
 /// The name of the trace format.
 pub const FORMAT: &str = "sim-core-trace";
 
@@ -61,12 +59,6 @@ impl Header {
             files: names(P::FILES),
             about,
         }
-    }
-
-    /// Returns whether the marks of steps have kinds. In an older trace, every mark is a [`Record::Marked`].
-    #[must_use]
-    pub const fn has_mark_kinds(&self) -> bool {
-        self.schema_version > VERSION_WITHOUT_MARK_KINDS
     }
 }
 
@@ -295,9 +287,9 @@ fn header(text: &str) -> Result<Header, LineError> {
     if header.format != FORMAT {
         return Err(format!("the format is {:?}, expected {FORMAT:?}", header.format).into());
     }
-    if !(VERSION_WITHOUT_MARK_KINDS..=SCHEMA_VERSION).contains(&header.schema_version) {
+    if !(OLDEST_VERSION..=SCHEMA_VERSION).contains(&header.schema_version) {
         let found = header.schema_version;
-        let known = format!("{VERSION_WITHOUT_MARK_KINDS} to {SCHEMA_VERSION}");
+        let known = format!("{OLDEST_VERSION} to {SCHEMA_VERSION}");
         return Err(format!("schema version {found}: this program reads {known}").into());
     }
     Ok(header)

@@ -5,6 +5,7 @@ use crate::program::{assert_same, directory, expect_exit, matches, printed, read
 use crate::store::store;
 use seaworthy_failure::capsule::{Answer, Capsule};
 use seaworthy_record::violation::Property;
+use seaworthy_scenario::Origin;
 use serde_json::Value;
 use std::fs;
 
@@ -67,6 +68,22 @@ fn capsules_of_servers_are_read_on_any_machine() {
     ] {
         assert_eq!(capsule(name).violation.property, property, "{name}");
     }
+}
+
+#[test]
+fn an_old_capsule_gets_its_origin_its_signature_and_strict_checks() {
+    for (name, origin) in [
+        ("capsules/election_safety_v30.json", Origin::Drawn("reactive".into())),
+        ("capsules/shrunk_v7.json", Origin::Shrunk),
+        ("capsules/checked_steps_v7.json", Origin::Written),
+        ("capsules/operations_v19.json", Origin::Written),
+    ] {
+        assert_eq!(*capsule(name).scenario.origin, origin, "{name}");
+    }
+
+    let other = capsule("capsules/other_signature_v7.json");
+    assert_eq!(other.signature, other.violation.signature());
+    assert!(capsule("capsules/node_command_v14.json").scenario.strict);
 }
 
 #[test]

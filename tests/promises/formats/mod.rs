@@ -6,6 +6,7 @@ mod capsules;
 mod projects;
 mod results;
 mod scenarios;
+mod signatures;
 mod small_raft;
 mod traces;
 

@@ -6,6 +6,7 @@ use seaworthy_record::record::{MessageFacts, Note};
 use seaworthy_record::violation::Violation;
 use serde_json::{Value, json};
 use sim_core::Observer;
+use sim_core::record::{FaultKind, MarkKind};
 use sim_core::trace::Trace;
 
 /// The second file has lines of many traces, one for each kind of record.
@@ -48,4 +49,16 @@ fn the_oracles_find_in_a_trace_what_its_footer_says() {
         assert_eq!(written.len(), count, "{name}");
         assert_eq!(summary(judge.violations()), summary(&written), "{name}");
     }
+}
+
+#[test]
+fn old_captions_get_their_kinds_and_a_note_stays_one() {
+    let text = read("traces/captions_v7.ndjson");
+    let trace = Trace::<MessageFacts, Note>::parse(&text).expect("it is a trace");
+    let marks = trace.lines.iter().filter(|(_, record)| record.mark().is_some());
+    let kinds = Vec::from_iter(marks.map(|(_, record)| record.mark_kind()));
+
+    let captions = [MarkKind::Schedule(FaultKind::Hold), MarkKind::RestartWithChanges, MarkKind::Call];
+    assert_eq!(kinds[..3], captions.map(Some));
+    assert!(matches!(trace.lines.last(), Some((_, sim_core::Record::Marked { .. }))));
 }

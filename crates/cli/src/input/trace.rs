@@ -4,9 +4,9 @@ use crate::Failure;
 use crate::args::processors;
 use crate::input::text_file::{Lines, Text, open_lines};
 use seaworthy_campaign::parallel::{Flow, in_order};
-use seaworthy_record::record::{MessageFacts, Note, Record, parse_line};
+use seaworthy_record::record::{MessageFacts, Note, Record, migrate, parse_line};
 use serde::Deserialize;
-use sim_core::old_marks::OldMarks;
+use sim_core::trace::migrate::OldMarks;
 use sim_core::trace::{End, Header, Line, Trace, TraceError};
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::fs::File;
@@ -80,13 +80,14 @@ impl TraceReader {
         self.last
     }
 
-    /// Returns the next records, with kinds for the marks of an old trace; none at the end of the trace.
+    /// Returns the next records, in today's form; none at the end of the trace.
     pub(crate) fn next(&mut self) -> Result<Option<Vec<(Stamp, Record)>>, Failure> {
         let mut records = self.next_as_written()?;
-        if let Some(old_marks) = &self.old_marks {
-            for (_, record) in records.iter_mut().flatten() {
+        for (_, record) in records.iter_mut().flatten() {
+            if let Some(old_marks) = &self.old_marks {
                 old_marks.upgrade(record);
             }
+            migrate::upgrade(record);
         }
         Ok(records)
     }

@@ -12,6 +12,7 @@ mod basis;
 mod describe;
 mod files;
 mod keep;
+mod migrate;
 mod nearby;
 mod other_failure;
 mod read;

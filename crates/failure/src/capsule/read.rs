@@ -1,10 +1,9 @@
 //! Reads and validates capsules.
 
-use super::{CAPSULE_VERSION, Capsule, MinimalReproduction};
+use super::{CAPSULE_VERSION, Capsule, MinimalReproduction, migrate};
 use crate::SIM_VERSION;
 use core::fmt;
-use seaworthy_fuzz::Strategy;
-use seaworthy_record::violation::{Facts, Property, Violation};
+use seaworthy_record::violation::{Facts, Violation};
 use seaworthy_scenario::{EVENTS_MAX, Expect, Origin, Scenario, document, without_mark};
 use serde::Deserialize;
 use serde_json::Value;
@@ -29,17 +28,6 @@ struct Version {
 
 /// The most problems that an error lists.
 const PROBLEMS_MAX: usize = 5;
-
-/// Returns the origin of the scenario in a capsule that has no field for it.
-fn origin_in_old_name(scenario: &Scenario) -> Origin {
-    match scenario.name.split_once('_') {
-        // No strategy checks steps. As a drawn one, the scenario would lose a failure that is an idle step.
-        Some(("fuzz", _)) if scenario.check_steps => Origin::Written,
-        Some(("fuzz", strategy)) => strategy.parse().map_or(Origin::Written, Strategy::origin),
-        Some(("shrunk", property)) if property.parse::<Property>().is_ok() => Origin::Shrunk,
-        _ => Origin::Written,
-    }
-}
 
 impl Capsule {
     /// Returns whether a text is a capsule, though perhaps an invalid one.
@@ -85,26 +73,15 @@ impl Capsule {
         }
 
         let signature = capsule.violation.signature();
-        if signature != capsule.signature {
-            if capsule.sim_version == SIM_VERSION && !capsule.signature.covers(&signature) {
-                let expected = signature.as_str();
-                return wrong(format!(
-                    "its `signature` is not that of its `violation`: expected {expected:?}"
-                ));
-            }
-            // The rules for signatures have changed since.
-            capsule.signature = signature;
+        if capsule.sim_version == SIM_VERSION && !capsule.signature.covers(&signature) {
+            let expected = signature.as_str();
+            return wrong(format!("its `signature` is not that of its `violation`: expected {expected:?}"));
         }
 
-        if capsule.scenario.implementation.is_some() && !capsule.lenient {
-            capsule.scenario.strict = true;
-            if let Some(reproduction) = &mut capsule.story {
-                reproduction.scenario.strict = true;
-            }
+        migrate::upgrade(&mut capsule);
+        if let Some(origin) = &capsule.origin {
+            capsule.scenario.origin = origin.clone().into();
         }
-
-        let origin = capsule.origin.clone().unwrap_or_else(|| origin_in_old_name(&capsule.scenario));
-        capsule.scenario.origin = origin.into();
         if let Some(reproduction) = &mut capsule.story {
             reproduction.scenario.origin = Origin::Shrunk.into();
         }

@@ -13,6 +13,7 @@ mod directive;
 mod facts;
 mod kind_name;
 mod log_line;
+pub mod migrate;
 mod note;
 mod outside;
 mod program;

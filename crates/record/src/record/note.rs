@@ -334,20 +334,6 @@ const _: fn(&Note) = |note| {
 };
 
 impl Note {
-    /// The prefix in [`Note::StorageFailed`] with which older traces record [`Note::InvalidSnapshot`].
-    #[doc(hidden)]
-    pub const INVALID_SNAPSHOT: &str = "it received an invalid snapshot: ";
-
-    /// Returns what is wrong with the snapshot, if the note says that a node stopped on an invalid one.
-    #[must_use]
-    pub fn invalid_snapshot(&self) -> Option<&str> {
-        match self {
-            Self::InvalidSnapshot { what } => Some(what),
-            Self::StorageFailed { what } => what.strip_prefix(Self::INVALID_SNAPSHOT),
-            _ => None,
-        }
-    }
-
     /// Encodes the rare notes outside the hot path. The numbers continue those of `encode`.
     #[cold]
     #[inline]

@@ -1,6 +1,6 @@
 //! The words for the death of a process.
 
-use super::old_texts;
+use super::migrate;
 use super::quotes::{FATAL_LINE, first_line};
 use sim_core::DeathKind;
 
@@ -43,7 +43,7 @@ pub(super) const fn is_panic(kind: DeathKind) -> bool {
 /// Says how a process dies, after its name. `kind` is `None` for a death in an older file.
 #[must_use]
 pub fn death_phrase(kind: Option<DeathKind>, message: &str, tense: Tense) -> String {
-    let kind = kind.unwrap_or_else(|| old_texts::death_kind(message));
+    let kind = kind.unwrap_or_else(|| migrate::death_kind(message));
     let (label, verbs) = death_words(kind).unwrap_or(("panic: ", ["panics: ", "panicked: "]));
     let detail = message.strip_prefix(label).unwrap_or(message);
     let verb = verbs[tense as usize];

@@ -1,6 +1,6 @@
 //! Adapts the sentence of a violation for reports.
 
-use super::{Property, Violation};
+use super::{Property, Violation, migrate};
 
 impl Violation {
     /// Returns [`Self::what`] for people: without the steps that the scenario did not write, and without the
@@ -18,7 +18,7 @@ impl Violation {
             return match path.strip_prefix("drill ") {
                 Some(drill) => format!("in the service check `{drill}`, {}", self.what_without_step()),
                 None if path == "end" => self.what_without_step().to_string(),
-                None => self.with_subject(&self.what),
+                None => migrate::with_subject(self.node, &self.what),
             };
         }
 
@@ -31,12 +31,5 @@ impl Violation {
         };
         let lines = self.what.lines().map(|line| named(line).unwrap_or_else(|| line.to_string()));
         lines.collect::<Vec<_>>().join("\n")
-    }
-
-    /// Adds the word "node" to a text of an earlier version that starts with the number of the node.
-    pub(super) fn with_subject(&self, text: &str) -> String {
-        let first = text.split([' ', ',']).next();
-        let starts_with_node = self.node.is_some_and(|node| first == Some(&node.to_string()));
-        if starts_with_node { format!("node {text}") } else { text.to_string() }
     }
 }

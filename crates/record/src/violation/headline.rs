@@ -290,7 +290,7 @@ impl Violation {
             }
             (Some(_), Some(facts)) if facts.shows_refused_write() => RefusedWrite::HEADLINE.to_string(),
             (None | Some((RuleId::Panicked, _)), _) => {
-                let line = self.with_subject(&self.first_line());
+                let line = super::migrate::with_subject(self.node, &self.first_line());
                 let mut letters = line.trim_end_matches(':').chars();
                 letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
             }

@@ -17,7 +17,7 @@
 //! | `headline.rs` | the headline and the rule in words | yes |
 //! | `sentence.rs`, `cause.rs`, `outside.rs`, `promises.rs`, `phrases.rs` | [`Violation::what`] and [`Violation::cause`] | yes |
 //! | `remarks.rs` | what the nodes add to that sentence | yes |
-//! | `old_texts.rs` | the rule of a violation that has only a text | no: it describes existing files |
+//! | `migrate/` | what the violations and signatures of earlier versions mean | no: it describes existing files |
 //!
 //! A digest must therefore take the signature of a violation, not its sentence.
 //!
@@ -38,11 +38,11 @@ mod fields;
 mod file_names;
 mod headline;
 mod kind;
+mod migrate;
 mod necessity;
 pub(crate) mod needs;
 mod no_verdict;
 mod offsets;
-mod old_texts;
 mod outside;
 mod parts;
 mod phrases;
@@ -148,7 +148,7 @@ impl Violation {
         if let Some(Facts::NoVerdict { hindrance, what }) = self.own_facts() {
             return hindrance.signature(what);
         }
-        let Some(kind) = self.kind() else { return Signature::new(old_texts::signature(self)) };
+        let Some(kind) = self.kind() else { return Signature::new(migrate::signature_of_text(self)) };
         self.fatal_line().map_or_else(|| kind.signature(), |line| kind.signature().with_fatal_line(line))
     }
 
@@ -161,7 +161,7 @@ impl Violation {
     #[must_use]
     pub fn death_kind(&self) -> Option<DeathKind> {
         let Facts::Panicked { message, death, .. } = self.facts.as_deref()? else { return None };
-        Some(death.unwrap_or_else(|| old_texts::death_kind(message)))
+        Some(death.unwrap_or_else(|| migrate::death_kind(message)))
     }
 
     /// Returns whether it is the death of a child process that the node's events alone do not cause.
@@ -224,9 +224,11 @@ impl Violation {
     pub fn has_same_facts(&self, other: &Self) -> bool {
         let origin = |it: &Self| (it.property, it.record, it.at, it.node);
         let facts = self.facts.as_ref().zip(other.facts.as_ref());
+        let [signature, other_signature] = [self, other].map(Self::signature);
         origin(self) == origin(other)
             && self.step_path() == other.step_path()
-            && (self.signature() == other.signature() || self.signature().refines(&other.signature()))
+            && (signature == other_signature
+                || migrate::refines(signature.as_str(), other_signature.as_str()))
             && facts.is_none_or(|(own, other)| own.without_prose() == other.without_prose())
     }
 
@@ -243,7 +245,7 @@ impl Violation {
                 | Facts::ValueInvented { read, refused: Some(write) },
             ) => vec![write.record, read.record],
             Some(facts) => facts.sightings().iter().map(|sighting| sighting.record).collect(),
-            None if self.property == Property::Linearizability => old_texts::calls(&self.what),
+            None if self.property == Property::Linearizability => migrate::calls(&self.what),
             None => Vec::new(),
         }
     }
@@ -262,14 +264,14 @@ impl Violation {
     fn step_path(&self) -> Option<&str> {
         match self.own_facts() {
             Some(_) => self.step.as_deref(),
-            None => old_texts::split_step(self.property, &self.what).0,
+            None => migrate::split_step(self.property, &self.what).0,
         }
     }
 
     fn kind(&self) -> Option<Kind> {
         match self.own_facts() {
             Some(facts) => Some(Kind::of(facts, self.step.as_deref())),
-            None => old_texts::kind_of_violation(self),
+            None => migrate::kind_of_violation(self),
         }
     }
 }

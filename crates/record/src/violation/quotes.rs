@@ -1,15 +1,14 @@
-//! Makes the errors and panics of programs readable in signatures. Stored signatures come in two formats.
-//! Both are read, and the full format is written.
+//! Makes the errors and panics of programs readable in signatures.
 //!
-//! | the program's text | short format | full format |
-//! |---|---|---|
-//! | `{"error":"no leader","code":14}` | `{"":"","":#}` | `{no leader}` |
-//! | lines that are joined by `; `, and indented as a stack is | all of it | its first line |
-//! | `Error: "no log"` at an exit | `Error: ""` | `Error: 'no log'` |
-//! | an error shortly before an exit | nothing | it follows [`EARLIER_ERROR`] |
-//! | the cause of a general error at an exit | nothing | it follows [`FIRST_ERROR`] or [`ROOT_CAUSE`] |
-//! | a fatal line that is none of those | nothing | it follows the location and [`FATAL_LINE`] |
-//! | a random file name without a digit | the name | `#` |
+//! | the program's text | in a signature |
+//! |---|---|
+//! | `{"error":"no leader","code":14}` | `{no leader}` |
+//! | lines that are joined by `; `, and indented as a stack is | its first line |
+//! | `Error: "no log"` at an exit | `Error: 'no log'` |
+//! | an error shortly before an exit | it follows [`EARLIER_ERROR`] |
+//! | the cause of a general error at an exit | it follows [`FIRST_ERROR`] or [`ROOT_CAUSE`] |
+//! | a fatal line that is none of those | it follows the location and [`FATAL_LINE`] |
+//! | a random file name without a digit | `#` |
 
 use super::{RuleId, file_names};
 use serde_json::Value;
@@ -34,7 +33,7 @@ pub const ROOT_CAUSE: &str = ", whose cause is: ";
 pub const FURTHER_LINES: &str = "; further lines: ";
 
 /// What stands before the line of a server's log that says why it dies, if the message lacks that line. A
-/// signature has it last, so all before it is the signature that earlier versions have stored.
+/// signature has it last, so all before it is a signature too, which covers any such line.
 pub const FATAL_LINE: &str = ", with the fatal line: ";
 
 /// What ends the message of a child process's death if a new process has survived the same events.
@@ -98,40 +97,6 @@ fn messages(value: &Value) -> Vec<String> {
     }
 }
 
-/// Returns whether an `earlier` signature has an object without its texts where `now` has its messages.
-pub(super) fn differ_only_in_json(earlier: &str, now: &str) -> bool {
-    fn parts(text: &str) -> Option<(&str, &str, &str)> {
-        let (before, rest) = text.split_once('{')?;
-        let (inside, after) = rest.rsplit_once('}')?;
-        Some((before, inside, after))
-    }
-
-    let Some((before, inside, after)) = parts(earlier) else { return false };
-    let Some((own_before, own_inside, own_after)) = parts(now) else { return false };
-    let is_blank = |inside: &str| inside.trim_start().starts_with("\"\"");
-    is_blank(inside) && !is_blank(own_inside) && before == own_before && after == own_after
-}
-
-/// Returns whether an `earlier` signature is that of the same exit, with less of the reason than `now`.
-pub(super) fn differ_only_in_reason(earlier: &str, now: &str) -> bool {
-    fn parts(signature: &str) -> Option<(&str, &str)> {
-        let (reason, location) =
-            signature.strip_prefix("no_panic: panicked: exit with status #")?.rsplit_once(" (")?;
-        Some((reason.trim_start_matches(": "), location))
-    }
-
-    let Some(((earlier, location), (now, own_location))) = parts(earlier).zip(parts(now)) else {
-        return false;
-    };
-    let is_meant = |part: &str| match part.strip_prefix("Error: '").and_then(|rest| rest.strip_suffix('\'')) {
-        Some(text) => earlier.strip_prefix("Error: ").is_some_and(|own| own == text || own.starts_with('"')),
-        None => part == earlier,
-    };
-    let cause = [FIRST_ERROR, ROOT_CAUSE].into_iter().find_map(|marker| now.rfind(marker));
-    let now = &now[..cause.unwrap_or(now.len())];
-    location == own_location && (now == earlier || now.split(EARLIER_ERROR).any(is_meant))
-}
-
 /// Returns a signature without a stack and without random file names, if it has any. The result depends only
 /// on the text, so a stored signature takes the same form.
 pub(super) fn shortened(rule: RuleId, signature: &str) -> Option<String> {
@@ -189,29 +154,6 @@ mod tests {
         let long =
             |end: &str| of_panic(&format!("assertion failed; left: {}; right: {end}", "a ".repeat(200)));
         assert_ne!(long("b"), long("c"));
-    }
-
-    #[test]
-    fn the_stored_signature_of_an_exit_covers_just_the_exits_that_it_once_covered() {
-        for (stored, now, is_covered) in [
-            (" (db.go:#)", ", after it logged: no log (torn)", true),
-            (": INFO bye (db.go:#)", ": INFO bye, after it logged: no log", true),
-            (r#": Error: "" (db.go:#)"#, ": Error: 'no log'", true),
-            (": no log (db.go:#)", ": INFO bye, after it logged: no log", true),
-            (": Error: no log (db.go:#)", ": Error: 'no log'", true),
-            (": Error: no start (db.go:#)", ": Error: no start, whose cause is: no log", true),
-            (": a, after it logged: b (db.go:#)", ": a, after it logged: b, and before that: no log", true),
-            (": bye, and before that: no vote (db.go:#)", ": bye, and before that: no log", false),
-            (" (main.go:#)", ", after it logged: no log", false),
-            (" (db.go:#)", ": no log", false),
-            (" (db.go:#)", ": INFO bye, after it logged: no log", false),
-            (r#": Error: "" (db.go:#)"#, ": Error: NoLog", false),
-            (", after it logged: no vote (db.go:#)", ", after it logged: no log", false),
-        ] {
-            let stored = Signature::from(format!("no_panic: panicked: exit with status #{stored}"));
-            let found = of_panic(&format!("exit with status 1{now}"));
-            assert_eq!(stored.covers(&found), is_covered, "{stored} and {found}");
-        }
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The signature of a violation: its `Kind` as one line of text, which files store.
 
 use super::kind::{Kind, without_numbers};
-use super::{Property, RuleId, anomaly, file_names, offsets, old_texts, quotes};
+use super::{Property, RuleId, file_names, migrate, quotes};
 use core::cmp::Ordering;
 use core::fmt;
 use serde::{Deserialize, Serialize};
@@ -44,29 +44,11 @@ impl Signature {
         &self.text
     }
 
-    /// Returns whether a failure that was `found` now has this stored signature. Earlier versions left out
-    /// the message of an error in JSON, some reasons for a death, the offset of a crash in a stripped file,
-    /// and the anomaly in the answers of a server. Such a signature stands for any.
+    /// Returns whether a failure that was `found` has this stored signature. One that leaves out a detail,
+    /// such as the fatal line of a death or the anomaly in the answers of a server, stands for any.
     #[must_use]
     pub fn covers(&self, found: &Self) -> bool {
-        self.covers_at_same_place(found)
-            || offsets::vaguer(&found.text, without_numbers)
-                .into_iter()
-                .any(|it| self.covers_at_same_place(&Self::new(it)))
-    }
-
-    fn covers_at_same_place(&self, found: &Self) -> bool {
-        let plain = quotes::without_fatal_line(&found.text);
-        self == found
-            || found.refines(self)
-            || quotes::differ_only_in_json(&self.text, plain)
-            || quotes::differ_only_in_reason(&self.text, plain)
-    }
-
-    /// Returns whether it names an anomaly or a fatal line for which the `stored` signature stands.
-    pub(super) fn refines(&self, stored: &Self) -> bool {
-        let adds_line = self.text.split_once(quotes::FATAL_LINE).is_some_and(|(rest, _)| rest == stored.text);
-        adds_line || anomaly::covers(&stored.text, &self.text)
+        self == found || migrate::stands_for(&self.text, &found.text)
     }
 
     /// Returns whether it is a signature of this rule. That of a revision which went back also stands for the
@@ -74,7 +56,7 @@ impl Signature {
     #[must_use]
     pub fn belongs_to(&self, rule: RuleId) -> bool {
         self.rule_id() == Some(rule)
-            || (rule == RuleId::PositionWentBack && anomaly::is_old_value(&self.text))
+            || (rule == RuleId::PositionWentBack && migrate::is_old_value(&self.text))
     }
 
     /// Returns the rule, or `None` if there is none. The rules of linearizability share a signature without
@@ -93,11 +75,7 @@ impl Signature {
 impl From<String> for Signature {
     fn from(text: String) -> Self {
         let read = Self::new(text);
-        let current = match read.rule_id() {
-            Some(rule) => quotes::shortened(rule, &read.text),
-            None => old_texts::kind_of_signature(&read.text).map(|kind| kind.signature().text),
-        };
-        match current {
+        match migrate::current_signature(read.rule_id(), &read.text) {
             Some(text) => Self { text, stored: Some(read.text) },
             None => read,
         }

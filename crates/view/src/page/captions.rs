@@ -44,7 +44,7 @@ mod tests {
         let mut texts = Texts::of(0);
         for (index, text) in marks.iter().enumerate() {
             let mut record = Record::Marked { text: (*text).into() };
-            sim_core::old_marks::OldMarks::default().upgrade(&mut record);
+            sim_core::trace::migrate::OldMarks::default().upgrade(&mut record);
             found.take(index, &record, &mut texts);
         }
         found.rows

@@ -64,7 +64,7 @@ impl Trace {
     /// Adds a mark of the kind that its text has in an old trace.
     pub(crate) fn mark(&mut self, text: &str) -> &mut Self {
         let mut record = Record::Marked { text: text.to_string() };
-        sim_core::old_marks::OldMarks::default().upgrade(&mut record);
+        sim_core::trace::migrate::OldMarks::default().upgrade(&mut record);
         self.push(record)
     }
 

@@ -127,10 +127,10 @@ impl Words {
                 format!("differs from the model: {}", inert(how, self.ascii))
             }
 
-            Note::StorageFailed { what } | Note::InvalidSnapshot { what } => match note.invalid_snapshot() {
-                Some(what) => format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii)),
-                None => format!("stops on a disk error: {}", inert(what, self.ascii)),
-            },
+            Note::StorageFailed { what } => format!("stops on a disk error: {}", inert(what, self.ascii)),
+            Note::InvalidSnapshot { what } => {
+                format!("stops: it received an invalid snapshot: {}", inert(what, self.ascii))
+            }
             Note::Directive(directive) => describe(directive),
             Note::StorageCorrupt { what } => {
                 format!("cannot start from its disk: {}", inert(what, self.ascii))

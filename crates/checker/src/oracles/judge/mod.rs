@@ -144,8 +144,8 @@ impl Judge {
     /// Returns a violation if a node stopped on an invalid snapshot, even if it restarted later. Corrupt
     /// messages are dropped, so only a bug can cause this.
     ///
-    /// It is not among [`Judge::violations`], so that the run goes on: stored scenarios and capsules in which
-    /// the node stays down expect a violation of `convergence`.
+    /// It is not among [`Judge::violations`], so that the run goes on and shows the consequence. If the node
+    /// stays down, that is a violation of `convergence`, which scenarios may expect.
     #[must_use]
     pub fn invalid_snapshot(&self) -> Option<Violation> {
         let (stamp, node) = self.invalid_snapshot?;
@@ -318,11 +318,11 @@ impl Judge {
                 show!(self, stamp, record, Read);
             }
 
-            Note::StorageFailed { .. } | Note::InvalidSnapshot { .. } => {
+            Note::InvalidSnapshot { .. } => {
                 let property = Property::SnapshotConsistency;
-                if note.invalid_snapshot().is_some() && self.violations.is_waived(property) {
+                if self.violations.is_waived(property) {
                     self.violations.add(property, stamp, process, || Facts::InvalidSnapshot {});
-                } else if note.invalid_snapshot().is_some() && !self.violations.is_closed(property) {
+                } else if !self.violations.is_closed(property) {
                     self.invalid_snapshot.get_or_insert((stamp, process));
                 }
             }
@@ -349,7 +349,7 @@ impl Judge {
                     self.forget();
                 }
             }
-            Note::AwaitsSession { .. } | Note::Directive(_) => {}
+            Note::StorageFailed { .. } | Note::AwaitsSession { .. } | Note::Directive(_) => {}
             Note::Submitted { .. } | Note::Call(_) | Note::Return(_) => {
                 self.linearizability.observe(stamp, record);
             }

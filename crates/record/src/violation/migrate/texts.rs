@@ -3,12 +3,12 @@
 //! No other code matches the wording of violations. The table describes texts that exist, so it does not
 //! follow `sentence.rs`, and a new rule needs no row.
 
-use super::kind::{Kind, without_numbers};
-use super::{Property, RuleId, Violation};
-use sim_core::DeathKind;
+use crate::violation::kind::{Kind, without_numbers};
+use crate::violation::{Property, RuleId, Violation};
+use sim_core::{DeathKind, ProcessId};
 
 /// Returns the records of the calls that the text of a violation of linearizability lists.
-pub(super) fn calls(what: &str) -> Vec<u64> {
+pub(in crate::violation) fn calls(what: &str) -> Vec<u64> {
     what.split(" called #").skip(1).filter_map(|rest| rest.split(' ').next()?.parse().ok()).collect()
 }
 
@@ -158,7 +158,7 @@ const WORDS: &[(&str, &str)] = &[
 ];
 
 /// Returns the signature that earlier versions gave a violation.
-pub(super) fn signature(violation: &Violation) -> String {
+pub(in crate::violation) fn signature_of_text(violation: &Violation) -> String {
     let Violation { property, what, cause, .. } = violation;
     let what = match property {
         Property::Convergence => what.split(" within ").next().unwrap_or(what),
@@ -168,8 +168,8 @@ pub(super) fn signature(violation: &Violation) -> String {
     format!("{property}: {}{}", without_numbers(what), cause.unwrap_or_default())
 }
 
-pub(super) fn kind_of_violation(violation: &Violation) -> Option<Kind> {
-    kind_of_signature(&signature(violation))
+pub(in crate::violation) fn kind_of_violation(violation: &Violation) -> Option<Kind> {
+    kind_of_signature(&signature_of_text(violation))
 }
 
 pub(super) fn kind_of_signature(signature: &str) -> Option<Kind> {
@@ -204,7 +204,7 @@ pub(super) fn kind_of_signature(signature: &str) -> Option<Kind> {
 }
 
 /// Splits the path of a step off the start of a text.
-pub(super) fn split_step(property: Property, text: &str) -> (Option<&str>, &str) {
+pub(in crate::violation) fn split_step(property: Property, text: &str) -> (Option<&str>, &str) {
     let is_step = |path: &str| path == "end" || path.starts_with("steps[") || path.starts_with("drill ");
     let has_steps = property.needs_live_end() || property == Property::Expectation;
     match text.split_once(": ") {
@@ -239,7 +239,7 @@ fn matches<'a>(pattern: &str, text: &'a str) -> Option<(Vec<&'a str>, Vec<&'a st
 }
 
 /// Returns the kind of a death of which a file has only the message.
-pub(super) fn death_kind(message: &str) -> DeathKind {
+pub(in crate::violation) fn death_kind(message: &str) -> DeathKind {
     const PREFIXES: [(&str, DeathKind); 6] = [
         ("fatal error: ", DeathKind::Fatal),
         ("exit with status ", DeathKind::Exit),
@@ -251,4 +251,11 @@ pub(super) fn death_kind(message: &str) -> DeathKind {
 
     let found = PREFIXES.iter().find(|(prefix, _)| message.starts_with(prefix));
     found.map_or(DeathKind::Panic, |(_, kind)| *kind)
+}
+
+/// Adds the word "node" to a text that starts with the number of the node.
+pub(in crate::violation) fn with_subject(node: Option<ProcessId>, text: &str) -> String {
+    let first = text.split([' ', ',']).next();
+    let starts_with_node = node.is_some_and(|node| first == Some(&node.to_string()));
+    if starts_with_node { format!("node {text}") } else { text.to_string() }
 }

@@ -1,12 +1,19 @@
-//! Finds the kinds of the marks in an old trace of Seaworthy, which has only their texts. No other code may
-//! decide by a caption.
+//! Turns a trace of version 2 into one of today's version. Its marks have only texts, which imply their
+//! kinds. No other code may decide by a caption.
 //!
-//! The table is in this crate because programs pass the result of `Trace::parse`
-//! straight to views, which do not see the header.
+//! | case | file in `tests/promises/stored/traces` |
+//! |---|---|
+//! | a caption | `failed_step_v7.ndjson` |
+//! | a note of the scenario, which stays one | `marks_v30.ndjson` |
+//! | a trace without a scenario, whose marks stay as they are | `every_record_v7.ndjson` |
+//! | a link with an arrow, a restart with changes, a call, a note that reads like a caption | `captions_v7.ndjson` |
 
-use crate::record::{FaultKind, MarkKind, Record};
+use crate::record::{FaultKind, MarkKind, Record, is_note};
 use crate::trace::Header;
 use serde_json::Value;
+
+/// The oldest version that is read. It has no [`Record::Captioned`].
+pub(super) const OLDEST_VERSION: u32 = 2;
 
 /// How old captions start. The longest match counts. This table stays as it is when a caption is reworded.
 const PREFIXES: &[(&str, MarkKind)] = &[
@@ -80,7 +87,7 @@ impl OldMarks {
     /// Returns `None` if the marks of the trace have kinds, or if no scenario has made them.
     #[must_use]
     pub fn of(header: &Header) -> Option<Self> {
-        if header.has_mark_kinds() {
+        if header.schema_version > OLDEST_VERSION {
             return None;
         }
 
@@ -113,20 +120,8 @@ impl OldMarks {
     }
 }
 
-/// Returns whether a text is one of the `notes` of a scenario, with any number for `{round}`.
-#[must_use]
-pub fn is_note(text: &str, notes: &[String]) -> bool {
-    notes.iter().any(|note| {
-        let Some((before, _)) = note.split_once("{round}") else { return note == text };
-        let Some(rest) = text.strip_prefix(before) else { return false };
-        let round = &rest[..rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len())];
-        !round.is_empty() && note.replace("{round}", round) == text
-    })
-}
-
 /// Returns the kind that an old caption implies, if any.
-#[must_use]
-pub fn kind_of(text: &str) -> Option<MarkKind> {
+fn kind_of(text: &str) -> Option<MarkKind> {
     if text.starts_with("restart ") && text.contains(" with ") {
         return Some(MarkKind::RestartWithChanges);
     }
