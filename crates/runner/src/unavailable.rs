@@ -14,7 +14,7 @@ pub struct Unavailable {
 }
 
 impl Unavailable {
-    /// Programs may build this struct in full, so it cannot get a field for its cause.
+    /// The whole message of an abandoned run. It also passes through the facts of a run without a verdict.
     const ABANDONED: &str = "the run was abandoned";
 
     pub(crate) fn abandoned(name: &str) -> Self {

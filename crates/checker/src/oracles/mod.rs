@@ -140,34 +140,30 @@ macro_rules! export {
 each_oracle!(export);
 
 /// What an oracle reads besides the record.
-// The names of the fields are older than those of their types.
-// A field cannot have an alias for earlier programs.
 #[derive(Clone, Copy, Debug)]
 pub struct Seen<'a> {
-    /// See [`Self::cluster`].
-    pub mirror: &'a ClusterState,
-    /// See [`Self::committed_log`].
-    pub canon: &'a CommittedLog,
+    cluster: &'a ClusterState,
+    committed_log: &'a CommittedLog,
 }
 
 impl<'a> Seen<'a> {
     #[inline]
     pub(crate) const fn new(cluster: &'a ClusterState, committed_log: &'a CommittedLog) -> Self {
-        Self { mirror: cluster, canon: committed_log }
+        Self { cluster, committed_log }
     }
 
     /// Returns the cluster, before or after the record: see [`Moment`].
     #[inline]
     #[must_use]
     pub const fn cluster(self) -> &'a ClusterState {
-        self.mirror
+        self.cluster
     }
 
     /// Returns what was committed before the record.
     #[inline]
     #[must_use]
     pub const fn committed_log(self) -> &'a CommittedLog {
-        self.canon
+        self.committed_log
     }
 }
 
