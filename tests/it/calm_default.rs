@@ -1,10 +1,10 @@
 //! `fuzz` stays within Raft's fault model unless it is asked to leave it, and prints the shrunk finding.
 
 use crate::facts::Document;
-use crate::support::{directory_with, printed};
+use crate::support::{directory_with, printed, serious_warnings};
 use seaworthy::{CaveatKind, Run};
-use seaworthy_fuzz::{LIMITS, Strategy, Tally, draw, draw_by, run_seed, within_model};
-use seaworthy_outcome::Warnings;
+use seaworthy_fuzz::{LIMITS, Strategy, draw, draw_by, run_seed, within_model};
+use seaworthy_outcome::Caveats;
 use test_host::{assert_omits, bulk};
 
 #[test]
@@ -14,7 +14,7 @@ fn the_correct_node_has_no_warning_within_the_model() {
         for seed in 0..bulk(100, 5_000) {
             let scenario = within_model(draw_by(strategy, seed));
             let outcome = Run::new(&scenario).seed(seed).limits(LIMITS).run().unwrap();
-            let warnings = Warnings::of_run(&outcome);
+            let warnings = serious_warnings(&outcome);
             assert!(outcome.verdict.as_expected() && warnings.is_empty(), "{strategy} {seed}: {warnings:?}");
         }
     }
@@ -82,8 +82,8 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
     let failed = printed(&directory, &format!("{fuzz} --check-steps"), 1);
     assert!(failed.contains(" --check-steps --digest "), "{failed}");
     printed(&directory, "regress .seaworthy", 1);
-    let tally: Tally = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally");
-    assert_eq!(tally.caveats.runs(CaveatKind::IdleStep), 0);
+    let warnings: Caveats = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally/caveats");
+    assert_eq!(warnings.runs(CaveatKind::IdleStep), 0);
 }
 
 #[test]

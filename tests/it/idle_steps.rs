@@ -3,7 +3,7 @@
 
 use crate::support::{directory_with, play, printed, scenario};
 use seaworthy::Run;
-use seaworthy_outcome::IdleSteps;
+use seaworthy_outcome::{CaveatKind, Caveats};
 
 /// Returns the idle steps of a passing run, in which node 0 leads before these steps. Two runs must agree.
 #[track_caller]
@@ -388,8 +388,8 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
     let scenario =
         scenario(r#""steps": [{ "elect": 0 }, { "propose": { "to": "random", "command": "x" } }]"#);
     let outcomes: Vec<_> = (0..12).map(|seed| Run::new(&scenario).seed(seed).run().unwrap()).collect();
-    let mut forward = IdleSteps::default();
-    let mut backward = IdleSteps::default();
+    let mut forward = Caveats::default();
+    let mut backward = Caveats::default();
     for (first, last) in outcomes.iter().zip(outcomes.iter().rev()) {
         forward.add(first);
         backward.add(last);
@@ -397,7 +397,8 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
 
     let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps.is_empty()).count();
     assert!((2..12).contains(&refused));
-    assert!(forward.lines(&scenario, 12)[0].contains(&format!("({refused} of 12 runs")));
+    assert!(forward.lines(Some(&scenario), 12)[0].share.contains(&format!("({refused} of 12 runs")));
+    assert_eq!(forward.kinds().next(), Some(CaveatKind::IdleStep));
     assert_eq!(forward, backward);
 }
 

@@ -1,6 +1,6 @@
 //! Helpers for several tests.
 
-use seaworthy_outcome::{Outcome, Verdict};
+use seaworthy_outcome::{CaveatKind, Outcome, Verdict};
 use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
@@ -65,6 +65,13 @@ pub(crate) fn scenario(fields: &str) -> Scenario {
 /// Runs the scenario with seed 1.
 pub(crate) fn play(scenario: &Scenario) -> Outcome {
     Run::unchecked(scenario).seed(1).run().expect("no bug is named")
+}
+
+/// Returns the sentences about the waivers of a run and about what else went wrong in it, the worst first.
+pub(crate) fn serious_warnings(outcome: &Outcome) -> Vec<String> {
+    let mut lines = outcome.caveat_lines(None);
+    lines.retain(|line| line.kind.is_warning() && line.kind != CaveatKind::IdleStep);
+    lines.iter().map(ToString::to_string).collect()
 }
 
 /// Runs a scenario with these fields, which must pass.

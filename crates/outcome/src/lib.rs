@@ -33,4 +33,4 @@ pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};
 pub use stats::{Activity, AssertionCounts, CallCounts, LogExcerpt, PowerLosses, ServerObserver, ServerRun};
 pub use stats::{DISK_FAULTS, Estimate, Latencies, RunStats, ServiceFigures, Situations, add_counts};
-pub use sum::{AlwaysIdle, Caveats, ExampleRun, IdleSteps, Runs, StepEffects, Warnings};
+pub use sum::{AlwaysIdle, Caveats, ExampleRun, IdleRuns, KindCounts, StepEffects};

@@ -7,7 +7,7 @@ use seaworthy_fuzz::Tally;
 use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome};
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::{Facts, Property, Violation};
-use serde_json::{Value, json};
+use serde_json::json;
 use sim_core::{ProcessId, Stamp, VirtualTime};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -257,9 +257,6 @@ fn the_older_fields_repeat_the_warnings() {
 
     let skipped = outcome(CaveatKind::LivenessSkipped);
     assert!(skipped.excused.is_some() && skipped.refusals.len() == 2);
-    let mut tally = Tally::default();
-    tally.add(&skipped, true);
-    assert_eq!((tally.excused, tally.warnings.node_stayed_down.map(|it| it.runs)), (1, Some(1)));
 }
 
 #[test]
@@ -274,29 +271,6 @@ fn junit_has_a_warning_at_the_property_that_it_concerns() {
     let tests = report.split("<testcase name=\"").skip(1).filter_map(|test| test.split_once("</testcase>"));
     let with_words: Vec<&str> = tests.map(|(test, _)| test).filter(|test| test.contains(words)).collect();
     assert!(matches!(with_words[..], [test] if test.starts_with("linearizability")), "{report}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn results_without_the_sum_of_warnings_still_give_theirs() {
-    let (Source::Fields(fields), _) = example(CaveatKind::LivenessSkipped) else {
-        unreachable!("it has a file")
-    };
-    let directory = directory_with("caveats/older", &[("a.json", &scenario(&fields).to_text())]);
-    printed(&directory, "fuzz a.json --seeds 0..2 --results new", 0);
-
-    let mut old = String::new();
-    for line in fs::read_to_string(directory.join("new")).unwrap().lines() {
-        let mut line: Value = serde_json::from_str(line).unwrap();
-        if let Some(Value::Object(tally)) = line.pointer_mut("/chunk/tally") {
-            assert!(tally.remove("caveats").is_some());
-        }
-        old += &format!("{line}\n");
-    }
-    fs::write(directory.join("old"), old).unwrap();
-
-    assert_reported(&directory, "merge old --junit out.xml", "liveness was not checked (2 of 2 runs)");
-    assert_reported(&directory, "merge old --junit out.xml", "never started again in 2 runs");
 }
 
 #[test]

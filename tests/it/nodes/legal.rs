@@ -12,7 +12,7 @@ use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, LogIndex,
     MessageFacts, Node, NodeId, Options, Refusal, Report, Start, Timer, register,
 };
-use seaworthy_outcome::Warnings;
+use seaworthy_outcome::{CaveatKind, Caveats};
 use seaworthy_record::violation::{Necessity, RuleId, Violation};
 use sim_core::Observer;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -175,13 +175,14 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
 
         assert!(report::text(&lenient, &outcome, "").contains(&format!("\n  note {rule} (legal): ")));
         assert_eq!(report::run_json(&lenient, &outcome, "")["notes"][0]["facts"]["rule"], rule.name());
-        let mut sums = Warnings::of(&outcome);
+        let mut sums = Caveats::of(&outcome);
         sums.add(&outcome);
+        let notes = sums.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::Note);
         assert_eq!(
-            sums.lines(),
+            Vec::from_iter(notes.map(|line| line.to_string())),
             [format!("notes (legal, and failures only with --strict): {rule} in 2 runs")]
         );
-        assert_eq!(serde_json::to_value(&sums).unwrap()["notes"][rule.name()], 2);
+        assert_eq!(serde_json::to_value(&sums).unwrap()["note"]["rules"][rule.name()], 2);
 
         let strict = play(&Scenario { strict: true, ..lenient });
         assert_eq!((rules(&strict.violations)[0], rules(&strict.notes)), (rule, vec![]));

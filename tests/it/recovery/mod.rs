@@ -5,10 +5,10 @@ mod bugs;
 mod by_the_book;
 mod replacements;
 
-use crate::support::{directory_with, fails, printed, scenario};
+use crate::support::{directory_with, fails, printed, scenario, serious_warnings};
 use seaworthy::{Outcome, Run, Verdict};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_outcome::Warnings;
+use seaworthy_outcome::{CaveatKind, Caveats};
 use seaworthy_record::record::{Cause, Directive, Record};
 use seaworthy_record::violation::Property;
 use sim_core::{Observer, Stamp};
@@ -65,7 +65,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
     for recovery in [RESTORE_ALL, FORCE_BACKUP] {
         let fields = format!(r#"{PRODUCTION}, "steps": [{}, {recovery}, {}]"#, outdated_backup(), get("old"));
         let outcome = checked_in_full(&fields, 1);
-        let lines = Warnings::of_run(&outcome);
+        let lines = serious_warnings(&outcome);
         assert!(lines[0].starts_with("warning: an acknowledged write was lost"), "{lines:?}");
         assert!(lines[1].starts_with("the checks started again, because"), "{lines:?}");
         assert_eq!(outcome.happened.operations_judged, 3);
@@ -124,7 +124,7 @@ fn a_recovery_ends_the_waivers_for_disks_and_keeps_those_for_leases() {
         let waived = Vec::from_iter(Property::ALL.iter().copied().filter(|it| judge.is_waived(*it)));
         assert_eq!(waived, [Property::ReadSafety, Property::Linearizability]);
 
-        let text = Warnings::of_run(&outcome).join("\n");
+        let text = serious_warnings(&outcome).join("\n");
         assert!(text.contains("wiped (until the cluster was recovered)") && text.contains("clock"), "{text}");
     }
 }
@@ -184,9 +184,10 @@ fn a_disk_that_lost_nothing_waives_nothing() {
 fn many_runs_blame_no_clock_for_other_options() {
     let restart = r#"{ "restart_with": { "nodes": 0, "raft": { "lease_reads": true } } }"#;
     let (outcome, _) = recorded(&format!(r#"{PRODUCTION}, "steps": [{}, {restart}]"#, put("v")), 1);
-    let line =
-        "waived in 1 run, because of other options for leases: linearizability, read_safety (seed 0x1)";
-    assert_eq!(Warnings::of(&outcome).lines(), [line]);
+    let sum = Caveats::of(&outcome);
+    assert_eq!(Vec::from_iter(sum.causes().keys().map(|cause| cause.phrase())), ["other options for leases"]);
+    let waived = sum.properties(CaveatKind::Waiver);
+    assert_eq!(*waived, [(Property::ReadSafety, 1), (Property::Linearizability, 1)].into());
 }
 
 #[test]

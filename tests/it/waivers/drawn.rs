@@ -1,10 +1,11 @@
 //! Random scenarios with faults outside the fault model, on the correct node.
 
+use crate::support::serious_warnings;
 use proptest::prelude::*;
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use seaworthy_campaign::parallel::{Flow, in_order};
 use seaworthy_fuzz::{LIMITS, draw, run_seed};
-use seaworthy_outcome::Warnings;
+use seaworthy_outcome::{CaveatKind, Caveats};
 use seaworthy_record::record::{Directive, Hash64, MessageFacts, Note, Record};
 use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
@@ -145,11 +146,11 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
         Some((outcome.expect("no bug is named"), applied.has_conflict))
     };
 
-    let mut warnings = Warnings::default();
+    let mut warnings = Caveats::default();
     let mut conflicts = 0;
     let mut wrong = Vec::new();
     in_order(runs, 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
-        let says_so = Warnings::of_run(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
+        let says_so = serious_warnings(&outcome).first().is_some_and(|line| line.contains(" was lost, "));
         if !is_right(&outcome) || (has_conflict && !says_so) {
             let file = format!("{}/waivers-{:x}.json", env!("CARGO_TARGET_TMPDIR"), outcome.seed);
             std::fs::write(&file, drawn(outcome.seed).seeded(Seed(outcome.seed)).to_text())
@@ -167,7 +168,7 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
     println!("{conflicts} runs applied conflicting entries; {warnings:?}");
     assert!(wrong.is_empty(), "{} runs: {:#?}", wrong.len(), &wrong[..wrong.len().min(40)]);
     assert!(
-        conflicts > 0 && warnings.lost_write.is_some() && warnings.causes.len() >= 4,
+        conflicts > 0 && warnings.runs(CaveatKind::LostWrite) > 0 && warnings.causes().len() >= 4,
         "the faults are too mild"
     );
 }

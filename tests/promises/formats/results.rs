@@ -2,6 +2,7 @@
 
 use crate::program::{directory, printed, read};
 use seaworthy_campaign::results::CampaignResults;
+use seaworthy_outcome::CaveatKind;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -17,6 +18,28 @@ fn results_keep_their_failures() {
     assert_eq!(failed("results/to_resume_v14.ndjson"), 0);
 }
 
+#[test]
+fn older_counts_of_warnings_join_the_sum() {
+    for (name, kind, runs) in [
+        ("results/passed_v7_shard0.ndjson", CaveatKind::LivenessSkipped, 1),
+        ("results/operations_v19.ndjson", CaveatKind::SkippedDrill, 2),
+        ("results/operations_v19.ndjson", CaveatKind::LostEntry, 2),
+        ("results/idle_step_v30.ndjson", CaveatKind::IdleStep, 4),
+        ("results/waived_v30.ndjson", CaveatKind::Waiver, 4),
+        ("results/passed_v56.ndjson", CaveatKind::SkippedDrill, 1),
+        ("results/derived_without_sum.ndjson", CaveatKind::LostWrite, 1),
+        ("results/derived_without_sum.ndjson", CaveatKind::LostEntry, 2),
+        ("results/derived_without_sum.ndjson", CaveatKind::Breach, 3),
+        ("results/derived_without_sum.ndjson", CaveatKind::NodeStayedDown, 1),
+        ("results/derived_without_sum.ndjson", CaveatKind::Note, 2),
+    ] {
+        let older = results(name);
+        assert_eq!(older.tally().caveats.runs(kind), runs, "{kind:?} in {name}");
+        assert!(!older.text().contains("\"excused\":"), "{name}");
+        assert_eq!(CampaignResults::parse(&older.text()), Ok(older));
+    }
+}
+
 /// Asserts that `merge` with these arguments gives the results in the file `whole`.
 fn assert_merge_gives(whole: &str, arguments: &[&str], exit: i32) {
     let directory = directory(&whole.replace('/', "_"));
@@ -28,7 +51,9 @@ fn assert_merge_gives(whole: &str, arguments: &[&str], exit: i32) {
     assert_eq!(document["runs_done"], 600);
     assert_eq!(document["failed"], whole.failed().count());
     assert_eq!(document["holes"], json!([]));
-    assert_eq!(document["tally"], json!(whole.tally()));
+    for (key, value) in json!(whole.tally()).as_object().expect("a tally has fields") {
+        assert_eq!(document["tally"][key], *value, "{key}");
+    }
 
     let merged = fs::read_to_string(directory.join("merged.ndjson")).expect("it was written");
     assert_eq!(CampaignResults::parse(&merged).expect("they are results"), whole);

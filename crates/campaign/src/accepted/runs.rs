@@ -110,7 +110,7 @@ impl<'a> AcceptedRuns<'a> {
         let is_accepted = self.accepted.accepts(run);
         if is_accepted {
             self.runs += 1;
-            self.idle_steps.merge(&Caveats::from(&run.idle_steps));
+            self.idle_steps.merge(&Caveats::of_idle_steps(&run.idle_steps));
             for signature in signatures(run) {
                 let finding = self.accepted.finding_of(run, signature).expect("the run is accepted");
                 self.kinds.entry((signature.cloned(), finding)).or_default().add(run);

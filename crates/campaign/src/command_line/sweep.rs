@@ -176,7 +176,7 @@ impl<'a> Sweep<'a> {
         if let Some(run) = &finding
             && self.known.add(run)
         {
-            self.caveats.merge(&Caveats::from(&run.idle_steps));
+            self.caveats.merge(&Caveats::of_idle_steps(&run.idle_steps));
             return;
         }
 

@@ -1,11 +1,11 @@
 //! The results of one chunk: its runs, and the trials that follow them.
 
-use super::{Evidence, RunFigures};
+use super::{Evidence, RunFigures, migrate};
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::words::full_seed;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::{Trial, TrialPlanner};
-use seaworthy_outcome::IdleSteps;
+use seaworthy_outcome::IdleRuns;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
@@ -47,8 +47,8 @@ pub struct FailedRun {
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub features: BTreeSet<String>,
     /// Its steps that did nothing.
-    #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
-    pub idle_steps: IdleSteps,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub idle_steps: Vec<IdleRuns>,
     /// Whether it has such steps although `check_steps` forbids them. No entry accepts it then.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
     pub fails_check_steps: bool,
@@ -100,6 +100,7 @@ pub struct Chunk {
     /// one in which the campaign reached its maximum number of failures.
     pub runs: u64,
     /// The statistics of the runs that passed.
+    #[serde(deserialize_with = "migrate::tally")]
     pub tally: Tally,
     /// The runs that failed, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -114,7 +115,7 @@ pub struct Chunk {
 
 /// The trials that follow the runs of a full chunk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "migrate::StoredTrials")]
 pub struct Trials {
     /// The statistics of those that passed.
     pub tally: Tally,
@@ -122,15 +123,14 @@ pub struct Trials {
     pub failed: Vec<FailedRun>,
     /// What they and the runs have learned.
     pub aiming: TrialPlanner,
-    /// Whether the planner that chose them had no further one. Older results lack it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub is_finished: Option<bool>,
+    /// Whether the planner that chose them had no further one.
+    pub is_finished: bool,
 }
 
 impl Trials {
     /// Stores the planner after a run or a trial, and whether it is done.
     pub fn set_planner(&mut self, planner: TrialPlanner) {
-        self.is_finished = Some(planner.is_done());
+        self.is_finished = planner.is_done();
         self.aiming = planner;
     }
 }
@@ -154,8 +154,7 @@ impl Chunk {
     /// Returns whether no further trial would have followed its runs, in the version that made them.
     #[must_use]
     pub fn has_all_trials(&self) -> bool {
-        let Some(trials) = &self.trials else { return true };
-        trials.is_finished.unwrap_or_else(|| trials.aiming.was_done_in_older_results())
+        self.trials.as_ref().is_none_or(|trials| trials.is_finished)
     }
 
     /// Returns a value that grows with each run and each trial.

@@ -11,6 +11,7 @@ mod figures;
 #[cfg(feature = "cli")]
 pub mod file;
 mod loose_ends;
+mod migrate;
 mod read;
 #[cfg(test)]
 mod tests;

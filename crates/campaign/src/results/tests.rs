@@ -28,7 +28,7 @@ fn chunk(number: u64, runs: u64) -> Chunk {
         signature: None,
         other_signatures: Vec::new(),
         fails_without_bug: false,
-        idle_steps: seaworthy_outcome::IdleSteps::default(),
+        idle_steps: Vec::new(),
         fails_check_steps: false,
         features: [].into(),
         evidence: super::Evidence::new(),

@@ -25,7 +25,7 @@ fn rated(rate: &str) -> Finding {
 fn with_stale_reads(strategy: Strategy, runs: usize, trials: usize) -> CampaignResults {
     let campaign = Campaign { strategy: strategy.to_string(), ..campaign() };
     let mut results = results(campaign, &Vec::from_iter(0..24), vec![failed(&[STALE]); runs]);
-    let trials = Trials { failed: vec![failed(&[STALE]); trials], ..Trials::default() };
+    let trials = Trials { failed: vec![failed(&[STALE]); trials], is_finished: true, ..Trials::default() };
     results
         .add(Chunk { number: 24, runs: 4, trials: Some(Box::new(trials)), ..Chunk::default() })
         .expect("the chunk is new");

@@ -7,7 +7,6 @@ use crate::results::{Campaign, CampaignResults, Chunk, EvidenceKind, FailedRun};
 use core::num::NonZeroU8;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_fuzz::Strategy;
-use seaworthy_outcome::IdleSteps;
 use seaworthy_scenario::Seed;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,7 +30,7 @@ pub(super) fn failed(signatures: &[&str]) -> FailedRun {
         fails_without_bug: false,
         evidence: [(EvidenceKind::After, [("restart".into(), 5)].into())].into(),
         features: BTreeSet::new(),
-        idle_steps: IdleSteps::default(),
+        idle_steps: Vec::new(),
         fails_check_steps: false,
         record: 0,
         digest: Fingerprint { digest: 0, checkpoints: None },

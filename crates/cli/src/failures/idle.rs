@@ -147,7 +147,7 @@ fn with_options(written: &Scenario, results: &CampaignResults) -> Scenario {
 fn begin_for<'a>(scenario: &'a Scenario, results: &CampaignResults) -> Option<IdleCheck<'a>> {
     let mut effects = results.tally().step_effects;
     for accepted in results.failed() {
-        effects.add_only_idle(accepted.idle_steps.steps());
+        effects.add_only_idle(accepted.idle_steps.iter().map(|runs| &runs.idle));
     }
     begin(scenario, &effects, results.runs())
 }

@@ -349,7 +349,7 @@ pub(crate) fn all_as(expect: Expect, caveats: &Caveats) -> String {
 
 /// Returns the command that explains a run with the worst warning.
 pub(crate) fn look_at_warning(caveats: &Caveats, replay: &Replay) -> Option<String> {
-    let (kind, _) = caveats.worst()?;
+    let kind = caveats.worst()?;
     let example = caveats.example(kind)?;
     let mut strict = Replay { check_anyway: true, ..replay.clone() };
     if let Some(word) = example.trial {

@@ -234,7 +234,8 @@ fn everything_happens_in_enough_runs() {
         assert!(rare * 50 >= tally.runs, "{text}");
     }
     // One of three disks may be corrupted, and after a configuration change that can be one of two.
-    assert!(tally.excused * 100 <= tally.runs, "{text}");
+    let excused = tally.caveats.runs(seaworthy_outcome::CaveatKind::LivenessSkipped);
+    assert!(excused * 100 <= tally.runs, "{text}");
     let unseen: Vec<&String> =
         tally.disk_faults.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name).collect();
     assert!(unseen.is_empty(), "{unseen:?} never happened");

@@ -8,15 +8,12 @@ mod tests;
 use crate::trials::Trial;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_outcome::{
-    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, IdleSteps, Outcome, Situations, StepEffects,
-    Warnings, add_counts,
+    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, Outcome, Situations, StepEffects, add_counts,
 };
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::Property;
-use seaworthy_scenario::Seed;
 use serde::{Deserialize, Serialize};
 use sim_core::Digest;
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// Keeps what is recognised in all runs: they can have different parts.
@@ -61,27 +58,12 @@ pub struct Tally {
     pub client_calls: u64,
     /// The number of client operations that were answered.
     pub client_answers: u64,
-    /// Runs without a liveness check, because a fault destroyed what it needs.
-    pub excused: u64,
-    /// Runs that skipped a drill.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub skipped_drill: u64,
-    /// The lowest of their seeds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub skipped_drill_seed: Option<Seed>,
     /// How often each property was checked before any waiver, by name. For linearizability: the number of
     /// operations. For convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
-    /// What the runs do not show. `excused`, `skipped_drill`, `warnings` and `idle_steps` repeat parts of it.
-    /// Older results have only those: a merge fills this field from them.
+    /// The warnings of the runs.
     #[serde(default, skip_serializing_if = "Caveats::is_empty")]
     pub caveats: Caveats,
-    /// The waivers, and what else went wrong although the runs passed.
-    #[serde(default, skip_serializing_if = "Warnings::is_empty")]
-    pub warnings: Warnings,
-    /// The steps of a written scenario that did nothing.
-    #[serde(default, skip_serializing_if = "IdleSteps::is_empty")]
-    pub idle_steps: IdleSteps,
     /// Which of its steps did something in any run. Older results lack it.
     #[serde(default, skip_serializing_if = "StepEffects::is_empty")]
     pub step_effects: StepEffects,
@@ -192,7 +174,7 @@ impl Tally {
         self.used_clients += one(happened.calls > 0);
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
-        self.add_caveats(caveats);
+        self.caveats.merge(caveats);
         self.step_effects.add(outcome);
         self.situations.add(&happened.situations);
 
@@ -235,13 +217,8 @@ impl Tally {
             used_clients,
             client_calls,
             client_answers,
-            excused: _,
-            skipped_drill: _,
-            skipped_drill_seed: _,
             judged,
-            caveats: _,
-            warnings: _,
-            idle_steps: _,
+            caveats,
             step_effects,
             recognition,
             situations,
@@ -249,7 +226,7 @@ impl Tally {
             digest,
         } = next;
 
-        self.add_caveats(&next.all_caveats());
+        self.caveats.merge(caveats);
         self.step_effects.merge(step_effects);
         keep_common(&mut self.recognition, recognition.as_ref());
         self.situations.add(situations);
@@ -279,37 +256,6 @@ impl Tally {
         self.digest = both.value();
     }
 
-    /// Returns the warnings, including those of older results.
-    fn all_caveats(&self) -> Cow<'_, Caveats> {
-        if !self.caveats.is_empty() {
-            return Cow::Borrowed(&self.caveats);
-        }
-
-        let mut older = Caveats::from(&self.warnings);
-        older.merge(&Caveats::from(&self.idle_steps));
-        older.merge(&Caveats::of_count(CaveatKind::LivenessSkipped, self.excused, None));
-        older.merge(&Caveats::of_count(
-            CaveatKind::SkippedDrill,
-            self.skipped_drill,
-            self.skipped_drill_seed,
-        ));
-        Cow::Owned(older)
-    }
-
-    /// Adds warnings, and fills the fields that repeat them.
-    fn add_caveats(&mut self, next: &Caveats) {
-        if let Cow::Owned(older) = self.all_caveats() {
-            self.caveats = older;
-        }
-        self.caveats.merge(next);
-
-        self.excused = self.caveats.runs(CaveatKind::LivenessSkipped);
-        self.skipped_drill = self.caveats.runs(CaveatKind::SkippedDrill);
-        self.skipped_drill_seed = self.caveats.seed(CaveatKind::SkippedDrill);
-        self.warnings = Warnings::from(&self.caveats);
-        self.idle_steps = IdleSteps::from(&self.caveats);
-    }
-
     /// Returns whether the numbers are possible. Sums that pass cannot overflow when more runs are added.
     #[must_use]
     pub fn is_plausible(&self) -> bool {
@@ -322,8 +268,6 @@ impl Tally {
             self.crashed_at_operation,
             self.stalled,
             self.used_clients,
-            self.excused,
-            self.skipped_drill,
         ];
         let mut sums = vec![self.runs, self.events, self.client_calls, self.client_answers];
         sums.extend(self.judged.values());
@@ -352,7 +296,8 @@ impl Tally {
     pub fn never_checked(&self) -> impl Iterator<Item = Property> {
         let is_unchecked = |property: &Property| self.judged.get(property.name()) == Some(&0);
         Property::ALL.iter().copied().filter(is_unchecked).filter(|property| {
-            !self.warnings.waived.contains_key(property) && self.why_unchecked(*property).is_none()
+            !self.caveats.properties(CaveatKind::Waiver).contains_key(property)
+                && self.why_unchecked(*property).is_none()
         })
     }
 
@@ -419,8 +364,8 @@ impl Tally {
 
         let others = [
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
-            ("skipped the liveness check", share(self.excused)),
-            ("skipped a service check", share(self.skipped_drill)),
+            ("skipped the liveness check", share(self.caveats.runs(CaveatKind::LivenessSkipped))),
+            ("skipped a service check", share(self.caveats.runs(CaveatKind::SkippedDrill))),
         ];
         let rows = self.actions().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
@@ -437,11 +382,12 @@ impl Tally {
         let judged = checked.filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
 
-        if !self.warnings.waived.is_empty() {
+        let waived = self.caveats.properties(CaveatKind::Waiver);
+        if !waived.is_empty() {
             lines.push("  waived in runs, and then broken".to_string());
         }
-        for (property, runs) in &self.warnings.waived {
-            let broken = self.warnings.broken.get(property).unwrap_or(&0);
+        for (property, runs) in waived {
+            let broken = self.caveats.properties(CaveatKind::Breach).get(property).unwrap_or(&0);
             lines.push(format!("    {:<30}{runs}, {broken}", property.name()));
         }
 

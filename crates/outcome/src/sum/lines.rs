@@ -1,6 +1,6 @@
 //! The lines of a report about the warnings of many runs.
 
-use super::{Case, Caveats, ExampleRun, KindSum, Runs};
+use super::{Case, Caveats, ExampleRun, KindSum};
 use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
 use crate::caveat::{CaveatFacts, CaveatKind, CaveatLine, some_names};
 use core::cmp::Reverse;
@@ -50,7 +50,8 @@ impl Caveats {
 
     /// Returns the warning about the worst impact after a waiver.
     fn impact_line(&self) -> Option<CaveatLine> {
-        let (kind, Runs { runs, .. }) = self.worst()?;
+        let kind = self.worst()?;
+        let runs = self.runs(kind);
         let all = self.runs(CaveatKind::LostWrite).saturating_add(self.runs(CaveatKind::LostEntry));
         let rest = if all > runs { format!("; {all} lost a committed entry") } else { String::new() };
         let excuse = excuse(&self.causes().keys().copied().collect::<Vec<_>>());
@@ -74,7 +75,7 @@ impl Caveats {
     #[must_use]
     pub fn brief(&self) -> Option<String> {
         let mut parts = Vec::new();
-        if let Some((kind, _)) = self.worst() {
+        if let Some(kind) = self.worst() {
             parts.push(format!("warning: {}", kind.summary()));
         } else if self.runs(CaveatKind::Waiver) > 0 {
             parts.push(match self.properties(CaveatKind::Waiver).len() {

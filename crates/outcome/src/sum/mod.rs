@@ -5,13 +5,13 @@
 
 mod example;
 mod lines;
-mod older;
+mod parts;
 mod steps;
 #[cfg(test)]
 mod tests;
 
 pub use example::ExampleRun;
-pub use older::{IdleSteps, Warnings};
+pub use parts::{IdleRuns, KindCounts};
 pub use steps::{AlwaysIdle, StepEffects};
 
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind, ServerWarning, WarningKind};
@@ -26,16 +26,6 @@ use std::collections::BTreeMap;
 
 /// The most cases of one kind, or of one kind of server warning. Those of steps are bounded by the scenario.
 const CASES_MAX: usize = 12;
-
-/// A number of runs, and an example.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Runs {
-    /// The number of runs.
-    pub runs: u64,
-    /// The lowest seed of those that are no trials. If all are trials, only [`Caveats`] names one in full.
-    pub seed: Seed,
-}
 
 /// The warnings of many runs: for each kind, the number of runs and an example.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -295,12 +285,6 @@ impl Caveats {
         self.0.get(&kind)?.example()
     }
 
-    /// Returns the lowest seed of the runs with a warning of this kind, except trials.
-    #[must_use]
-    pub fn seed(&self, kind: CaveatKind) -> Option<Seed> {
-        self.example(kind).filter(|run| run.trial.is_none()).map(|run| run.seed)
-    }
-
     /// Returns the properties that warnings of this kind concern, each with its number of runs.
     #[must_use]
     pub fn properties(&self, kind: CaveatKind) -> &BTreeMap<Property, u64> {
@@ -315,15 +299,11 @@ impl Caveats {
         self.0.get(&CaveatKind::Waiver).map_or(&NONE, |sum| &sum.causes)
     }
 
-    /// Returns the worst kind of impact after a waiver, with its runs.
+    /// Returns the worst kind of impact after a waiver.
     #[must_use]
-    pub fn worst(&self) -> Option<(CaveatKind, Runs)> {
+    pub fn worst(&self) -> Option<CaveatKind> {
         let impacts = [CaveatKind::LostWrite, CaveatKind::LostEntry, CaveatKind::Breach];
-        impacts.into_iter().find_map(|kind| Some((kind, self.seeded_runs(kind)?)))
-    }
-
-    fn seeded_runs(&self, kind: CaveatKind) -> Option<Runs> {
-        Some(Runs { runs: self.runs(kind), seed: self.example(kind)?.seed })
+        impacts.into_iter().find(|kind| self.0.contains_key(kind))
     }
 
     /// Returns whether even a quiet report shows the warnings.

@@ -1,6 +1,6 @@
 //! Checks the sum on constructed runs.
 
-use super::{CASES_MAX, Caveats, Runs, Warnings};
+use super::{CASES_MAX, Caveats, KindCounts};
 use crate::caveat::{Caveat, CaveatFacts, CaveatKind, WarningKind};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::Property;
@@ -73,7 +73,8 @@ fn an_exit_after_a_disk_fault_is_not_usual() {
 
 #[test]
 fn a_count_of_older_results_is_not_lost_among_newer_runs() {
-    let old = Caveats::of_count(CaveatKind::LivenessSkipped, 4, None);
+    let old =
+        Caveats::of_counts(CaveatKind::LivenessSkipped, KindCounts { runs: 4, ..KindCounts::default() });
     assert_eq!(old.lines(None, 9)[0].to_string(), "liveness was not checked (4 of 9 runs)");
 
     let skipped = Caveat::new(CaveatFacts::LivenessSkipped { why: "no quorum".into() }, &[]);
@@ -82,29 +83,26 @@ fn a_count_of_older_results_is_not_lost_among_newer_runs() {
 }
 
 #[test]
-fn lost_writes_count_among_the_lost_entries_of_the_warnings() {
+fn lost_writes_count_among_the_lost_entries() {
     let lost = |facts, seed| Caveats::of_run(&[Caveat::new(facts, &[])], Seed(seed));
     let runs = [lost(CaveatFacts::LostWrite { index: 1 }, 5), lost(CaveatFacts::LostEntry { index: 2 }, 3)];
-    let warnings = Warnings::from(&sum(runs.into_iter()));
-
-    assert_eq!(warnings.lost_write, Some(Runs { runs: 1, seed: Seed(5) }));
-    assert_eq!(warnings.lost_entry, Some(Runs { runs: 2, seed: Seed(3) }));
-    assert_eq!(Warnings::from(&Caveats::from(&warnings)), warnings);
-    assert!(warnings.lines()[0].ends_with("(1 run, such as seed 0x5; 2 lost a committed entry)"));
+    let line = sum(runs.into_iter()).lines(None, 2)[0].to_string();
+    assert!(line.ends_with("(1 run, such as seed 0x5; 2 lost a committed entry)"), "{line}");
 }
 
 #[test]
 fn of_many_causes_the_most_frequent_are_named() {
     let causes = [(Cause::WipedDisk, 1), (Cause::LyingFsync, 5), (Cause::OldBackup, 9), (Cause::Leases, 2)];
-    let warnings = Warnings {
-        with_waiver: Some(Runs { runs: 17, seed: Seed(1) }),
+    let waivers = KindCounts {
+        runs: 17,
+        seed: Some(Seed(1)),
         causes: causes.into(),
-        waived: [(Property::Durability, 17)].into(),
-        ..Warnings::default()
+        properties: [(Property::Durability, 17)].into(),
+        ..KindCounts::default()
     };
     let line = "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability \
                 (such as seed 0x1)";
-    assert_eq!(warnings.lines(), [line]);
+    assert_eq!(Caveats::of_counts(CaveatKind::Waiver, waivers).lines(None, 17)[0].to_string(), line);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::replay::Subject;
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_outcome::{AlwaysIdle, IdleSteps, Outcome, Warnings};
+use seaworthy_outcome::{AlwaysIdle, Outcome};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Expect, Seed};
@@ -50,8 +50,7 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         "caveats": caveats,
         "caveat_counts": sweep.caveats,
         "warnings": warnings::sentences(&conclusion.warnings).warnings,
-        "idle_steps": IdleSteps::from(&sweep.caveats),
-        "warning_counts": Warnings::from(&sweep.caveats),
+        "idle_steps": sweep.caveats.idle_steps(),
         "digest": format!("{:016x}", sweep.digest.value()),
     });
     if let Some(idle) = &sweep.always_idle {

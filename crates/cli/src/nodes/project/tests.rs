@@ -40,7 +40,7 @@ fn failure(signatures: &[&str]) -> FailedRun {
         signature: signatures.next(),
         other_signatures: signatures.collect(),
         fails_without_bug: false,
-        idle_steps: seaworthy_outcome::IdleSteps::default(),
+        idle_steps: Vec::new(),
         fails_check_steps: false,
         features: [].into(),
         evidence: Evidence::from([(EvidenceKind::After, [].into())]),

@@ -81,8 +81,19 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": measured.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "baseline": concluded.compared.as_ref().map(Compared::json),
-        "tally": Tally { recognition: None, ..tally.clone() },
+        "tally": tally_json(tally),
         "situations": tally.estimate(),
         "coverage": null,
     })
+}
+
+/// Returns the sums, with two parts of their warnings under keys of their own.
+fn tally_json(tally: &Tally) -> Value {
+    let mut sums = json!(Tally { recognition: None, ..tally.clone() });
+    sums["excused"] = json!(tally.caveats.runs(CaveatKind::LivenessSkipped));
+    let idle_steps = tally.caveats.idle_steps();
+    if !idle_steps.is_empty() {
+        sums["idle_steps"] = json!(idle_steps);
+    }
+    sums
 }

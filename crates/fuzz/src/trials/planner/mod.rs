@@ -146,16 +146,6 @@ impl TrialPlanner {
         self.learned.trial_cost() >= self.budget()
     }
 
-    /// Returns whether the trials were done in results that do not store that. These budgets belong to the
-    /// file format: a planner that knew pieces of work had twice that of the earlier ones.
-    #[must_use]
-    pub fn was_done_in_older_results(&self) -> bool {
-        let InjectionPoints { tour_cost, aimed_cost, overlap_cost, random_cost, pieces, .. } = &self.learned;
-        let cost = tour_cost.saturating_add(*aimed_cost).saturating_add(*overlap_cost);
-        let factor = if *pieces == Pieces::default() { 1 } else { 2 };
-        cost >= random_cost.saturating_mul(factor)
-    }
-
     const fn budget(&self) -> u64 {
         self.learned.random_cost.saturating_mul(BUDGET_FACTOR)
     }
