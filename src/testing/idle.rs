@@ -8,7 +8,7 @@ use seaworthy_scenario::Scenario;
 
 /// Checks a scenario after a run that has passed, with further seeds if a step did nothing in it.
 pub(crate) fn finding(scenario: &Scenario, outcome: &Outcome) -> Result<Option<IdleFinding>, Unavailable> {
-    if outcome.idle_steps.is_empty() {
+    if outcome.idle_steps().is_empty() {
         return Ok(None);
     }
     let Some(check) = IdleCheck::of(scenario, &StepEffects::of(outcome), 1, EXAMPLES) else {

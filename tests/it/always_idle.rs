@@ -29,7 +29,7 @@ fn idle_seed(directory: &Path) -> u64 {
     let scenario = seaworthy::Scenario::read(directory.join("a.json")).expect("it is valid");
     let is_idle = |seed: &u64| {
         let outcome = seaworthy::Run::new(&scenario).seed(*seed).run().expect("the built-in node runs");
-        outcome.verdict.as_expected() && !outcome.idle_steps.is_empty()
+        outcome.verdict.as_expected() && !outcome.idle_steps().is_empty()
     };
     (0..20).find(is_idle).expect("most seeds have an idle step")
 }

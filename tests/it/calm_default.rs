@@ -39,7 +39,7 @@ fn results_and_replay_lines_keep_the_faults_that_they_were_written_for() {
     let waives = |seed: &u64| {
         let scenario = draw(*seed);
         scenario != within_model(scenario.clone())
-            && !Run::new(&scenario).seed(*seed).run().unwrap().voided.is_empty()
+            && !Run::new(&scenario).seed(*seed).run().unwrap().voided().is_empty()
     };
     let seed = (0..10_000).find(waives).unwrap();
 

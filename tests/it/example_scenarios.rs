@@ -22,7 +22,7 @@ fn every_scenario_gives_the_expected_result_and_the_committed_digests() {
         let digest = |seed| {
             let outcome = Run::unchecked(&scenario).seed(seed).run().expect("the build has the bug");
             assert!(outcome.verdict.as_expected(), "{path} with seed {seed}: {:?}", outcome.violations);
-            assert_eq!(outcome.idle_steps, [], "{path} with seed {seed}");
+            assert_eq!(outcome.idle_steps(), [], "{path} with seed {seed}");
             format!("{:016x}", outcome.digest)
         };
         let digests: Vec<String> = (0..bulk(3, 10)).map(digest).collect();

@@ -48,9 +48,9 @@ fn check_witness(directory: &str, bug: Mutation) {
         assert!(seed > 0 || failed == outcome(&faulty, seed), "{name} is not deterministic");
         let passed = outcome(&correct, seed);
         assert_eq!(passed.verdict, Verdict::Passed, "without {name}, seed {seed}: {:?}", passed.violations);
-        assert_eq!(passed.excused, None, "{name} skips the liveness check");
+        assert_eq!(passed.excused(), None, "{name} skips the liveness check");
         let may_waive = NEED_A_WAIVER.contains(&name) && bug.breaks() == "expectation";
-        assert!(may_waive || passed.voided.is_empty(), "{name} leaves the fault model");
+        assert!(may_waive || passed.voided().is_empty(), "{name} leaves the fault model");
     }
 }
 

@@ -134,7 +134,7 @@ fn an_invalid_snapshot_is_a_violation_even_if_the_node_restarts() {
         scenario.steps.iter().position(|step| step.verb() == "reconnect").expect("node 2 returns");
     let early = wiped_at(reconnect);
     assert!(
-        early.violation().is_none() && early.tolerated.iter().any(|found| found.facts == violation.facts),
+        early.violation().is_none() && early.tolerated().iter().any(|found| found.facts == violation.facts),
         "{early:?}"
     );
 

@@ -47,7 +47,7 @@ fn with_check_only_a_run_goes_on_after_a_broken_rule() {
     assert_eq!(rule.rule_id(), Some(RuleId::LeaderLacksEntry));
     let outcome = run(&with_check_only(STALE_LEADER));
     assert_eq!(outcome, run(&with_check_only(STALE_LEADER)));
-    assert_eq!((outcome.tolerated[0].signature(), outcome.tolerated[0].at), (rule.signature(), rule.at));
+    assert_eq!((outcome.tolerated()[0].signature(), outcome.tolerated()[0].at), (rule.signature(), rule.at));
     let [violation] = &outcome.violations[..] else { panic!("{:?}", outcome.violations) };
     assert_eq!(Harm::of(violation, &outcome), Some(Harm::LostWrite));
     let text = seaworthy_failure::report::text(&with_check_only(STALE_LEADER), &outcome, "");
@@ -84,7 +84,7 @@ fn figure_8_on_a_sole_voter_has_an_impact_among_three_or_more() {
     );
     let outcome = run(&minimal);
     assert!(Harm::of(&outcome.violations[0], &outcome).is_some());
-    assert!(outcome.causes.iter().all(|(cause, _)| !cause.is_fault()), "{:?}", outcome.causes);
+    assert!(outcome.causes().iter().all(|(cause, _)| !cause.is_fault()), "{:?}", outcome.causes());
 
     let strict = run(&Scenario { check_only: Vec::new(), ..minimal.clone() });
     assert_eq!(strict.violations[0].signature(), failure.signature, "the same rule is broken first");
@@ -125,9 +125,9 @@ fn an_impact_after_a_wiped_disk_does_not_count() {
     );
     let lost = run(&with_check_only(&wiped));
     assert!(
-        lost.tolerated.iter().any(|violation| Harm::of(violation, &lost).is_some()),
+        lost.tolerated().iter().any(|violation| Harm::of(violation, &lost).is_some()),
         "{:?}",
-        lost.tolerated
+        lost.tolerated()
     );
     let searched = harm::search(&capsule_of(&scenario(&wiped)), 1).expect("the build has the bug");
     assert_eq!(searched, Searched { runs: 1, found: None });
@@ -138,7 +138,7 @@ fn an_impact_after_a_wiped_disk_does_not_count() {
 fn shrinking_keeps_the_rule_that_broke_first() {
     // The failed assertion needs none of the steps before it.
     let scenario = with_check_only(&SOLE_VOTER.replace(" } ]", r#" }, { "assert": { "up": 0 } } ]"#));
-    let first = |outcome: &Outcome| outcome.tolerated.first().and_then(|violation| violation.rule_id());
+    let first = |outcome: &Outcome| outcome.tolerated().first().and_then(|violation| violation.rule_id());
     let shrunk = shrink(&scenario, 0, Limits::default()).expect("the build has the bug").expect("it fails");
     assert_eq!(shrunk.outcome.violations[0].property, Property::Expectation);
     assert_eq!(first(&shrunk.outcome), Some(RuleId::CommitOfOlderTerm));

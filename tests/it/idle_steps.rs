@@ -12,8 +12,8 @@ fn idle_with(fields: &str, steps: &str) -> Vec<String> {
         scenario(&format!(r#"{fields} "steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {steps}]"#));
     let outcome = play(&scenario);
     assert_eq!(outcome.violation(), None, "{steps}");
-    assert_eq!(outcome.idle_steps, play(&scenario).idle_steps);
-    outcome.idle_steps.iter().map(ToString::to_string).collect()
+    assert_eq!(outcome.idle_steps(), play(&scenario).idle_steps());
+    outcome.idle_steps().iter().map(ToString::to_string).collect()
 }
 
 #[track_caller]
@@ -256,7 +256,7 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
 fn each_request_to_a_paused_node_gets_its_own_answer() {
     let lines = |fields: &str, steps: &str| {
         let steps = format!(r#"[{{ "elect": 0 }}, {WRITE}, {steps}, {{ "sleep": "100ms" }}]"#);
-        let idle = play(&scenario(&format!(r#"{BRIEF_PAUSES} {fields} "steps": {steps}"#))).idle_steps;
+        let idle = play(&scenario(&format!(r#"{BRIEF_PAUSES} {fields} "steps": {steps}"#))).idle_steps();
         Vec::from_iter(idle.iter().map(|it| format!("{} {it}", it.step)))
     };
     let requests = [
@@ -380,7 +380,7 @@ fn stop_says_what_it_leaves_out() {
 
     let scenario = scenario(r#""steps": [{ "stop": "enough" }]"#);
     let caveat = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
-    assert!(play(&scenario).caveats(&scenario).contains(&caveat));
+    assert!(play(&scenario).sentences(CaveatKind::Stopped).contains(&caveat));
 }
 
 #[test]
@@ -395,7 +395,7 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
         backward.add(last);
     }
 
-    let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps.is_empty()).count();
+    let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps().is_empty()).count();
     assert!((2..12).contains(&refused));
     assert!(forward.lines(Some(&scenario), 12)[0].share.contains(&format!("({refused} of 12 runs")));
     assert_eq!(forward.kinds().next(), Some(CaveatKind::IdleStep));

@@ -162,7 +162,7 @@ fn judge_finds_the_same_violations_as_the_simulator() {
             continue;
         }
         // Faults outside the fault model waive properties, but event files have no faults.
-        if !outcome.voided.is_empty() {
+        if !outcome.voided().is_empty() {
             continue;
         }
         let Some(events) = events_of(&scenario, &records) else {

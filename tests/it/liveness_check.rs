@@ -67,7 +67,7 @@ fn random_cores_make_progress_without_the_other_nodes() {
         assert!((3..5).contains(&core.len()), "{core:?}");
         assert!(used_links(after, 5).iter().all(|(from, to)| core.contains(from) && core.contains(to)));
         assert!(last_mark(&records).starts_with("live: "), "{}", last_mark(&records));
-        assert_eq!(outcome.excused, None);
+        assert_eq!(outcome.excused(), None);
         cores.push(core);
     }
     cores.sort();
@@ -145,14 +145,14 @@ fn damaged(nodes: &str) -> String {
 #[test]
 fn the_cluster_must_make_progress_without_a_node_that_cannot_start() {
     let (outcome, records) = play(3, &damaged("1"), 1);
-    assert_eq!(outcome.excused, None);
+    assert_eq!(outcome.excused(), None);
     assert!(last_mark(&records).starts_with("live: "), "{}", last_mark(&records));
 }
 
 #[test]
 fn the_liveness_check_is_skipped_if_no_quorum_can_start() {
     let (outcome, records) = play(3, &damaged("[0, 1]"), 1);
-    let why = outcome.excused.expect("no node can be elected");
+    let why = outcome.excused().expect("no node can be elected");
     assert!(why.contains("nodes 0 and 1 cannot start"), "{why}");
     assert!(last_mark(&records).contains(&why));
 }
@@ -167,9 +167,10 @@ fn a_pending_change_on_a_paused_leader_counts_towards_the_quorum() {
         )
     };
     // Node 0 cannot start, so the voters 0 and 1 have no quorum.
-    let why = play(3, &steps(2), 1).0.excused.expect("0 and 1 have no quorum without 0");
+    let (outcome, _) = play(3, &steps(2), 1);
+    let why = outcome.excused().expect("0 and 1 have no quorum without 0");
     assert!(why.contains("leaves no quorum of nodes 0 and 1"), "{why}");
-    assert_eq!(play(3, &steps(0), 1).0.excused, None);
+    assert_eq!(play(3, &steps(0), 1).0.excused(), None);
 }
 
 #[test]

@@ -124,8 +124,8 @@ fn the_check_is_skipped_if_no_quorum_can_start_from_its_disks() {
     };
     let two = passes(&damaged("[0, 1]"));
     let because = "nodes 0 and 1 cannot start from the disk, which leaves no quorum of nodes 0, 1 and 2";
-    assert_eq!((two.excused.as_deref(), two.voided), (Some(because), Vec::new()));
-    assert_eq!(passes(&damaged("[1]")).excused, None);
+    assert_eq!((two.excused(), two.voided()), (Some(because), Vec::new()));
+    assert_eq!(passes(&damaged("[1]")).excused(), None);
 }
 
 #[test]
@@ -139,6 +139,6 @@ fn the_check_is_skipped_if_no_quorum_has_the_committed_entries() {
     };
     let two = passes(&lied("[0, 1]"));
     let because = "no quorum has the entries committed up to index 2 on its disks any more";
-    assert_eq!(two.excused.as_deref(), Some(because));
-    assert_eq!(passes(&lied("[1]")).excused, None);
+    assert_eq!(two.excused(), Some(because));
+    assert_eq!(passes(&lied("[1]")).excused(), None);
 }

@@ -17,7 +17,7 @@ fn provoked(step: &Value, fields: &str) -> Scenario {
 fn executed(scenario: &Scenario, seed: u64) -> Vec<Done> {
     let mut steps = Vec::new();
     let outcome = Run::new(scenario).seed(seed).log(&mut steps).run().expect("no bug is named");
-    assert!(outcome.violations.is_empty() && outcome.voided.is_empty(), "seed {seed}: {outcome:?}");
+    assert!(outcome.violations.is_empty() && outcome.voided().is_empty(), "seed {seed}: {outcome:?}");
     assert_eq!(Run::new(scenario).seed(seed).run().expect("no bug is named"), outcome);
     steps
 }
@@ -89,7 +89,7 @@ fn reads_stay_checked_only_while_a_node_must_notice_that_its_clock_went_back() {
             "steps": [{{ "set_clock": {{ "nodes": 0, "step": "-10s" }} }}, {{ "sleep": "{sleep}" }}],
             "end": {{ "stop": "done" }}"#
         ));
-        assert_eq!(!outcome.voided.is_empty(), is_waived, "{offset} {sleep}");
+        assert_eq!(!outcome.voided().is_empty(), is_waived, "{offset} {sleep}");
     }
 }
 

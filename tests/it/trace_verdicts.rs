@@ -57,8 +57,12 @@ fn the_trace_of_every_example_scenario_gives_its_verdict() {
             (judge.verdict(), waived, judge.service_counts())
         };
         let expected = (
-            outcome.violations,
-            (outcome.voided, outcome.tolerated, outcome.lost_entry),
+            outcome.violations.clone(),
+            (
+                outcome.voided(),
+                Vec::from_iter(outcome.tolerated().into_iter().cloned()),
+                outcome.lost_entry(),
+            ),
             outcome.service_checks,
         );
         assert_eq!(result(judged(scenario.nodes, &records)), expected, "{}", path.display());

@@ -21,7 +21,7 @@ fn file(name: &str, fields: &str, steps: &str) -> PathBuf {
 fn idle_seed() -> String {
     let scenario = Scenario::read(file("idle_seed", "", SOMETIMES)).unwrap();
     let is_idle =
-        |seed: &u64| !seaworthy::Run::new(&scenario).seed(*seed).run().unwrap().idle_steps.is_empty();
+        |seed: &u64| !seaworthy::Run::new(&scenario).seed(*seed).run().unwrap().idle_steps().is_empty();
     format!(r#""seed": {},"#, (0..20).find(is_idle).unwrap())
 }
 

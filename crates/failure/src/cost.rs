@@ -96,7 +96,7 @@ impl Meter {
 
 /// Returns the violations of a run, those of waived properties too: a hang takes as long if it fails nothing.
 fn breaches(outcome: &Outcome) -> impl Iterator<Item = &Violation> {
-    outcome.violations.iter().chain(&outcome.tolerated)
+    outcome.violations.iter().chain(outcome.tolerated())
 }
 
 #[cfg(feature = "cli")]

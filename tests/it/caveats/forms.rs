@@ -242,21 +242,21 @@ fn every_kind_is_in_every_form_of_report() {
 }
 
 #[test]
-fn the_older_fields_repeat_the_warnings() {
+fn an_outcome_picks_the_facts_out_of_its_warnings() {
     let outcome = |kind| match example(kind).0 {
         Source::Fields(fields) => passes(&fields),
         Source::Constructed(_) => unreachable!("the built-in node has this kind"),
     };
 
     let lost = outcome(CaveatKind::LostWrite);
-    assert!(lost.lost_entry.is_some_and(|lost| lost.was_acknowledged) && !lost.tolerated.is_empty());
-    assert!(lost.is_waived(Property::Durability) && lost.voided[0].1 == lost.causes[0].1);
+    assert!(lost.lost_entry().is_some_and(|lost| lost.was_acknowledged) && !lost.tolerated().is_empty());
+    assert!(lost.is_waived(Property::Durability) && lost.voided()[0].1 == lost.causes()[0].1);
 
     let restarted = outcome(CaveatKind::ChecksRestarted);
-    assert_eq!((restarted.causes.len(), restarted.voided.len()), (1, 0));
+    assert_eq!((restarted.causes().len(), restarted.voided().len()), (1, 0));
 
     let skipped = outcome(CaveatKind::LivenessSkipped);
-    assert!(skipped.excused.is_some() && skipped.refusals.len() == 2);
+    assert!(skipped.excused().is_some() && skipped.refusals().len() == 2);
 }
 
 #[test]

@@ -66,7 +66,7 @@ fn a_follower_that_misses_a_change_fails_unless_that_changes_only_learners() {
 
     let learner = with(Quirk::IgnoresLearners, "", changed("learner +3", ""));
     let lenient = play(&learner);
-    assert_eq!((rules(&lenient.violations), rules(&lenient.notes)), (vec![], vec![RuleId::StaleConfig]));
+    assert_eq!((rules(&lenient.violations), rules(&lenient.notes())), (vec![], vec![RuleId::StaleConfig]));
     assert_eq!(rules(&play(&Scenario { strict: true, ..learner }).violations), [RuleId::StaleConfig]);
 }
 
@@ -89,7 +89,7 @@ fn correct_nodes_pass_however_they_report_their_configuration() {
             for seed in 0..test_host::bulk(2, 30) {
                 let outcome = Run::new(&scenario).seed(seed).run().unwrap();
                 assert_eq!(outcome.violations, [], "{quirk:?}, scenario {number}, seed {seed}");
-                assert!(!rules(&outcome.notes).contains(&RuleId::StaleConfig));
+                assert!(!rules(&outcome.notes()).contains(&RuleId::StaleConfig));
             }
         }
     }

@@ -7,6 +7,7 @@ use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Change, Convention, Declaration, Event, Feature, Host,
     Implementation, MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };
+use seaworthy_outcome::CaveatKind;
 use std::collections::BTreeMap;
 use test_host::bulk;
 
@@ -209,7 +210,7 @@ fn a_later_answer_settles_only_its_own_request() {
         { "sleep": "100ms" }]"#;
     // The first node names no command, so its refusal fits the transfer too.
     for (name, lines) in [("deferring", &["steps[4]", "steps[5]"][..]), ("blocked", &["steps[5]"])] {
-        let idle = play(&on(name, scenario(fields))).idle_steps;
+        let idle = play(&on(name, scenario(fields))).idle_steps();
         assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), lines, "{name}");
     }
 }
@@ -227,7 +228,7 @@ fn a_transfer_that_waits_for_a_write_counts_by_its_later_answer() {
             {{ "transfer": {{ "from": {from}, "to": 2, "expect": "any" }} }},
             {{ "{last}": {from} }}, {{ "sleep": "100ms" }}]"#
         );
-        let idle = play(&on("writing", scenario(&fields))).idle_steps;
+        let idle = play(&on("writing", scenario(&fields))).idle_steps();
         assert_eq!(Vec::from_iter(idle.iter().map(|it| it.step.as_str())), ["steps[5]"][..lines], "{fields}");
     }
 }
@@ -241,7 +242,7 @@ fn each_late_refusal_without_a_command_has_its_reason() {
     let fields = r#""steps": [{ "elect": 0 }, { "propose": { "to": 1, "command": "a" } }, { "sleep": "200ms" },
         { "propose": { "to": 1, "command": "b" } }, { "sleep": "200ms" }]"#;
 
-    let idle = play(&on("nameless", scenario(fields))).idle_steps;
+    let idle = play(&on("nameless", scenario(fields))).idle_steps();
     assert_eq!(idle.iter().filter(|it| it.to_string().contains("was refused")).count(), 2, "{idle:?}");
 }
 
@@ -310,7 +311,7 @@ fn verdict_with_late_answers<N: Node<Settings = ()>>(name: &str, steps: &str) ->
         format!(r#""steps": [{{ "elect": 0 }}, {{ "sleep": "200ms" }}, {steps}, {{ "sleep": "500ms" }}]"#);
     let run = play(&on(name, scenario(&fields)));
     let failure = run.violation().map(|it| it.what.clone());
-    failure.into_iter().chain(run.idle_steps.iter().map(|it| format!("{} {it}", it.step))).collect()
+    failure.into_iter().chain(run.idle_steps().iter().map(|it| format!("{} {it}", it.step))).collect()
 }
 
 #[test]
@@ -480,7 +481,7 @@ fn a_node_that_answers_late_gets_all_links_while_it_waits_for_its_disk_or_state_
                "end": {{ "live": {{ "core": {{ "quorum": {{ "connectivity": "chain" }} }} }} }}"#
         );
         let five = seaworthy::Scenario { nodes: 5, ..scenario(&fields) };
-        let instead = play(&on("waiting", five)).healed_instead.unwrap_or_default();
+        let instead = play(&on("waiting", five)).sentences(CaveatKind::HealedInstead).concat();
         assert_eq!(instead.ends_with("input that it has not handled"), waits, "{step}, {delay}: {instead}");
     }
 }

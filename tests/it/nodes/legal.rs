@@ -160,7 +160,7 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
         let lenient = one_write(habit);
         let mut records = Vec::new();
         let outcome = Run::new(&lenient).seed(1).observer(&mut records).run().unwrap();
-        assert_eq!((rules(&outcome.violations), rules(&outcome.notes)), (vec![], vec![rule]));
+        assert_eq!((rules(&outcome.violations), rules(&outcome.notes())), (vec![], vec![rule]));
         assert_eq!(play(&lenient), outcome);
 
         let mut judge = Judge::new(lenient.nodes);
@@ -169,7 +169,7 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
         }
         assert_eq!(
             (judge.verdict(), judge.notes()),
-            (vec![], &outcome.notes[..]),
+            (vec![], &outcome.notes()[..]),
             "the records alone give the verdict"
         );
 
@@ -185,7 +185,7 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
         assert_eq!(serde_json::to_value(&sums).unwrap()["note"]["rules"][rule.name()], 2);
 
         let strict = play(&Scenario { strict: true, ..lenient });
-        assert_eq!((rules(&strict.violations)[0], rules(&strict.notes)), (rule, vec![]));
+        assert_eq!((rules(&strict.violations)[0], rules(&strict.notes())), (rule, vec![]));
     }
 }
 
@@ -195,7 +195,8 @@ fn the_liveness_check_and_the_drills_wait_for_a_leader_that_appends_later() {
         scenario(r#""raft": { "heartbeat": "5ms" }, "end": { "live": { "drills": ["requests"] } }"#);
     drilled.implementation = one_write(Habit::Batches).implementation;
     let outcome = play(&drilled);
-    assert_eq!((outcome.violations, outcome.skipped_drills), (vec![], vec![]));
+    assert_eq!(outcome.violations, []);
+    assert_eq!(outcome.sentences(CaveatKind::SkippedDrill), [""; 0]);
     assert_eq!(play(&one_write(Habit::Batches)).violations, []);
 }
 
@@ -206,7 +207,12 @@ fn a_quorum_is_not_blamed_if_a_waiting_change_needs_another_node() {
         "end": { "live": { "core": "quorum", "within": "5s" } }"#;
     let outcome = play(&with(Habit::Batches, scenario(fields)));
     assert_eq!(outcome.violations, []);
-    assert!(outcome.healed_instead.unwrap().ends_with("a change that was still waiting needs another node"));
+    assert!(
+        outcome
+            .sentences(CaveatKind::HealedInstead)
+            .concat()
+            .ends_with("a change that was still waiting needs another node")
+    );
 }
 
 #[cfg(feature = "mutations")]
@@ -229,8 +235,8 @@ fn the_injected_bugs_of_the_node_fail_another_raft_too_except_two_harmless_ones(
             Some(_) => failed += 1,
             // Without a note, a strict run would be the same: the scenario reaches the bug only on the
             // built-in node.
-            None if outcome.notes.is_empty() => {}
-            None => noted.push((bug.name(), rules(&outcome.notes))),
+            None if outcome.notes().is_empty() => {}
+            None => noted.push((bug.name(), rules(&outcome.notes()))),
         }
     }
     let harmless = [

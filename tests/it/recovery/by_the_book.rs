@@ -91,7 +91,7 @@ fn drawn(seed: u64) -> (String, bool) {
 fn operations_by_the_book_neither_fail_nor_waive_and_only_old_backups_lose_writes() {
     for seed in 0..bulk(100, 5_000) {
         let (fields, has_lost_a_write) = drawn(seed);
-        let lost = checked_in_full(&fields, seed).lost_entry.map(|lost| lost.was_acknowledged);
+        let lost = checked_in_full(&fields, seed).lost_entry().map(|lost| lost.was_acknowledged);
         assert_eq!(lost, has_lost_a_write.then_some(true), "seed {seed}: {fields}");
     }
 }

@@ -56,7 +56,7 @@ fn judged(records: &[(Stamp, Record)]) -> Judge {
 fn checked_in_full(fields: &str, seed: u64) -> Outcome {
     let outcome = Run::new(&scenario(fields)).seed(seed).run().expect("this build has the bug");
     assert_eq!(outcome.verdict, Verdict::Passed, "{outcome}: {fields}");
-    assert_eq!((&outcome.voided[..], &outcome.excused), (&[][..], &None), "seed {seed}: {fields}");
+    assert_eq!((&outcome.voided()[..], &outcome.excused()), (&[][..], &None), "seed {seed}: {fields}");
     outcome
 }
 
@@ -73,7 +73,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
         let (again, records) = recorded(&fields, 1);
         assert_eq!(again.digest, outcome.digest);
         let judge = judged(&records);
-        assert_eq!((judge.verdict(), judge.lost_entry()), (vec![], outcome.lost_entry));
+        assert_eq!((judge.verdict(), judge.lost_entry()), (vec![], outcome.lost_entry()));
 
         let anyway = fails(&format!(r#""check_anyway": ["linearizability"], {fields}"#), "");
         assert_eq!(anyway.violations[0].property, Property::Linearizability);
@@ -90,7 +90,7 @@ fn a_restore_warns_of_entries_on_a_single_backup_only_if_they_are_replaced() {
             {{ "release_writes": [1, 2] }}, {SYNCED}, {{ "snapshot": "all" }}, {{ "compact": "all" }}, {{ "sleep": "50ms" }},
             {{ "crash": "all" }}, {{ "restore": "all" }}, {{ "restart": {first} }}, {{ "sleep": "2s" }}]"#
         );
-        assert_eq!(checked_in_full(&fields, 1).lost_entry.is_some(), is_lost);
+        assert_eq!(checked_in_full(&fields, 1).lost_entry().is_some(), is_lost);
     }
 }
 
@@ -172,7 +172,7 @@ fn a_disk_that_lost_nothing_waives_nothing() {
             {{ "wipe": 1 }}, {{ "restore": 1 }}, {{ "restart": 1 }}]"#,
             put("v")
         );
-        assert_eq!(checked_in_full(&fields, 1).lost_entry, None);
+        assert_eq!(checked_in_full(&fields, 1).lost_entry(), None);
         if cfg!(feature = "mutations") {
             let failed = fails(&format!(r#""mutation": "recovery_drops_last_entry", {fields}"#), "");
             assert_eq!(failed.violations[0].property, Property::Durability);

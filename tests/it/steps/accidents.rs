@@ -14,7 +14,7 @@ fn lines(steps: &str) -> Vec<String> {
     );
     let outcome = passes(&fields);
     assert_eq!(outcome, play(&scenario(&fields)));
-    outcome.idle_steps.iter().map(ToString::to_string).collect()
+    outcome.idle_steps().iter().map(ToString::to_string).collect()
 }
 
 #[track_caller]

@@ -146,7 +146,7 @@ fn lines(steps: &str) -> Vec<String> {
     ));
     let outcome = play(&scenario);
     assert_eq!(outcome.violation(), None, "{steps}");
-    outcome.idle_steps.iter().map(ToString::to_string).collect()
+    outcome.idle_steps().iter().map(ToString::to_string).collect()
 }
 
 #[test]

@@ -106,7 +106,7 @@ fn only_what_exceeds_the_assumptions_of_leases_waives_read_safety() {
     ] {
         let outcome =
             passes(&format!(r#"{STOP}, "raft": {{ "check_quorum": true, "lease_reads": true }}, {fields}"#));
-        let found = outcome.voided.iter().any(|(property, _)| *property == Property::ReadSafety);
+        let found = outcome.voided().iter().any(|(property, _)| *property == Property::ReadSafety);
         assert_eq!(found, is_waived, "{fields}");
     }
 }

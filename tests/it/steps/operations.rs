@@ -3,6 +3,7 @@
 use super::{Example, assert_effects, fails, passes};
 use crate::support::always_passes;
 use seaworthy::Outcome;
+use seaworthy_outcome::CaveatKind;
 use seaworthy_record::violation::Property;
 
 pub(crate) const EXAMPLES: &[Example] = &[
@@ -57,7 +58,7 @@ const RESTORED: &str = r#""steps": [LED, { "backup": "f" }, { "propose": "x" }, 
 const PUT: &str = r#"{ "call": { "op": { "put": { "key": "k", "value": "v" } }, "expect": "ok" } }"#;
 
 fn waived(outcome: &Outcome) -> Vec<Property> {
-    outcome.voided.iter().map(|(property, _)| *property).collect()
+    outcome.voided().iter().map(|(property, _)| *property).collect()
 }
 
 #[test]
@@ -80,10 +81,10 @@ fn a_forced_cluster_waives_nothing_and_warns_if_entries_are_lost() {
         ))
     };
     let whole = forced("");
-    assert_eq!((waived(&whole), whole.lost_entry), (vec![], None));
+    assert_eq!((waived(&whole), whole.lost_entry()), (vec![], None));
     let lossy = forced(r#"{ "isolate": "f" },"#);
     assert_eq!(waived(&lossy), []);
-    assert!(lossy.lost_entry.is_some_and(|lost| lost.was_acknowledged));
+    assert!(lossy.lost_entry().is_some_and(|lost| lost.was_acknowledged));
 }
 
 #[test]
@@ -130,7 +131,7 @@ fn a_lost_tail_is_repaired() {
     let outcome = passes(&format!(
         r#""steps": [LED, {PUT}, {{ "crash": "all" }}, {{ "lose_file": {{ "nodes": "all", "file": "tail" }} }}, {{ "restart": "all" }}]"#
     ));
-    assert_eq!((waived(&outcome), outcome.refusals), (vec![], vec![]));
+    assert_eq!((waived(&outcome), outcome.refusals()), (vec![], vec![]));
 }
 
 #[test]
@@ -235,5 +236,8 @@ fn memory_is_not_measured_while_a_member_cannot_start() {
         r#""raft": { "preset": "production" }, "end": { "live": { "drills": ["growth", "idle"] } },
         "steps": [LED, { "crash": "f" }, { "lose_file": { "nodes": "f", "file": "log" } }]"#,
     );
-    assert_eq!(outcome.skipped_drills, ["the drill `growth` was skipped: it needs all members"]);
+    assert_eq!(
+        outcome.sentences(CaveatKind::SkippedDrill),
+        ["the drill `growth` was skipped: it needs all members"]
+    );
 }

@@ -48,7 +48,7 @@ fn an_error_fails_its_step_at_once_wherever_it_stands() {
             let outcome = fails(&format!(r#"{COMPACTED}, "steps": [{step}, {{ "propose": "x" }}]"#), cause);
             assert_eq!(outcome.violations[0].rule_id(), Some(RuleId::StepImpossible), "{step}");
             assert_eq!(outcome.at, VirtualTime::ZERO, "{step}");
-            assert_eq!(outcome.idle_steps, [], "the failure says it once");
+            assert_eq!(outcome.idle_steps(), [], "the failure says it once");
         }
     }
 }
@@ -95,14 +95,14 @@ fn a_wait_outlasts_a_target_that_is_missing_for_now() {
 fn an_error_gets_a_line_if_its_step_never_runs_or_may_fail() {
     let unreached = format!(r#"{{ "if": {{ "up": 0, "then": [{{ "assert": {ON_MAJORITY} }}] }} }}"#);
     let outcome = passes(&format!(r#""may_do_nothing": ["assert"], "steps": [{COMMIT}, {unreached}]"#));
-    assert_eq!(outcome.idle_steps[0].step, "steps[3].then[0]");
-    assert!(outcome.idle_steps[0].to_string().starts_with("`assert` cannot be evaluated: only a step"));
+    assert_eq!(outcome.idle_steps()[0].step, "steps[3].then[0]");
+    assert!(outcome.idle_steps()[0].to_string().starts_with("`assert` cannot be evaluated: only a step"));
 
     let step = r#"{ "assert": { "entries": { "nodes": 0, "count": 0 } } }"#;
     let outcome = play(&scenario(&format!(
         r#"{COMPACTED}, "expect": {{ "violation": "expectation" }}, "steps": [{step}]"#
     )));
-    assert!(outcome.idle_steps[0].to_string().starts_with("`assert` cannot be evaluated: node 0"));
+    assert!(outcome.idle_steps()[0].to_string().starts_with("`assert` cannot be evaluated: node 0"));
 }
 
 #[test]

@@ -177,8 +177,8 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
 fn result(scenario: &Scenario, seed: u64) -> impl PartialEq + core::fmt::Debug + use<> {
     let outcome = Run::new(scenario).seed(seed).limits(LIMITS).run().expect("this build has the bug");
     let broken: Vec<_> =
-        outcome.violations.iter().chain(&outcome.tolerated).map(|found| found.signature()).collect();
-    (outcome.verdict, broken, outcome.voided, outcome.lost_entry, outcome.refusals, outcome.at)
+        outcome.violations.iter().chain(outcome.tolerated()).map(|found| found.signature()).collect();
+    (outcome.verdict, broken, outcome.voided(), outcome.lost_entry(), outcome.refusals(), outcome.at)
 }
 
 /// Replaces each `reboot` by a `crash` and a `restart`.
@@ -230,7 +230,7 @@ proptest! {
         let is_replaced = records
             .iter()
             .any(|(_, record)| matches!(Directive::of(record), Some(Directive::Replaced { .. })));
-        let result = (outcome.verdict, is_replaced || !outcome.voided.is_empty());
+        let result = (outcome.verdict, is_replaced || !outcome.voided().is_empty());
         prop_assert_eq!(result, (Verdict::Passed, has_lost), "{:?}", outcome.violations);
     }
 }

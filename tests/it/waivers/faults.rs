@@ -11,9 +11,9 @@ const LIE: &str = r#"{ "lie_about_fsync": "f" }, { "propose": "x" }, { "sleep": 
 #[test]
 fn lost_acknowledged_writes_waive_most_properties() {
     let outcome = passes(&format!("\"steps\": [LED, {LIE}]"));
-    let because: Vec<&str> = outcome.voided.iter().map(|(_, because)| because.as_str()).collect();
+    let because: Vec<String> = outcome.voided().into_iter().map(|(_, because)| because).collect();
     assert!(because[0].contains("that it had reported as durable"), "{because:?}");
-    let is_waived = |property| outcome.voided.iter().any(|(other, _)| *other == property);
+    let is_waived = |property| outcome.voided().iter().any(|(other, _)| *other == property);
     assert!(is_waived(Property::ElectionSafety) && is_waived(Property::Linearizability));
     assert!(!is_waived(Property::NoPanic) && !is_waived(Property::LeaderAppendOnly));
 }
@@ -21,12 +21,12 @@ fn lost_acknowledged_writes_waive_most_properties() {
 #[test]
 fn wiped_disks_waive_properties_only_if_they_had_durable_state() {
     let used = passes(r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "restart": "f" }]"#);
-    assert!(used.voided.iter().all(|(_, because)| because.contains("was wiped")));
-    assert!(used.voided.iter().any(|(property, _)| *property == Property::DurableVote));
+    assert!(used.voided().iter().all(|(_, because)| because.contains("was wiped")));
+    assert!(used.voided().iter().any(|(property, _)| *property == Property::DurableVote));
     let empty = passes(
         r#""down": [2], "steps": [{ "wipe": 2 }, { "restart": 2 }, { "until": { "that": "single_leader" } }]"#,
     );
-    assert_eq!(empty.voided, []);
+    assert_eq!(empty.voided(), []);
 }
 
 #[test]
@@ -34,7 +34,7 @@ fn a_wiped_node_that_stays_down_waives_nothing() {
     let outcome = passes(
         r#""steps": [LED, { "crash": "f" }, { "wipe": "f" }, { "sleep": "1s" }], "end": { "stop": "for good" }"#,
     );
-    assert_eq!((outcome.voided, outcome.lost_entry), (vec![], None));
+    assert_eq!((outcome.voided(), outcome.lost_entry()), (vec![], None));
 }
 
 #[test]
@@ -42,8 +42,8 @@ fn wiping_every_copy_of_an_entry_loses_it_even_if_no_node_restarts() {
     let steps = r#""steps": [LED, { "propose": "x" }, { "sleep": "100ms" }, { "crash": "all" }, { "wipe": "all" }],
         "end": { "stop": "nothing is left" }"#;
     let outcome = passes(steps);
-    assert_eq!(outcome.lost_entry.map(|lost| (lost.index, lost.was_acknowledged)), Some((1, false)));
-    assert_eq!((outcome.voided.len(), outcome.tolerated[0].property), (1, Property::Durability));
+    assert_eq!(outcome.lost_entry().map(|lost| (lost.index, lost.was_acknowledged)), Some((1, false)));
+    assert_eq!((outcome.voided().len(), outcome.tolerated()[0].property), (1, Property::Durability));
     let strict = play(&scenario(&format!(r#""check_anyway": ["durability"], {steps}"#)));
     assert_eq!(strict.violation().map(|found| found.property), Some(Property::Durability));
 }
@@ -59,11 +59,11 @@ fn the_checks_follow_a_node_that_restarts_with_entries_that_it_had_replaced() {
         { "assert": { "last_index": { "of": "l", "equals": 5 } } }, { "reboot": ["f", "g"] },
         { "sleep": "2s" }, { "assert": "synced" }]"#,
     );
-    assert!(outcome.causes.len() == 1 && outcome.lost_entry.is_none(), "{:?}", outcome.causes);
+    assert!(outcome.causes().len() == 1 && outcome.lost_entry().is_none(), "{:?}", outcome.causes());
     assert!(
-        outcome.tolerated.iter().all(|found| found.property == Property::Durability),
+        outcome.tolerated().iter().all(|found| found.property == Property::Durability),
         "{:?}",
-        outcome.tolerated
+        outcome.tolerated()
     );
 }
 
@@ -90,26 +90,26 @@ fn checks_count_only_until_their_waiver() {
 fn a_node_that_cannot_start_is_named_until_it_does() {
     let rot = r#"LED, { "propose": "x" }, { "sleep": "50ms" }, { "snapshot": "f" }, { "sleep": "50ms" },
         { "rot": { "nodes": "f", "file": "snapshot" } }, { "reboot": "f" }"#;
-    let refusals = passes(&format!(r#""steps": [{rot}]"#)).refusals;
+    let refusals = passes(&format!(r#""steps": [{rot}]"#)).refusals();
     assert!(matches!(&refusals[..], [(_, error)] if error.contains("snapshot is corrupt")), "{refusals:?}");
-    assert_eq!(passes(&format!(r#""steps": [{rot}, {{ "wipe": "f" }}]"#)).refusals, []);
+    assert_eq!(passes(&format!(r#""steps": [{rot}, {{ "wipe": "f" }}]"#)).refusals(), []);
 }
 
 #[test]
 fn faults_within_the_model_waive_nothing() {
     let honest = LIE.replace("{ \"lie_about_fsync\": \"f\" }, ", "");
-    assert_eq!(passes(&format!("\"steps\": [LED, {honest}]")).voided, []);
+    assert_eq!(passes(&format!("\"steps\": [LED, {honest}]")).voided(), []);
     let leases = r#""raft": { "check_quorum": true, "lease_reads": true }"#;
     let clock = |drift: &str| {
         format!("{leases}, \"steps\": [LED, {{ \"set_clock\": {{ \"nodes\": \"f\", {drift} }} }}]")
     };
-    assert_eq!(passes(&clock(r#""drift": "1%""#)).voided, []);
-    let fast = passes(&clock(r#""drift": "1.1%""#)).voided;
+    assert_eq!(passes(&clock(r#""drift": "1%""#)).voided(), []);
+    let fast = passes(&clock(r#""drift": "1.1%""#)).voided();
     let names: Vec<Property> = fast.iter().map(|(property, _)| *property).collect();
     assert_eq!(names, [Property::ReadSafety, Property::Linearizability]);
-    assert_eq!(passes(&clock(r#""step": "-1s""#)).voided, fast);
+    assert_eq!(passes(&clock(r#""step": "-1s""#)).voided(), fast);
     assert_eq!(
-        passes(&format!("{leases}, \"clocks\": {{ \"0\": {{ \"drift\": \"3%\" }} }}")).voided.len(),
+        passes(&format!("{leases}, \"clocks\": {{ \"0\": {{ \"drift\": \"3%\" }} }}")).voided().len(),
         2
     );
 }
@@ -128,11 +128,11 @@ fn leases_that_outlast_other_election_timeouts_waive_read_safety() {
             if lease_reads { "served" } else { "unanswered" }
         )
     };
-    let uneven = passes(&run(true)).voided;
+    let uneven = passes(&run(true)).voided();
     let names: Vec<Property> = uneven.iter().map(|(property, _)| *property).collect();
     assert_eq!(names, [Property::ReadSafety, Property::Linearizability]);
     assert_eq!(uneven[0].1, "the lease of node 0 outlasts the election timeout of node 1");
-    assert_eq!(passes(&run(false)).voided, []);
+    assert_eq!(passes(&run(false)).voided(), []);
 }
 
 /// The log of `f` is complete.
@@ -161,7 +161,7 @@ fn misdirected_writes_that_can_be_found_waive_nothing() {
         let then = format!(r#"{{ "any": [{{ "halted": {{ "of": "f" }} }}, {COMPLETE}] }}"#);
         let outcome = catch_up_on_a_bad_disk(&damage, &then);
         assert_eq!(outcome.verdict, Verdict::Passed, "at {log} and {tail}: {:?}", outcome.violations);
-        assert_eq!(outcome.voided, [], "at {log} and {tail}");
+        assert_eq!(outcome.voided(), [], "at {log} and {tail}");
     }
 }
 
@@ -175,7 +175,7 @@ fn misdirected_writes_that_leave_no_trace_waive_most_properties() {
     let lost = format!(r#"{{ "not": {COMPLETE} }}"#);
     let outcome = catch_up_on_a_bad_disk(&format!(r#"{log}, {tail}, {{ "heal": {{}} }}"#), &lost);
     assert_eq!(outcome.verdict, Verdict::Passed, "{:?}", outcome.violations);
-    let is_waived = |property| outcome.voided.iter().any(|(other, _)| *other == property);
+    let is_waived = |property| outcome.voided().iter().any(|(other, _)| *other == property);
     assert!(
         is_waived(Property::Durability)
             && is_waived(Property::Convergence)
@@ -183,13 +183,17 @@ fn misdirected_writes_that_leave_no_trace_waive_most_properties() {
     );
     assert!(!is_waived(Property::NoPanic) && !is_waived(Property::LeaderAppendOnly));
     assert!(
-        outcome.voided.iter().all(|(_, because)| because.contains("both copies")),
+        outcome.voided().iter().all(|(_, because)| because.contains("both copies")),
         "{:?}",
-        outcome.voided
+        outcome.voided()
     );
     for one in [log, tail] {
         let outcome = catch_up_on_a_bad_disk(&format!(r#"{one}, {{ "heal": {{}} }}"#), COMPLETE);
-        assert_eq!((outcome.verdict, outcome.voided), (Verdict::Passed, vec![]), "one copy is intact: {one}");
+        assert_eq!(
+            (outcome.verdict, outcome.voided()),
+            (Verdict::Passed, vec![]),
+            "one copy is intact: {one}"
+        );
     }
 }
 

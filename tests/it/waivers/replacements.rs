@@ -22,7 +22,7 @@ fn outcomes(fields: &str, steps: &[&str]) -> impl Iterator<Item = Outcome> + use
 #[track_caller]
 fn assert_waives(is_waived: bool, fields: &str, steps: &[&str]) {
     for outcome in outcomes(fields, steps) {
-        let result = (outcome.verdict, !outcome.voided.is_empty());
+        let result = (outcome.verdict, !outcome.voided().is_empty());
         assert_eq!(
             result,
             (Verdict::Passed, is_waived),
@@ -79,7 +79,7 @@ fn a_leader_or_candidate_that_has_missed_the_removal_waives() {
         ));
         let outcome = Run::new(&scenario).run().unwrap();
         assert!(
-            outcome.verdict == Verdict::Passed && !outcome.tolerated.is_empty(),
+            outcome.verdict == Verdict::Passed && !outcome.tolerated().is_empty(),
             "{:?}",
             outcome.violations
         );
@@ -104,7 +104,7 @@ fn a_wipe_that_waives_nothing_is_not_blamed_for_a_bug() {
     ));
     let outcome = Run::new(&scenario).run().unwrap();
     assert_eq!(
-        (outcome.violation().map(|found| found.property.name()), outcome.lost_entry),
+        (outcome.violation().map(|found| found.property.name()), outcome.lost_entry()),
         (Some("commit_legality"), None)
     );
 }
@@ -122,7 +122,7 @@ fn wiping_a_removed_node_hides_no_bug() {
     );
     let outcome = Run::new(&scenario(&text)).run().unwrap();
     assert_eq!(
-        (outcome.violation().map(|found| found.property.name()), outcome.voided),
+        (outcome.violation().map(|found| found.property.name()), outcome.voided()),
         (Some("exactly_once"), vec![])
     );
 }

@@ -69,10 +69,10 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
                 format!("nothing to explain: {}", report::verdict_lines(&scenario, &outcome).join("\n"));
             return Err(Failure { exit: Exit::Undecided, ..Failure::file(path, why) });
         }
-        (None, _) if !outcome.tolerated.is_empty() => {
+        (None, _) if !outcome.tolerated().is_empty() => {
             let strict = Replay { check_anyway: true, ..subject.replay.clone() }
                 .command("explain", Some(subject.seed));
-            let broken = some_names(outcome.tolerated.iter().map(|found| found.property));
+            let broken = some_names(outcome.tolerated().iter().map(|found| found.property));
             return Err(Failure::file(
                 path,
                 format!("the run passes, and breaks only what is waived: {broken}\ntry: {strict}"),

@@ -139,7 +139,7 @@ fn replay_seed(seed: u64, args: &Args, context: &Context, output: &mut Output) -
         None if outcome.verdict.as_expected()
             && args.trial.is_none()
             && outcome.violation().is_none()
-            && outcome.tolerated.is_empty() =>
+            && outcome.tolerated().is_empty() =>
         {
             let note = format!(
                 "this was one run; if {} is a campaign seed, the next command repeats that campaign",
@@ -207,7 +207,7 @@ fn unfired_faults(subject: &Subject, outcome: &Outcome) -> Result<Vec<IdleStep>,
 
     let scenario = Scenario { origin: Origin::Written.into(), ..subject.scenario.clone() };
     let written = Subject { scenario, replay: subject.replay.clone(), capsule: None, ..*subject };
-    let mut idle = written.run()?.idle_steps;
+    let mut idle = written.run()?.idle_steps();
     idle.retain(|it| it.reason == IdleReason::NeverFired && paths.contains(&it.step));
     Ok(idle)
 }

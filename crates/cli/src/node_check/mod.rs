@@ -130,7 +130,7 @@ impl Verdict {
     fn without_mistake(outcome: Outcome) -> Self {
         match outcome.caveats.iter().find(|caveat| caveat.kind() == CaveatKind::Undecided) {
             Some(caveat) => Self::Undecided(caveat.to_string()),
-            None => Self::Passed(outcome.notes),
+            None => Self::Passed(outcome.notes()),
         }
     }
 }

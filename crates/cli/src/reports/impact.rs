@@ -41,7 +41,7 @@ pub(crate) fn broken_rule(scenario: &Scenario, outcome: &Outcome) -> Option<Stri
     if scenario.check_only.is_empty() {
         return None;
     }
-    let first = outcome.tolerated.first()?;
+    let first = *outcome.tolerated().first()?;
     let at = time(first.at.nanos());
     let what = escaped(&first.first_line());
     Some(format!("The first rule broke at {at} ({}): {what}.", first.property))

@@ -74,9 +74,9 @@ pub(crate) fn verdict(
     lines.extend(notes.iter().map(|note| format!("  {note}")));
 
     if output.verbose {
-        let waived: Vec<&str> = outcome.voided.iter().map(|(property, _)| property.name()).collect();
+        let waived: Vec<&str> = outcome.voided().iter().map(|(property, _)| property.name()).collect();
         lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
-        let tolerated = outcome.tolerated.iter();
+        let tolerated = outcome.tolerated().into_iter();
         lines.extend(
             tolerated.map(|found| format!("  broke {}: {}", found.property, escaped(&found.first_line()))),
         );
@@ -124,7 +124,7 @@ pub(crate) fn next_command(subject: &Subject, outcome: &Outcome) -> Option<Strin
         None
     } else if outcome.violation().is_some() {
         Some(replay.command("explain", seed))
-    } else if !outcome.tolerated.is_empty() && replay.capsule.is_none() {
+    } else if !outcome.tolerated().is_empty() && replay.capsule.is_none() {
         Some(Replay { check_anyway: true, ..replay.clone() }.command("explain", seed))
     } else if replay.scenario.is_some() {
         Some(format!("{} --runs 1000", replay.command("fuzz", None)))

@@ -43,7 +43,7 @@ impl Harm {
     #[must_use]
     pub fn of(violation: &Violation, outcome: &Outcome) -> Option<Self> {
         match violation.rule_id()? {
-            RuleId::NotLinearizable if outcome.lost_entry.is_some_and(|lost| lost.was_acknowledged) => {
+            RuleId::NotLinearizable if outcome.lost_entry().is_some_and(|lost| lost.was_acknowledged) => {
                 Some(Self::LostWrite)
             }
             RuleId::NotLinearizable => Some(Self::WrongAnswer),

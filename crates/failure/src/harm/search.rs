@@ -70,7 +70,7 @@ pub(super) struct Search<'a> {
 
 /// Returns the safety properties that a run broke without failing, in order.
 fn breaches(outcome: &Outcome) -> Vec<&Violation> {
-    outcome.tolerated.iter().filter(|found| is_about_safety(found.property)).collect()
+    outcome.tolerated().into_iter().filter(|found| is_about_safety(found.property)).collect()
 }
 
 impl<'a> Search<'a> {
@@ -127,18 +127,21 @@ impl<'a> Search<'a> {
         }
 
         let outcome = self.play(scenario, Manner::AsNear(Nearest::Oldest))?;
-        if outcome.tolerated.first().is_none_or(|first| LeadUp::of(&outcome, first).rule != self.lead_up.rule)
+        if outcome
+            .tolerated()
+            .first()
+            .is_none_or(|first| LeadUp::of(&outcome, first).rule != self.lead_up.rule)
         {
             return Ok(None);
         }
 
-        for violation in outcome.violation().into_iter().chain(&outcome.tolerated) {
+        for violation in outcome.violation().into_iter().chain(outcome.tolerated()) {
             let rank = Rank::of(violation);
             if self.counts(violation, &outcome) && self.found.as_ref().is_none_or(|(best, _)| rank < *best) {
                 self.keep(rank, violation, scenario)?;
             }
         }
-        Ok(outcome.causes.iter().all(|(cause, _)| !cause.is_fault()).then_some(outcome))
+        Ok(outcome.causes().iter().all(|(cause, _)| !cause.is_fault()).then_some(outcome))
     }
 
     /// Returns whether a violation is an impact that follows the broken rule.

@@ -18,11 +18,15 @@ pub const SCHEMA_VERSION: u32 = 1;
 #[must_use]
 pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let traffic = outcome.stats.traffic(None, None);
-    let voided =
-        outcome.voided.iter().map(|(property, because)| json!({ "property": property, "because": because }));
-    let lost_entry =
-        outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
-    let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
+    let voided = outcome
+        .voided()
+        .into_iter()
+        .map(|(property, because)| json!({ "property": property, "because": because }));
+    let lost_entry = outcome
+        .lost_entry()
+        .map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
+    let refusals =
+        outcome.refusals().into_iter().map(|(node, error)| json!({ "node": node, "error": error }));
 
     let mut run = json!({
         "name": scenario.name,
@@ -31,14 +35,14 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "verdict": outcome.verdict.word(),
         "expected": scenario.expect,
         "violations": outcome.violations,
-        "notes": outcome.notes,
+        "notes": outcome.notes(),
         "voided": voided.collect::<Vec<_>>(),
-        "broken_after_waiver": outcome.tolerated,
+        "broken_after_waiver": outcome.tolerated(),
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
-        "idle_steps": outcome.idle_steps,
+        "idle_steps": outcome.idle_steps(),
         "ended_ns": outcome.at,
-        "liveness_excused": outcome.excused,
+        "liveness_excused": outcome.excused(),
         "records": outcome.records,
         "digest": format!("{:016x}", outcome.digest),
         "events": outcome.stats.events,

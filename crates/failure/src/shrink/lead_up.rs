@@ -23,8 +23,13 @@ impl LeadUp {
         // others.
         let record = violation.conflicting_calls().into_iter().max().unwrap_or(violation.record);
         Self {
-            rule: outcome.tolerated.first().filter(|first| first.record <= record).map(Violation::signature),
-            has_fault: outcome.causes.iter().any(|(cause, _)| cause.is_fault()),
+            rule: outcome
+                .tolerated()
+                .first()
+                .copied()
+                .filter(|first| first.record <= record)
+                .map(Violation::signature),
+            has_fault: outcome.causes().iter().any(|(cause, _)| cause.is_fault()),
             has_equal_commands: matches!(
                 violation.facts.as_deref(),
                 Some(Facts::AppliedOtherCommand { command, committed, .. }) if command == committed

@@ -150,7 +150,7 @@ fn kinds_in(run: &ObservedRun) -> BTreeSet<FaultKind> {
         kinds.remove(&FaultKind::Pauses);
     }
 
-    if run.outcome.causes.iter().any(|(cause, _)| *cause != Cause::Leases) {
+    if run.outcome.causes().iter().any(|(cause, _)| *cause != Cause::Leases) {
         kinds.insert(FaultKind::DataLoss);
     }
 
@@ -311,7 +311,7 @@ fn clocks_stay_within_what_the_leases_of_a_scope_allow() {
     });
 
     for seed in 0..100 {
-        let causes = observe(&scope, seed).outcome.causes;
+        let causes = observe(&scope, seed).outcome.causes();
         assert!(causes.iter().all(|(cause, _)| *cause != Cause::Leases), "seed {seed}: {causes:?}");
     }
 }

@@ -179,7 +179,7 @@ impl Tally {
         self.situations.add(&happened.situations);
 
         let counts = Judge::SAFETY.into_iter().zip(happened.judged);
-        let lives = is_live && outcome.excused.is_none() && !outcome.is_waived(Property::Convergence);
+        let lives = is_live && outcome.excused().is_none() && !outcome.is_waived(Property::Convergence);
         let ends =
             [(Property::Linearizability, happened.operations_judged), (Property::Convergence, one(lives))];
         for (property, count) in

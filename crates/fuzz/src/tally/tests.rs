@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::{LIMITS, draw, run_seed};
-use seaworthy_outcome::RunStats;
+use seaworthy_outcome::{Caveat, CaveatFacts, RunStats};
+use seaworthy_record::record::Cause;
 use seaworthy_runner::Run;
 
 fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
@@ -70,8 +71,6 @@ fn rows(happened: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
     outcome.happened = happened;
     outcome.caveats = Vec::new();
-    outcome.excused = None;
-    outcome.voided = Vec::new();
     outcome.stats.unsynced_lost = 0;
     change(&mut outcome);
     let mut tally = Tally::default();
@@ -116,12 +115,14 @@ fn each_count_changes_only_its_own_row() {
 
 #[test]
 fn convergence_counts_only_runs_with_a_liveness_check() {
-    let convergence = |change: fn(&mut Outcome)| {
-        let rows = rows(RunStats::default(), change);
+    let convergence = |facts: Option<CaveatFacts>| {
+        let caveat = facts.map(|facts| Caveat::new(facts, &[Property::Convergence]));
+        let rows = rows(RunStats::default(), |outcome| outcome.caveats.extend(caveat));
         rows.iter().find_map(|row| row.strip_prefix("convergence ")).map(ToString::to_string)
     };
-    assert_eq!(convergence(|_| ()).as_deref(), Some("1"));
-    assert_eq!(convergence(|outcome| outcome.excused = Some(String::new())).as_deref(), Some("0"));
-    let voided = |outcome: &mut Outcome| outcome.voided.push((Property::Convergence, String::new()));
-    assert_eq!(convergence(voided).as_deref(), Some("0"));
+    assert_eq!(convergence(None).as_deref(), Some("1"));
+    let skipped = CaveatFacts::LivenessSkipped { why: String::new() };
+    assert_eq!(convergence(Some(skipped)).as_deref(), Some("0"));
+    let waiver = CaveatFacts::Waiver { cause: Cause::WipedDisk, because: String::new() };
+    assert_eq!(convergence(Some(waiver)).as_deref(), Some("0"));
 }

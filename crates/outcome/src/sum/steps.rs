@@ -35,7 +35,7 @@ impl StepEffects {
 
     /// Adds the next run.
     pub fn add(&mut self, outcome: &Outcome) {
-        self.extend(&outcome.effective_steps, &outcome.idle_steps);
+        self.extend(&outcome.effective_steps, &outcome.idle_steps());
     }
 
     /// Adds the runs that follow these.

@@ -279,19 +279,8 @@ impl Ending {
             seed,
             verdict,
             violations,
-            caveats: Vec::new(),
-            notes: Vec::new(),
-            voided: Vec::new(),
-            causes: Vec::new(),
+            caveats,
             recognition: recognition.cloned(),
-            tolerated: Vec::new(),
-            lost_entry: None,
-            refusals: Vec::new(),
-            excused: None,
-            healed_instead: None,
-            skipped_drills: Vec::new(),
-            program_caveats: Vec::new(),
-            idle_steps: Vec::new(),
             effective_steps: self.steps.effective,
             stopped_at: self.stopped_at,
             service_checks: judge.service_counts(),
@@ -306,7 +295,6 @@ impl Ending {
             system_calls,
             files: loaded,
         }
-        .with_caveats(caveats)
     }
 }
 

@@ -91,7 +91,7 @@ const STOP: &str = r#"{ "stop": "only the steps matter" }"#;
 #[test]
 fn a_property_is_waived_if_one_node_lacks_the_reports_for_it() {
     let (outcome, _) = run(r#"{ "sleep": "1ms" }"#, STOP, 1);
-    assert_eq!(outcome.voided, [(Property::ReadSafety, "node 2 does not report read_ready".to_string())]);
+    assert_eq!(outcome.voided(), [(Property::ReadSafety, "node 2 does not report read_ready".to_string())]);
 }
 
 #[test]

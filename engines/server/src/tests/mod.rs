@@ -65,7 +65,7 @@ impl Ran {
         warnings.dedup();
 
         let mut words = vec![self.outcome.violations.first().map_or_else(|| "passed".into(), rule_of)];
-        words.extend(self.outcome.excused.is_some().then(|| "excused".into()));
+        words.extend(self.outcome.excused().is_some().then(|| "excused".into()));
         words.extend(warnings);
         words.join(", ")
     }

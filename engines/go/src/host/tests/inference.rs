@@ -1,6 +1,7 @@
 //! Tests the inference from calls: legal runs pass in any order of the evidence, and the illegal ones next to
 //! them fail.
 
+use super::program_warnings;
 use super::script::{APPEND, NO_REPLY, Script, ScriptRun, VOTE, at_once, late, numbers};
 use seaworthy_kv::{Config, Machine};
 use seaworthy_record::record::{Note, Role};
@@ -213,8 +214,8 @@ fn commands_that_a_program_encodes_are_known_once_they_are_applied() {
         script.vote((1, 2), 2, (2, 1)).append((1, 2), 2, START, &[entries[0], entries[1], (2, "{c}")]);
     let script = script.apply(2, 1, A).apply(2, 2, B).apply(2, 3, C);
     assert_eq!(applied(&script.passes(), 2), [(1, 1), (2, 1), (3, 2)]);
-    assert!(script.passes().outcome.program_caveats.concat().starts_with("log_matching and leader_"));
-    assert_eq!(committed(Script::raft()).passes().outcome.program_caveats, [""; 0]);
+    assert!(program_warnings(&script.passes().outcome).concat().starts_with("log_matching and leader_"));
+    assert_eq!(program_warnings(&committed(Script::raft()).passes().outcome), [""; 0]);
     script.apply(0, 2, C).breaks(AppliedOtherCommand);
 }
 

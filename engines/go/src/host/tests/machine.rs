@@ -1,5 +1,6 @@
 //! Tests the checks of a program's own state machine: its states, and calls that must return.
 
+use super::program_warnings;
 use super::script::Script;
 use crate::host::value::Value;
 use seaworthy_record::record::{Note, ProgramNote, StateTexts};
@@ -54,14 +55,14 @@ fn a_run_goes_on_until_a_watched_call_returns_or_reaches_its_limit() {
     assert_eq!(outcome.digest, open.breaks(RuleId::Panicked).outcome.digest);
 
     let slow = watch(open.wait(490), 1, 0).end_early(2);
-    assert!(slow.passes().outcome.program_caveats.is_empty());
+    assert!(program_warnings(&slow.passes().outcome).is_empty());
 }
 
 #[test]
 fn a_pass_names_a_watched_call_that_could_not_reach_its_limit() {
     let paused = watch(Script::raft(), 1, 5).step(r#"{ "pause": 0 }"#);
     for script in [paused, watch(Script::raft(), 1, 3_600)] {
-        let caveats = script.passes().outcome.program_caveats;
+        let caveats = program_warnings(&script.passes().outcome);
         assert_eq!(caveats, ["Apply had not returned on node 0 when the run ended"]);
     }
 }

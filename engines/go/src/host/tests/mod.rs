@@ -18,10 +18,18 @@ mod verdicts;
 use crate::host::description::{Description, DescriptionError};
 use crate::host::value::Value;
 use script::{APPEND, NO_REPLY, Script, Signature, VOTE, late, record};
+use seaworthy_outcome::{CaveatKind, Outcome};
 use seaworthy_record::record::{Directive, Note, Recognition, StepRefusal, StepResult};
 use seaworthy_record::violation::Property::{self, *};
 use seaworthy_record::violation::RuleId;
 use sim_core::{DeathKind, ProcessId};
+
+/// Returns the sentences about what the programs of a run did not do or show.
+fn program_warnings(outcome: &Outcome) -> Vec<String> {
+    let kinds =
+        [CaveatKind::MissedStall, CaveatKind::OpaqueEntries, CaveatKind::ServerProblem, CaveatKind::OpenCall];
+    kinds.into_iter().flat_map(|kind| outcome.sentences(kind)).collect()
+}
 
 fn recognition(script: &Script) -> Recognition {
     let program = script.connect().expect("the program is valid");

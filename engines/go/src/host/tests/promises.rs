@@ -1,5 +1,6 @@
 //! What a program declares is checked while faults last.
 
+use super::program_warnings;
 use super::script::{NO_REPLY, Script, at_once, numbers};
 use crate::host::value::Value;
 use seaworthy_record::violation::RuleId;
@@ -89,7 +90,7 @@ fn a_voter_that_hears_nothing_campaigns_if_that_is_declared() {
 fn a_program_without_threads_exits_when_it_is_shut_down() {
     let steps = r#"{ "shutdown": 0 }, { "assert": { "count": { "of": "crashed", "equals": 1 } } }"#;
     let run = leading(&["has_stop"]).step(steps).passes();
-    assert!(run.outcome.at.nanos() < 100_000_000 && run.outcome.program_caveats.is_empty());
+    assert!(run.outcome.at.nanos() < 100_000_000 && program_warnings(&run.outcome).is_empty());
 }
 
 /// A node reports a write with this meaning.

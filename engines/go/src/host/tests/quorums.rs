@@ -4,7 +4,7 @@ use super::fake_server::Deed::*;
 use super::fake_server::{Asked, Fake};
 use super::servers::{STORE, failure, only_the_leader, passes, when};
 use seaworthy_node::FaultTolerance;
-use seaworthy_outcome::{Outcome, WarningKind};
+use seaworthy_outcome::{CaveatKind, Outcome, WarningKind};
 use seaworthy_record::violation::{Facts, RuleId};
 use sim_core::ProcessId;
 
@@ -63,7 +63,7 @@ fn a_server_without_fault_tolerance_is_healed_at_once() {
     let fake = Fake { fault_tolerance: FaultTolerance::Voters(0), ..Fake::new(KEYS, |_| Serve) };
     let outcome = passes(&fake, ONE_DOWN);
     assert_eq!(quorum_checks(&outcome), 0);
-    assert!(outcome.healed_instead.is_some());
+    assert_eq!(outcome.sentences(CaveatKind::HealedInstead).len(), 1);
 }
 
 #[test]

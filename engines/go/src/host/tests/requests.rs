@@ -19,7 +19,7 @@ fn propose(command: &str, expect: &str) -> String {
 }
 
 fn idle_steps(script: &Script) -> Vec<String> {
-    script.passes().outcome.idle_steps.into_iter().map(|idle| idle.step).collect()
+    script.passes().outcome.idle_steps().into_iter().map(|idle| idle.step).collect()
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use super::fake_server::{Deed, Fake};
 use super::fake_store::Store;
+use super::program_warnings;
 use seaworthy_record::violation::{RuleId, Violation};
 
 const KEYS: &str = "Put Get CompareAndSwap Delete Range RangeAt Transact Lease Renew Revoke Permit Access \
@@ -21,7 +22,8 @@ fn a_correct_store_passes_with_all_work_and_gets_each_operation_that_it_offers()
         let store = Store::new(fields, "");
         let outcome = store.run(ALL, "");
         assert_eq!(outcome.violations, [], "{fields}");
-        let [lacking] = &outcome.program_caveats[..] else { panic!("{:?}", outcome.program_caveats) };
+        let warnings = program_warnings(&outcome);
+        let [lacking] = &warnings[..] else { panic!("{warnings:?}") };
         assert!(lacking.ends_with(" value_size"), "{lacking}");
         assert_eq!(lacking.contains("retries"), !fields.contains("Deduplicates"), "{lacking}");
 
@@ -83,8 +85,8 @@ fn a_wrong_clock_excuses_a_short_lease_with_a_warning() {
         let jump = format!(r#"{{ "set_clock": {{ "nodes": 1, "{field}": "+5s" }} }},"#);
         let outcome = Store::new(KEYS, "short_leases").run(r#""lease": 6"#, &jump);
         assert_eq!(outcome.violations, []);
-        assert_eq!(outcome.tolerated[0].rule_id(), Some(RuleId::LeaseEndedEarly));
-        assert!(outcome.voided[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided);
+        assert_eq!(outcome.tolerated()[0].rule_id(), Some(RuleId::LeaseEndedEarly));
+        assert!(outcome.voided()[0].1.starts_with("the clock of node 1 is wrong"), "{:?}", outcome.voided());
     }
 }
 

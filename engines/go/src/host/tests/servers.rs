@@ -2,6 +2,7 @@
 
 use super::fake_server::Deed::{self, *};
 use super::fake_server::{Asked, Fake};
+use super::program_warnings;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::violation::{Property, RuleId, Violation};
 use seaworthy_runner::step_skip_reason;
@@ -52,7 +53,7 @@ fn healthy_servers_serve_every_call_and_their_final_check_does_not_wait() {
         assert_eq!(outcome.happened.calls, 80, "{fields}");
         assert_eq!(outcome.happened.answers, 80, "{fields}");
         assert_eq!(outcome.at.since(outcome.ending.unwrap().at), Span::ZERO);
-        assert_eq!(outcome.program_caveats, [""; 0]);
+        assert_eq!(program_warnings(&outcome), [""; 0]);
         assert!(outcome.recognition.unwrap().is_opaque());
     }
 }
@@ -162,7 +163,7 @@ fn only_a_stale_read_may_miss_an_entry() {
 
 #[test]
 fn replicas_that_nothing_reads_get_a_warning() {
-    let caveats = passes(&Fake::new("Put Get", only_the_leader), WORK).program_caveats;
+    let caveats = program_warnings(&passes(&Fake::new("Put Get", only_the_leader), WORK));
     assert!(caveats.concat().contains("no `State`"), "{caveats:?}");
 }
 
@@ -187,8 +188,8 @@ fn a_wiped_majority_waives_what_rests_on_its_disks() {
 fn a_wiped_minority_waives_nothing_and_stays_down_with_a_warning() {
     let wipe = r#""steps": [{ "kill": 1 }, { "wipe": 1 }]"#;
     let outcome = passes(&Fake::new(STORE, |it| when(it.node == 1 && it.at > 0, Fail)), wipe);
-    assert_eq!(outcome.voided.iter().find(|(property, _)| !property.is_inner()), None);
-    assert_eq!(outcome.program_caveats, ["the liveness check has left out the damaged node 1"]);
+    assert_eq!(outcome.voided().iter().find(|(property, _)| !property.is_inner()), None);
+    assert_eq!(program_warnings(&outcome), ["the liveness check has left out the damaged node 1"]);
 
     let differs = Fake::new(STORE, |it| when(it.operation == "State" && it.node == 2, Return("a")));
     assert_eq!(failure(&differs, wipe).rule_id(), Some(RuleId::QuietReplicasDiffer));
@@ -279,12 +280,12 @@ fn replicas_may_differ_for_a_while() {
 #[test]
 fn calls_that_never_succeed_get_a_warning() {
     let all = Fake::new("Put Get", |it| when(it.at < 3 && it.key.starts_with('k'), Fail));
-    assert_eq!(passes(&all, WORK).program_caveats.len(), 2);
+    assert_eq!(program_warnings(&passes(&all, WORK)).len(), 2);
 
     let one =
         Fake::new(STORE, |it| when(it.at < 3 && it.operation == "Put" && it.key.starts_with('k'), Fail));
     assert_eq!(
-        passes(&one, WORK).program_caveats,
+        program_warnings(&passes(&one, WORK)),
         ["no call of the client's `Put` succeeded; the last error: broken"]
     );
 }
@@ -320,10 +321,10 @@ fn a_panic_of_the_client_is_no_verdict() {
 fn a_server_may_exit_after_sigterm_but_not_panic() {
     let steps =
         r#""steps": [{ "pause": 1 }, { "shutdown": [0, 1] }, { "assert": { "up": { "equals": 1 } } }]"#;
-    assert_eq!(passes(&healthy(), steps).program_caveats, [""; 0]);
+    assert_eq!(program_warnings(&passes(&healthy(), steps)), [""; 0]);
     let deaf = Fake { at_signal: None, ..healthy() };
     assert_eq!(failure(&deaf, steps).rule_id(), Some(RuleId::SigtermIgnored));
-    assert_eq!(passes(&deaf, &steps.replace("pause", "isolate")).program_caveats.len(), 2);
+    assert_eq!(program_warnings(&passes(&deaf, &steps.replace("pause", "isolate"))).len(), 2);
     assert_eq!(
         failure(&Fake { at_signal: Some(DeathKind::Panic), ..healthy() }, steps).property,
         Property::NoPanic
@@ -348,7 +349,7 @@ fn only_a_removed_node_may_exit_and_it_joins_with_an_empty_disk() {
     assert_eq!(last.members, [0, 1, 2]);
     assert!(last.is_joining);
     assert!(!last.is_restart);
-    assert_eq!(outcome.causes, passes(&healthy(), WORK).causes);
+    assert_eq!(outcome.causes(), passes(&healthy(), WORK).causes());
 }
 
 #[test]
