@@ -184,7 +184,7 @@ pub(super) fn print_warnings(run: &Failure<'_>, outcome: &Outcome) {
     warnings::print(case.run_name(scenario.seed), scenario, outcome, |caveat| match caveat.kind() {
         CaveatKind::IdleStep => !is_from_file,
         _ if summary.is_some() && Summary::covers(outcome, caveat) => true,
-        kind => kind.is_warning() && !has_asked,
+        kind => kind.is_serious() && !has_asked,
     });
 }
 

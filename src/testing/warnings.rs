@@ -194,7 +194,7 @@ fn new_lines<'a>(
 
     // The impact after a waiver is printed with that waiver.
     let is_about_waiver =
-        |caveat: &Caveat| caveat.kind().is_warning() && caveat.kind() != CaveatKind::IdleStep;
+        |caveat: &Caveat| caveat.kind().is_serious() && caveat.kind() != CaveatKind::IdleStep;
     let has_new_impact = all.iter().any(|(caveat, is_new)| *is_new && is_about_waiver(caveat));
     all.retain(|(caveat, is_new)| *is_new || (has_new_impact && is_about_waiver(caveat)));
 

@@ -70,7 +70,7 @@ pub(crate) fn play(scenario: &Scenario) -> Outcome {
 /// Returns the sentences about the waivers of a run and about what else went wrong in it, the worst first.
 pub(crate) fn serious_warnings(outcome: &Outcome) -> Vec<String> {
     let mut lines = outcome.caveat_lines(None);
-    lines.retain(|line| line.kind.is_warning() && line.kind != CaveatKind::IdleStep);
+    lines.retain(|line| line.kind.is_serious() && line.kind != CaveatKind::IdleStep);
     lines.iter().map(ToString::to_string).collect()
 }
 

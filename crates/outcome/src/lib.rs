@@ -26,8 +26,8 @@ mod sum;
 
 pub use audit::{CallDifference, CallLog, LoadedFile, LoadedFiles, SystemCall};
 pub use caveat::{
-    Caveat, CaveatFacts, CaveatKind, CaveatLine, Class, ServerWarning, Tolerance, WarningKind, gather,
-    some_names,
+    Caveat, CaveatFacts, CaveatKind, CaveatLine, Class, ServerWarning, Severity, Tolerance, WarningKind,
+    gather, some_names,
 };
 pub use idle::{IdleReason, IdleStep, refusal_reason};
 pub use outcome::{Outcome, Verdict};

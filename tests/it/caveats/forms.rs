@@ -202,7 +202,9 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
         });
     } else {
         // The page takes what is not checked from the records.
-        assert!(report::about(&scenario, &outcome, String::new(), None).caveats.concat().contains(words));
+        assert!(
+            report::about(&scenario, &outcome, String::new(), None).minor_warnings.concat().contains(words)
+        );
     }
 
     assert!(report::text(&scenario, &outcome, "").contains(words), "{kind:?}");

@@ -1,9 +1,9 @@
 //! The warnings of a list of scenarios or capsules, each of which has only a row.
 
 use super::Warning;
-use seaworthy_failure::report::{clipped, is_warning_of_runs};
+use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::counted;
-use seaworthy_outcome::{CaveatKind, Caveats, ServerWarning, WarningKind};
+use seaworthy_outcome::{CaveatKind, Caveats, ServerWarning, Severity, WarningKind};
 use seaworthy_record::text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,13 +20,12 @@ struct Files {
     sentence: String,
     count: usize,
     first: String,
-    is_urgent: bool,
-    is_serious: bool,
+    severity: Severity,
 }
 
 impl Files {
-    const fn new(sentence: String, first: String, is_urgent: bool, is_serious: bool) -> Self {
-        Self { sentence, count: 0, first, is_urgent, is_serious }
+    const fn new(sentence: String, first: String, severity: Severity) -> Self {
+        Self { sentence, count: 0, first, severity }
     }
 }
 
@@ -34,7 +33,7 @@ impl WarningOverview {
     pub(crate) fn add(&mut self, name: &str, caveats: &Caveats) {
         for (caveat, run) in caveats.suspicions() {
             let first = format!("{} with {run}", escaped(name));
-            let files = Files::new(clipped(&caveat.to_string()), first, true, true);
+            let files = Files::new(clipped(&caveat.to_string()), first, Severity::Urgent);
             self.suspicions.entry(caveat.warning.clone()).or_insert(files).count += 1;
         }
 
@@ -47,23 +46,24 @@ impl WarningOverview {
         for (kind, warning) in plain.chain(mild.map(|warning| (CaveatKind::ServerProblem, Some(warning)))) {
             let sentence = warning.map_or_else(|| kind.summary().into(), |warning| warning.to_string());
             // The row of a file shows an urgent kind.
-            let files = Files::new(sentence, escaped(name), false, is_warning_of_runs(kind));
+            let severity = if kind.is_serious() { Severity::Serious } else { Severity::Minor };
+            let files = Files::new(sentence, escaped(name), severity);
             self.kinds.entry((kind, warning)).or_insert(files).count += 1;
         }
     }
 
     /// Adds a warning that is not about single runs. The files with the same `sentence` share a line.
     pub(super) fn add_other(&mut self, name: &str, sentence: String, warning: &Warning) {
-        let files = Files::new(sentence.clone(), escaped(name), warning.is_urgent(), warning.is_serious());
+        let files = Files::new(sentence.clone(), escaped(name), warning.severity());
         self.others.entry(sentence).or_insert(files).count += 1;
     }
 
     /// Returns a warning for each line, the suspicious ones first. `noun` says what the files are.
     pub(crate) fn warnings(&self, noun: &str) -> Vec<Warning> {
-        let warning = |Files { sentence, count, first, is_urgent, is_serious }: &Files| {
+        let warning = |Files { sentence, count, first, severity }: &Files| {
             let example = if *count == 1 { ":" } else { ", such as" };
             let line = format!("{sentence} ({}{example} {first})", counted(*count, noun));
-            Warning::OfFiles { line, is_urgent: *is_urgent, is_serious: *is_serious }
+            Warning::OfFiles { line, severity: *severity }
         };
         self.suspicions.values().chain(self.others.values()).chain(self.kinds.values()).map(warning).collect()
     }

@@ -5,8 +5,8 @@ use crate::input::results::Flaw;
 use core::fmt;
 use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::report::{self, clipped};
-use seaworthy_outcome::{CaveatLine, Class, Tolerance, WarningKind};
+use seaworthy_failure::report::clipped;
+use seaworthy_outcome::{CaveatLine, Class, Severity, Tolerance};
 
 /// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub(crate) enum Warning {
     /// What happened in runs that did not fail, such as a waiver or a check that gave up.
     OfRuns(CaveatLine),
     /// One kind of warning in a list of scenarios or capsules.
-    OfFiles { line: String, is_urgent: bool, is_serious: bool },
+    OfFiles { line: String, severity: Severity },
     /// The names of the properties that no run has exercised.
     NeverChecked(String),
     /// The clients got too few answers for the checks to see much.
@@ -102,13 +102,11 @@ impl Warning {
         self.class().prevents_pass(affected, runs)
     }
 
-    /// Returns whether something went wrong, so that even `--quiet` shows a pass.
-    pub(crate) fn is_urgent(&self) -> bool {
+    /// Returns how prominently reports show it.
+    pub(crate) fn severity(&self) -> Severity {
         match self {
-            Self::OfRuns(line) => {
-                line.kind.is_urgent() || line.warning.is_some_and(WarningKind::is_suspicious)
-            }
-            Self::OfFiles { is_urgent, .. } => *is_urgent,
+            Self::OfRuns(line) => line.severity(),
+            Self::OfFiles { severity, .. } => *severity,
             Self::FewAnswers(_)
             | Self::UntestedOperation(_)
             | Self::MissedSizes(_)
@@ -119,41 +117,25 @@ impl Warning {
             | Self::LostProcess(_)
             | Self::Dropped(_)
             | Self::Unrepeated(_)
-            | Self::NeedsNoBug { .. } => true,
+            | Self::NeedsNoBug { .. } => Severity::Urgent,
             // The flaw of a file is also printed as soon as the file is read.
             Self::OfResults(_)
-            | Self::NeverChecked(_)
             | Self::Accepted(_)
             | Self::UnusedEntry(_)
             | Self::MissingRuns(_)
-            | Self::OtherVersion(_)
-            | Self::NearestMatch(_) => false,
+            | Self::OtherVersion(_) => Severity::Serious,
+            Self::NeverChecked(_) | Self::NearestMatch(_) => Severity::Minor,
         }
     }
 
-    /// Returns whether JSON and JUnit list it under `warnings`. The others are under `caveats`.
+    /// Returns whether something went wrong, so that even `--quiet` shows a pass.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.severity() == Severity::Urgent
+    }
+
+    /// Returns whether it is serious or urgent.
     pub(crate) fn is_serious(&self) -> bool {
-        match self {
-            Self::OfRuns(line) => self.is_urgent() || report::is_warning_of_runs(line.kind),
-            Self::OfFiles { is_serious, .. } => *is_serious,
-            Self::NeverChecked(_) | Self::NearestMatch(_) => false,
-            Self::FewAnswers(_)
-            | Self::UntestedOperation(_)
-            | Self::MissedSizes(_)
-            | Self::Accepted(_)
-            | Self::MostlyAccepted
-            | Self::UnusedEntry(_)
-            | Self::WeakEntry(_)
-            | Self::Abandoned { .. }
-            | Self::MissingRuns(_)
-            | Self::CannotStart
-            | Self::LostProcess(_)
-            | Self::OfResults(_)
-            | Self::Dropped(_)
-            | Self::Unrepeated(_)
-            | Self::NeedsNoBug { .. }
-            | Self::OtherVersion(_) => true,
-        }
+        self.severity() >= Severity::Serious
     }
 
     /// Returns its line, if it is about runs.

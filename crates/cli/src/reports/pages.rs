@@ -37,7 +37,7 @@ pub(crate) fn of_trace(header: &Header, end: Option<&End>) -> About {
         replay: word(of_end("replay")),
         violations,
         warnings: serde_json::from_value(of_end("warnings").clone()).unwrap_or_default(),
-        caveats: serde_json::from_value(of_end("caveats").clone()).unwrap_or_default(),
+        minor_warnings: serde_json::from_value(of_end("caveats").clone()).unwrap_or_default(),
         inevitable: serde_json::from_value(of_end("inevitable").clone()).unwrap_or_default(),
         likelihood: serde_json::from_value(of_end("likelihood").clone()).unwrap_or_default(),
         disks: scenario.as_ref().map(|scenario| disks_of(scenario, header)).unwrap_or_default(),

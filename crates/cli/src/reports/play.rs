@@ -208,8 +208,8 @@ impl Play<'_> {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
             None => Likelihood::default(),
         };
-        let mut sentences = Sentences::of_run(&report::below_verdict(scenario, &run.outcome));
-        sentences.warnings.extend(context.loss_warning());
+        let mut sentences = Sentences::of(&report::below_verdict(scenario, &run.outcome));
+        sentences.serious.extend(context.loss_warning());
         let replay_line = self.subject.replay_line(&run.outcome);
 
         if let Err(error) = run.finish_trace(&likelihood, &sentences, &replay_line) {

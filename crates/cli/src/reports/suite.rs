@@ -95,7 +95,7 @@ pub(crate) fn add_to_junit(report: &mut junit::Report, path: &Path, result: &Cap
     let suite =
         report.add(&path.file_stem().unwrap_or_default().to_string_lossy(), Some(path), vec![test], time);
     if let Ok(CheckedCapsule { caveats: Some(caveats), .. }) = result {
-        junit::annotate(suite, &Sentences::of_runs(&caveats.lines(None, 1)));
+        junit::annotate(suite, &Sentences::of(&caveats.lines(None, 1)));
     }
 }
 

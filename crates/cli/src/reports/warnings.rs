@@ -7,12 +7,11 @@ use seaworthy_failure::report::Sentences;
 use seaworthy_outcome::Caveats;
 use serde_json::{Value, json};
 
-/// Splits warnings into the lists `warnings` and `caveats`. They may contain the user's text.
+/// Splits warnings into the serious and the minor ones. They may contain the user's text.
 pub(crate) fn sentences<'a>(warnings: impl IntoIterator<Item = &'a Warning>) -> Sentences {
     let mut sentences = Sentences::default();
     for warning in warnings {
-        let list = if warning.is_serious() { &mut sentences.warnings } else { &mut sentences.caveats };
-        list.push(warning.to_string());
+        sentences.add(warning.severity(), warning.to_string());
     }
     sentences
 }
@@ -48,11 +47,9 @@ pub(crate) fn print_reason(conclusion: &Conclusion, output: &mut Output) {
 
 /// Adds the fields that the JSON documents of all concluded commands have.
 pub(crate) fn with_conclusion(mut document: Value, conclusion: &Conclusion) -> Value {
-    let Sentences { warnings, caveats } = sentences(&conclusion.warnings);
     document["verdict"] = json!(conclusion.verdict.word());
     document["reason"] = json!(conclusion.reason);
-    document["warnings"] = json!(warnings);
-    document["caveats"] = json!(caveats);
+    sentences(&conclusion.warnings).add_to(&mut document);
     document
 }
 
@@ -62,7 +59,7 @@ pub(crate) fn annotations(conclusion: &Conclusion) -> Vec<String> {
     let mut lines = Vec::from_iter(reason.map(|why| github_line("error", conclusion.verdict.word(), why)));
 
     let (serious, others): (Vec<_>, Vec<_>) =
-        conclusion.warnings.iter().partition(|warning| warning.is_serious() || warning.is_urgent());
+        conclusion.warnings.iter().partition(|warning| warning.is_serious());
     for (level, title, warnings) in [("warning", "warnings", serious), ("notice", "caveats", others)] {
         if !warnings.is_empty() {
             let text = Vec::from_iter(warnings.into_iter().map(Warning::printable)).join("\n");

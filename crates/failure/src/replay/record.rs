@@ -91,11 +91,11 @@ impl RecordedRun {
         let mut about = json!({
             "verdict": outcome.verdict.word(),
             "violations": outcome.violations,
-            "warnings": sentences.warnings,
+            "warnings": sentences.serious,
             "replay": replay_line,
         });
-        if !sentences.caveats.is_empty() {
-            about["caveats"] = json!(sentences.caveats);
+        if !sentences.minor.is_empty() {
+            about["caveats"] = json!(sentences.minor);
         }
         if let Some(point) = &likelihood.point_of_no_return {
             about["inevitable"] = json!(point);

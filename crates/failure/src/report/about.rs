@@ -31,7 +31,7 @@ pub fn about_scenario(scenario: &Scenario) -> About {
 /// Returns the heading for a run. `point` is the result of [`point_of_no_return`], if it was computed.
 #[must_use]
 pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Option<(u64, String)>) -> About {
-    let Sentences { warnings, caveats } = Sentences::of_run(&below_verdict(scenario, outcome));
+    let Sentences { serious, minor } = Sentences::of(&below_verdict(scenario, outcome));
     About {
         inevitable: point,
         verdict: verdict(outcome.verdict.word(), outcome.violation().map(|violation| violation.property)),
@@ -40,8 +40,8 @@ pub fn about(scenario: &Scenario, outcome: &Outcome, replay: String, point: Opti
         digest: format!("{:016x}", outcome.digest),
         replay,
         violations: outcome.violations.clone(),
-        warnings,
-        caveats,
+        warnings: serious,
+        minor_warnings: minor,
         ..about_scenario(scenario)
     }
 }

@@ -1,7 +1,8 @@
 //! The warnings of one or many runs, in the forms that reports need. The runner writes their sentences.
 
-use seaworthy_outcome::{CaveatKind, CaveatLine, Outcome, Verdict, WarningKind};
+use seaworthy_outcome::{CaveatLine, Outcome, Severity, Verdict, WarningKind};
 use seaworthy_scenario::Scenario;
+use serde_json::{Value, json};
 
 /// Returns the lines that go below the verdict of a run. A failure has only those that may explain it.
 ///
@@ -19,36 +20,37 @@ pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<CaveatLine> 
 /// Warnings, split into the two lists of JSON, traces and HTML reports. They may contain the user's text.
 #[derive(Default)]
 pub struct Sentences {
-    /// The sentences that are warnings.
-    pub warnings: Vec<String>,
+    /// The sentences of the serious and the urgent warnings.
+    pub serious: Vec<String>,
     /// All the others.
-    pub caveats: Vec<String>,
+    pub minor: Vec<String>,
 }
 
 impl Sentences {
-    /// Sorts the lines about one run.
-    pub fn of_run(lines: &[CaveatLine]) -> Self {
-        Self::of(lines, CaveatKind::is_warning)
-    }
-
-    /// Sorts the lines about many runs.
-    pub fn of_runs(lines: &[CaveatLine]) -> Self {
-        Self::of(lines, is_warning_of_runs)
-    }
-
-    fn of(lines: &[CaveatLine], is_warning: fn(CaveatKind) -> bool) -> Self {
+    /// Sorts the lines about one or many runs.
+    pub fn of(lines: &[CaveatLine]) -> Self {
         let mut sentences = Self::default();
         for line in lines {
-            let is_suspicious = line.warning.is_some_and(WarningKind::is_suspicious);
-            let is_serious = is_suspicious || is_warning(line.kind);
-            let list = if is_serious { &mut sentences.warnings } else { &mut sentences.caveats };
-            list.push(line.to_string());
+            sentences.add(line.severity(), line.to_string());
         }
         sentences
     }
-}
 
-/// Returns whether a kind is among the `warnings` of many runs. Released documents have the notes there.
-pub fn is_warning_of_runs(kind: CaveatKind) -> bool {
-    kind.is_warning() || kind == CaveatKind::Note
+    /// Adds a sentence to the list of its severity.
+    pub fn add(&mut self, severity: Severity, sentence: String) {
+        let list = if severity == Severity::Minor { &mut self.minor } else { &mut self.serious };
+        list.push(sentence);
+    }
+
+    /// Returns both lists, each with its key in JSON and JUnit.
+    pub fn lists(&self) -> [(&'static str, &[String]); 2] {
+        [("warnings", self.serious.as_slice()), ("caveats", self.minor.as_slice())]
+    }
+
+    /// Adds both lists to a JSON object.
+    pub fn add_to(&self, object: &mut Value) {
+        for (key, list) in self.lists() {
+            object[key] = json!(list);
+        }
+    }
 }

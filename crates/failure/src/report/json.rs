@@ -71,9 +71,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
 
 /// Adds all warnings of a run to an object: as sentences in two lists, and as data.
 pub fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
-    let Sentences { warnings, caveats } = Sentences::of_run(&outcome.caveat_lines(scenario));
-    object["warnings"] = json!(warnings);
-    object["caveats"] = json!(caveats);
+    Sentences::of(&outcome.caveat_lines(scenario)).add_to(object);
     object["caveat_details"] = json!(outcome.caveats);
 }
 

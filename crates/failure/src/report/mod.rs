@@ -15,7 +15,7 @@ mod variables;
 
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
-pub use caveats::{Sentences, below_verdict, is_warning_of_runs};
+pub use caveats::{Sentences, below_verdict};
 pub use command::{Replay, Tool, argument};
 pub use conditions::{Conditions, changed_settings, milder_disk};
 pub use json::{SCHEMA_VERSION, document, run_json};

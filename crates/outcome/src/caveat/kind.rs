@@ -258,14 +258,14 @@ impl CaveatKind {
     /// Returns whether it is a serious warning. The other kinds only say what was not checked, or what is
     /// harmless.
     #[must_use]
-    pub const fn is_warning(self) -> bool {
+    pub const fn is_serious(self) -> bool {
         self.is_urgent() || matches!(self, Self::Waiver | Self::ChecksRestarted)
     }
 
     /// Returns whether it can help to explain a failure.
     #[must_use]
     pub const fn explains_failure(self) -> bool {
-        self.is_warning() || matches!(self, Self::LivenessSkipped | Self::RefusedCall)
+        self.is_serious() || matches!(self, Self::LivenessSkipped | Self::RefusedCall)
     }
 
     /// Returns whether it is the same for all runs of a node, so that a report needs it only once.

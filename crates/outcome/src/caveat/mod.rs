@@ -10,11 +10,13 @@ mod class;
 pub mod gather;
 mod kind;
 pub(crate) mod print;
+mod severity;
 mod warning;
 
 pub use class::{Class, Tolerance};
 pub use kind::{Caveat, CaveatFacts, CaveatKind};
 pub use print::{CaveatLine, some_names};
+pub use severity::Severity;
 pub use warning::{ServerWarning, WarningKind};
 
 /// Layout of the sentence about a panic, which a Rust test prints without the callers.

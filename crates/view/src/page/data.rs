@@ -47,8 +47,8 @@ pub(super) struct Data<'a> {
     name: &'a str,
     shows: &'a str,
     warnings: &'a [String],
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    caveats: &'a [String],
+    #[serde(rename = "caveats", skip_serializing_if = "<[_]>::is_empty")]
+    minor_warnings: &'a [String],
     verdict: &'a str,
     failed: bool,
     seed: &'a str,
@@ -158,7 +158,7 @@ impl<'a> Data<'a> {
             name: &about.name,
             shows: &about.shows,
             warnings: &about.warnings,
-            caveats: &about.caveats,
+            minor_warnings: &about.minor_warnings,
             verdict: &about.verdict,
             failed: about.failed,
             seed: &about.seed,

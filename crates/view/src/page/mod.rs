@@ -62,7 +62,7 @@ pub struct About {
     /// What went wrong without failing the run, such as a waiver: one sentence each.
     pub warnings: Vec<String>,
     /// What else the run does not show, such as a skipped drill: one sentence each.
-    pub caveats: Vec<String>,
+    pub minor_warnings: Vec<String>,
     /// The possible captions (`note`). `{round}` in one is the number of a round.
     pub captions: Vec<String>,
     /// The record of the point of no return, and a sentence about it.

@@ -34,7 +34,7 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         .collect();
     let others =
         conclusion.warnings.iter().filter(|warning| !warning.is_serious()).filter_map(Warning::caveat);
-    let caveats: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
+    let minor: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
 
     let mut sums = json!({
         "name": scenario.name,
@@ -47,9 +47,9 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         "undecided": sweep.undecided,
         "accepted_runs": sweep.known.runs,
         "broken": broken,
-        "caveats": caveats,
+        "caveats": minor,
         "caveat_counts": sweep.caveats,
-        "warnings": warnings::sentences(&conclusion.warnings).warnings,
+        "warnings": warnings::sentences(&conclusion.warnings).serious,
         "idle_steps": sweep.caveats.idle_steps(),
         "digest": format!("{:016x}", sweep.digest.value()),
     });

@@ -188,7 +188,8 @@ fn draw(
         ShowFormat::Logs => records.logs(&about()),
         ShowFormat::Html => return Ok(output.stream(|out| records.page(&about(), out))?),
         _ => {
-            let About { name, verdict, failed, seed, digest, violations, warnings, caveats, .. } = about();
+            let About { name, verdict, failed, seed, digest, violations, warnings, minor_warnings, .. } =
+                about();
             let failed = failed || !violations.is_empty();
             let heading = Heading { name, verdict, failed, seed, digest, ended: trace.last().at };
             let window = window.or_else(|| focus(args.view, trace.last().number, violation, output));
@@ -202,7 +203,7 @@ fn draw(
             } else {
                 print_table(records, &heading, args.view, options, 0, output)?;
             }
-            for line in warnings.iter().chain(&caveats) {
+            for line in warnings.iter().chain(&minor_warnings) {
                 output.line(&format!("  {}", escaped(line)))?;
             }
             return Ok(());

@@ -33,9 +33,9 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
     let all = conclusion.warnings.iter().filter(|warning| !warnings::is_about_node(warning));
     let (accepted, others): (Vec<_>, Vec<_>) =
         all.partition(|warning| matches!(warning, Warning::Accepted(_) | Warning::UnusedEntry(_)));
-    let Sentences { warnings, caveats } = warnings::sentences(others);
-    let reason = Vec::from_iter(conclusion.reason.clone().filter(|reason| !warnings.contains(reason)));
-    page.list(&[reason, warnings, report::recognition(concluded.recognition.as_ref())].concat());
+    let Sentences { serious, minor } = warnings::sentences(others);
+    let reason = Vec::from_iter(conclusion.reason.clone().filter(|reason| !serious.contains(reason)));
+    page.list(&[reason, serious, report::recognition(concluded.recognition.as_ref())].concat());
 
     add_kinds(&mut page, concluded, path);
     if let Some(idle) = &concluded.idle {
@@ -46,7 +46,7 @@ pub(in crate::reports) fn text(concluded: &CampaignConclusion<'_>, path: &Path) 
         compared.add_to_page(&mut page);
     }
     let accepted = Vec::from_iter(accepted.iter().map(ToString::to_string));
-    for (heading, lines) in [("Accepted findings", accepted), ("What the passes do not show", caveats)] {
+    for (heading, lines) in [("Accepted findings", accepted), ("What the passes do not show", minor)] {
         if !lines.is_empty() {
             page.heading(heading);
             page.list(&lines);

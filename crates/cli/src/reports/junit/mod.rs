@@ -217,7 +217,7 @@ impl Report {
 
     /// Adds the reason why the command has no verdict at all.
     fn unfinished(mut self, why: &str, warning: Option<String>) -> Self {
-        let sentences = Sentences { warnings: Vec::from_iter(warning), caveats: Vec::new() };
+        let sentences = Sentences { serious: Vec::from_iter(warning), minor: Vec::new() };
         annotate(self.add_command(Some(why)), &sentences);
         self
     }
@@ -254,7 +254,7 @@ impl Report {
 /// Adds warnings to a suite. Some build servers show only its properties, and others only its output.
 pub(crate) fn annotate(suite: &mut TestSuite, sentences: &Sentences) {
     let mut output = Vec::new();
-    for (name, lines) in [("warnings", &sentences.warnings), ("caveats", &sentences.caveats)] {
+    for (name, lines) in sentences.lists() {
         if !lines.is_empty() {
             let text = plain(&lines.join("\n"));
             suite.add_property((name, text.as_str()));

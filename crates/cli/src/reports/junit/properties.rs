@@ -194,7 +194,7 @@ impl<'a> Properties<'a> {
 
         // Waivers and what followed them are counted above.
         let others = caveats.iter().filter(|line| {
-            !line.kind.is_warning() || matches!(line.kind, CaveatKind::IdleStep | CaveatKind::Undecided)
+            !line.kind.is_serious() || matches!(line.kind, CaveatKind::IdleStep | CaveatKind::Undecided)
         });
         let others = others.filter(|line| line.properties.contains(&property));
         let with_others = |text: String| others.fold(text, |text, line| format!("{text}\n{line}"));

@@ -11,7 +11,7 @@ use crate::reports::{suite, warnings};
 use seaworthy_campaign::results::{Campaign, CampaignResults};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::report::Replay;
-use seaworthy_outcome::{CaveatKind, CaveatLine, Caveats};
+use seaworthy_outcome::{CaveatKind, CaveatLine, Caveats, Severity};
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -24,8 +24,7 @@ fn of_runs(kind: CaveatKind, sentence: &str) -> Warning {
 /// Returns a warning of each kind, and words that every format must show for it.
 fn examples() -> Vec<(Warning, &'static str)> {
     let flaw = |kind| Warning::OfResults(Flaw { path: "0.ndjson".into(), kind });
-    let of_files =
-        |is_serious| Warning::OfFiles { line: "idle (2 files)".into(), is_urgent: false, is_serious };
+    let of_files = |severity| Warning::OfFiles { line: "idle (2 files)".into(), severity };
     let abandoned = |runs| Warning::Abandoned { runs, seconds: 12, command: "seaworthy replay 0x7".into() };
     let needs_no_bug = |lacks_verdict| Warning::NeedsNoBug { seed: "0x7".into(), lacks_verdict };
 
@@ -33,8 +32,8 @@ fn examples() -> Vec<(Warning, &'static str)> {
         (of_runs(CaveatKind::Waiver, "waived"), "waived (1 of 2 runs)"),
         (of_runs(CaveatKind::Undecided, "gave up"), "gave up (1 of 2 runs)"),
         (of_runs(CaveatKind::ServerProblem, "no Put"), "no Put (1 of 2 runs)"),
-        (of_files(true), "idle (2 files)"),
-        (of_files(false), "idle (2 files)"),
+        (of_files(Severity::Serious), "idle (2 files)"),
+        (of_files(Severity::Minor), "idle (2 files)"),
         (Warning::NeverChecked("read_safety".into()), "no run had anything to check for read_safety"),
         (Warning::FewAnswers("only a few were answered".into()), "only a few were answered"),
         (Warning::MissedSizes("no run had 5 nodes".into()), "no run had 5 nodes"),
@@ -112,6 +111,16 @@ fn every_kind_of_warning_has_an_example() {
     let kinds = BTreeSet::from_iter(lines.filter(|line| line.starts_with(char::is_uppercase)).map(name));
 
     assert_eq!(BTreeSet::from_iter(examples().iter().map(|(it, _)| name(&format!("{it:?}")))), kinds);
+}
+
+#[test]
+fn a_note_is_a_minor_warning_and_a_waiver_a_serious_one() {
+    let all = [of_runs(CaveatKind::Note, "legal"), of_runs(CaveatKind::Waiver, "waived")];
+    let document =
+        warnings::with_conclusion(serde_json::json!({}), &Conclusion::new(Verdict::Pass, all.into()));
+
+    assert_eq!(document["warnings"], serde_json::json!(["waived (1 of 2 runs)"]));
+    assert_eq!(document["caveats"], serde_json::json!(["legal (1 of 2 runs)"]));
 }
 
 #[test]
