@@ -38,7 +38,7 @@ pub mod testing;
 #[doc(inline)]
 pub use cli::main;
 pub use seaworthy_failure::SIM_VERSION;
-pub use seaworthy_outcome::{Caveat, CaveatKind, Outcome, Verdict, WarningKind};
+pub use seaworthy_outcome::{Outcome, RunWarning, RunWarningKind, Verdict, WarningKind};
 pub use seaworthy_runner::{Limits, Run, Unavailable};
 pub use seaworthy_scenario::Scenario;
 pub use sim_core;

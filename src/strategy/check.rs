@@ -15,7 +15,7 @@ use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report;
 use seaworthy_failure::stored::{Fitted, Stored};
 use seaworthy_fuzz::{FaultKind, Scope};
-use seaworthy_outcome::{CaveatKind, Outcome, Verdict};
+use seaworthy_outcome::{Outcome, RunWarningKind, Verdict};
 use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Expect, Scenario, Validator};
 use std::path::Path;
@@ -181,9 +181,9 @@ pub(super) fn print_warnings(run: &Failure<'_>, outcome: &Outcome) {
         summary.add(scenario, case, outcome);
     }
 
-    warnings::print(case.run_name(scenario.seed), scenario, outcome, |caveat| match caveat.kind() {
-        CaveatKind::IdleStep => !is_from_file,
-        _ if summary.is_some() && Summary::covers(outcome, caveat) => true,
+    warnings::print(case.run_name(scenario.seed), scenario, outcome, |warning| match warning.kind() {
+        RunWarningKind::IdleStep => !is_from_file,
+        _ if summary.is_some() && Summary::covers(outcome, warning) => true,
         kind => kind.is_serious() && !has_asked,
     });
 }

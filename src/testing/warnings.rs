@@ -7,7 +7,7 @@
 use super::{RunningTest, edit, environment};
 use crate::WarningKind;
 use core::fmt::Display;
-use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome, ServerWarning};
+use seaworthy_outcome::{Outcome, RunWarning, RunWarningKind, ServerWarning, WarningFacts};
 use seaworthy_record::record::Cause;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::RuleId;
@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 /// What tells the warnings of two runs apart, without their nodes and times.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
-    Kind(CaveatKind),
+    Kind(RunWarningKind),
     Waiver(Cause),
     Note(Option<RuleId>),
     Warning(WarningKind, String),
@@ -26,25 +26,25 @@ pub(super) enum Subject {
 }
 
 impl Subject {
-    fn of(caveat: &Caveat, scenario: &Scenario) -> Self {
-        if let Some(warning) = &caveat.warning {
-            return Self::of_warning(warning);
+    fn of(warning: &RunWarning, scenario: &Scenario) -> Self {
+        if let Some(server) = &warning.server {
+            return Self::of_warning(server);
         }
 
-        match &caveat.facts {
-            CaveatFacts::Waiver { cause, .. } => Self::Waiver(*cause),
-            CaveatFacts::Note { violation } => Self::Note(violation.rule_id()),
-            CaveatFacts::IdleStep { verb, .. } => {
-                let step = caveat.step.as_deref().unwrap_or_default();
+        match &warning.facts {
+            WarningFacts::Waiver { cause, .. } => Self::Waiver(*cause),
+            WarningFacts::Note { violation } => Self::Note(violation.rule_id()),
+            WarningFacts::IdleStep { verb, .. } => {
+                let step = warning.step.as_deref().unwrap_or_default();
                 // A test may draw its steps, so without a file only the verb identifies one.
                 Self::Text(scenario.file_path().map_or_else(|| verb.clone(), |path| format!("{path} {step}")))
             }
-            CaveatFacts::SkippedDrill { .. }
-            | CaveatFacts::UnusedOption { .. }
-            | CaveatFacts::RulesOff { .. }
-            | CaveatFacts::NotChecked { .. } => Self::Text(caveat.to_string()),
-            CaveatFacts::RefusedCall { call } => Self::Text(call.clone()),
-            _ => Self::Kind(caveat.kind()),
+            WarningFacts::SkippedDrill { .. }
+            | WarningFacts::UnusedOption { .. }
+            | WarningFacts::RulesOff { .. }
+            | WarningFacts::NotChecked { .. } => Self::Text(warning.to_string()),
+            WarningFacts::RefusedCall { call } => Self::Text(call.clone()),
+            _ => Self::Kind(warning.kind()),
         }
     }
 
@@ -61,15 +61,15 @@ impl Subject {
 
 /// Returns a sentence with only the first frame of its stack.
 fn without_callers(sentence: &str) -> &str {
-    sentence.split_once(Caveat::CALLER).map_or(sentence, |(start, _)| start)
+    sentence.split_once(RunWarning::CALLER).map_or(sentence, |(start, _)| start)
 }
 
 /// Returns whether a warning comes from the node or its client, so that every test on that node gets it.
-fn is_of_node(caveat: &Caveat) -> bool {
-    let kind = caveat.kind();
+fn is_of_node(warning: &RunWarning) -> bool {
+    let kind = warning.kind();
     kind.is_about_node()
-        || kind == CaveatKind::RefusedCall
-        || caveat.warning_kind() == Some(WarningKind::LimitedClient)
+        || kind == RunWarningKind::RefusedCall
+        || warning.warning_kind() == Some(WarningKind::LimitedClient)
 }
 
 /// Those of them that a test of this program has shown, each with its node.
@@ -116,13 +116,14 @@ pub(crate) fn print(
     run: impl Display,
     scenario: &Scenario,
     outcome: &Outcome,
-    is_known: impl Fn(&Caveat) -> bool,
+    is_known: impl Fn(&RunWarning) -> bool,
 ) {
     let mut shown = SHOWN_OF_NODES.lock().unwrap_or_else(PoisonError::into_inner);
-    let key = |caveat: &Caveat| (scenario.implementation.clone(), caveat.to_string());
-    let is_old = |caveat: &Caveat| is_known(caveat) || (is_of_node(caveat) && shown.contains(&key(caveat)));
+    let key = |warning: &RunWarning| (scenario.implementation.clone(), warning.to_string());
+    let is_old =
+        |warning: &RunWarning| is_known(warning) || (is_of_node(warning) && shown.contains(&key(warning)));
     let lines = lines(scenario, outcome, is_old);
-    shown.extend(outcome.caveats.iter().filter(|caveat| is_of_node(caveat) && !is_known(caveat)).map(key));
+    shown.extend(outcome.caveats.iter().filter(|warning| is_of_node(warning) && !is_known(warning)).map(key));
     drop(shown);
 
     if lines.news.is_empty() && lines.expected.is_empty() {
@@ -159,17 +160,17 @@ impl Lines {
 }
 
 /// Returns the lines for [`print()`], and counts them as printed.
-pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&Caveat) -> bool) -> Lines {
-    let is_news = |caveat: &Caveat| {
-        let kind = caveat.kind();
+pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&RunWarning) -> bool) -> Lines {
+    let is_news = |warning: &RunWarning| {
+        let kind = warning.kind();
         // Most tests of elections and logs have no client.
         let is_usual =
-            kind == CaveatKind::NoCalls || (!scenario.origin.is_written() && kind.is_usual_if_drawn());
-        !is_usual && !is_known(caveat)
+            kind == RunWarningKind::NoCalls || (!scenario.origin.is_written() && kind.is_usual_if_drawn());
+        !is_usual && !is_known(warning)
     };
 
-    let news = outcome.caveats.iter().filter(|caveat| is_news(caveat));
-    let expected = outcome.caveats.iter().filter(|caveat| !is_news(caveat));
+    let news = outcome.caveats.iter().filter(|warning| is_news(warning));
+    let expected = outcome.caveats.iter().filter(|warning| !is_news(warning));
     Lines {
         news: new_lines(news, true, scenario, outcome),
         expected: new_lines(expected, false, scenario, outcome),
@@ -178,32 +179,32 @@ pub(crate) fn lines(scenario: &Scenario, outcome: &Outcome, is_known: impl Fn(&C
 
 /// Returns the lines of the warnings that the test has not printed yet.
 fn new_lines<'a>(
-    caveats: impl Iterator<Item = &'a Caveat>,
+    warnings: impl Iterator<Item = &'a RunWarning>,
     as_news: bool,
     scenario: &Scenario,
     outcome: &Outcome,
 ) -> Vec<String> {
     let mut printed = RunningTest::with(|test| test.printed_warnings.take());
     let mut all = Vec::new();
-    for caveat in caveats {
-        let subject = || Subject::of(caveat, scenario);
+    for warning in warnings {
+        let subject = || Subject::of(warning, scenario);
         let is_new = !printed.contains(&(subject(), true)) && printed.insert((subject(), as_news));
-        all.push((caveat, is_new));
+        all.push((warning, is_new));
     }
     RunningTest::with(|test| test.printed_warnings.set(printed));
 
     // The impact after a waiver is printed with that waiver.
     let is_about_waiver =
-        |caveat: &Caveat| caveat.kind().is_serious() && caveat.kind() != CaveatKind::IdleStep;
-    let has_new_impact = all.iter().any(|(caveat, is_new)| *is_new && is_about_waiver(caveat));
-    all.retain(|(caveat, is_new)| *is_new || (has_new_impact && is_about_waiver(caveat)));
+        |warning: &RunWarning| warning.kind().is_serious() && warning.kind() != RunWarningKind::IdleStep;
+    let has_new_impact = all.iter().any(|(warning, is_new)| *is_new && is_about_waiver(warning));
+    all.retain(|(warning, is_new)| *is_new || (has_new_impact && is_about_waiver(warning)));
 
-    let caveats: Vec<Caveat> = all.iter().map(|(caveat, _)| (*caveat).clone()).collect();
-    if caveats.is_empty() {
+    let warnings: Vec<RunWarning> = all.iter().map(|(warning, _)| (*warning).clone()).collect();
+    if warnings.is_empty() {
         return Vec::new();
     }
 
-    let lines = Outcome { caveats, ..outcome.clone() }.caveat_lines(Some(scenario));
+    let lines = Outcome { caveats: warnings, ..outcome.clone() }.warning_lines(Some(scenario));
     lines.iter().map(|line| without_callers(&line.to_string()).to_string()).collect()
 }
 
@@ -227,8 +228,8 @@ mod tests {
         let drawn = seaworthy_fuzz::draw(1);
         let passed = Run::new(&Scenario::new("story", 3)).run().unwrap();
         let news = |what: &str| {
-            let caveats = vec![Caveat::of_server(WarningKind::SupervisedExit, None, what)];
-            lines(&drawn, &Outcome { caveats, ..passed.clone() }, |_| false).news.len()
+            let warnings = vec![RunWarning::of_server(WarningKind::SupervisedExit, None, what)];
+            lines(&drawn, &Outcome { caveats: warnings, ..passed.clone() }, |_| false).news.len()
         };
         assert_eq!(["node 1 ended: a", "node 2 ended: a", "node 1 ended: b"].map(news), [1, 0, 1]);
     }
@@ -243,9 +244,9 @@ mod tests {
             (WarningKind::AfterDiskFault, "a.rs:5", "node 1 panicked: no log; at a.rs:5"),
             (WarningKind::AfterDiskFault, "a.rs:9", "node 1 panicked: no vote; at a.rs:9"),
         ];
-        let caveats =
-            panics.map(|(kind, line, what)| Caveat::of_server(kind, None, what).with_subject(line.into()));
-        let outcome = Outcome { caveats: caveats.into(), ..Run::new(&scenario).run().unwrap() };
+        let warnings = panics
+            .map(|(kind, line, what)| RunWarning::of_server(kind, None, what).with_subject(line.into()));
+        let outcome = Outcome { caveats: warnings.into(), ..Run::new(&scenario).run().unwrap() };
         assert_eq!(
             lines(&scenario, &outcome, |_| false).news,
             ["node 1 panicked: key a; at a.rs:1", panics[2].2, panics[3].2]
@@ -259,8 +260,8 @@ mod tests {
 
         for (facts, words) in examples::examples() {
             let kind = facts.kind();
-            let caveats = vec![Caveat::new(facts, &[Property::DurableVote])];
-            let outcome = Outcome { caveats, ..passed.clone() };
+            let warnings = vec![RunWarning::new(facts, &[Property::DurableVote])];
+            let outcome = Outcome { caveats: warnings, ..passed.clone() };
 
             let news = lines(&scenario, &outcome, |_| false).news;
             assert!(news.concat().contains(words), "{kind:?} in a Rust test: {news:?}");

@@ -2,9 +2,9 @@
 
 use crate::facts::Document;
 use crate::support::{directory_with, printed, serious_warnings};
-use seaworthy::{CaveatKind, Run};
+use seaworthy::{Run, RunWarningKind};
 use seaworthy_fuzz::{LIMITS, Strategy, draw, draw_by, run_seed, within_model};
-use seaworthy_outcome::Caveats;
+use seaworthy_outcome::WarningSum;
 use test_host::{assert_omits, bulk};
 
 #[test]
@@ -82,8 +82,8 @@ fn a_campaign_reports_the_idle_steps_of_a_file_but_not_those_that_it_draws() {
     let failed = printed(&directory, &format!("{fuzz} --check-steps"), 1);
     assert!(failed.contains(" --check-steps --digest "), "{failed}");
     printed(&directory, "regress .seaworthy", 1);
-    let warnings: Caveats = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally/caveats");
-    assert_eq!(warnings.runs(CaveatKind::IdleStep), 0);
+    let warnings: WarningSum = Document::of(&directory, "fuzz --seed 1 --runs 20", 0).at("/tally/caveats");
+    assert_eq!(warnings.runs(RunWarningKind::IdleStep), 0);
 }
 
 #[test]

@@ -237,7 +237,7 @@ fn traces_do_not_change_the_run_and_show_the_same_table() {
     assert_eq!(
         Vec::from_iter(shown.lines().skip(1)),
         Vec::from_iter(plain.lines().filter(|line| !is_of_command(line))),
-        "the table and the caveats of the trace are the same"
+        "the table and the warnings of the trace are the same"
     );
 
     let formats = ["mermaid", "shiviz", "chrome", "json"].map(|format| {

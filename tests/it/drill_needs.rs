@@ -1,7 +1,7 @@
 //! Each drill runs on a cluster that just has what it needs, and is skipped on one that just lacks it.
 
 use crate::support::passes;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 
 const SPARE: &str = "a quorum that survives the loss of one node";
 const JOINT: &str = r#""steps": [{ "elect": 0 }, { "sleep": "60ms" },
@@ -14,7 +14,7 @@ fn assert_need(drill: &str, options: &str, fields: &str, need: &str) {
         r#"{fields} "raft": {{ {options} "preset": "production" }},
         "end": {{ "live": {{ "drills": ["{drill}"] }} }}"#
     );
-    let skipped = passes(&fields).sentences(CaveatKind::SkippedDrill);
+    let skipped = passes(&fields).sentences(RunWarningKind::SkippedDrill);
     assert_eq!(skipped.len(), usize::from(!need.is_empty()), "{fields}: {skipped:?}");
     assert!(skipped.iter().all(|line| line.contains(need)), "{fields}: {skipped:?}");
 }
@@ -99,7 +99,7 @@ fn a_skipped_drill_is_reported_once_and_does_not_stop_the_next() {
     let run = |drills| passes(&format!(r#""end": {{ "live": {{ "drills": [{drills}] }} }}"#));
     let skipped = run(r#""rejoin""#);
     let both = run(r#""rejoin", "requests", "rejoin""#);
-    assert_eq!(both.sentences(CaveatKind::SkippedDrill).len(), 1);
-    assert_eq!(both.sentences(CaveatKind::SkippedDrill), skipped.sentences(CaveatKind::SkippedDrill));
+    assert_eq!(both.sentences(RunWarningKind::SkippedDrill).len(), 1);
+    assert_eq!(both.sentences(RunWarningKind::SkippedDrill), skipped.sentences(RunWarningKind::SkippedDrill));
     assert!(both.service_checks.iter().sum::<u64>() > skipped.service_checks.iter().sum());
 }

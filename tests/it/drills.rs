@@ -1,7 +1,7 @@
 //! The drills: each property about service passes, fails, and almost fails.
 
 use crate::support::{always_passes, directory_with, passes, play, printed, scenario};
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_record::violation::Property;
 use test_host::assert_omits;
 
@@ -16,7 +16,7 @@ fn drill(name: &str, options: &str, fields: &str) -> String {
 fn all_drills_pass_check_every_property_and_run_the_same_twice() {
     let fields = drill("all", r#""unapplied_entries": 5, "uncommitted_bytes": 1000,"#, "");
     let outcome = passes(&fields);
-    assert_eq!(outcome.sentences(CaveatKind::SkippedDrill), [""; 0]);
+    assert_eq!(outcome.sentences(RunWarningKind::SkippedDrill), [""; 0]);
     for (property, count) in Property::SERVICE.into_iter().zip(outcome.service_checks) {
         assert!(count > 0, "{property}");
     }
@@ -30,7 +30,7 @@ fn the_slowest_cluster_that_drills_accept_passes_them() {
         "snapshot_chunk": 1, "uncommitted_bytes": 1, "lease_reads": true, "noop_on_election": false,"#;
     let world = r#""network": { "latency": { "constant": "5ms" } },
         "storage": { "write": { "constant": "1ms" }, "notice": { "constant": "1ms" } },"#;
-    let skipped = passes(&drill("all", options, world)).sentences(CaveatKind::SkippedDrill);
+    let skipped = passes(&drill("all", options, world)).sentences(RunWarningKind::SkippedDrill);
     // These drills have limits of their own for the state machine.
     let names: Vec<&str> = skipped.iter().filter_map(|line| line.split('`').nth(1)).collect();
     assert_eq!(names, ["stuck_follower", "round_trips"]);
@@ -74,11 +74,11 @@ fn a_drill_that_cannot_hold_is_skipped_and_the_pass_says_so() {
     ] {
         let scenario = scenario(&drill(name, options, fields));
         let outcome = play(&scenario);
-        let caveats = outcome.sentences(CaveatKind::SkippedDrill);
+        let warnings = outcome.sentences(RunWarningKind::SkippedDrill);
         let expected = format!("the drill `{name}` was skipped: it needs {need}");
         assert!(
-            outcome.verdict.as_expected() && caveats.iter().any(|caveat| caveat.starts_with(&expected)),
-            "{caveats:?}"
+            outcome.verdict.as_expected() && warnings.iter().any(|warning| warning.starts_with(&expected)),
+            "{warnings:?}"
         );
     }
 }
@@ -115,7 +115,7 @@ fn each_bug_passes_without_its_drill_and_where_it_does_no_harm() {
         assert_eq!(found, [property], "{bug}");
         failing.end = seaworthy_scenario::End::default();
         assert_eq!(play(&failing).violations, [], "{bug} without a drill");
-        assert_eq!(passes(&with_bug(hides)).sentences(CaveatKind::SkippedDrill), [""; 0], "{bug}");
+        assert_eq!(passes(&with_bug(hides)).sentences(RunWarningKind::SkippedDrill), [""; 0], "{bug}");
     }
 }
 

@@ -3,7 +3,7 @@
 
 use crate::support::{directory_with, play, printed, scenario};
 use seaworthy::Run;
-use seaworthy_outcome::{CaveatKind, Caveats};
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 
 /// Returns the idle steps of a passing run, in which node 0 leads before these steps. Two runs must agree.
 #[track_caller]
@@ -379,8 +379,8 @@ fn stop_says_what_it_leaves_out() {
     assert_eq!(idle(r#"{ "repeat": { "times": 2, "steps": ["stop"] } }, { "crash": 1 }"#).len(), 1);
 
     let scenario = scenario(r#""steps": [{ "stop": "enough" }]"#);
-    let caveat = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
-    assert!(play(&scenario).sentences(CaveatKind::Stopped).contains(&caveat));
+    let warning = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
+    assert!(play(&scenario).sentences(RunWarningKind::Stopped).contains(&warning));
 }
 
 #[test]
@@ -388,8 +388,8 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
     let scenario =
         scenario(r#""steps": [{ "elect": 0 }, { "propose": { "to": "random", "command": "x" } }]"#);
     let outcomes: Vec<_> = (0..12).map(|seed| Run::new(&scenario).seed(seed).run().unwrap()).collect();
-    let mut forward = Caveats::default();
-    let mut backward = Caveats::default();
+    let mut forward = WarningSum::default();
+    let mut backward = WarningSum::default();
     for (first, last) in outcomes.iter().zip(outcomes.iter().rev()) {
         forward.add(first);
         backward.add(last);
@@ -398,7 +398,7 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
     let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps().is_empty()).count();
     assert!((2..12).contains(&refused));
     assert!(forward.lines(Some(&scenario), 12)[0].share.contains(&format!("({refused} of 12 runs")));
-    assert_eq!(forward.kinds().next(), Some(CaveatKind::IdleStep));
+    assert_eq!(forward.kinds().next(), Some(RunWarningKind::IdleStep));
     assert_eq!(forward, backward);
 }
 

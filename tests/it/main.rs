@@ -8,7 +8,6 @@ mod bookmarks;
 mod calm_default;
 mod campaigns;
 mod capsules;
-mod caveats;
 mod chosen_node;
 #[cfg(all(unix, feature = "mutations"))]
 mod ci_guide;
@@ -101,5 +100,6 @@ mod tutorial;
 mod views;
 mod views_wording;
 mod waivers;
+mod warnings;
 #[cfg(all(unix, feature = "mutations"))]
 mod wording;

@@ -2,7 +2,7 @@
 
 use crate::support::{passes, play, scenario};
 use seaworthy::Verdict;
-use seaworthy_outcome::CaveatFacts;
+use seaworthy_outcome::WarningFacts;
 use seaworthy_record::violation::Property;
 
 #[test]
@@ -58,8 +58,8 @@ fn a_request_is_left_out_only_if_the_cluster_cannot_serve_it() {
         (r#""node_options": { "1": { "priority": 1 } }"#, &["no transfer"]),
     ] {
         let outcome = passes(&format!(r#"{fields}, "end": {{ "live": {{ "each_request": true }} }}"#));
-        let skipped = Vec::from_iter(outcome.caveats.iter().filter_map(|caveat| match &caveat.facts {
-            CaveatFacts::SkippedRequest { what } => what.split(" was ").next(),
+        let skipped = Vec::from_iter(outcome.caveats.iter().filter_map(|warning| match &warning.facts {
+            WarningFacts::SkippedRequest { what } => what.split(" was ").next(),
             _ => None,
         }));
         assert_eq!(skipped, expected, "{fields}");

@@ -34,17 +34,17 @@ fn a_directory_has_one_line_for_each_scenario_then_its_failures_and_a_summary() 
     let calm = r#"{ "name": "calm", "nodes": 3 }"#;
     let directory =
         directory_with("short_output/list", &[("a.json", calm), ("b.json", HASTY), ("c.json", calm)]);
-    let caveat = "  no client made a call (2 scenarios, such as calm)";
+    let warning = "  no client made a call (2 scenarios, such as calm)";
     assert_eq!(
         printed(&directory, "run a.json c.json", 0),
-        format!("PASS calm\nPASS calm\n\n2 scenarios passed on builtin\n{caveat}\n")
+        format!("PASS calm\nPASS calm\n\n2 scenarios passed on builtin\n{warning}\n")
     );
     let text = printed(&directory, "run .", 1).replace(std::path::MAIN_SEPARATOR, "/");
     assert!(
         text.starts_with("PASS calm\nFAIL hasty  expectation\nPASS calm\n\nFAIL expectation  in hasty"),
         "{text}"
     );
-    let end = format!(" debug ./b.json\n\n1 of 3 scenarios failed on builtin\n{caveat}\n");
+    let end = format!(" debug ./b.json\n\n1 of 3 scenarios failed on builtin\n{warning}\n");
     assert!(text.contains(" explain ./b.json\ndebug: ") && text.ends_with(&end), "{text}");
 }
 

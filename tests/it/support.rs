@@ -1,6 +1,6 @@
 //! Helpers for several tests.
 
-use seaworthy_outcome::{CaveatKind, Outcome, Verdict};
+use seaworthy_outcome::{Outcome, RunWarningKind, Verdict};
 use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
 use std::path::{Path, PathBuf};
@@ -69,8 +69,8 @@ pub(crate) fn play(scenario: &Scenario) -> Outcome {
 
 /// Returns the sentences about the waivers of a run and about what else went wrong in it, the worst first.
 pub(crate) fn serious_warnings(outcome: &Outcome) -> Vec<String> {
-    let mut lines = outcome.caveat_lines(None);
-    lines.retain(|line| line.kind.is_serious() && line.kind != CaveatKind::IdleStep);
+    let mut lines = outcome.warning_lines(None);
+    lines.retain(|line| line.kind.is_serious() && line.kind != RunWarningKind::IdleStep);
     lines.iter().map(ToString::to_string).collect()
 }
 

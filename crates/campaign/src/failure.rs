@@ -5,7 +5,7 @@ use crate::results::{Evidence, FailedRun};
 use seaworthy_failure::determinism;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
-use seaworthy_outcome::{Caveats, Outcome};
+use seaworthy_outcome::{Outcome, WarningSum};
 use seaworthy_runner::build::abilities;
 use seaworthy_runner::{Limits, Run, Unavailable};
 use seaworthy_scenario::{Scenario, Seed};
@@ -77,7 +77,7 @@ pub fn failed_run(
         _ => Evidence::new(),
     };
 
-    let idle_steps = Caveats::of(outcome).idle_steps();
+    let idle_steps = WarningSum::of(outcome).idle_steps();
 
     let mut signatures = outcome.signatures().into_iter();
     let mut failed = FailedRun {

@@ -2,12 +2,12 @@
 //! only counted.
 
 use crate::words::counted;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 
 /// Says why a search is undecided, if a check has given up in too many of its runs.
 #[must_use]
 pub fn why_undecided(undecided: u64, runs: u64) -> Option<String> {
-    CaveatKind::Undecided.class().prevents_pass(undecided, runs).then(|| {
+    RunWarningKind::Undecided.class().prevents_pass(undecided, runs).then(|| {
         format!("a check gave up in {undecided} of {}, which is more than a tenth", counted(runs, "run"))
     })
 }

@@ -25,7 +25,7 @@
 //! | [`Run`] | configures and starts a run |
 //! | [`Outcome`] | what the run returns: verdict, violations, statistics, digest |
 //! | [`Verdict`] | whether the run met the scenario's expectation |
-//! | [`Caveat`], [`Caveats`] | what a pass does not show, and its sum over runs |
+//! | [`RunWarning`], [`WarningSum`] | what a pass does not show, and its sum over runs |
 //! | [`Limits`] | bounds the number of events |
 //! | [`RunStats`] | counts elections, faults that took effect and client operations |
 //! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |

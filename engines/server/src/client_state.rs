@@ -5,7 +5,7 @@ use crate::served::ServedCalls;
 use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::Reply;
 use seaworthy_kv::Workload;
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::text::escaped;
 use sim_core::ProcessId;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -45,7 +45,7 @@ pub(crate) struct ClientState {
 
 impl ClientState {
     /// Describes the invariants that the run has not checked.
-    pub(crate) fn invariant_warnings(&self) -> impl Iterator<Item = Caveat> {
+    pub(crate) fn invariant_warnings(&self) -> impl Iterator<Item = RunWarning> {
         self.unchecked_invariants.iter().map(|(name, error)| {
             let what = format!("no node answered for the invariant `{}`", escaped(name));
             unserved(&what, &last_error(error))

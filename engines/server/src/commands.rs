@@ -7,7 +7,7 @@
 
 use crate::task::{Job, Reply};
 use core::fmt;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::text::escaped;
 use sim_core::small_map::{SmallMap, SmallSet};
 use sim_core::{ProcessId, Span, VirtualTime};
@@ -92,10 +92,11 @@ impl Obstacle {
         format!("on node {node}, {}", self.text)
     }
 
-    pub(crate) fn caveat(&self, node: ProcessId) -> Caveat {
-        let caveat = Caveat::of_server(WarningKind::UnfinishedCommand, node, escaped(&self.describe(node)));
+    pub(crate) fn warning(&self, node: ProcessId) -> RunWarning {
+        let warning =
+            RunWarning::of_server(WarningKind::UnfinishedCommand, node, escaped(&self.describe(node)));
         // Its errors differ between runs.
-        caveat.with_subject(String::new())
+        warning.with_subject(String::new())
     }
 }
 

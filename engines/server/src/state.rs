@@ -8,7 +8,7 @@ use crate::client_state::ClientState;
 use crate::commands::{CommandLog, Obstacle};
 use crate::layout::Layout;
 use crate::task::{Job, Reply};
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::violation::{Facts, Violation};
 use seaworthy_runner::adapter::program::{Fx, page};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -249,11 +249,11 @@ impl ClusterState {
     }
 
     /// Describes what the server configuration may still block.
-    pub(crate) fn warnings(&self) -> Vec<Caveat> {
+    pub(crate) fn warnings(&self) -> Vec<RunWarning> {
         let mut warnings = Vec::new();
         for (node, state) in (0..).map(ProcessId).zip(&self.nodes) {
             let inconclusive = state.obstacle.as_ref().filter(|obstacle| obstacle.is_inconclusive);
-            warnings.extend(inconclusive.map(|obstacle| obstacle.caveat(node)));
+            warnings.extend(inconclusive.map(|obstacle| obstacle.warning(node)));
         }
         warnings
     }

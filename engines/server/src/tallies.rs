@@ -3,7 +3,7 @@
 use crate::task::Job;
 use seaworthy_node::operations::Counted;
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_outcome::{Activity, CallCounts, Caveat, WarningKind};
+use seaworthy_outcome::{Activity, CallCounts, RunWarning, WarningKind};
 use seaworthy_record::text::escaped;
 use sim_core::small_map::SmallMap;
 
@@ -72,7 +72,7 @@ impl Tallies {
     }
 
     /// Describes the operations that have never succeeded.
-    pub(crate) fn warnings(&self) -> Vec<Caveat> {
+    pub(crate) fn warnings(&self) -> Vec<RunWarning> {
         let has_success = self.clients.values().any(|tally| tally.successes > 0);
         let mut warnings = Vec::new();
         for (name, Tally { successes, failures, last_error, .. }) in &self.clients {
@@ -121,8 +121,8 @@ fn not_offered(offer: &ServerOffer) -> Vec<String> {
 }
 
 /// Returns the warning about something that no call tested.
-pub(crate) fn unserved(what: &str, detail: &str) -> Caveat {
-    Caveat::of_server(WarningKind::UnservedOperation, None, what).with_detail(detail)
+pub(crate) fn unserved(what: &str, detail: &str) -> RunWarning {
+    RunWarning::of_server(WarningKind::UnservedOperation, None, what).with_detail(detail)
 }
 
 /// Returns the end of a warning.

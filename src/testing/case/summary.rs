@@ -14,7 +14,7 @@ use seaworthy_failure::report;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_failure::words::{counted, runs_and_trials};
 use seaworthy_fuzz::trials::Reach;
-use seaworthy_outcome::{Activity, Caveat, Caveats, Outcome};
+use seaworthy_outcome::{Activity, Outcome, RunWarning, WarningSum};
 use seaworthy_record::text::escaped;
 use seaworthy_scenario::Scenario;
 use std::collections::BTreeSet;
@@ -36,7 +36,7 @@ struct Runs {
     /// The seed and the digest of each run, because a test may check a scenario twice.
     counted: BTreeSet<(u64, u64)>,
     activity: Activity,
-    caveats: Caveats,
+    warnings: WarningSum,
     /// The cluster sizes that the search has chosen in place of those of the server.
     chosen_sizes: Option<Vec<u16>>,
     /// How many of the counted runs are trials.
@@ -76,7 +76,7 @@ impl Summary {
         let is_trial = case.trial.is_some();
         let activity = run.activity.clone();
         runs.activity.merge(&if is_trial { activity.into_calm() } else { activity });
-        runs.caveats.add(outcome);
+        runs.warnings.add(outcome);
         runs.trials += u64::from(is_trial);
 
         if is_unserved(outcome) {
@@ -104,7 +104,7 @@ impl Summary {
 
     /// Returns whether a summary stands for this warning of a run: it holds for every run, or only repeats
     /// that no call was served.
-    pub(crate) fn covers(outcome: &Outcome, warning: &Caveat) -> bool {
+    pub(crate) fn covers(outcome: &Outcome, warning: &RunWarning) -> bool {
         let is_repeated =
             warning.warning_kind() == Some(WarningKind::UnservedOperation) && is_unserved(outcome);
         outcome.happened.server.is_some() && (warning.kind().is_about_node() || is_repeated)
@@ -119,7 +119,7 @@ impl Runs {
     /// Returns the warning which shows that the search on a server has not tested what it should, if any.
     fn untested(&self) -> Option<String> {
         let all = self.activity.runs;
-        let mut lines = self.caveats.lines(None, all).into_iter();
+        let mut lines = self.warnings.lines(None, all).into_iter();
         let line = lines.find(|line| line.class().prevents_pass(line.runs, all));
         line.map(|line| escaped(&line.to_string())).or_else(|| self.activity.warning_about_untested())
     }

@@ -285,8 +285,8 @@ impl<M> Cluster<M> {
 
         let scenario = run.scenario;
         // The test has seen the results of its calls.
-        warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |caveat| {
-            caveat.idle_step().is_some_and(|idle| idle.reason == seaworthy_outcome::IdleReason::NotServed)
+        warnings::print(format_args!("seed {}", scenario.seed), &scenario, &outcome, |warning| {
+            warning.idle_step().is_some_and(|idle| idle.reason == seaworthy_outcome::IdleReason::NotServed)
         });
         self.finished = Some(Finished { scenario, outcome });
     }

@@ -7,7 +7,7 @@ use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Change, Convention, Declaration, Event, Feature, Host,
     Implementation, MessageFacts, Node, NodeId, Payload, PersistId, Refusal, Start, Timer, register,
 };
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use std::collections::BTreeMap;
 use test_host::bulk;
 
@@ -481,7 +481,7 @@ fn a_node_that_answers_late_gets_all_links_while_it_waits_for_its_disk_or_state_
                "end": {{ "live": {{ "core": {{ "quorum": {{ "connectivity": "chain" }} }} }} }}"#
         );
         let five = seaworthy::Scenario { nodes: 5, ..scenario(&fields) };
-        let instead = play(&on("waiting", five)).sentences(CaveatKind::HealedInstead).concat();
+        let instead = play(&on("waiting", five)).sentences(RunWarningKind::HealedInstead).concat();
         assert_eq!(instead.ends_with("input that it has not handled"), waits, "{step}, {delay}: {instead}");
     }
 }

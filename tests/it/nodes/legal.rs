@@ -12,7 +12,7 @@ use seaworthy_node::{
     Action, Actions, Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, LogIndex,
     MessageFacts, Node, NodeId, Options, Refusal, Report, Start, Timer, register,
 };
-use seaworthy_outcome::{CaveatKind, Caveats};
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 use seaworthy_record::violation::{Necessity, RuleId, Violation};
 use sim_core::Observer;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -175,9 +175,9 @@ fn a_harmless_breach_is_a_note_unless_the_check_is_strict() {
 
         assert!(report::text(&lenient, &outcome, "").contains(&format!("\n  note {rule} (legal): ")));
         assert_eq!(report::run_json(&lenient, &outcome, "")["notes"][0]["facts"]["rule"], rule.name());
-        let mut sums = Caveats::of(&outcome);
+        let mut sums = WarningSum::of(&outcome);
         sums.add(&outcome);
-        let notes = sums.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::Note);
+        let notes = sums.lines(None, 2).into_iter().filter(|line| line.kind == RunWarningKind::Note);
         assert_eq!(
             Vec::from_iter(notes.map(|line| line.to_string())),
             [format!("notes (legal, and failures only with --strict): {rule} in 2 runs")]
@@ -196,7 +196,7 @@ fn the_liveness_check_and_the_drills_wait_for_a_leader_that_appends_later() {
     drilled.implementation = one_write(Habit::Batches).implementation;
     let outcome = play(&drilled);
     assert_eq!(outcome.violations, []);
-    assert_eq!(outcome.sentences(CaveatKind::SkippedDrill), [""; 0]);
+    assert_eq!(outcome.sentences(RunWarningKind::SkippedDrill), [""; 0]);
     assert_eq!(play(&one_write(Habit::Batches)).violations, []);
 }
 
@@ -209,7 +209,7 @@ fn a_quorum_is_not_blamed_if_a_waiting_change_needs_another_node() {
     assert_eq!(outcome.violations, []);
     assert!(
         outcome
-            .sentences(CaveatKind::HealedInstead)
+            .sentences(RunWarningKind::HealedInstead)
             .concat()
             .ends_with("a change that was still waiting needs another node")
     );

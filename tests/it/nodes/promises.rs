@@ -7,7 +7,7 @@ use seaworthy_node::{
     Builtin, BuiltinSettings, Change, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node,
     NodeId, ReadMode, Start, TimeoutRange, Timer, register,
 };
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_scenario::{End, Expect};
 use test_host::bulk;
 
@@ -188,7 +188,7 @@ fn a_leader_may_lack_its_lease_only_after_a_transfer_or_an_operation() {
     let resign = r#"{ "elect": 0 }, { "administer": { "operation": "resign", "node": 0 } }"#;
     for outcome in [drilled("", "failed_transfer"), drilled(resign, "requests")] {
         assert_eq!(outcome.violations, []);
-        assert_eq!(outcome.sentences(CaveatKind::SkippedDrill), [""; 0]);
+        assert_eq!(outcome.sentences(RunWarningKind::SkippedDrill), [""; 0]);
     }
 }
 
@@ -206,7 +206,7 @@ fn the_requests_leave_the_members_as_they_were() {
     let outcome =
         play(&scenario(r#""end": { "live": { "each_request": true, "drills": ["failed_transfer"] } }"#));
     assert_eq!(outcome.violations, []);
-    assert_eq!(outcome.sentences(CaveatKind::SkippedDrill), [""; 0]);
+    assert_eq!(outcome.sentences(RunWarningKind::SkippedDrill), [""; 0]);
 }
 
 #[test]

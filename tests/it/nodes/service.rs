@@ -5,7 +5,7 @@ use seaworthy_node::{
     Builtin, BuiltinSettings, Declaration, Event, Feature, Host, Implementation, MessageFacts, Node, NodeId,
     Start, register,
 };
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_record::violation::Property;
 use seaworthy_runner::{adapt, adapt_written};
 
@@ -75,7 +75,7 @@ fn a_skipped_drill_names_the_feature_that_the_node_lacks() {
     let mut scenario = scenario(r#""end": { "live": { "drills": ["growth"] } }"#);
     adapt_written(&mut scenario, &node);
     let skipped = "the drill `growth` was skipped: it needs a node with the feature `operations`";
-    assert_eq!(play(&scenario).sentences(CaveatKind::SkippedDrill), [skipped]);
+    assert_eq!(play(&scenario).sentences(RunWarningKind::SkippedDrill), [skipped]);
 }
 
 #[test]

@@ -8,7 +8,7 @@ mod replacements;
 use crate::support::{directory_with, fails, printed, scenario, serious_warnings};
 use seaworthy::{Outcome, Run, Verdict};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_outcome::{CaveatKind, Caveats};
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 use seaworthy_record::record::{Cause, Directive, Record};
 use seaworthy_record::violation::Property;
 use sim_core::{Observer, Stamp};
@@ -184,9 +184,9 @@ fn a_disk_that_lost_nothing_waives_nothing() {
 fn many_runs_blame_no_clock_for_other_options() {
     let restart = r#"{ "restart_with": { "nodes": 0, "raft": { "lease_reads": true } } }"#;
     let (outcome, _) = recorded(&format!(r#"{PRODUCTION}, "steps": [{}, {restart}]"#, put("v")), 1);
-    let sum = Caveats::of(&outcome);
+    let sum = WarningSum::of(&outcome);
     assert_eq!(Vec::from_iter(sum.causes().keys().map(|cause| cause.phrase())), ["other options for leases"]);
-    let waived = sum.properties(CaveatKind::Waiver);
+    let waived = sum.properties(RunWarningKind::Waiver);
     assert_eq!(*waived, [(Property::ReadSafety, 1), (Property::Linearizability, 1)].into());
 }
 

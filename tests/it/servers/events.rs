@@ -1,7 +1,7 @@
 //! The Raft events that a server prints.
 
 use super::Project;
-use seaworthy::CaveatKind;
+use seaworthy::RunWarningKind;
 use test_host::{assert_omits, needs};
 
 const ALL: &str = "tells = ['boot', 'role', 'term', 'vote', 'append', 'persist', 'commit', 'config']";
@@ -72,7 +72,10 @@ fn a_correct_store_passes_with_all_events_and_with_three() {
         }
     }
 
-    assert_eq!(all.document("run members.json --seeds 0..3", 0).caveat_sums().runs(CaveatKind::Waiver), 0);
+    assert_eq!(
+        all.document("run members.json --seeds 0..3", 0).warning_sums().runs(RunWarningKind::Waiver),
+        0
+    );
     three.ends("run members.json", 0, &["waived, because the members change"]);
     let reason = "waived in 2 runs, because the members change, and the servers print no `config`";
     three.ends("fuzz members.json --seeds 0..2 --jobs 1", 0, &[reason, "(such as seed 0x"]);
@@ -92,7 +95,7 @@ fn the_events_show_a_bug_after_a_node_has_joined_again() {
 
     project.switch("prints_events", "members");
     project.add_events(ALL);
-    project.document("run rejoined_node_keeps_identity.json", 0).assert_no_caveat(CaveatKind::Waiver);
+    project.document("run rejoined_node_keeps_identity.json", 0).assert_no_warning(RunWarningKind::Waiver);
 }
 
 #[test]

@@ -134,8 +134,8 @@ fn a_pass_names_an_excused_exit_and_the_work_that_the_client_lacks() {
         r#""workload": { "clients": 1, "operations": 9, "mix": { "put": 1 }, "server": { "lease": 1, "retries": 1 } },
         "steps": [{ "fail_write": { "nodes": 0, "what": "append" } }, { "sleep": "1s" }]"#,
     );
-    let caveats = ["excused: node 0 ended after an error of its disk: ", "asks for: lease, retries"];
-    project.ends("run story.json --view none", 0, &caveats);
+    let warnings = ["excused: node 0 ended after an error of its disk: ", "asks for: lease, retries"];
+    project.ends("run story.json --view none", 0, &warnings);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::Project;
 use super::causes::with_old;
-use seaworthy::CaveatKind;
+use seaworthy::RunWarningKind;
 use test_host::needs;
 
 pub(super) const UNFINISHED: &str = "`after_start` has not succeeded";
@@ -251,12 +251,12 @@ arguments = ['/start']"#;
 fn the_wait_for_after_start_ends_at_the_limit_of_the_liveness_check() {
     needs!(native_engine);
     let project = Project::new("operator-within", "operator.after_start = [['sleep', '20']]");
-    for (within, has_caveat) in [("5s", true), ("25s", false)] {
+    for (within, has_warning) in [("5s", true), ("25s", false)] {
         project.write_scenario(&format!(
             r#""steps": [{{ "kill": 0 }}], "end": {{ "live": {{ "within": "{within}" }} }}"#
         ));
         let output = project.ends("run story.json --seed 1", 0, &[]);
-        assert_eq!(output.contains("`after_start`"), has_caveat, "{output}");
+        assert_eq!(output.contains("`after_start`"), has_warning, "{output}");
     }
 }
 
@@ -271,7 +271,7 @@ fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_r
     );
 
     // These commands end shortly before, during and after the second reading.
-    let mut caveats = Vec::new();
+    let mut warnings = Vec::new();
     for millis in (900..1200).step_by(10) {
         project.set(&format!("operator.after_start = [['sleep', '{millis}e-3']]"));
         let output = project.ends(RUN, 0, &[]);
@@ -279,13 +279,14 @@ fn after_start_gives_a_warning_exactly_if_it_has_not_succeeded_before_the_last_r
         let (before_writes, _) = output.split_once(r#"put "a" = "probe"#).unwrap();
         let (before, _) = before_writes.rsplit_once(r#"get "a""#).unwrap();
         let is_in_time = before.matches("`after_start` has succeeded").count() == 2;
-        let caveat = output.lines().find_map(|it| it.strip_prefix("  on node 0, the table's `after_start` "));
-        assert_eq!(caveat.is_none(), is_in_time, "{output}");
-        caveats.push(caveat.unwrap_or_default().to_string());
+        let warning =
+            output.lines().find_map(|it| it.strip_prefix("  on node 0, the table's `after_start` "));
+        assert_eq!(warning.is_none(), is_in_time, "{output}");
+        warnings.push(warning.unwrap_or_default().to_string());
     }
 
-    caveats.dedup();
-    assert_eq!(caveats, ["", "has succeeded only after the last reads began", "has not succeeded"]);
+    warnings.dedup();
+    assert_eq!(warnings, ["", "has succeeded only after the last reads began", "has not succeeded"]);
 }
 
 #[test]
@@ -328,7 +329,7 @@ fn a_setting_that_a_command_reads_is_used() {
     let project = Project::new("operator-setting", keys);
     project.ends("check-node --skip start,write,clients,restart", 0, &["PASS settings"]);
     project.write_scenario(&format!(r#""program": {{ "settings": {{ "a": 2 }} }}, {}"#, administer("check")));
-    project.document("run story.json", 0).assert_no_caveat(CaveatKind::UnusedOption);
+    project.document("run story.json", 0).assert_no_warning(RunWarningKind::UnusedOption);
 }
 
 #[test]

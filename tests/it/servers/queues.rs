@@ -85,8 +85,8 @@ fn a_correct_queue_passes_whether_a_reset_or_a_timeout_returns_its_messages() {
     {
         let document = broker(name, mode, fields).document("run story.json --seed 1", 0);
         assert_eq!(document.warned_nodes(WarningKind::MissingMessages), [], "{name}");
-        for caveat in document.caveats() {
-            assert!(!caveat.properties.contains(&Property::Linearizability), "{caveat:?}");
+        for warning in document.warnings() {
+            assert!(!warning.properties.contains(&Property::Linearizability), "{warning:?}");
         }
     }
 }
@@ -146,7 +146,7 @@ fn a_queue_with_cumulative_acknowledgements_passes_only_if_its_client_declares_t
     undeclared.ends("check-node", 1, &["`Cumulative`"]);
 
     for mode in ["correct", "timeout"] {
-        let sums = cumulative(mode, WORKLOAD).document("run story.json --seeds 1..4", 0).caveat_sums();
+        let sums = cumulative(mode, WORKLOAD).document("run story.json --seeds 1..4", 0).warning_sums();
         assert_eq!(sums.suspicions().count(), 0, "{sums:#?}");
     }
 }

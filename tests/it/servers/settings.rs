@@ -1,7 +1,7 @@
 //! The types of settings, and the settings, bugs and keys of a scenario that have no effect on a server.
 
 use super::Project;
-use seaworthy::CaveatKind;
+use seaworthy::RunWarningKind;
 use test_host::needs;
 
 const CHECK: &str = "check-node --skip start,write,clients,restart";
@@ -41,7 +41,7 @@ files.conf = '{{ settings.c if bugs.lazy }} {{ bugs.late and settings.a }}'"#;
     project.write_scenario(r#""program": { "settings": { "c": 2 } }"#);
     let lines = ["`mutation` has no effect here", "`program.settings.c` has no effect here"];
     project.ends("run story.json --mutation late", 0, &lines);
-    project.document("run story.json --mutation lazy", 0).assert_no_caveat(CaveatKind::UnusedOption);
+    project.document("run story.json --mutation lazy", 0).assert_no_warning(RunWarningKind::UnusedOption);
 }
 
 #[test]
@@ -149,7 +149,7 @@ fn each_key_that_a_server_ignores_gets_a_line() {
     needs!(native_engine);
     let project = Project::new("unused-keys", "");
     project.write_scenario(r#""workload": { "clients": 1, "operations": 2 }"#);
-    project.document("run story.json", 0).assert_no_caveat(CaveatKind::UnusedOption);
+    project.document("run story.json", 0).assert_no_warning(RunWarningKind::UnusedOption);
 
     project.write_scenario(
         r#""raft": { "heartbeat": "9ms", "entries_per_append": 1, "snapshot_keep": 1 },

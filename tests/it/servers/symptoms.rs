@@ -51,7 +51,7 @@ fn a_correct_store_may_have_its_own_key_a_longer_lease_or_followers_that_refuse(
     needs!(native_engine);
     let project = Project::raft_store("legal-symptoms", "has_own_key", "");
     let document = project.document("run ranges.json --seed 1", 0);
-    assert!(document.caveats().iter().any(|it| it.warning_kind() == Some(WarningKind::SuspiciousAnswer)));
+    assert!(document.warnings().iter().any(|it| it.warning_kind() == Some(WarningKind::SuspiciousAnswer)));
 
     for (switches, case) in [
         ("lease_lasts_twice leader_extends_leases", "leases"),

@@ -4,7 +4,7 @@ use super::Project;
 use crate::support::{play, scenario};
 use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
 use seaworthy_fuzz::Tally;
-use seaworthy_outcome::{Caveat, CaveatFacts, Outcome};
+use seaworthy_outcome::{Outcome, RunWarning, WarningFacts};
 use serde_json::json;
 use test_host::{assert_omits, needs, skips_until_night};
 
@@ -91,8 +91,8 @@ fn a_search_is_undecided_if_more_than_a_tenth_of_its_runs_are() {
     let project = Project::new("undecided-tenth", "");
     project.write("seaworthy.toml", "");
     let passed = play(&scenario(r#""steps": []"#));
-    let caveat = Caveat::new(CaveatFacts::Undecided { what: "it gave up".into() }, &[]);
-    let undecided = Outcome { caveats: vec![caveat], ..passed.clone() };
+    let warning = RunWarning::new(WarningFacts::Undecided { what: "it gave up".into() }, &[]);
+    let undecided = Outcome { caveats: vec![warning], ..passed.clone() };
 
     for (runs, code, verdict) in [(10, 0, "PASS 10 runs"), (9, 6, "UNDECIDED 9 runs")] {
         let mut tally = Tally::default();

@@ -3,7 +3,7 @@
 use super::{Example, assert_effects, fails, passes};
 use crate::support::always_passes;
 use seaworthy::Outcome;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_record::violation::Property;
 
 pub(crate) const EXAMPLES: &[Example] = &[
@@ -237,7 +237,7 @@ fn memory_is_not_measured_while_a_member_cannot_start() {
         "steps": [LED, { "crash": "f" }, { "lose_file": { "nodes": "f", "file": "log" } }]"#,
     );
     assert_eq!(
-        outcome.sentences(CaveatKind::SkippedDrill),
+        outcome.sentences(RunWarningKind::SkippedDrill),
         ["the drill `growth` was skipped: it needs all members"]
     );
 }

@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use seaworthy::{Outcome, Run, Scenario, Verdict};
 use seaworthy_campaign::parallel::{Flow, in_order};
 use seaworthy_fuzz::{LIMITS, draw, run_seed};
-use seaworthy_outcome::{CaveatKind, Caveats};
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 use seaworthy_record::record::{Directive, Hash64, MessageFacts, Note, Record};
 use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_scenario::{CrashAt, KillAt, Nodes, Seed, Step, Target};
@@ -146,7 +146,7 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
         Some((outcome.expect("no bug is named"), applied.has_conflict))
     };
 
-    let mut warnings = Caveats::default();
+    let mut warnings = WarningSum::default();
     let mut conflicts = 0;
     let mut wrong = Vec::new();
     in_order(runs, 2, work, |_, (outcome, has_conflict): (Outcome, bool)| {
@@ -168,7 +168,7 @@ fn assert_fair(drawn: fn(u64) -> Scenario, runs: u64, is_right: impl Fn(&Outcome
     println!("{conflicts} runs applied conflicting entries; {warnings:?}");
     assert!(wrong.is_empty(), "{} runs: {:#?}", wrong.len(), &wrong[..wrong.len().min(40)]);
     assert!(
-        conflicts > 0 && warnings.runs(CaveatKind::LostWrite) > 0 && warnings.causes().len() >= 4,
+        conflicts > 0 && warnings.runs(RunWarningKind::LostWrite) > 0 && warnings.causes().len() >= 4,
         "the faults are too mild"
     );
 }

@@ -142,8 +142,8 @@ fn a_panic_that_ends_the_server_has_its_message_line_and_backtrace() {
 #[ignore = "slow"]
 fn the_test_says_whether_a_panic_that_the_server_survives_fails_the_run() {
     needs!(native_engine);
-    let caveats = format!("{:?}", writing(server().fail_on_panic(false), "panic").outcome.caveats);
-    assert_has(&caveats, &["panicked: the key is `panic`; at program.rs:", ", called from program.rs:"]);
+    let warnings = format!("{:?}", writing(server().fail_on_panic(false), "panic").outcome.caveats);
+    assert_has(&warnings, &["panicked: the key is `panic`; at program.rs:", ", called from program.rs:"]);
 
     let message = failure(|| drop(writing(server(), "panic")));
     assert_has(&message, &["FAIL no_panic", "the key is `panic`", "program::misbehave", "program::serve"]);

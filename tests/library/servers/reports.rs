@@ -2,7 +2,7 @@
 
 use super::server;
 use crate::support::{assert_has, capsule, found, runner};
-use seaworthy::Caveat;
+use seaworthy::RunWarning;
 use seaworthy::prelude::*;
 use seaworthy::scenario::Step;
 use seaworthy_runner::Watcher;
@@ -110,8 +110,8 @@ fn survive_two_panics(seed: u64) {
     cluster.put("panic", "1").unwrap_err();
     cluster.put("panic", "2").unwrap_err();
 
-    let caveats: Vec<Caveat> = cluster.finish().outcome.caveats;
-    assert!(caveats.iter().any(|caveat| caveat.kind() == seaworthy::CaveatKind::ServerProblem));
+    let warnings: Vec<RunWarning> = cluster.finish().outcome.caveats;
+    assert!(warnings.iter().any(|warning| warning.kind() == seaworthy::RunWarningKind::ServerProblem));
 }
 
 #[test]
@@ -139,9 +139,9 @@ fn passing_tests_print_a_panic_once_each_and_the_warnings_of_their_server_once_i
         .unwrap();
     let printed = String::from_utf8(output.stderr).unwrap();
 
-    assert!(output.status.success() && !printed.contains(Caveat::CALLER), "{printed}");
+    assert!(output.status.success() && !printed.contains(RunWarning::CALLER), "{printed}");
     assert_eq!(printed.matches("the key is `panic`; at program.rs:").count(), 2, "{printed}");
-    for caveat in ["only clients see the servers", "the client has no `State`"] {
-        assert_eq!(printed.matches(caveat).count(), 1, "{printed}");
+    for warning in ["only clients see the servers", "the client has no `State`"] {
+        assert_eq!(printed.matches(warning).count(), 1, "{printed}");
     }
 }

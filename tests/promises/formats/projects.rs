@@ -45,6 +45,6 @@ fn a_test_reads_the_kind_of_a_warning() {
 
     let mut cluster = Cluster::builder().server(server).start();
     cluster.put("x", "1").unwrap();
-    let caveats = cluster.finish().outcome.caveats;
-    assert!(caveats.iter().any(|it| it.warning_kind() == Some(WarningKind::UncheckedAssertions)));
+    let warnings = cluster.finish().outcome.caveats;
+    assert!(warnings.iter().any(|it| it.warning_kind() == Some(WarningKind::UncheckedAssertions)));
 }

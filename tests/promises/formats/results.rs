@@ -2,7 +2,7 @@
 
 use crate::program::{directory, printed, read};
 use seaworthy_campaign::results::CampaignResults;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -21,20 +21,20 @@ fn results_keep_their_failures() {
 #[test]
 fn older_counts_of_warnings_join_the_sum() {
     for (name, kind, runs) in [
-        ("results/passed_v7_shard0.ndjson", CaveatKind::LivenessSkipped, 1),
-        ("results/operations_v19.ndjson", CaveatKind::SkippedDrill, 2),
-        ("results/operations_v19.ndjson", CaveatKind::LostEntry, 2),
-        ("results/idle_step_v30.ndjson", CaveatKind::IdleStep, 4),
-        ("results/waived_v30.ndjson", CaveatKind::Waiver, 4),
-        ("results/passed_v56.ndjson", CaveatKind::SkippedDrill, 1),
-        ("results/derived_without_sum.ndjson", CaveatKind::LostWrite, 1),
-        ("results/derived_without_sum.ndjson", CaveatKind::LostEntry, 2),
-        ("results/derived_without_sum.ndjson", CaveatKind::Breach, 3),
-        ("results/derived_without_sum.ndjson", CaveatKind::NodeStayedDown, 1),
-        ("results/derived_without_sum.ndjson", CaveatKind::Note, 2),
+        ("results/passed_v7_shard0.ndjson", RunWarningKind::LivenessSkipped, 1),
+        ("results/operations_v19.ndjson", RunWarningKind::SkippedDrill, 2),
+        ("results/operations_v19.ndjson", RunWarningKind::LostEntry, 2),
+        ("results/idle_step_v30.ndjson", RunWarningKind::IdleStep, 4),
+        ("results/waived_v30.ndjson", RunWarningKind::Waiver, 4),
+        ("results/passed_v56.ndjson", RunWarningKind::SkippedDrill, 1),
+        ("results/derived_without_sum.ndjson", RunWarningKind::LostWrite, 1),
+        ("results/derived_without_sum.ndjson", RunWarningKind::LostEntry, 2),
+        ("results/derived_without_sum.ndjson", RunWarningKind::Breach, 3),
+        ("results/derived_without_sum.ndjson", RunWarningKind::NodeStayedDown, 1),
+        ("results/derived_without_sum.ndjson", RunWarningKind::Note, 2),
     ] {
         let older = results(name);
-        assert_eq!(older.tally().caveats.runs(kind), runs, "{kind:?} in {name}");
+        assert_eq!(older.tally().warnings.runs(kind), runs, "{kind:?} in {name}");
         assert!(!older.text().contains("\"excused\":"), "{name}");
         assert_eq!(CampaignResults::parse(&older.text()), Ok(older));
     }

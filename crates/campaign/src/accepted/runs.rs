@@ -6,7 +6,7 @@
 use super::{Accepted, Finding, Pattern, Rate, signatures};
 use crate::results::{CampaignResults, FailedRun};
 use seaworthy_failure::words::{counted, runs_and_trials};
-use seaworthy_outcome::{Caveats, ExampleRun};
+use seaworthy_outcome::{ExampleRun, WarningSum};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Property, Signature};
 use seaworthy_scenario::Seed;
@@ -21,7 +21,7 @@ pub struct AcceptedRuns<'a> {
     /// The number of accepted runs.
     pub runs: u64,
     /// Their steps that did nothing.
-    pub idle_steps: Caveats,
+    pub idle_steps: WarningSum,
     /// The runs by signature and index of the finding.
     kinds: BTreeMap<(Option<Signature>, usize), KindCount>,
     /// The runs of a sweep that match each entry, by its line.
@@ -71,7 +71,7 @@ impl<'a> AcceptedRuns<'a> {
         Self {
             accepted,
             runs: 0,
-            idle_steps: Caveats::default(),
+            idle_steps: WarningSum::default(),
             kinds: BTreeMap::new(),
             matches: BTreeMap::new(),
             rate_notes: BTreeMap::new(),
@@ -110,7 +110,7 @@ impl<'a> AcceptedRuns<'a> {
         let is_accepted = self.accepted.accepts(run);
         if is_accepted {
             self.runs += 1;
-            self.idle_steps.merge(&Caveats::of_idle_steps(&run.idle_steps));
+            self.idle_steps.merge(&WarningSum::of_idle_steps(&run.idle_steps));
             for signature in signatures(run) {
                 let finding = self.accepted.finding_of(run, signature).expect("the run is accepted");
                 self.kinds.entry((signature.cloned(), finding)).or_default().add(run);

@@ -10,7 +10,7 @@ use indexmap::IndexMap;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::Subject;
-use seaworthy_outcome::{AlwaysIdle, CaveatLine, Caveats, Outcome, StepEffects, Verdict};
+use seaworthy_outcome::{AlwaysIdle, Outcome, StepEffects, Verdict, WarningLine, WarningSum};
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::Property;
 use seaworthy_runner::Unavailable;
@@ -38,7 +38,7 @@ pub struct Sweep<'a> {
     /// The first failed runs.
     pub failures: Vec<Outcome>,
     /// The warnings of the runs that passed, and the idle steps of the accepted ones.
-    pub caveats: Caveats,
+    pub warnings: WarningSum,
     /// What the steps have done.
     pub step_effects: StepEffects,
     /// The steps that fail the scenario, because they did nothing in any run.
@@ -73,7 +73,7 @@ impl<'a> Sweep<'a> {
         Self {
             subject,
             failures: Vec::new(),
-            caveats: Caveats::default(),
+            warnings: WarningSum::default(),
             step_effects: StepEffects::default(),
             always_idle: None,
             further: None,
@@ -126,12 +126,12 @@ impl<'a> Sweep<'a> {
 
     /// Returns whether even a quiet report shows the result.
     pub fn needs_attention(&self) -> bool {
-        !self.has_passed() || self.caveats.is_urgent()
+        !self.has_passed() || self.warnings.is_urgent()
     }
 
     /// Returns the lines about the warnings. Their shares leave out the failed runs, as the sum does.
-    pub fn caveat_lines(&self) -> Vec<CaveatLine> {
-        self.caveats.lines(Some(&self.subject.scenario), self.passed + self.undecided + self.known.runs)
+    pub fn warning_lines(&self) -> Vec<WarningLine> {
+        self.warnings.lines(Some(&self.subject.scenario), self.passed + self.undecided + self.known.runs)
     }
 
     /// Adds the next run. `observe` sees it too, unless it fails in an accepted way.
@@ -176,7 +176,7 @@ impl<'a> Sweep<'a> {
         if let Some(run) = &finding
             && self.known.add(run)
         {
-            self.caveats.merge(&Caveats::of_idle_steps(&run.idle_steps));
+            self.warnings.merge(&WarningSum::of_idle_steps(&run.idle_steps));
             return;
         }
 
@@ -191,12 +191,12 @@ impl<'a> Sweep<'a> {
             }
             None if outcome.verdict == Verdict::Undecided => {
                 self.undecided += 1;
-                self.caveats.add(&outcome);
+                self.warnings.add(&outcome);
                 self.first_undecided.get_or_insert(outcome);
             }
             None => {
                 self.passed += 1;
-                self.caveats.add(&outcome);
+                self.warnings.add(&outcome);
             }
         }
     }

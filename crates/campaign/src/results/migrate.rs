@@ -22,7 +22,7 @@ use super::{FailedRun, Trials};
 use core::fmt;
 use seaworthy_fuzz::Tally;
 use seaworthy_fuzz::trials::TrialPlanner;
-use seaworthy_outcome::{CaveatKind, Caveats, IdleRuns, KindCounts};
+use seaworthy_outcome::{IdleRuns, KindCounts, RunWarningKind, WarningSum};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::Seed;
@@ -50,8 +50,8 @@ impl<'de> Visitor<'de> for TallyVisitor {
         let mut older = OlderFields::default();
         let fields = CurrentFields { map, older: &mut older };
         let mut tally = Tally::deserialize(MapAccessDeserializer::new(fields))?;
-        if tally.caveats.is_empty() {
-            tally.caveats = older.into_sum();
+        if tally.warnings.is_empty() {
+            tally.warnings = older.into_sum();
         }
         Ok(tally)
     }
@@ -121,7 +121,7 @@ struct Runs {
 }
 
 impl OlderFields {
-    fn into_sum(self) -> Caveats {
+    fn into_sum(self) -> WarningSum {
         let counts = |runs: u64, seed: Option<Seed>| KindCounts { runs, seed, ..KindCounts::default() };
         let of = |runs: Option<Runs>| counts(runs.map_or(0, |it| it.runs), runs.map(|it| it.seed));
         let older = self.warnings;
@@ -135,18 +135,18 @@ impl OlderFields {
         let with_note = older.notes.values().copied().max().unwrap_or(0);
         let notes = KindCounts { rules: older.notes, ..counts(with_note, None) };
 
-        let mut sum = Caveats::of_idle_steps(&self.idle_steps);
+        let mut sum = WarningSum::of_idle_steps(&self.idle_steps);
         for (kind, runs) in [
-            (CaveatKind::LostWrite, writes),
-            (CaveatKind::LostEntry, entries),
-            (CaveatKind::Waiver, waivers),
-            (CaveatKind::Breach, breaches),
-            (CaveatKind::NodeStayedDown, of(older.node_stayed_down)),
-            (CaveatKind::Note, notes),
-            (CaveatKind::LivenessSkipped, counts(self.excused, None)),
-            (CaveatKind::SkippedDrill, counts(self.skipped_drill, self.skipped_drill_seed)),
+            (RunWarningKind::LostWrite, writes),
+            (RunWarningKind::LostEntry, entries),
+            (RunWarningKind::Waiver, waivers),
+            (RunWarningKind::Breach, breaches),
+            (RunWarningKind::NodeStayedDown, of(older.node_stayed_down)),
+            (RunWarningKind::Note, notes),
+            (RunWarningKind::LivenessSkipped, counts(self.excused, None)),
+            (RunWarningKind::SkippedDrill, counts(self.skipped_drill, self.skipped_drill_seed)),
         ] {
-            sum.merge(&Caveats::of_counts(kind, runs));
+            sum.merge(&WarningSum::of_counts(kind, runs));
         }
         sum
     }

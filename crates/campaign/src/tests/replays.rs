@@ -6,7 +6,7 @@ use seaworthy_failure::capsule::Capsule;
 use seaworthy_failure::determinism::needs_replay;
 use seaworthy_failure::report::verdict_lines;
 use seaworthy_failure::shrink::shrink;
-use seaworthy_outcome::{CaveatKind, Caveats, Outcome};
+use seaworthy_outcome::{Outcome, RunWarningKind, WarningSum};
 use seaworthy_runner::Limits;
 
 #[track_caller]
@@ -92,10 +92,10 @@ fn unsupported_system_calls_get_one_line_in_a_pass_in_a_failure_and_in_a_sum() {
         );
     }
 
-    let mut sum = Caveats::of(&run(&scenario("refusing", IDLE), 0));
+    let mut sum = WarningSum::of(&run(&scenario("refusing", IDLE), 0));
     sum.add(&pass);
-    let read: Caveats = serde_json::from_str(&serde_json::to_string(&sum).unwrap()).unwrap();
-    let lines = read.lines(None, 2).into_iter().filter(|line| line.kind == CaveatKind::RefusedCall);
+    let read: WarningSum = serde_json::from_str(&serde_json::to_string(&sum).unwrap()).unwrap();
+    let lines = read.lines(None, 2).into_iter().filter(|line| line.kind == RunWarningKind::RefusedCall);
     assert_eq!(Vec::from_iter(lines.map(|line| line.to_string())), [LINE]);
     assert!(!read.is_urgent());
 }

@@ -51,7 +51,7 @@ impl<'a> FunctionProfile<'a> {
 
     /// Returns a line for each function, with its state, its source and its name between tabs.
     pub(super) fn text(&self) -> String {
-        let mut text = format!("# {}\n# {}\n", self.summary(), self.caveat());
+        let mut text = format!("# {}\n# {}\n", self.summary(), self.warning());
         for (function, is_reached) in &self.0 {
             let state = match function.inlining {
                 _ if *is_reached => "ran",
@@ -75,7 +75,7 @@ impl<'a> FunctionProfile<'a> {
     }
 
     /// Says what inlining hides.
-    pub(super) fn caveat(&self) -> &'static str {
+    pub(super) fn warning(&self) -> &'static str {
         let lacks_lines = self.0.iter().any(|(function, _)| function.inlining == Inlining::Unknown);
         if lacks_lines { UNSEEN_COPIES } else { EMPTY_COPIES }
     }
@@ -111,7 +111,7 @@ impl<'a> FunctionProfile<'a> {
         if others > 0 {
             lines.push(format!("  {others:>5} elsewhere"));
         }
-        lines.push(self.caveat().to_string());
+        lines.push(self.warning().to_string());
         lines
     }
 

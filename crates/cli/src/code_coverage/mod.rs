@@ -98,10 +98,10 @@ impl Profile<'_> {
     }
 
     /// Says where it may be wrong.
-    pub(crate) fn caveat(&self) -> Option<&str> {
+    pub(crate) fn warning(&self) -> Option<&str> {
         match self {
             Self::Blocks(_) => None,
-            Self::Functions(functions) => Some(functions.caveat()),
+            Self::Functions(functions) => Some(functions.warning()),
         }
     }
 

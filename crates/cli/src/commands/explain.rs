@@ -80,8 +80,8 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         }
         (None, _) => {
             let mut lines = vec![format!("nothing to explain: {}", no_violation(path, subject.seed))];
-            let caveats = outcome.caveat_lines(Some(&scenario));
-            lines.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
+            let warnings = outcome.warning_lines(Some(&scenario));
+            lines.extend(warnings.iter().map(|line| report::clipped(&line.to_string())));
             return Err(Failure::file(path, lines.join("\n")));
         }
         (Some(violation), _) => violation,

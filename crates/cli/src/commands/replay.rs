@@ -298,7 +298,7 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
             "violations": replayed.outcome.violations,
         });
         capsules::add_search(&mut document, &capsule, &replayed.outcome, search.as_ref(), &subject.replay);
-        report::add_caveats(&mut document, None, &replayed.outcome);
+        report::add_warnings(&mut document, None, &replayed.outcome);
         context.print_json(document, output)?;
     } else if is_drawn && let Some(played) = played {
         play.print(&played, &[what], None, context, output)?;
@@ -323,8 +323,8 @@ fn replay_capsule(path: &Path, args: &Args, context: &Context, output: &mut Outp
         notes.extend(stored_files_advice(path, &subject.replay.node));
         notes.extend(context.loss_warning());
         if matches!(exit, Exit::Clean | Exit::Undecided) {
-            let caveats = replayed.outcome.caveat_lines(None);
-            notes.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
+            let warnings = replayed.outcome.warning_lines(None);
+            notes.extend(warnings.iter().map(|line| report::clipped(&line.to_string())));
         }
         let word = standing.verdict().word();
         let text = notes.iter().fold(format!("{word} {what}"), |text, note| format!("{text}\n  {note}"));

@@ -3,7 +3,7 @@
 use super::Warning;
 use seaworthy_failure::report::clipped;
 use seaworthy_failure::words::counted;
-use seaworthy_outcome::{CaveatKind, Caveats, ServerWarning, Severity, WarningKind};
+use seaworthy_outcome::{RunWarningKind, ServerWarning, Severity, WarningKind, WarningSum};
 use seaworthy_record::text::escaped;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Default)]
 pub(crate) struct WarningOverview {
     suspicions: BTreeMap<Option<ServerWarning>, Files>,
-    kinds: BTreeMap<(CaveatKind, Option<WarningKind>), Files>,
+    kinds: BTreeMap<(RunWarningKind, Option<WarningKind>), Files>,
     others: BTreeMap<String, Files>,
 }
 
@@ -30,20 +30,21 @@ impl Files {
 }
 
 impl WarningOverview {
-    pub(crate) fn add(&mut self, name: &str, caveats: &Caveats) {
-        for (caveat, run) in caveats.suspicions() {
+    pub(crate) fn add(&mut self, name: &str, sum: &WarningSum) {
+        for (warning, run) in sum.suspicions() {
             let first = format!("{} with {run}", escaped(name));
-            let files = Files::new(clipped(&caveat.to_string()), first, Severity::Urgent);
-            self.suspicions.entry(caveat.warning.clone()).or_insert(files).count += 1;
+            let files = Files::new(clipped(&warning.to_string()), first, Severity::Urgent);
+            self.suspicions.entry(warning.server.clone()).or_insert(files).count += 1;
         }
 
-        // A server's `WarningKind` is more specific than the `CaveatKind`.
-        let lines = caveats.lines(None, 1);
+        // A server's `WarningKind` is more specific than the `RunWarningKind`.
+        let lines = sum.lines(None, 1);
         let warnings = BTreeSet::from_iter(lines.iter().filter_map(|line| line.warning));
         let is_covered = |kind| lines.iter().any(|line| line.kind == kind && line.warning.is_some());
-        let plain = caveats.kinds().filter(|kind| !is_covered(*kind)).map(|kind| (kind, None));
+        let plain = sum.kinds().filter(|kind| !is_covered(*kind)).map(|kind| (kind, None));
         let mild = warnings.into_iter().filter(|warning| !warning.is_suspicious());
-        for (kind, warning) in plain.chain(mild.map(|warning| (CaveatKind::ServerProblem, Some(warning)))) {
+        for (kind, warning) in plain.chain(mild.map(|warning| (RunWarningKind::ServerProblem, Some(warning))))
+        {
             let sentence = warning.map_or_else(|| kind.summary().into(), |warning| warning.to_string());
             // The row of a file shows an urgent kind.
             let severity = if kind.is_serious() { Severity::Serious } else { Severity::Minor };

@@ -4,7 +4,7 @@ use super::overview::WarningOverview;
 use super::{Conclusion, Verdict, Warning};
 use crate::Exit;
 use seaworthy_campaign::{AcceptedRuns, Sweep};
-use seaworthy_outcome::{Activity, CaveatKind};
+use seaworthy_outcome::{Activity, RunWarningKind};
 use seaworthy_scenario::Expect;
 
 /// Concludes the runs of one scenario. `activity` is that of the runs that passed, and `lost` the warning
@@ -15,7 +15,7 @@ pub(crate) fn of_scenario(sweep: &Sweep<'_>, activity: &Activity, lost: Option<S
         warnings.push(Warning::CannotStart);
     }
     warnings.extend(activity.warning().map(Warning::FewAnswers));
-    warnings.extend(sweep.caveat_lines().into_iter().map(Warning::OfRuns));
+    warnings.extend(sweep.warning_lines().into_iter().map(Warning::OfRuns));
     warnings.extend(lost.map(Warning::LostProcess));
     Conclusion::new(Verdict::worst(&[Exit::of(sweep.verdict())]), warnings)
 }
@@ -45,10 +45,10 @@ impl ScenarioList {
         self.known += usize::from(conclusion.has_passed() && is_known);
         self.demanding +=
             usize::from(conclusion.has_passed() && !is_known && scenario.expect != Expect::Pass);
-        self.with_warning += usize::from(sweep.caveats.brief().is_some());
-        self.with_idle_step += usize::from(sweep.caveats.runs(CaveatKind::IdleStep) > 0);
+        self.with_warning += usize::from(sweep.warnings.brief().is_some());
+        self.with_idle_step += usize::from(sweep.warnings.runs(RunWarningKind::IdleStep) > 0);
 
-        self.overview.add(&scenario.name, &sweep.caveats);
+        self.overview.add(&scenario.name, &sweep.warnings);
         self.add_warnings(&scenario.name, &conclusion.warnings);
     }
 

@@ -12,7 +12,7 @@ use seaworthy_failure::capsule::{Answer, Capsule, Regression, Standing};
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::words::shown;
-use seaworthy_outcome::Caveats;
+use seaworthy_outcome::WarningSum;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -23,7 +23,7 @@ pub(crate) struct CheckedCapsule {
     /// The options that replay it, or the newer capsule of its failure.
     pub(crate) replay: Replay,
     /// What the pass of a fixed bug does not show; none for any other result.
-    pub(crate) caveats: Option<Caveats>,
+    pub(crate) warnings: Option<WarningSum>,
     /// The lines that explain and debug its failure.
     pub(crate) inspection_lines: Vec<String>,
 }
@@ -82,8 +82,8 @@ impl<'a> SuiteCheck<'a> {
         self.counts.undecided += usize::from(checked.regression.standing == Standing::Undecided);
         self.counts.without_verdict += usize::from(checked.regression.standing == Standing::NoVerdict);
         self.of_other_versions += usize::from(checked.capsule.version_note().is_some());
-        if let Some(caveats) = &checked.caveats {
-            self.overview.add(&shown(path), caveats);
+        if let Some(warnings) = &checked.warnings {
+            self.overview.add(&shown(path), warnings);
         }
         Ok(checked)
     }
@@ -104,8 +104,8 @@ impl<'a> SuiteCheck<'a> {
         let node = self.nodes.arguments(capsule.scenario.implementation.as_deref());
         let newest = search.as_ref().and_then(|search| search.capsule.as_deref()).unwrap_or(path);
         let replay = Replay { node, ..context.replay_of(newest) };
-        let caveats =
-            (has_passed && replayed.answer == Answer::Fixed).then(|| Caveats::of(&replayed.outcome));
+        let warnings =
+            (has_passed && replayed.answer == Answer::Fixed).then(|| WarningSum::of(&replayed.outcome));
 
         let inspection_lines = if self.offers_tools && !has_passed {
             nearby::inspection_lines(
@@ -120,7 +120,7 @@ impl<'a> SuiteCheck<'a> {
         } else {
             Vec::new()
         };
-        Ok(CheckedCapsule { capsule, regression, replay, caveats, inspection_lines })
+        Ok(CheckedCapsule { capsule, regression, replay, warnings, inspection_lines })
     }
 
     /// Concludes the suite after its last capsule.

@@ -6,13 +6,13 @@ use core::fmt;
 use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::clipped;
-use seaworthy_outcome::{CaveatLine, Class, Severity, Tolerance};
+use seaworthy_outcome::{Class, Severity, Tolerance, WarningLine};
 
-/// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].
+/// One warning of a command. Its texts are safe to print, except for the sentence of a [`WarningLine`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Warning {
     /// What happened in runs that did not fail, such as a waiver or a check that gave up.
-    OfRuns(CaveatLine),
+    OfRuns(WarningLine),
     /// One kind of warning in a list of scenarios or capsules.
     OfFiles { line: String, severity: Severity },
     /// The names of the properties that no run has exercised.
@@ -98,7 +98,7 @@ impl Warning {
 
     /// Returns whether it shows that a search of this many runs has not tested what it should.
     pub(super) fn prevents_pass(&self, runs: u64) -> bool {
-        let affected = self.caveat().map_or_else(|| runs.max(1), |line| line.runs);
+        let affected = self.line().map_or_else(|| runs.max(1), |line| line.runs);
         self.class().prevents_pass(affected, runs)
     }
 
@@ -139,13 +139,13 @@ impl Warning {
     }
 
     /// Returns its line, if it is about runs.
-    pub(crate) const fn caveat(&self) -> Option<&CaveatLine> {
+    pub(crate) const fn line(&self) -> Option<&WarningLine> {
         if let Self::OfRuns(line) = self { Some(line) } else { None }
     }
 
     /// Returns it as one line that is safe to print.
     pub(crate) fn printable(&self) -> String {
-        self.caveat().map_or_else(|| self.to_string(), |line| clipped(&line.sentence) + &line.share)
+        self.line().map_or_else(|| self.to_string(), |line| clipped(&line.sentence) + &line.share)
     }
 }
 

@@ -29,7 +29,7 @@ use evidence::{Evidence, ObservedMistake};
 use remedy::Remedy;
 use seaworthy_failure::report::Replay;
 use seaworthy_node::{BUILTIN, Declaration, Implementation, ServerOffer};
-use seaworthy_outcome::{CaveatKind, Outcome};
+use seaworthy_outcome::{Outcome, RunWarningKind};
 use seaworthy_process::Program;
 use seaworthy_record::violation::{RuleId, Violation};
 use seaworthy_runner::{Unavailable, fit};
@@ -128,8 +128,8 @@ pub(crate) enum Verdict {
 impl Verdict {
     /// Returns the result of a step whose run shows no mistake.
     fn without_mistake(outcome: Outcome) -> Self {
-        match outcome.caveats.iter().find(|caveat| caveat.kind() == CaveatKind::Undecided) {
-            Some(caveat) => Self::Undecided(caveat.to_string()),
+        match outcome.caveats.iter().find(|warning| warning.kind() == RunWarningKind::Undecided) {
+            Some(warning) => Self::Undecided(warning.to_string()),
             None => Self::Passed(outcome.notes()),
         }
     }

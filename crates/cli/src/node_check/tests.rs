@@ -179,10 +179,10 @@ fn neither_an_election_at_the_start_nor_a_panic_shows_a_design() {
 
 #[test]
 fn a_step_whose_check_gives_up_has_not_passed() {
-    use seaworthy_outcome::{Caveat, CaveatFacts};
+    use seaworthy_outcome::{RunWarning, WarningFacts};
     use seaworthy_runner::Run;
 
     let mut outcome = Run::new(&seaworthy_scenario::Scenario::new("story", 1)).run().unwrap();
-    outcome.caveats.push(Caveat::new(CaveatFacts::Undecided { what: "it gave up".into() }, &[]));
+    outcome.caveats.push(RunWarning::new(WarningFacts::Undecided { what: "it gave up".into() }, &[]));
     assert!(matches!(Verdict::without_mistake(outcome), Verdict::Undecided(why) if why == "it gave up"));
 }

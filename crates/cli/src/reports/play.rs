@@ -15,7 +15,7 @@ use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report::{self, Likelihood, Replay, Sentences, Tool};
 use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_outcome::{CaveatKind, Caveats, Outcome, Verdict};
+use seaworthy_outcome::{Outcome, RunWarningKind, Verdict, WarningSum};
 use seaworthy_record::text::escaped;
 use seaworthy_runner::build::abilities;
 use seaworthy_scenario::{Expect, Scenario, resolved};
@@ -318,7 +318,7 @@ impl Play<'_> {
         let RecordedRun { outcome, kept, .. } = played;
         let is_wrong = !outcome.verdict.as_expected();
         let lost = context.loss_warning();
-        let has_warning = lost.is_some() || Caveats::of(outcome).is_urgent();
+        let has_warning = lost.is_some() || WarningSum::of(outcome).is_urgent();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }
@@ -339,18 +339,18 @@ impl Play<'_> {
 }
 
 /// Returns the result of runs that all passed.
-pub(crate) fn all_as(expect: Expect, caveats: &Caveats) -> String {
+pub(crate) fn all_as(expect: Expect, warnings: &WarningSum) -> String {
     match expect {
-        Expect::Pass if caveats.runs(CaveatKind::Breach) > 0 => "none failed".to_string(),
+        Expect::Pass if warnings.runs(RunWarningKind::Breach) > 0 => "none failed".to_string(),
         Expect::Pass => "no violation".to_string(),
         Expect::Violation(property) => format!("each with the demanded violation of {property}"),
     }
 }
 
 /// Returns the command that explains a run with the worst warning.
-pub(crate) fn look_at_warning(caveats: &Caveats, replay: &Replay) -> Option<String> {
-    let kind = caveats.worst()?;
-    let example = caveats.example(kind)?;
+pub(crate) fn look_at_warning(warnings: &WarningSum, replay: &Replay) -> Option<String> {
+    let kind = warnings.worst()?;
+    let example = warnings.example(kind)?;
     let mut strict = Replay { check_anyway: true, ..replay.clone() };
     if let Some(word) = example.trial {
         strict.trial = Some(word.parse().ok()?);

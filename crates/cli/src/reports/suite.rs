@@ -27,13 +27,13 @@ pub(crate) fn print_row(path: &Path, result: &CapsuleResult, output: &mut Output
     };
     let Regression { standing, reason, search, .. } = &checked.regression;
     let has_passed = *standing == Standing::AsExpected;
-    let caveats = checked.caveats.clone().unwrap_or_default();
-    if output.quiet && has_passed && !caveats.is_urgent() {
+    let warnings = checked.warnings.clone().unwrap_or_default();
+    if output.quiet && has_passed && !warnings.is_urgent() {
         return Ok(());
     }
 
     let word = if has_passed { "ok  " } else { standing.verdict().word() };
-    output.line(&warnings::row(format!("{word} {}  {reason}", shown(path)), &caveats))?;
+    output.line(&warnings::row(format!("{word} {}  {reason}", shown(path)), &warnings))?;
     output.offer(&checked.inspection_lines)?;
     capsules::print_others(search.as_ref(), &checked.replay, output)
 }
@@ -52,7 +52,7 @@ pub(crate) fn summary(conclusion: &Conclusion, counts: Counts) -> String {
 
 /// Returns the result of a capsule as JSON.
 pub(crate) fn json_row(path: &Path, result: &CapsuleResult) -> Value {
-    let CheckedCapsule { capsule, regression, caveats, replay, .. } = match result {
+    let CheckedCapsule { capsule, regression, warnings, replay, .. } = match result {
         Ok(checked) => checked,
         Err(failure) => {
             return json!({ "capsule": { "file": path.to_string_lossy() }, "error": failure.message });
@@ -67,8 +67,8 @@ pub(crate) fn json_row(path: &Path, result: &CapsuleResult) -> Value {
         "as_it_should": *standing == Standing::AsExpected,
     });
     capsules::add_search(&mut row, capsule, &replayed.outcome, search.as_ref(), replay);
-    if caveats.is_some() {
-        report::add_caveats(&mut row, None, &replayed.outcome);
+    if warnings.is_some() {
+        report::add_warnings(&mut row, None, &replayed.outcome);
     }
     row
 }
@@ -94,8 +94,8 @@ pub(crate) fn add_to_junit(report: &mut junit::Report, path: &Path, result: &Cap
     };
     let suite =
         report.add(&path.file_stem().unwrap_or_default().to_string_lossy(), Some(path), vec![test], time);
-    if let Ok(CheckedCapsule { caveats: Some(caveats), .. }) = result {
-        junit::annotate(suite, &Sentences::of(&caveats.lines(None, 1)));
+    if let Ok(CheckedCapsule { warnings: Some(warnings), .. }) = result {
+        junit::annotate(suite, &Sentences::of(&warnings.lines(None, 1)));
     }
 }
 

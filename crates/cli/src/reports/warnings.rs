@@ -4,7 +4,7 @@ use crate::conclusion::{Conclusion, Verdict, Warning};
 use crate::terminal::annotation::github_line;
 use crate::terminal::output::Output;
 use seaworthy_failure::report::Sentences;
-use seaworthy_outcome::Caveats;
+use seaworthy_outcome::WarningSum;
 use serde_json::{Value, json};
 
 /// Splits warnings into the serious and the minor ones. They may contain the user's text.
@@ -19,7 +19,7 @@ pub(crate) fn sentences<'a>(warnings: impl IntoIterator<Item = &'a Warning>) -> 
 /// Returns whether a warning is the same for all runs of a node. The terminal and HTML show those with what
 /// was recognised in the node.
 pub(crate) fn is_about_node(warning: &Warning) -> bool {
-    warning.caveat().is_some_and(|line| line.kind.is_about_node())
+    warning.line().is_some_and(|line| line.kind.is_about_node())
 }
 
 /// Returns the lines for the terminal.
@@ -28,8 +28,8 @@ pub(crate) fn lines<'a>(warnings: impl IntoIterator<Item = &'a Warning>) -> Vec<
 }
 
 /// Returns the row of a file with its warnings and notes in a few words.
-pub(crate) fn row(verdict: String, caveats: &Caveats) -> String {
-    let parts = [verdict].into_iter().chain(caveats.brief()).chain(caveats.brief_notes());
+pub(crate) fn row(verdict: String, warnings: &WarningSum) -> String {
+    let parts = [verdict].into_iter().chain(warnings.brief()).chain(warnings.brief_notes());
     parts.collect::<Vec<_>>().join("  ")
 }
 

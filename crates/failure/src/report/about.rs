@@ -1,6 +1,6 @@
 //! The heading of an HTML report.
 
-use super::caveats::{Sentences, below_verdict};
+use super::warnings::{Sentences, below_verdict};
 use crate::point_of_no_return::{is_by_hand, point_of_no_return_by_hand, quick_point_of_no_return};
 use crate::words::full_seed_of;
 use seaworthy_outcome::{Outcome, Verdict};

@@ -1,8 +1,8 @@
 //! Runs as JSON.
 
-use super::caveats::Sentences;
 use super::conditions::Conditions;
 use super::logs::log_lines;
+use super::warnings::Sentences;
 use crate::SIM_VERSION;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{MESSAGE_KINDS, Note, ProgramNote, Recognition, Record};
@@ -52,7 +52,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "replay": replay,
     });
 
-    add_caveats(&mut run, Some(scenario), outcome);
+    add_warnings(&mut run, Some(scenario), outcome);
     if outcome.lacks_verdict() {
         run["signature"] = json!(outcome.violation().map(Violation::signature));
         run["log"] = json!(log_lines(outcome, scenario.nodes));
@@ -70,8 +70,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
 }
 
 /// Adds all warnings of a run to an object: as sentences in two lists, and as data.
-pub fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
-    Sentences::of(&outcome.caveat_lines(scenario)).add_to(object);
+pub fn add_warnings(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
+    Sentences::of(&outcome.warning_lines(scenario)).add_to(object);
     object["caveat_details"] = json!(outcome.caveats);
 }
 

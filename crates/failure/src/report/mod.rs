@@ -2,7 +2,6 @@
 //! report.
 
 mod about;
-mod caveats;
 mod command;
 mod conditions;
 mod json;
@@ -12,20 +11,21 @@ pub mod page;
 mod shell;
 mod text;
 mod variables;
+mod warnings;
 
 pub use about::{Likelihood, about, about_scenario, point_of_no_return, verdict};
 
-pub use caveats::{Sentences, below_verdict};
 pub use command::{Replay, Tool, argument};
 pub use conditions::{Conditions, changed_settings, milder_disk};
 pub use json::{SCHEMA_VERSION, document, run_json};
-pub use json::{add_caveats, with_recognition};
+pub use json::{add_warnings, with_recognition};
 pub use logs::{log_lines, logs_of, write_logs};
 pub use shell::{Shell, quoted};
 pub use text::text;
 pub use text::{always_idle_lines, idle_lines, location, note, recognition, remarks};
 pub use text::{clipped, finding, verdict_lines};
 pub use variables::Variables;
+pub use warnings::{Sentences, below_verdict};
 
 use seaworthy_scenario::Scenario;
 

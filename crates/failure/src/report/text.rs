@@ -1,9 +1,9 @@
 //! The verdict of a run as text.
 
 use super::about::verdict;
-use super::caveats::below_verdict;
 use super::conditions::{Conditions, changed_settings};
 use super::logs::log_lines;
+use super::warnings::below_verdict;
 use super::{on_node, role_counts, title};
 use crate::words::full_seed_of;
 use seaworthy_outcome::{Outcome, Verdict};
@@ -81,8 +81,8 @@ pub fn location(scenario: &Scenario, violation: &Violation) -> Option<String> {
 
 /// Returns a printable line for each step that did nothing.
 pub fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
-    let mut lines = outcome.caveat_lines(Some(scenario));
-    lines.retain(|line| line.kind == seaworthy_outcome::CaveatKind::IdleStep);
+    let mut lines = outcome.warning_lines(Some(scenario));
+    lines.retain(|line| line.kind == seaworthy_outcome::RunWarningKind::IdleStep);
     lines.iter().map(|line| clipped(&line.sentence)).collect()
 }
 
@@ -112,8 +112,8 @@ pub fn remarks(scenario: &Scenario, outcome: &Outcome, violation: &Violation) ->
 
 /// Returns a note in one line, with its rule.
 pub fn note(note: &Violation) -> String {
-    use seaworthy_outcome::{Caveat, CaveatFacts};
-    Caveat::new(CaveatFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
+    use seaworthy_outcome::{RunWarning, WarningFacts};
+    RunWarning::new(WarningFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
 }
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {

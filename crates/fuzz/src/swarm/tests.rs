@@ -234,7 +234,7 @@ fn everything_happens_in_enough_runs() {
         assert!(rare * 50 >= tally.runs, "{text}");
     }
     // One of three disks may be corrupted, and after a configuration change that can be one of two.
-    let excused = tally.caveats.runs(seaworthy_outcome::CaveatKind::LivenessSkipped);
+    let excused = tally.warnings.runs(seaworthy_outcome::RunWarningKind::LivenessSkipped);
     assert!(excused * 100 <= tally.runs, "{text}");
     let unseen: Vec<&String> =
         tally.disk_faults.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name).collect();

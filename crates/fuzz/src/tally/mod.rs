@@ -8,7 +8,7 @@ mod tests;
 use crate::trials::Trial;
 use seaworthy_checker::oracles::Judge;
 use seaworthy_outcome::{
-    Activity, CaveatKind, Caveats, DISK_FAULTS, Estimate, Outcome, Situations, StepEffects, add_counts,
+    Activity, DISK_FAULTS, Estimate, Outcome, RunWarningKind, Situations, StepEffects, WarningSum, add_counts,
 };
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::Property;
@@ -62,8 +62,8 @@ pub struct Tally {
     /// operations. For convergence: the number of runs.
     pub judged: BTreeMap<String, u64>,
     /// The warnings of the runs.
-    #[serde(default, skip_serializing_if = "Caveats::is_empty")]
-    pub caveats: Caveats,
+    #[serde(rename = "caveats", default, skip_serializing_if = "WarningSum::is_empty")]
+    pub warnings: WarningSum,
     /// Which of its steps did something in any run. Older results lack it.
     #[serde(default, skip_serializing_if = "StepEffects::is_empty")]
     pub step_effects: StepEffects,
@@ -138,7 +138,7 @@ fn what_is_left(
 impl Tally {
     /// Adds the next run. `is_live` says whether its scenario ends with a liveness check.
     pub fn add(&mut self, outcome: &Outcome, is_live: bool) {
-        self.add_with(outcome, is_live, &Caveats::of(outcome));
+        self.add_with(outcome, is_live, &WarningSum::of(outcome));
         if let Some(server) = &outcome.happened.server {
             self.activity.merge(&server.activity);
         }
@@ -147,13 +147,13 @@ impl Tally {
     /// Does the same for the run of a trial.
     #[doc(hidden)]
     pub fn add_trial(&mut self, outcome: &Outcome, is_live: bool, trial: &Trial) {
-        self.add_with(outcome, is_live, &Caveats::of(outcome).in_trial(&trial.to_string()));
+        self.add_with(outcome, is_live, &WarningSum::of(outcome).in_trial(&trial.to_string()));
         if let Some(server) = &outcome.happened.server {
             self.activity.merge(&server.activity.clone().into_calm());
         }
     }
 
-    fn add_with(&mut self, outcome: &Outcome, is_live: bool, caveats: &Caveats) {
+    fn add_with(&mut self, outcome: &Outcome, is_live: bool, warnings: &WarningSum) {
         let happened = &outcome.happened;
         let one = u64::from;
         let is_first = self.runs == 0;
@@ -174,7 +174,7 @@ impl Tally {
         self.used_clients += one(happened.calls > 0);
         self.client_calls += happened.calls;
         self.client_answers += happened.answers;
-        self.caveats.merge(caveats);
+        self.warnings.merge(warnings);
         self.step_effects.add(outcome);
         self.situations.add(&happened.situations);
 
@@ -218,7 +218,7 @@ impl Tally {
             client_calls,
             client_answers,
             judged,
-            caveats,
+            warnings,
             step_effects,
             recognition,
             situations,
@@ -226,7 +226,7 @@ impl Tally {
             digest,
         } = next;
 
-        self.caveats.merge(caveats);
+        self.warnings.merge(warnings);
         self.step_effects.merge(step_effects);
         keep_common(&mut self.recognition, recognition.as_ref());
         self.situations.add(situations);
@@ -273,7 +273,7 @@ impl Tally {
         sums.extend(self.judged.values());
         let of_runs = of_runs.iter().chain(self.disk_faults.values());
         of_runs.into_iter().all(|count| *count <= self.runs)
-            && self.caveats.is_plausible(self.runs)
+            && self.warnings.is_plausible(self.runs)
             && self.activity.is_plausible(self.runs)
             && sums.into_iter().all(|sum| sum <= SUM_MAX)
     }
@@ -296,7 +296,7 @@ impl Tally {
     pub fn never_checked(&self) -> impl Iterator<Item = Property> {
         let is_unchecked = |property: &Property| self.judged.get(property.name()) == Some(&0);
         Property::ALL.iter().copied().filter(is_unchecked).filter(|property| {
-            !self.caveats.properties(CaveatKind::Waiver).contains_key(property)
+            !self.warnings.properties(RunWarningKind::Waiver).contains_key(property)
                 && self.why_unchecked(*property).is_none()
         })
     }
@@ -364,8 +364,8 @@ impl Tally {
 
         let others = [
             ("client operations", format!("{} called, {} answered", self.client_calls, self.client_answers)),
-            ("skipped the liveness check", share(self.caveats.runs(CaveatKind::LivenessSkipped))),
-            ("skipped a service check", share(self.caveats.runs(CaveatKind::SkippedDrill))),
+            ("skipped the liveness check", share(self.warnings.runs(RunWarningKind::LivenessSkipped))),
+            ("skipped a service check", share(self.warnings.runs(RunWarningKind::SkippedDrill))),
         ];
         let rows = self.actions().map(|(name, runs)| (name, share(runs))).chain(others);
         let mut lines: Vec<String> = rows.map(|(name, value)| format!("  {name:<32}{value}")).collect();
@@ -382,12 +382,12 @@ impl Tally {
         let judged = checked.filter_map(|property| self.judged.get_key_value(property.name()));
         lines.extend(judged.map(|(name, count)| format!("    {name:<30}{count}")));
 
-        let waived = self.caveats.properties(CaveatKind::Waiver);
+        let waived = self.warnings.properties(RunWarningKind::Waiver);
         if !waived.is_empty() {
             lines.push("  waived in runs, and then broken".to_string());
         }
         for (property, runs) in waived {
-            let broken = self.caveats.properties(CaveatKind::Breach).get(property).unwrap_or(&0);
+            let broken = self.warnings.properties(RunWarningKind::Breach).get(property).unwrap_or(&0);
             lines.push(format!("    {:<30}{runs}, {broken}", property.name()));
         }
 

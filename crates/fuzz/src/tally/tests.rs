@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::{LIMITS, draw, run_seed};
-use seaworthy_outcome::{Caveat, CaveatFacts, RunStats};
+use seaworthy_outcome::{RunStats, RunWarning, WarningFacts};
 use seaworthy_record::record::Cause;
 use seaworthy_runner::Run;
 
@@ -115,14 +115,14 @@ fn each_count_changes_only_its_own_row() {
 
 #[test]
 fn convergence_counts_only_runs_with_a_liveness_check() {
-    let convergence = |facts: Option<CaveatFacts>| {
-        let caveat = facts.map(|facts| Caveat::new(facts, &[Property::Convergence]));
-        let rows = rows(RunStats::default(), |outcome| outcome.caveats.extend(caveat));
+    let convergence = |facts: Option<WarningFacts>| {
+        let warning = facts.map(|facts| RunWarning::new(facts, &[Property::Convergence]));
+        let rows = rows(RunStats::default(), |outcome| outcome.caveats.extend(warning));
         rows.iter().find_map(|row| row.strip_prefix("convergence ")).map(ToString::to_string)
     };
     assert_eq!(convergence(None).as_deref(), Some("1"));
-    let skipped = CaveatFacts::LivenessSkipped { why: String::new() };
+    let skipped = WarningFacts::LivenessSkipped { why: String::new() };
     assert_eq!(convergence(Some(skipped)).as_deref(), Some("0"));
-    let waiver = CaveatFacts::Waiver { cause: Cause::WipedDisk, because: String::new() };
+    let waiver = WarningFacts::Waiver { cause: Cause::WipedDisk, because: String::new() };
     assert_eq!(convergence(Some(waiver)).as_deref(), Some("0"));
 }

@@ -1,8 +1,8 @@
 //! The lines of a report about the warnings of one run.
 
 use super::Outcome;
-use crate::caveat::print::{excuse, first_idle_lines, gone_from};
-use crate::caveat::{Caveat, CaveatFacts, CaveatKind, CaveatLine, some_names};
+use crate::warning::print::{excuse, first_idle_lines, gone_from};
+use crate::warning::{RunWarning, RunWarningKind, WarningFacts, WarningLine, some_names};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
@@ -11,26 +11,26 @@ impl Outcome {
     /// Returns the lines about all warnings of the run, the worst first. With the scenario, those of steps
     /// have their file and line.
     #[must_use]
-    pub fn caveat_lines(&self, scenario: Option<&Scenario>) -> Vec<CaveatLine> {
+    pub fn warning_lines(&self, scenario: Option<&Scenario>) -> Vec<WarningLine> {
         let mut lines = self.impact_lines();
-        let of_kind = |kind| self.caveats.iter().filter(move |caveat| caveat.kind() == kind);
-        let line = |caveat| CaveatLine::of(caveat, scenario);
+        let of_kind = |kind| self.caveats.iter().filter(move |warning| warning.kind() == kind);
+        let line = |warning| WarningLine::of(warning, scenario);
 
-        for kind in CaveatKind::ALL.iter().copied() {
+        for kind in RunWarningKind::ALL.iter().copied() {
             match kind {
-                CaveatKind::LostWrite | CaveatKind::LostEntry => {}
-                CaveatKind::Waiver => {
+                RunWarningKind::LostWrite | RunWarningKind::LostEntry => {}
+                RunWarningKind::Waiver => {
                     lines.extend(of_kind(kind).filter_map(|waiver| self.waiver_line(waiver)))
                 }
-                CaveatKind::Breach => {
+                RunWarningKind::Breach => {
                     let broken: Vec<Property> = of_kind(kind).flat_map(|it| it.properties.clone()).collect();
                     let named = lines.iter().filter(|line| line.kind == kind).count();
                     if broken.len() > named {
                         let sentence = format!("broken after that: {}", some_names(broken.iter().copied()));
-                        lines.push(CaveatLine::new(kind, &broken, sentence));
+                        lines.push(WarningLine::new(kind, &broken, sentence));
                     }
                 }
-                CaveatKind::IdleStep => {
+                RunWarningKind::IdleStep => {
                     // With `check_steps`, the first one is the violation.
                     let failed_step = self.violation().and_then(|violation| violation.step.as_deref());
                     let is_reported = scenario.is_some_and(|scenario| scenario.check_steps)
@@ -38,7 +38,7 @@ impl Outcome {
                     let idle = Vec::from_iter(of_kind(kind).skip(is_reported.into()));
                     lines.extend(first_idle_lines(idle.into_iter().map(line)));
                 }
-                CaveatKind::RefusedCall => lines.extend(CaveatLine::of_refusals(of_kind(kind))),
+                RunWarningKind::RefusedCall => lines.extend(WarningLine::of_refusals(of_kind(kind))),
                 _ => lines.extend(of_kind(kind).map(line)),
             }
         }
@@ -46,11 +46,11 @@ impl Outcome {
     }
 
     /// Returns the warnings about a lost entry and about the first property that was broken after a waiver.
-    fn impact_lines(&self) -> Vec<CaveatLine> {
+    fn impact_lines(&self) -> Vec<WarningLine> {
         let mut causes = Vec::new();
-        for caveat in &self.caveats {
-            if let CaveatFacts::Waiver { cause, .. } | CaveatFacts::ChecksRestarted { cause, .. } =
-                caveat.facts
+        for warning in &self.caveats {
+            if let WarningFacts::Waiver { cause, .. } | WarningFacts::ChecksRestarted { cause, .. } =
+                warning.facts
             {
                 causes.push(cause);
             }
@@ -58,29 +58,30 @@ impl Outcome {
         let excuse = excuse(&causes);
 
         let mut lines = Vec::new();
-        for caveat in &self.caveats {
-            if let CaveatFacts::LostWrite { index } | CaveatFacts::LostEntry { index } = caveat.facts {
-                let sentence = format!("warning: {}, {excuse} {}", caveat.kind().summary(), gone_from(index));
-                lines.push(CaveatLine::new(caveat.kind(), &caveat.properties, sentence));
+        for warning in &self.caveats {
+            if let WarningFacts::LostWrite { index } | WarningFacts::LostEntry { index } = warning.facts {
+                let sentence =
+                    format!("warning: {}, {excuse} {}", warning.kind().summary(), gone_from(index));
+                lines.push(WarningLine::new(warning.kind(), &warning.properties, sentence));
             }
         }
 
         // A loss says more than the rules that it breaks. With `check_only`, the first of them is its cause.
-        let first = self.caveats.iter().find(|caveat| caveat.kind() == CaveatKind::Breach);
-        if let Some(Caveat { facts: CaveatFacts::Breach { violation }, properties, .. }) = first
+        let first = self.caveats.iter().find(|warning| warning.kind() == RunWarningKind::Breach);
+        if let Some(RunWarning { facts: WarningFacts::Breach { violation }, properties, .. }) = first
             && (lines.is_empty() || causes.contains(&Cause::CheckOnly))
         {
             let sentence =
                 format!("warning: {} was broken, {excuse}: {}", violation.property, violation.headline());
-            lines.push(CaveatLine::new(CaveatKind::Breach, properties, sentence));
+            lines.push(WarningLine::new(RunWarningKind::Breach, properties, sentence));
         }
         lines
     }
 
     /// Returns the line of a waiver without the properties that were violated before it.
-    fn waiver_line(&self, waiver: &Caveat) -> Option<CaveatLine> {
+    fn waiver_line(&self, waiver: &RunWarning) -> Option<WarningLine> {
         let mut waiver = waiver.clone();
         waiver.properties.retain(|property| self.violations.iter().all(|found| found.property != *property));
-        (!waiver.properties.is_empty()).then(|| CaveatLine::of(&waiver, None))
+        (!waiver.properties.is_empty()).then(|| WarningLine::of(&waiver, None))
     }
 }

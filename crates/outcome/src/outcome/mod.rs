@@ -4,8 +4,8 @@ mod lines;
 mod queries;
 
 use crate::audit::{CallLog, LoadedFiles};
-use crate::caveat::Caveat;
 use crate::stats::RunStats;
+use crate::warning::RunWarning;
 use core::fmt;
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::{Property, Signature, Violation};
@@ -66,7 +66,7 @@ pub struct Outcome {
     /// The violations, at most one for each property, in the order of the records.
     pub violations: Vec<Violation>,
     /// The warnings: everything that qualifies the verdict.
-    pub caveats: Vec<Caveat>,
+    pub caveats: Vec<RunWarning>,
     /// For whole programs: what was recognised in them, and which properties are not checked. Those do not
     /// count as waived.
     pub recognition: Option<Recognition>,

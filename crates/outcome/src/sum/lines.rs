@@ -1,38 +1,40 @@
 //! The lines of a report about the warnings of many runs.
 
-use super::{Case, Caveats, ExampleRun, KindSum};
-use crate::caveat::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
-use crate::caveat::{CaveatFacts, CaveatKind, CaveatLine, some_names};
+use super::{Case, ExampleRun, KindSum, WarningSum};
+use crate::warning::print::{NAMED_MAX, excuse, first_idle_lines, first_of};
+use crate::warning::{RunWarningKind, WarningFacts, WarningLine, some_names};
 use core::cmp::Reverse;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::Scenario;
 use sim_core::order::{set_of, sort_by_key};
 
-impl Caveats {
+impl WarningSum {
     /// Returns the lines about all warnings of `total` runs, the worst first. With the scenario, those of
     /// steps have their file and line.
     #[must_use]
-    pub fn lines(&self, scenario: Option<&Scenario>, total: u64) -> Vec<CaveatLine> {
+    pub fn lines(&self, scenario: Option<&Scenario>, total: u64) -> Vec<WarningLine> {
         let mut lines = Vec::from_iter(self.impact_line());
 
         for (kind, sum) in &self.0 {
             let properties: Vec<Property> = sum.properties.keys().copied().collect();
             let runs = in_runs(sum.runs);
             let sentence = match kind {
-                CaveatKind::LostWrite | CaveatKind::LostEntry => continue,
-                CaveatKind::Waiver => {
+                RunWarningKind::LostWrite | RunWarningKind::LostEntry => continue,
+                RunWarningKind::Waiver => {
                     lines.extend(waiver_lines(sum));
                     continue;
                 }
-                CaveatKind::Breach => {
+                RunWarningKind::Breach => {
                     format!("broken after that in {runs}: {}", some_names(properties.clone()))
                 }
-                CaveatKind::NodeStayedDown => {
+                RunWarningKind::NodeStayedDown => {
                     format!("a node with a damaged disk never started again in {runs}")
                 }
-                CaveatKind::Note => format!("notes (legal, and failures only with --strict): {}", rules(sum)),
-                CaveatKind::RefusedCall => {
-                    let line = CaveatLine::of_refusals(sum.cases.iter().map(|case| &case.caveat));
+                RunWarningKind::Note => {
+                    format!("notes (legal, and failures only with --strict): {}", rules(sum))
+                }
+                RunWarningKind::RefusedCall => {
+                    let line = WarningLine::of_refusals(sum.cases.iter().map(|case| &case.warning));
                     let sentence = line.map_or_else(|| kind.summary().to_string(), |line| line.sentence);
                     if sum.has_more { format!("{sentence} and others") } else { sentence }
                 }
@@ -42,24 +44,28 @@ impl Caveats {
                 }
             };
             let share =
-                if *kind == CaveatKind::NodeStayedDown { such_as(sum.example()) } else { String::new() };
-            lines.push(CaveatLine { runs: sum.runs, share, ..CaveatLine::new(*kind, &properties, sentence) });
+                if *kind == RunWarningKind::NodeStayedDown { such_as(sum.example()) } else { String::new() };
+            lines.push(WarningLine {
+                runs: sum.runs,
+                share,
+                ..WarningLine::new(*kind, &properties, sentence)
+            });
         }
         lines
     }
 
     /// Returns the warning about the worst impact after a waiver.
-    fn impact_line(&self) -> Option<CaveatLine> {
+    fn impact_line(&self) -> Option<WarningLine> {
         let kind = self.worst()?;
         let runs = self.runs(kind);
-        let all = self.runs(CaveatKind::LostWrite).saturating_add(self.runs(CaveatKind::LostEntry));
+        let all = self.runs(RunWarningKind::LostWrite).saturating_add(self.runs(RunWarningKind::LostEntry));
         let rest = if all > runs { format!("; {all} lost a committed entry") } else { String::new() };
         let excuse = excuse(&self.causes().keys().copied().collect::<Vec<_>>());
 
         let sentence = format!("warning: {}, {excuse}", kind.summary());
         let share = format!(" ({}{}{rest})", in_runs(runs), such_as(self.example(kind)));
         let properties: Vec<Property> = self.properties(kind).keys().copied().collect();
-        Some(CaveatLine { runs, share, ..CaveatLine::new(kind, &properties, sentence) })
+        Some(WarningLine { runs, share, ..WarningLine::new(kind, &properties, sentence) })
     }
 
     /// Counts the kinds that are usual for random scenarios, in one sentence. It can stand for their lines.
@@ -77,16 +83,16 @@ impl Caveats {
         let mut parts = Vec::new();
         if let Some(kind) = self.worst() {
             parts.push(format!("warning: {}", kind.summary()));
-        } else if self.runs(CaveatKind::Waiver) > 0 {
-            parts.push(match self.properties(CaveatKind::Waiver).len() {
+        } else if self.runs(RunWarningKind::Waiver) > 0 {
+            parts.push(match self.properties(RunWarningKind::Waiver).len() {
                 1 => "1 property is waived".to_string(),
                 count => format!("{count} properties are waived"),
             });
         }
-        if self.runs(CaveatKind::NodeStayedDown) > 0 {
-            parts.push(CaveatKind::NodeStayedDown.summary().to_string());
+        if self.runs(RunWarningKind::NodeStayedDown) > 0 {
+            parts.push(RunWarningKind::NodeStayedDown.summary().to_string());
         }
-        let of_server = set_of(self.suspicions().filter_map(|(caveat, _)| caveat.warning_kind()));
+        let of_server = set_of(self.suspicions().filter_map(|(warning, _)| warning.warning_kind()));
         parts.extend(of_server.iter().map(ToString::to_string));
         (!parts.is_empty()).then(|| parts.join("; "))
     }
@@ -94,48 +100,53 @@ impl Caveats {
     /// Returns the number of rules with a note in words, unless there is none.
     #[must_use]
     pub fn brief_notes(&self) -> Option<String> {
-        let count = self.0.get(&CaveatKind::Note)?.rules.len();
+        let count = self.0.get(&RunWarningKind::Note)?.rules.len();
         Some(format!("{count} note{}", if count == 1 { "" } else { "s" }))
     }
 }
 
 /// Returns a line for each case of a kind, and one for the whole kind if the cases do not cover it.
-fn case_lines(kind: CaveatKind, sum: &KindSum, scenario: Option<&Scenario>, total: u64) -> Vec<CaveatLine> {
+fn case_lines(
+    kind: RunWarningKind,
+    sum: &KindSum,
+    scenario: Option<&Scenario>,
+    total: u64,
+) -> Vec<WarningLine> {
     let line = |case: &Case| {
-        let line = CaveatLine::of(&case.caveat, scenario);
+        let line = WarningLine::of(&case.warning, scenario);
         if kind.is_about_node() {
-            CaveatLine { runs: case.runs, ..line }
+            WarningLine { runs: case.runs, ..line }
         } else {
             line.in_runs(case.runs, &such_as(Some(case.example())), total)
         }
     };
-    if kind == CaveatKind::IdleStep {
+    if kind == RunWarningKind::IdleStep {
         return first_idle_lines(sum.cases.iter().map(line));
     }
 
-    let mut lines: Vec<CaveatLine> = sum.cases.iter().map(line).collect();
+    let mut lines: Vec<WarningLine> = sum.cases.iter().map(line).collect();
     if !sum.is_covered_by_cases() {
         let ways = if lines.is_empty() { "" } else { " in these and other ways" };
         let properties: Vec<Property> = sum.properties.keys().copied().collect();
-        let whole = CaveatLine::new(kind, &properties, format!("{}{ways}", kind.summary()));
+        let whole = WarningLine::new(kind, &properties, format!("{}{ways}", kind.summary()));
         lines.push(whole.in_runs(sum.runs, &such_as(sum.example()), total));
     }
     lines
 }
 
 /// Returns a line for each reason of a waiver, and one for all waivers if those do not cover them.
-fn waiver_lines(sum: &KindSum) -> Vec<CaveatLine> {
+fn waiver_lines(sum: &KindSum) -> Vec<WarningLine> {
     let line = |runs: u64, reason: &str, properties: &[Property], example: Option<ExampleRun<'_>>| {
         let sentence = format!("waived in {}, {reason}: {}", in_runs(runs), some_names(properties.to_vec()));
         let such_as = if runs == 1 { "" } else { "such as " };
         let share = example.map(|run| format!(" ({such_as}{run})")).unwrap_or_default();
-        CaveatLine { runs, share, ..CaveatLine::new(CaveatKind::Waiver, properties, sentence) }
+        WarningLine { runs, share, ..WarningLine::new(RunWarningKind::Waiver, properties, sentence) }
     };
 
     let all_properties = Vec::from_iter(sum.properties.keys().copied());
     let mut lines = Vec::new();
     for case in &sum.cases {
-        let CaveatFacts::Waiver { because, .. } = &case.caveat.facts else { continue };
+        let WarningFacts::Waiver { because, .. } = &case.warning.facts else { continue };
         // The other runs may have other numbers.
         let may_differ = case.runs > 1 && because.contains(|letter: char| letter.is_ascii_digit());
         let reason = format!("{}because {because}", if may_differ { "for example " } else { "" });
@@ -143,7 +154,7 @@ fn waiver_lines(sum: &KindSum) -> Vec<CaveatLine> {
         let properties = if sum.cases.len() == 1 && sum.is_covered_by_cases() {
             &all_properties
         } else {
-            &case.caveat.properties
+            &case.warning.properties
         };
         lines.push(line(case.runs, &reason, properties, Some(case.example())));
     }

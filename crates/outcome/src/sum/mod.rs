@@ -14,9 +14,9 @@ pub use example::ExampleRun;
 pub use parts::{IdleRuns, KindCounts};
 pub use steps::{AlwaysIdle, StepEffects};
 
-use crate::caveat::{Caveat, CaveatFacts, CaveatKind, ServerWarning, WarningKind};
 use crate::outcome::Outcome;
 use crate::stats::add_counts;
+use crate::warning::{RunWarning, RunWarningKind, ServerWarning, WarningFacts, WarningKind};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::{Drill, Seed};
@@ -30,7 +30,7 @@ const CASES_MAX: usize = 12;
 /// The warnings of many runs: for each kind, the number of runs and an example.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Caveats(BTreeMap<CaveatKind, KindSum>);
+pub struct WarningSum(BTreeMap<RunWarningKind, KindSum>);
 
 /// The runs with a warning of one kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +62,8 @@ struct KindSum {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Case {
-    caveat: Caveat,
+    #[serde(rename = "caveat")]
+    warning: RunWarning,
     runs: u64,
     seed: Seed,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -78,7 +79,7 @@ impl Case {
 /// What tells two warnings of one kind apart.
 #[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Key<'a> {
-    warning: Option<&'a ServerWarning>,
+    server: Option<&'a ServerWarning>,
     /// The indexes in the path of the step, so that `steps[10]` comes after `steps[9]`.
     indexes: Vec<usize>,
     step: Option<&'a str>,
@@ -91,49 +92,49 @@ struct Key<'a> {
 
 impl<'a> Key<'a> {
     /// Returns the key of a warning, or `None` if its kind is only counted: it differs in almost every run.
-    fn of(caveat: &'a Caveat) -> Option<Self> {
-        if let Some(warning) = &caveat.warning {
-            return Some(Self { warning: Some(warning), ..Self::default() });
+    fn of(warning: &'a RunWarning) -> Option<Self> {
+        if let Some(server) = &warning.server {
+            return Some(Self { server: Some(server), ..Self::default() });
         }
 
-        let step = caveat.step.as_deref();
+        let step = warning.step.as_deref();
         let indexes = step.iter().flat_map(|it| it.split(['[', ']'])).filter_map(|part| part.parse().ok());
         let key = Self { indexes: indexes.collect(), step, ..Self::default() };
 
-        match &caveat.facts {
-            CaveatFacts::LostWrite { .. }
-            | CaveatFacts::LostEntry { .. }
-            | CaveatFacts::Breach { .. }
-            | CaveatFacts::NodeStayedDown { .. }
-            | CaveatFacts::Note { .. } => None,
-            CaveatFacts::Waiver { cause, because } => {
+        match &warning.facts {
+            WarningFacts::LostWrite { .. }
+            | WarningFacts::LostEntry { .. }
+            | WarningFacts::Breach { .. }
+            | WarningFacts::NodeStayedDown { .. }
+            | WarningFacts::Note { .. } => None,
+            WarningFacts::Waiver { cause, because } => {
                 let reason = because.replace(|letter: char| letter.is_ascii_digit(), "");
                 Some(Self { waiver: Some((*cause, reason)), ..key })
             }
-            CaveatFacts::IdleStep { .. }
-            | CaveatFacts::NoCalls
-            | CaveatFacts::NoCallServed
-            | CaveatFacts::NoCallChecked
-            | CaveatFacts::LocalReads
-            | CaveatFacts::Stopped
-            | CaveatFacts::OpaqueEntries => Some(key),
-            CaveatFacts::ChecksRestarted { because: text, .. }
-            | CaveatFacts::LivenessSkipped { why: text }
-            | CaveatFacts::HealedInstead { what: text }
-            | CaveatFacts::Undecided { what: text }
-            | CaveatFacts::SkippedRequest { what: text }
-            | CaveatFacts::ServerProblem { what: text }
-            | CaveatFacts::ExcusedExit { what: text }
-            | CaveatFacts::WrittenBack { path: text }
-            | CaveatFacts::RefusedCall { call: text }
-            | CaveatFacts::UnusedOption { what: text }
-            | CaveatFacts::RulesOff { because: text }
-            | CaveatFacts::NotChecked { because: text } => Some(Self { text, ..key }),
-            CaveatFacts::SkippedDrill { drill, why } => {
+            WarningFacts::IdleStep { .. }
+            | WarningFacts::NoCalls
+            | WarningFacts::NoCallServed
+            | WarningFacts::NoCallChecked
+            | WarningFacts::LocalReads
+            | WarningFacts::Stopped
+            | WarningFacts::OpaqueEntries => Some(key),
+            WarningFacts::ChecksRestarted { because: text, .. }
+            | WarningFacts::LivenessSkipped { why: text }
+            | WarningFacts::HealedInstead { what: text }
+            | WarningFacts::Undecided { what: text }
+            | WarningFacts::SkippedRequest { what: text }
+            | WarningFacts::ServerProblem { what: text }
+            | WarningFacts::ExcusedExit { what: text }
+            | WarningFacts::WrittenBack { path: text }
+            | WarningFacts::RefusedCall { call: text }
+            | WarningFacts::UnusedOption { what: text }
+            | WarningFacts::RulesOff { because: text }
+            | WarningFacts::NotChecked { because: text } => Some(Self { text, ..key }),
+            WarningFacts::SkippedDrill { drill, why } => {
                 let drill = Drill::EACH.iter().position(|other| other == drill);
                 Some(Self { drill, text: why, ..key })
             }
-            CaveatFacts::MissedStall { node, point: text } | CaveatFacts::OpenCall { node, call: text } => {
+            WarningFacts::MissedStall { node, point: text } | WarningFacts::OpenCall { node, call: text } => {
                 Some(Self { node: Some(*node), text, ..key })
             }
         }
@@ -152,35 +153,35 @@ impl KindSum {
     }
 
     /// Adds a warning to the sum of the one run that has it.
-    fn include(&mut self, caveat: &Caveat, seed: Seed) {
+    fn include(&mut self, warning: &RunWarning, seed: Seed) {
         self.runs = 1;
         self.seed = Some(seed);
-        self.properties.extend(caveat.properties.iter().map(|property| (*property, 1)));
-        match &caveat.facts {
-            CaveatFacts::Waiver { cause, .. } => self.causes.extend([(*cause, 1)]),
-            CaveatFacts::Note { violation } => self.rules.extend(violation.rule_id().map(|rule| (rule, 1))),
+        self.properties.extend(warning.properties.iter().map(|property| (*property, 1)));
+        match &warning.facts {
+            WarningFacts::Waiver { cause, .. } => self.causes.extend([(*cause, 1)]),
+            WarningFacts::Note { violation } => self.rules.extend(violation.rule_id().map(|rule| (rule, 1))),
             _ => {}
         }
 
-        if let Some(Err(index)) = self.find(caveat) {
-            self.insert(index, Case { caveat: caveat.clone(), runs: 1, seed, trial: None });
+        if let Some(Err(index)) = self.find(warning) {
+            self.insert(index, Case { warning: warning.clone(), runs: 1, seed, trial: None });
         }
     }
 
     /// Returns the index of the case of a warning, or where it belongs. `None` if its kind has no cases.
-    fn find(&self, caveat: &Caveat) -> Option<Result<usize, usize>> {
-        let key = Some(Key::of(caveat)?);
-        Some(self.cases.binary_search_by(|case| Key::of(&case.caveat).cmp(&key)))
+    fn find(&self, warning: &RunWarning) -> Option<Result<usize, usize>> {
+        let key = Some(Key::of(warning)?);
+        Some(self.cases.binary_search_by(|case| Key::of(&case.warning).cmp(&key)))
     }
 
     fn insert(&mut self, index: usize, case: Case) {
-        let is_bounded = case.caveat.step.is_some();
-        let warning = case.caveat.warning_kind();
+        let is_bounded = case.warning.step.is_some();
+        let warning = case.warning.warning_kind();
         self.cases.insert(index, case);
 
         // Many warnings of one kind must not push out those of another.
-        let first = self.cases.partition_point(|case| case.caveat.warning_kind() < warning);
-        let end = self.cases.partition_point(|case| case.caveat.warning_kind() <= warning);
+        let first = self.cases.partition_point(|case| case.warning.warning_kind() < warning);
+        let end = self.cases.partition_point(|case| case.warning.warning_kind() <= warning);
         if !is_bounded && end - first > CASES_MAX {
             self.cases.drain(first + CASES_MAX..end);
             self.has_more = true;
@@ -188,7 +189,7 @@ impl KindSum {
     }
 
     fn add_case(&mut self, next: &Case) {
-        match self.find(&next.caveat) {
+        match self.find(&next.warning) {
             Some(Ok(index)) => {
                 let case = &mut self.cases[index];
                 let runs = case.runs.saturating_add(next.runs);
@@ -221,17 +222,17 @@ impl KindSum {
     }
 }
 
-impl Caveats {
+impl WarningSum {
     /// Returns the sum of one run.
     #[must_use]
     pub fn of(outcome: &Outcome) -> Self {
         Self::of_run(&outcome.caveats, Seed(outcome.seed))
     }
 
-    fn of_run(caveats: &[Caveat], seed: Seed) -> Self {
+    fn of_run(warnings: &[RunWarning], seed: Seed) -> Self {
         let mut sum = Self::default();
-        for caveat in caveats {
-            sum.0.entry(caveat.kind()).or_default().include(caveat, seed);
+        for warning in warnings {
+            sum.0.entry(warning.kind()).or_default().include(warning, seed);
         }
         sum
     }
@@ -268,26 +269,26 @@ impl Caveats {
     }
 
     /// Returns the kinds that occurred, in their order.
-    pub fn kinds(&self) -> impl Iterator<Item = CaveatKind> {
+    pub fn kinds(&self) -> impl Iterator<Item = RunWarningKind> {
         self.0.keys().copied()
     }
 
     /// Returns the number of runs with a warning of this kind.
     #[must_use]
-    pub fn runs(&self, kind: CaveatKind) -> u64 {
+    pub fn runs(&self, kind: RunWarningKind) -> u64 {
         self.0.get(&kind).map_or(0, |sum| sum.runs)
     }
 
     /// Returns the best example of the runs with a warning of this kind.
     #[doc(hidden)]
     #[must_use]
-    pub fn example(&self, kind: CaveatKind) -> Option<ExampleRun<'_>> {
+    pub fn example(&self, kind: RunWarningKind) -> Option<ExampleRun<'_>> {
         self.0.get(&kind)?.example()
     }
 
     /// Returns the properties that warnings of this kind concern, each with its number of runs.
     #[must_use]
-    pub fn properties(&self, kind: CaveatKind) -> &BTreeMap<Property, u64> {
+    pub fn properties(&self, kind: RunWarningKind) -> &BTreeMap<Property, u64> {
         static NONE: BTreeMap<Property, u64> = BTreeMap::new();
         self.0.get(&kind).map_or(&NONE, |sum| &sum.properties)
     }
@@ -296,36 +297,36 @@ impl Caveats {
     #[must_use]
     pub fn causes(&self) -> &BTreeMap<Cause, u64> {
         static NONE: BTreeMap<Cause, u64> = BTreeMap::new();
-        self.0.get(&CaveatKind::Waiver).map_or(&NONE, |sum| &sum.causes)
+        self.0.get(&RunWarningKind::Waiver).map_or(&NONE, |sum| &sum.causes)
     }
 
     /// Returns the worst kind of impact after a waiver.
     #[must_use]
-    pub fn worst(&self) -> Option<CaveatKind> {
-        let impacts = [CaveatKind::LostWrite, CaveatKind::LostEntry, CaveatKind::Breach];
+    pub fn worst(&self) -> Option<RunWarningKind> {
+        let impacts = [RunWarningKind::LostWrite, RunWarningKind::LostEntry, RunWarningKind::Breach];
         impacts.into_iter().find(|kind| self.0.contains_key(kind))
     }
 
     /// Returns whether even a quiet report shows the warnings.
     #[must_use]
     pub fn is_urgent(&self) -> bool {
-        self.kinds().any(CaveatKind::is_urgent) || self.suspicions().next().is_some()
+        self.kinds().any(RunWarningKind::is_urgent) || self.suspicions().next().is_some()
     }
 
     /// Returns the warnings that may show a fault of a server, each with its best example.
     #[doc(hidden)]
-    pub fn suspicions(&self) -> impl Iterator<Item = (&Caveat, ExampleRun<'_>)> {
+    pub fn suspicions(&self) -> impl Iterator<Item = (&RunWarning, ExampleRun<'_>)> {
         let cases = self.0.values().flat_map(|sum| &sum.cases);
         let suspicious =
-            cases.filter(|case| case.caveat.warning_kind().is_some_and(WarningKind::is_suspicious));
-        suspicious.map(|case| (&case.caveat, case.example()))
+            cases.filter(|case| case.warning.warning_kind().is_some_and(WarningKind::is_suspicious));
+        suspicious.map(|case| (&case.warning, case.example()))
     }
 
     /// Returns whether the numbers and the examples can be true of `runs` runs.
     #[must_use]
     pub fn is_plausible(&self, runs: u64) -> bool {
         self.0.iter().all(|(kind, sum)| {
-            let fits = |case: &Case| case.caveat.kind() == *kind && case.runs <= sum.runs;
+            let fits = |case: &Case| case.warning.kind() == *kind && case.runs <= sum.runs;
             let mut examples = sum.cases.iter().map(Case::example).chain(sum.example());
             (1..=runs).contains(&sum.runs)
                 && sum.cases.iter().all(fits)

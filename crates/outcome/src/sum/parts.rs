@@ -1,8 +1,8 @@
 //! Makes a sum from what a results file keeps of runs, where that is less than their warnings.
 
-use super::{Case, Caveats, KindSum};
-use crate::caveat::CaveatKind;
+use super::{Case, KindSum, WarningSum};
 use crate::idle::IdleStep;
+use crate::warning::RunWarningKind;
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, RuleId};
 use seaworthy_scenario::Seed;
@@ -35,10 +35,10 @@ pub struct IdleRuns {
     pub seed: Seed,
 }
 
-impl Caveats {
+impl WarningSum {
     /// Returns the sum of runs of which only counts are known.
     #[must_use]
-    pub fn of_counts(kind: CaveatKind, counts: KindCounts) -> Self {
+    pub fn of_counts(kind: RunWarningKind, counts: KindCounts) -> Self {
         let KindCounts { runs, seed, properties, causes, rules } = counts;
         let mut sum = Self::default();
         if runs > 0 {
@@ -55,10 +55,10 @@ impl Caveats {
         let seed = steps.iter().map(|step| step.seed).min_by_key(|seed| seed.0);
 
         let mut sum =
-            Self::of_counts(CaveatKind::IdleStep, KindCounts { runs, seed, ..KindCounts::default() });
-        if let Some(idle_steps) = sum.0.get_mut(&CaveatKind::IdleStep) {
+            Self::of_counts(RunWarningKind::IdleStep, KindCounts { runs, seed, ..KindCounts::default() });
+        if let Some(idle_steps) = sum.0.get_mut(&RunWarningKind::IdleStep) {
             for IdleRuns { idle, runs, seed } in steps.iter().cloned() {
-                idle_steps.add_case(&Case { caveat: idle.into(), runs, seed, trial: None });
+                idle_steps.add_case(&Case { warning: idle.into(), runs, seed, trial: None });
             }
         }
         sum
@@ -67,9 +67,10 @@ impl Caveats {
     /// Returns the idle steps, in the order of the scenario.
     #[must_use]
     pub fn idle_steps(&self) -> Vec<IdleRuns> {
-        let cases = self.0.get(&CaveatKind::IdleStep).into_iter().flat_map(|idle| &idle.cases);
-        let runs =
-            |case: &Case| Some(IdleRuns { idle: case.caveat.idle_step()?, runs: case.runs, seed: case.seed });
+        let cases = self.0.get(&RunWarningKind::IdleStep).into_iter().flat_map(|idle| &idle.cases);
+        let runs = |case: &Case| {
+            Some(IdleRuns { idle: case.warning.idle_step()?, runs: case.runs, seed: case.seed })
+        };
         cases.filter_map(runs).collect()
     }
 }

@@ -1,22 +1,22 @@
 //! Checks the sum on constructed runs.
 
-use super::{CASES_MAX, Caveats, KindCounts};
-use crate::caveat::{Caveat, CaveatFacts, CaveatKind, WarningKind};
+use super::{CASES_MAX, KindCounts, WarningSum};
+use crate::warning::{RunWarning, RunWarningKind, WarningFacts, WarningKind};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::Seed;
 
-fn problem(number: u64) -> Caveat {
-    Caveat::new(CaveatFacts::ServerProblem { what: format!("problem {number:03}") }, &[])
+fn problem(number: u64) -> RunWarning {
+    RunWarning::new(WarningFacts::ServerProblem { what: format!("problem {number:03}") }, &[])
 }
 
 /// Returns the sum of a run with one problem that is its own, and one that a third of the runs have.
-fn run(seed: u64) -> Caveats {
-    Caveats::of_run(&[problem(500 - seed), problem(seed % 3), problem(seed % 3)], Seed(seed))
+fn run(seed: u64) -> WarningSum {
+    WarningSum::of_run(&[problem(500 - seed), problem(seed % 3), problem(seed % 3)], Seed(seed))
 }
 
-fn sum(parts: impl Iterator<Item = Caveats>) -> Caveats {
-    let mut sum = Caveats::default();
+fn sum(parts: impl Iterator<Item = WarningSum>) -> WarningSum {
+    let mut sum = WarningSum::default();
     for part in parts {
         sum.merge(&part);
     }
@@ -48,9 +48,10 @@ fn a_sum_is_bounded_and_says_what_it_leaves_out() {
 #[test]
 fn each_kind_of_warning_keeps_its_lines_and_none_is_usual() {
     let run = |seed: u64| {
-        let panic = Caveat::of_server(WarningKind::SurvivedPanic, None, format!("panic {seed}"));
-        let refusal = Caveat::of_server(WarningKind::RefusingNode, sim_core::ProcessId(4), "node 4 refuses");
-        Caveats::of_run(&[panic, refusal.with_detail(&format!(": error {seed}"))], Seed(seed))
+        let panic = RunWarning::of_server(WarningKind::SurvivedPanic, None, format!("panic {seed}"));
+        let refusal =
+            RunWarning::of_server(WarningKind::RefusingNode, sim_core::ProcessId(4), "node 4 refuses");
+        WarningSum::of_run(&[panic, refusal.with_detail(&format!(": error {seed}"))], Seed(seed))
     };
     let all = sum((1..=30).map(run));
     assert_eq!(sum((1..=30).rev().map(run)), all);
@@ -60,32 +61,34 @@ fn each_kind_of_warning_keeps_its_lines_and_none_is_usual() {
     let lines = all.lines(None, 30);
     assert_eq!(lines[CASES_MAX].to_string(), "node 4 refuses: error 1 (30 of 30 runs, such as seed 0x1)");
     let stored = serde_json::to_value(&all).unwrap();
-    let caveat = &stored["server_problem"]["cases"][CASES_MAX]["caveat"];
-    assert_eq!([&caveat["kind"], &caveat["what"]], ["server_problem", "node 4 refuses: error 1"]);
-    assert_eq!(caveat["warning"]["kind"], "refusing_node");
+    let warning = &stored["server_problem"]["cases"][CASES_MAX]["caveat"];
+    assert_eq!([&warning["kind"], &warning["what"]], ["server_problem", "node 4 refuses: error 1"]);
+    assert_eq!(warning["warning"]["kind"], "refusing_node");
 }
 
 #[test]
 fn an_exit_after_a_disk_fault_is_not_usual() {
-    let exit = Caveat::new(CaveatFacts::ExcusedExit { what: "node 1 panicked".into() }, &[]);
-    assert_eq!(Caveats::of_run(&[exit], Seed(1)).usual_if_drawn(), None);
+    let exit = RunWarning::new(WarningFacts::ExcusedExit { what: "node 1 panicked".into() }, &[]);
+    assert_eq!(WarningSum::of_run(&[exit], Seed(1)).usual_if_drawn(), None);
 }
 
 #[test]
 fn a_count_of_older_results_is_not_lost_among_newer_runs() {
-    let old =
-        Caveats::of_counts(CaveatKind::LivenessSkipped, KindCounts { runs: 4, ..KindCounts::default() });
+    let old = WarningSum::of_counts(
+        RunWarningKind::LivenessSkipped,
+        KindCounts { runs: 4, ..KindCounts::default() },
+    );
     assert_eq!(old.lines(None, 9)[0].to_string(), "liveness was not checked (4 of 9 runs)");
 
-    let skipped = Caveat::new(CaveatFacts::LivenessSkipped { why: "no quorum".into() }, &[]);
-    let lines = sum([old, Caveats::of_run(&[skipped], Seed(2))].into_iter()).lines(None, 9);
+    let skipped = RunWarning::new(WarningFacts::LivenessSkipped { why: "no quorum".into() }, &[]);
+    let lines = sum([old, WarningSum::of_run(&[skipped], Seed(2))].into_iter()).lines(None, 9);
     assert_eq!(lines.iter().map(|line| line.runs).collect::<Vec<_>>(), [1, 5]);
 }
 
 #[test]
 fn lost_writes_count_among_the_lost_entries() {
-    let lost = |facts, seed| Caveats::of_run(&[Caveat::new(facts, &[])], Seed(seed));
-    let runs = [lost(CaveatFacts::LostWrite { index: 1 }, 5), lost(CaveatFacts::LostEntry { index: 2 }, 3)];
+    let lost = |facts, seed| WarningSum::of_run(&[RunWarning::new(facts, &[])], Seed(seed));
+    let runs = [lost(WarningFacts::LostWrite { index: 1 }, 5), lost(WarningFacts::LostEntry { index: 2 }, 3)];
     let line = sum(runs.into_iter()).lines(None, 2)[0].to_string();
     assert!(line.ends_with("(1 run, such as seed 0x5; 2 lost a committed entry)"), "{line}");
 }
@@ -102,19 +105,19 @@ fn of_many_causes_the_most_frequent_are_named() {
     };
     let line = "waived in 17 runs, because of a restored backup, an fsync that lied and 2 more: durability \
                 (such as seed 0x1)";
-    assert_eq!(Caveats::of_counts(CaveatKind::Waiver, waivers).lines(None, 17)[0].to_string(), line);
+    assert_eq!(WarningSum::of_counts(RunWarningKind::Waiver, waivers).lines(None, 17)[0].to_string(), line);
 }
 
 #[test]
 fn a_trial_is_the_example_only_if_no_other_run_is_and_is_then_named_in_full() {
-    let caveats = [problem(0), Caveat::new(CaveatFacts::LostWrite { index: 1 }, &[])];
-    let random = |seed| Caveats::of_run(&caveats, Seed(seed));
+    let warnings = [problem(0), RunWarning::new(WarningFacts::LostWrite { index: 1 }, &[])];
+    let random = |seed| WarningSum::of_run(&warnings, Seed(seed));
     let runs = [random(1).in_trial("restart"), random(1).in_trial("election"), random(9)];
 
     for (count, end) in [(2, ", such as seed 0x1 --trial election)"), (3, ", such as seed 0x9)")] {
         let forward = sum(runs[..count].iter().cloned());
         let stored = serde_json::to_string(&sum(runs[..count].iter().rev().cloned())).unwrap();
-        assert_eq!(serde_json::from_str::<Caveats>(&stored).unwrap(), forward);
+        assert_eq!(serde_json::from_str::<WarningSum>(&stored).unwrap(), forward);
 
         let lines = forward.lines(None, 9);
         assert_eq!(lines.iter().filter(|line| line.share.ends_with(end)).count(), 2, "{lines:?}");
@@ -132,8 +135,8 @@ fn a_stored_trial_must_be_one_plain_word() {
 #[test]
 fn each_reason_of_a_waiver_has_a_line_with_a_seed() {
     let run = |seed: u64, because: &str| {
-        let facts = CaveatFacts::Waiver { cause: Cause::MissingReports, because: because.into() };
-        Caveats::of_run(&[Caveat::new(facts, &[Property::LogMatching])], Seed(seed))
+        let facts = WarningFacts::Waiver { cause: Cause::MissingReports, because: because.into() };
+        WarningSum::of_run(&[RunWarning::new(facts, &[Property::LogMatching])], Seed(seed))
     };
     let runs = [
         run(7, "the disk of node 12 was changed"),

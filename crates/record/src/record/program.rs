@@ -158,7 +158,7 @@ impl Recognition {
             let needs_events = |it: &&Property| it.lacks(Reports::default()).is_some();
             let names = Vec::from_iter(properties.iter().filter(needs_events).map(|it| it.name()));
             let rest = if names.is_empty() { "" } else { "; they do not show " };
-            return format!("{}{rest}{}", DeclaredEvents::CAVEAT, names.join(", "));
+            return format!("{}{rest}{}", DeclaredEvents::WARNING, names.join(", "));
         }
         let names: Vec<&str> = properties.iter().map(|property| property.name()).collect();
         format!("not checked, because {because}: {}", names.join(", "))

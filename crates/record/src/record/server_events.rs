@@ -20,7 +20,7 @@ impl DeclaredEvents {
     pub const USUAL: [EventKind; 3] = [EventKind::Role, EventKind::Append, EventKind::Commit];
 
     /// What every report says about the checks of such a server.
-    pub const CAVEAT: &str =
+    pub const WARNING: &str =
         "Raft's inner properties were checked only as far as the servers' events show them";
 
     /// Returns whether the nodes print this kind.

@@ -15,7 +15,7 @@ use crate::driver::liveness::{Core, Liveness};
 use crate::driver::predicates::Evaluator;
 use crate::driver::{Driver, Halt};
 use crate::observers::Cluster;
-use seaworthy_outcome::{Activity, Caveat, WarningKind};
+use seaworthy_outcome::{Activity, RunWarning, WarningKind};
 use seaworthy_record::record::{Members, Role};
 use seaworthy_record::violation::{Property, Violation};
 use seaworthy_scenario::{Administer, Predicate, RestartWith, Step};
@@ -154,7 +154,7 @@ pub trait ClusterKind: Send + Sync {
     fn why_drills_are_skipped(&self) -> &'static str;
 
     /// Describes what the clients of the run have not tested.
-    fn untested(&self, _: &Cluster<'_>) -> Vec<Caveat> {
+    fn untested(&self, _: &Cluster<'_>) -> Vec<RunWarning> {
         Vec::new()
     }
 

@@ -6,7 +6,7 @@ use crate::driver::Driver;
 use crate::driver::cluster_kind::ClusterKind;
 use crate::limits::Limits;
 use crate::observers::{Cluster, all_nodes};
-use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningFacts, WarningKind};
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{FileSite, Jump, Scenario};
 use sim_core::ProcessId;
@@ -36,45 +36,53 @@ pub(crate) fn flood<'a>(sim: &'a Cluster<'_>, scenario: &Scenario) -> Option<&'a
 }
 
 /// Describes what a run has not tested: `stall` steps that had no effect, and logs that calls did not show.
-pub(crate) fn caveats(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &Scenario) -> Vec<Caveat> {
+pub(crate) fn program_warnings(
+    sim: &Cluster<'_>,
+    cluster: &dyn ClusterKind,
+    scenario: &Scenario,
+) -> Vec<RunWarning> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
-    let mut caveats = Vec::new();
+    let mut warnings = Vec::new();
 
     for (index, stall) in notebook.missed_stalls() {
         let node = all_nodes(sim).nth(index).expect("only nodes stall");
         let site = stall.file_site.map(|number| &notebook.stall_sites[number]);
         let point = point(stall, site).trim_start().to_string();
-        caveats.push(Caveat::new(CaveatFacts::MissedStall { node, point }, &[]));
+        warnings.push(RunWarning::new(WarningFacts::MissedStall { node, point }, &[]));
     }
     if notebook.has_opaque_entries {
         let properties = [Property::LogMatching, Property::LeaderCompleteness];
-        caveats.push(Caveat::new(CaveatFacts::OpaqueEntries, &properties));
+        warnings.push(RunWarning::new(WarningFacts::OpaqueEntries, &properties));
     }
-    caveats.extend(warnings(sim, cluster, scenario));
+    warnings.extend(server_warnings(sim, cluster, scenario));
     for path in notebook.written_back.iter().cloned() {
-        caveats.push(Caveat::new(CaveatFacts::WrittenBack { path }, &[]));
+        warnings.push(RunWarning::new(WarningFacts::WrittenBack { path }, &[]));
     }
     for call in notebook.refused_calls.iter().cloned() {
-        caveats.push(Caveat::new(CaveatFacts::RefusedCall { call }, &[]));
+        warnings.push(RunWarning::new(WarningFacts::RefusedCall { call }, &[]));
     }
-    caveats
+    warnings
 }
 
 /// Returns the warnings about the programs of a run, the most suspicious first.
-pub(crate) fn warnings(sim: &Cluster<'_>, cluster: &dyn ClusterKind, scenario: &Scenario) -> Vec<Caveat> {
+pub(crate) fn server_warnings(
+    sim: &Cluster<'_>,
+    cluster: &dyn ClusterKind,
+    scenario: &Scenario,
+) -> Vec<RunWarning> {
     let Some(notebook) = sim.notebook::<Notebook>() else { return Vec::new() };
     let mut warnings = Vec::from_iter(notebook.warnings.values().cloned());
     warnings.extend(cluster.untested(sim));
 
-    let missed_lines = sim.observer().stats.lines.caveat(scenario, &notebook.cut_logs);
-    warnings.extend(missed_lines.map(|what| Caveat::of_server(WarningKind::PartialCheck, None, what)));
+    let missed_lines = sim.observer().stats.lines.warning(scenario, &notebook.cut_logs);
+    warnings.extend(missed_lines.map(|what| RunWarning::of_server(WarningKind::PartialCheck, None, what)));
     warnings
 }
 
 impl Driver<'_> {
-    /// Adds a warning from [`Caveat::of_server`] about something that was excused or left out.
-    pub fn warn(&mut self, caveat: Caveat) {
-        self.sim.notebook_mut::<Notebook>().warn(caveat);
+    /// Adds a warning from [`RunWarning::of_server`] about something that was excused or left out.
+    pub fn warn(&mut self, warning: RunWarning) {
+        self.sim.notebook_mut::<Notebook>().warn(warning);
     }
 
     /// Gives the nodes a way to repeat their run, if they need one.

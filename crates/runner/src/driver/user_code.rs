@@ -8,7 +8,7 @@ use crate::kind::running;
 use seaworthy_checker::linear::ServiceCall;
 use seaworthy_kv as kv;
 use seaworthy_node::{Implementation, ServerOffer};
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::Directive;
 use seaworthy_record::violation::{Facts, Property, Violation};
 use seaworthy_scenario::{Key, Scenario, TestCode};
@@ -116,7 +116,7 @@ impl Driver<'_> {
 
         let Some(calls) = self.sim.observer().judge.clients().service_calls() else {
             let what = "the commands and queries were not checked: a recovery has undone some";
-            self.warn(Caveat::of_server(WarningKind::PartialCheck, None, what));
+            self.warn(RunWarning::of_server(WarningKind::PartialCheck, None, what));
             return false;
         };
         match check(&calls) {

@@ -19,7 +19,7 @@ use crate::observers::{Cluster, Observers, all_nodes};
 use crate::unavailable::Unavailable;
 use drills::Drills;
 use requests::Requests;
-use seaworthy_outcome::{Caveat, CaveatFacts, Outcome, ServerRun, WarningKind, gather};
+use seaworthy_outcome::{Outcome, RunWarning, ServerRun, WarningFacts, WarningKind, gather};
 use seaworthy_record::record::Directive;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Hindrance, Property, RuleId, Violation};
@@ -93,7 +93,7 @@ pub(crate) fn conclude(
     }
 
     for what in driver.sim.observer().judge.suspicious_answers() {
-        driver.warn(Caveat::of_server(WarningKind::SuspiciousAnswer, None, what));
+        driver.warn(RunWarning::of_server(WarningKind::SuspiciousAnswer, None, what));
     }
     let no_verdict = verdict::no_verdict(driver)
         .or_else(|| verdict::flood(driver))
@@ -128,7 +128,7 @@ struct Ending {
     steps: StepResults,
     stopped_at: Option<String>,
     /// A warning for each node with a call that has neither returned nor reached its limit.
-    open_calls: Vec<Caveat>,
+    open_calls: Vec<RunWarning>,
     /// A sentence for each check that has given up.
     undecided: Vec<&'static str>,
 }
@@ -175,7 +175,7 @@ impl Ending {
 
         for node in all_nodes(&driver.sim) {
             if let Some(call) = watched_call(&driver.sim, node, end).map(escaped) {
-                self.open_calls.push(Caveat::new(CaveatFacts::OpenCall { node, call }, &[]));
+                self.open_calls.push(RunWarning::new(WarningFacts::OpenCall { node, call }, &[]));
             }
         }
         Ok(())
@@ -207,22 +207,23 @@ impl Ending {
     }
 
     /// Takes the warnings of the steps and of what followed them.
-    fn take_warnings(&mut self) -> Vec<Caveat> {
-        let mut caveats = gather::of_steps(core::mem::take(&mut self.steps.idle), self.stopped_at.as_deref());
-        let skipped = self.liveness.excused.take().map(|why| CaveatFacts::LivenessSkipped { why });
-        let healed = self.liveness.healed_instead.take().map(|what| CaveatFacts::HealedInstead { what });
+    fn take_warnings(&mut self) -> Vec<RunWarning> {
+        let mut warnings =
+            gather::of_steps(core::mem::take(&mut self.steps.idle), self.stopped_at.as_deref());
+        let skipped = self.liveness.excused.take().map(|why| WarningFacts::LivenessSkipped { why });
+        let healed = self.liveness.healed_instead.take().map(|what| WarningFacts::HealedInstead { what });
         for facts in skipped.into_iter().chain(healed) {
-            caveats.push(Caveat::new(facts, &[Property::Convergence]));
+            warnings.push(RunWarning::new(facts, &[Property::Convergence]));
         }
         for what in &self.skipped_requests {
-            caveats.push(Caveat::new(CaveatFacts::SkippedRequest { what: what.to_string() }, &[]));
+            warnings.push(RunWarning::new(WarningFacts::SkippedRequest { what: what.to_string() }, &[]));
         }
         for what in &self.undecided {
-            let facts = CaveatFacts::Undecided { what: what.to_string() };
-            caveats.push(Caveat::new(facts, &[Property::Linearizability]));
+            let facts = WarningFacts::Undecided { what: what.to_string() };
+            warnings.push(RunWarning::new(facts, &[Property::Linearizability]));
         }
-        caveats.append(&mut self.drills.skipped);
-        caveats
+        warnings.append(&mut self.drills.skipped);
+        warnings
     }
 
     /// Makes the outcome. `whole` has all steps, also if a test has added them during the run.
@@ -232,7 +233,7 @@ impl Ending {
         let records = sim.records();
         let at = sim.now();
         let digest = sim.digest();
-        let program_caveats = crate::driver::run_state::caveats(&sim, &*kinds.cluster, whole);
+        let program_warnings = crate::driver::run_state::program_warnings(&sim, &*kinds.cluster, whole);
         let calls = kinds.cluster.calls(&sim);
         let untested = kinds.cluster.untested(&sim).iter().map(ToString::to_string).collect();
         let notebook = sim.notebook::<Notebook>();
@@ -257,29 +258,29 @@ impl Ending {
         let server = server.map(|server| server.conclude(whole, calls, &happened.disk_faults));
         happened.server = server.map(|run| Box::new(ServerRun { untested, ..run }));
 
-        let mut caveats = gather::of_checks(&judge, recognition);
-        caveats.extend(self.take_warnings());
-        caveats.extend(program_caveats);
-        caveats.append(&mut self.open_calls);
-        caveats.extend(gather::of_recognition(recognition));
-        caveats.extend(gather::of_conformance(&judge));
+        let mut warnings = gather::of_checks(&judge, recognition);
+        warnings.extend(self.take_warnings());
+        warnings.extend(program_warnings);
+        warnings.append(&mut self.open_calls);
+        warnings.extend(gather::of_recognition(recognition));
+        warnings.extend(gather::of_conformance(&judge));
         // A violation ends a run before the clients and the options have had their turn.
         if violations.is_empty() {
-            caveats.extend(gather::of_clients(whole, &happened, &judge));
+            warnings.extend(gather::of_clients(whole, &happened, &judge));
             let kind = &kinds[ProcessId(0)];
             let unused = || {
                 seaworthy_scenario::adapt::unused(whole, kind.declaration(), |keys| {
                     kind.find_unused(whole, keys)
                 })
             };
-            caveats.extend(gather::of_options(whole, unused));
+            warnings.extend(gather::of_options(whole, unused));
         }
 
         Outcome {
             seed,
             verdict,
             violations,
-            caveats,
+            caveats: warnings,
             recognition: recognition.cloned(),
             effective_steps: self.steps.effective,
             stopped_at: self.stopped_at,

@@ -82,12 +82,12 @@ pub(super) fn trial_limit(driver: &Driver<'_>, failure: &Violation) -> Option<Vi
 pub(super) fn failing_warnings(driver: &Driver<'_>, is_complete: bool) -> Vec<Violation> {
     let cluster = driver.cluster_kind();
     let mut violations = SmallMap::new();
-    for caveat in run_state::warnings(&driver.sim, &*cluster, &driver.scenario) {
-        if let Some(ServerWarning { kind, node, .. }) = caveat.warning
+    for warning in run_state::server_warnings(&driver.sim, &*cluster, &driver.scenario) {
+        if let Some(ServerWarning { kind, node, .. }) = warning.server
             && cluster.fails_on(kind)
             && (is_complete || kind.is_suspicious())
         {
-            let facts = Facts::ServerWarning { warning: kind.name().into(), what: caveat.to_string() };
+            let facts = Facts::ServerWarning { warning: kind.name().into(), what: warning.to_string() };
             violations.get_or_insert(kind, Violation::of(facts, driver.now(), node));
         }
     }

@@ -27,7 +27,7 @@ const MESSAGE_MAX: usize = 240;
 /// A run up to its violation. Each text is one line.
 pub(crate) struct Account {
     /// What is left out of the events.
-    pub(crate) caveats: Vec<String>,
+    pub(crate) warnings: Vec<String>,
     pub(crate) events: Vec<ListedEvent>,
     pub(crate) wait: FailedWait,
     pub(crate) likelihood: Vec<String>,
@@ -116,9 +116,9 @@ impl Account {
         let used: usize = others.iter().flatten().map(|line| rows(line, 0, 4)).sum();
         let room = if options.is_verbose { ROWS_VERBOSE } else { ROWS }.saturating_sub(used);
         let listing = Listing { words: &words, sentences: &sentences, repeated: repeated.as_ref(), heading };
-        let (mut caveats, mut events) = listing.choose(run.dropped(), room, options.is_minimal);
+        let (mut warnings, mut events) = listing.choose(run.dropped(), room, options.is_minimal);
         add_messages(run, &mut events, violation, options.is_verbose);
-        caveats.extend(run.reader().caveat().map(|caveat| format!("{caveat}.")));
+        warnings.extend(run.reader().warning().map(|warning| format!("{warning}.")));
 
         // The evidence of a program takes no room from its events.
         if let Some((finding, evidence)) = finding.as_mut().zip(evidence.as_ref()) {
@@ -127,7 +127,7 @@ impl Account {
         }
         let number = |record| up_to(&sentences, record) as u64;
         let evidence = evidence.map(|it| it.lines(&decisive, &words, number)).unwrap_or_default();
-        Self { caveats, events, wait, likelihood, evidence, finding }
+        Self { warnings, events, wait, likelihood, evidence, finding }
     }
 }
 

@@ -204,14 +204,14 @@ impl Records<'_> {
     /// Returns the parts of a [`narrative`].
     #[must_use]
     pub fn explanation(self, violation: Option<&Violation>, options: ExplainOptions<'_>) -> Explanation {
-        let Account { caveats, events, wait, likelihood, evidence, finding } =
+        let Account { warnings, events, wait, likelihood, evidence, finding } =
             Account::of(self, violation, options);
         let text = |lines: Vec<String>| lines.into_iter().map(|line| line + "\n").collect();
         let after = [wait.lines(), likelihood, evidence].concat();
         Explanation {
             listed: events.iter().map(ListedEvent::explained).collect(),
-            details: [&caveats[..], &after].concat(),
-            events: text([caveats, listing::lines(&events), after].concat()),
+            details: [&warnings[..], &after].concat(),
+            events: text([warnings, listing::lines(&events), after].concat()),
             finding: text(
                 finding.map_or_else(|| vec!["No violation.".to_string()], |finding| finding.lines()),
             ),

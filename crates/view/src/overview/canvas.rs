@@ -208,7 +208,7 @@ impl<'a> Canvas<'a> {
 
         // A pass says so below its verdict.
         if self.options.violation.is_some() {
-            legend.extend(self.words.reader.caveat().map(str::to_string));
+            legend.extend(self.words.reader.warning().map(str::to_string));
         }
         legend
     }

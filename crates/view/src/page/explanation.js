@@ -46,7 +46,7 @@ function drawExplanation(isShown) {
   });
   const options = data.options.length > 0 ? `Options: ${data.options.join("; ")}.` : "";
   if (!isShown || !violation) return void (options && byId("purpose").after(element("p", { class: "aside" }, options)));
-  const { reasons, clues, obstacles, healing, nodes: states, caveat, evidence } = data.explanation;
+  const { reasons, clues, obstacles, healing, nodes: states, caveat: warning, evidence } = data.explanation;
   if (figures.querySelector(".misfit") && violation.property === "linearizability") {
     figures.firstElementChild.remove();
     byId("chart").before(figures);
@@ -67,7 +67,7 @@ function drawExplanation(isShown) {
   ];
   byId("diagnosis").append(...diagnosis);
   byId("diagnosis").hidden = diagnosis.length === 0;
-  byId("caveats").firstElementChild.textContent = caveat;
+  byId("omissions").firstElementChild.textContent = warning;
   byId("events").append(...explained.map(explainedRow));
   byId("events").style.setProperty("--digits", `${`${explained.at(-1)?.number}`.length}`);
   byId("evidence").textContent = evidence.join("\n");

@@ -16,7 +16,8 @@ pub(super) struct ExplanationData {
     healing: Option<String>,
     nodes: Vec<String>,
     /// Says that the first events were not kept.
-    caveat: Option<String>,
+    #[serde(rename = "caveat")]
+    warning: Option<String>,
     events: Vec<Line>,
     evidence: Vec<String>,
     /// The record in which the trouble of a stuck cluster begins.
@@ -41,7 +42,7 @@ struct Line {
 impl ExplanationData {
     pub(super) fn of(run: Records<'_>, violation: &Violation, is_minimal: bool) -> Self {
         let options = ExplainOptions { is_minimal, ..ExplainOptions::default() };
-        let Account { caveats, events, wait, evidence, finding, .. } =
+        let Account { warnings, events, wait, evidence, finding, .. } =
             Account::of(run, Some(violation), options);
         let (reasons, clues, stack) = finding.map(|it| (it.reasons, it.clues, it.stack)).unwrap_or_default();
         let repeats = events.iter().find(|event| event.heading.is_some()).map(|event| *event.records.start());
@@ -63,7 +64,7 @@ impl ExplanationData {
             healing: wait.healing,
             nodes: wait.nodes,
             // The numbers show that events are left out, and the page folds more.
-            caveat: if run.dropped().number > 0 { caveats.into_iter().next() } else { None },
+            warning: if run.dropped().number > 0 { warnings.into_iter().next() } else { None },
             events: events.into_iter().map(line).collect(),
             evidence: [stack, evidence].concat(),
             trouble: wait.stop.or(repeats),

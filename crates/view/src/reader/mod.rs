@@ -37,7 +37,7 @@ pub(crate) trait Reader: Debug + Sync + RefUnwindSafe {
     fn legend(&self) -> &'static str;
 
     /// Returns what every report says about the checks that cannot be made.
-    fn caveat(&self) -> Option<&'static str>;
+    fn warning(&self) -> Option<&'static str>;
 
     /// Returns what a picture of the logs says if it cannot have any.
     fn missing_logs(&self) -> Option<&'static str>;
@@ -103,7 +103,7 @@ impl Reader for FromInside {
         "L leader, C candidate, F follower, with the term"
     }
 
-    fn caveat(&self) -> Option<&'static str> {
+    fn warning(&self) -> Option<&'static str> {
         None
     }
 
@@ -169,8 +169,8 @@ impl Reader for ThroughClients {
         if self.has_events { FromInside.legend() } else { "U up, L leader when last asked" }
     }
 
-    fn caveat(&self) -> Option<&'static str> {
-        Some(if self.has_events { DeclaredEvents::CAVEAT } else { Recognition::OPAQUE })
+    fn warning(&self) -> Option<&'static str> {
+        Some(if self.has_events { DeclaredEvents::WARNING } else { Recognition::OPAQUE })
     }
 
     fn missing_logs(&self) -> Option<&'static str> {

@@ -14,7 +14,7 @@ mod tests;
 
 use reader::{Event, Reader};
 use seaworthy_kernel::{ASSERTION_VARIABLES, Setup};
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::{Assertion, ProgramNote};
 use seaworthy_record::text::escaped;
 use seaworthy_runner::adapter::program::{Fx, Notebook};
@@ -113,8 +113,8 @@ impl Assertions {
 }
 
 fn warn(warning: &str, fx: Fx<'_, '_>) {
-    let caveat = Caveat::of_server(WarningKind::UncheckedAssertions, None, escaped(warning));
-    fx.notebook::<Notebook>().warn(caveat);
+    let warning = RunWarning::of_server(WarningKind::UncheckedAssertions, None, escaped(warning));
+    fx.notebook::<Notebook>().warn(warning);
 }
 
 /// Warns of a false assertion that must not fail the run.
@@ -122,6 +122,6 @@ fn warn_of(Assertion { message, details, .. }: &Assertion, fx: Fx<'_, '_>) {
     let node = fx.id();
     let separator = if details.is_empty() { "" } else { ": " };
     let what = format!("the assertion `{message}` warns on node {node}{separator}{details}");
-    let caveat = Caveat::of_server(WarningKind::AssertionWarning, node, escaped(&what));
-    fx.notebook::<Notebook>().warn(caveat.with_subject(message.to_string()));
+    let warning = RunWarning::of_server(WarningKind::AssertionWarning, node, escaped(&what));
+    fx.notebook::<Notebook>().warn(warning.with_subject(message.to_string()));
 }

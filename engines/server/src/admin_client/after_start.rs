@@ -86,7 +86,7 @@ impl AdminClient<'_, '_> {
 
             // An inconclusive obstacle causes a warning in every run, even without a liveness check.
             if !obstacle.is_inconclusive {
-                self.driver.warn(obstacle.caveat(node));
+                self.driver.warn(obstacle.warning(node));
             }
         }
     }

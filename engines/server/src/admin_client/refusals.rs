@@ -14,7 +14,7 @@ use crate::tallies::last_error;
 use crate::task::{CallKind, Reply};
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use seaworthy_node::ClientOperation;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_runner::internals::Halt;
 use sim_core::ProcessId;
 
@@ -90,7 +90,7 @@ impl AdminClient<'_, '_> {
             let role = &layout[node].role.name;
 
             let warning = match &reads.refusal {
-                Some(_) if is_replica => Caveat::of_server(WarningKind::LimitedClient, None, NO_STATE),
+                Some(_) if is_replica => RunWarning::of_server(WarningKind::LimitedClient, None, NO_STATE),
                 Some(refusal) => warning(node, role, refusal),
                 None if is_replica || reads.has_served => continue,
                 // Reading back meets no refusal if the run has no keys, as with a queue.
@@ -139,7 +139,7 @@ pub(super) fn is_suspicious(
     rule(Incident::Refusal, cluster.phase, &status) != Ruling::Expected
 }
 
-fn warning(node: ProcessId, role: &str, error: &str) -> Caveat {
+fn warning(node: ProcessId, role: &str, error: &str) -> RunWarning {
     let what = format!("node {node} has refused the last reads, although the role {role} serves clients");
-    Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&last_error(error))
+    RunWarning::of_server(WarningKind::RefusingNode, node, what).with_detail(&last_error(error))
 }

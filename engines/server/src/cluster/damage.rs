@@ -20,7 +20,7 @@ use crate::admin_client::{AdminClient, Outage};
 use crate::server::ConnectedServer;
 use crate::state::{ClusterState, Standing};
 use seaworthy_node::{FaultTolerance, ServerOffer};
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, node_list};
 use seaworthy_runner::adapter;
@@ -66,7 +66,7 @@ pub(super) fn confine(
         Err(Outage::Unserved { .. }) => {
             let what = format!("the damaged node {node} stayed down: the others took no write without it");
             driver.annotate(MarkKind::Check, &what);
-            driver.warn(Caveat::of_server(WarningKind::PartialCheck, node, what));
+            driver.warn(RunWarning::of_server(WarningKind::PartialCheck, node, what));
             Ok(Confinement::NotYet)
         }
         Err(Outage::Halted(halt)) => Err(halt),
@@ -85,7 +85,7 @@ pub(super) fn leave_down(driver: &mut Driver<'_>, server: &ConnectedServer) -> R
         let what = format!("end: the cluster must serve without the damaged {}", node_list(&nodes));
         driver.annotate(MarkKind::Liveness, what);
         let what = format!("the liveness check has left out the damaged {}", node_list(&nodes));
-        driver.warn(Caveat::of_server(WarningKind::PartialCheck, None, what));
+        driver.warn(RunWarning::of_server(WarningKind::PartialCheck, None, what));
     }
     for process in nodes.iter().copied() {
         state(driver).node(process).supervised_exit = None;

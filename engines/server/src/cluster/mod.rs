@@ -25,7 +25,7 @@ use crate::server::ConnectedServer;
 use crate::state::{Past, Standing};
 use crate::workload::{knowledge_in, not_offered, offered_work, users};
 use seaworthy_kv::ServerWork;
-use seaworthy_outcome::{Activity, Caveat, WarningKind};
+use seaworthy_outcome::{Activity, RunWarning, WarningKind};
 use seaworthy_record::record::{Members, Role};
 use seaworthy_record::violation::{Property, Violation};
 use seaworthy_runner::adapter::program::KeptStarts;
@@ -108,7 +108,7 @@ impl ClusterKind for ThroughClients {
         let lacking = not_offered(work, &self.server.offer).join(", ");
         if !lacking.is_empty() {
             let what = format!("the client offers less than `workload.server` asks for: {lacking}");
-            driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, what));
+            driver.warn(RunWarning::of_server(WarningKind::LimitedClient, None, what));
         }
 
         if health::begins_healthy(&driver.scenario, &self.server) && driver.scenario.down.is_empty() {
@@ -254,7 +254,7 @@ impl ClusterKind for ThroughClients {
         "it needs to see the Raft inside the server"
     }
 
-    fn untested(&self, sim: &Cluster<'_>) -> Vec<Caveat> {
+    fn untested(&self, sim: &Cluster<'_>) -> Vec<RunWarning> {
         let Some(cluster) = state_in(sim) else { return Vec::new() };
         let tallies = &cluster.clients.tallies;
         let mut warnings = tallies.warnings();

@@ -7,7 +7,7 @@ use super::health::is_without_faults;
 use crate::admin_client::tasks::state;
 use crate::server::ConnectedServer;
 use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::violation::Facts;
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::record::MarkKind;
@@ -74,7 +74,7 @@ fn demand_exits(
         for node in again.iter().copied() {
             let what = format!("node {node} stayed up after SIGTERM and a disk error, and got SIGTERM again");
             driver.annotate(MarkKind::Action, &what);
-            driver.warn(Caveat::of_server(WarningKind::SlowShutdown, node, what));
+            driver.warn(RunWarning::of_server(WarningKind::SlowShutdown, node, what));
         }
         errors = disk_errors(driver);
         driver.ask_to_stop(&again)?;

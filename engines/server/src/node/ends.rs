@@ -4,7 +4,7 @@ use super::ServerNode;
 use crate::machine::{Machine, incident_of};
 use crate::state::{Phase, Standing, own_state, state};
 use crate::verdict::{Exemption, Incident, NoVerdictReason, Ruling, Status, rule};
-use seaworthy_outcome::{Caveat, CaveatFacts, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningFacts, WarningKind};
 use seaworthy_record::record::{Assertion, ProgramNote};
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::Facts;
@@ -193,7 +193,7 @@ impl ServerNode {
         }
 
         let what = format!("the assertion `{message}` failed on node {} after a disk fault", fx.id());
-        warn(Caveat::of_server(kind, fx.id(), escaped(&what)), fx);
+        warn(RunWarning::of_server(kind, fx.id(), escaped(&what)), fx);
         true
     }
 
@@ -272,9 +272,9 @@ impl ServerNode {
 fn stop_after_disk_fault<T>(death: &Death, machine: &Machine<T>, fx: Fx<'_, '_>) {
     let node = fx.id();
     let what = format!("node {node} ended after {}", machine.disk_fault());
-    let mut caveat = with_reason(WarningKind::AfterDiskFault, what, &death.message, fx);
-    caveat.facts = CaveatFacts::ExcusedExit { what: caveat.to_string() };
-    warn(caveat, fx);
+    let mut warning = with_reason(WarningKind::AfterDiskFault, what, &death.message, fx);
+    warning.facts = WarningFacts::ExcusedExit { what: warning.to_string() };
+    warn(warning, fx);
 
     own_state(fx).ready_since = None;
     machine.stop_after_disk_fault(death, fx);
@@ -300,12 +300,12 @@ fn warn_of_panic(kind: WarningKind, Death { message, stack, .. }: &Death, fx: Fx
     let when = if kind == WarningKind::AfterDiskFault { " after a disk fault" } else { "" };
     let mut what = format!("a thread of node {} panicked{when}: {reason}", fx.id());
     for (index, frame) in stack.iter().take(FRAMES_MAX).enumerate() {
-        what += &format!("{}{frame}", if index == 0 { "; at " } else { Caveat::CALLER });
+        what += &format!("{}{frame}", if index == 0 { "; at " } else { RunWarning::CALLER });
     }
 
     // The message may quote other data each time.
     let subject = stack.first().map_or_else(|| reason.replace(char::is_numeric, ""), ToString::to_string);
-    warn(Caveat::of_server(kind, fx.id(), escaped(&what)).with_subject(subject), fx);
+    warn(RunWarning::of_server(kind, fx.id(), escaped(&what)).with_subject(subject), fx);
 }
 
 fn warn_of_child(message: &str, ruling: Ruling, fx: Fx<'_, '_>) {
@@ -319,14 +319,14 @@ fn warn_of_child(message: &str, ruling: Ruling, fx: Fx<'_, '_>) {
 }
 
 /// Returns a warning about the current node. Reasons that differ only in their numbers share it.
-fn with_reason(kind: WarningKind, what: String, reason: &str, fx: Fx<'_, '_>) -> Caveat {
+fn with_reason(kind: WarningKind, what: String, reason: &str, fx: Fx<'_, '_>) -> RunWarning {
     let reason = escaped(reason);
     let subject = format!("{what}: {}", reason.replace(char::is_numeric, ""));
-    Caveat::of_server(kind, fx.id(), what).with_detail(&format!(": {reason}")).with_subject(subject)
+    RunWarning::of_server(kind, fx.id(), what).with_detail(&format!(": {reason}")).with_subject(subject)
 }
 
-fn warn(caveat: Caveat, fx: Fx<'_, '_>) {
-    fx.notebook::<Notebook>().warn(caveat);
+fn warn(warning: RunWarning, fx: Fx<'_, '_>) {
+    fx.notebook::<Notebook>().warn(warning);
 }
 
 fn no_verdict_reasons(fx: Fx<'_, '_>) -> Vec<NoVerdictReason> {

@@ -121,7 +121,7 @@ fn each_node_needs_its_own_valid_host_name() {
 
 #[test]
 fn a_chosen_setting_is_unused_unless_a_start_a_hook_or_the_client_reads_it() {
-    let caveats = |change: fn(&mut Fake)| {
+    let warnings = |change: fn(&mut Fake)| {
         let fake = fake().hook(Occasion::Setup).keys("'program': { 'settings': { 'sync': 'off' } }");
         fake.with(|it| it.server.settings = setting(&["on", "off"]))
             .with(change)
@@ -137,8 +137,11 @@ fn a_chosen_setting_is_unused_unless_a_start_a_hook_or_the_client_reads_it() {
         });
     };
 
-    let unused = caveats(|_| {});
-    assert_eq!(caveats(at_restart) + 1, unused);
-    assert_eq!(caveats(|it| it.client.settings = vec!["sync".into()]) + 1, unused);
-    assert_eq!(caveats(|it| it.server.operator.as_mut().unwrap().settings = vec!["sync".into()]) + 1, unused);
+    let unused = warnings(|_| {});
+    assert_eq!(warnings(at_restart) + 1, unused);
+    assert_eq!(warnings(|it| it.client.settings = vec!["sync".into()]) + 1, unused);
+    assert_eq!(
+        warnings(|it| it.server.operator.as_mut().unwrap().settings = vec!["sync".into()]) + 1,
+        unused
+    );
 }

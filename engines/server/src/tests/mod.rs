@@ -58,7 +58,7 @@ impl Ran {
     /// Returns `passed` or the first violation, and then each kind of warning. `@` names a node.
     fn summary(&self) -> String {
         let mut warnings = Vec::new();
-        for warning in self.outcome.caveats.iter().filter_map(|caveat| caveat.warning.as_ref()) {
+        for warning in self.outcome.caveats.iter().filter_map(|warning| warning.server.as_ref()) {
             warnings.push(at_node(warning.kind.name(), warning.node));
         }
         warnings.sort();

@@ -20,7 +20,7 @@ use crate::tallies::last_error;
 use crate::task::{CallKind, Job, Served};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_kv::ServerWork;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::violation::Facts;
 use seaworthy_runner::internals::Halt;
 use sim_core::ProcessId;
@@ -86,7 +86,8 @@ impl AdminClient<'_, '_> {
             let operations = Vec::from_iter(operations).join(", ");
             let what = format!("node {node} has served before, but after healing it gives only errors");
             let detail = format!(" for {operations}{}", last_error(&last));
-            self.driver.warn(Caveat::of_server(WarningKind::RefusingNode, node, what).with_detail(&detail));
+            self.driver
+                .warn(RunWarning::of_server(WarningKind::RefusingNode, node, what).with_detail(&detail));
         }
         Ok(None)
     }

@@ -12,7 +12,7 @@ use crate::tallies::Tallies;
 use crate::task::{CallKind, Job, Reply, Served};
 use seaworthy_kv::ServerWork;
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::record::{
     Action, Answer, Bytes, Call, ClientNote, LeaseAction, Note, ReadKind, Request,
 };
@@ -161,7 +161,7 @@ impl Knowledge {
     }
 
     /// Describes what the run has not tested.
-    pub(crate) fn warnings(&self, offer: &ServerOffer, tallies: &Tallies) -> Vec<Caveat> {
+    pub(crate) fn warnings(&self, offer: &ServerOffer, tallies: &Tallies) -> Vec<RunWarning> {
         self.watchers.warning().into_iter().chain(self.queries.warning(offer, tallies)).collect()
     }
 }

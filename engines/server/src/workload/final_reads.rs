@@ -6,7 +6,7 @@ use crate::admin_client::tasks::{clients, state};
 use crate::admin_client::{AdminClient, Attempt, Outage};
 use crate::task::Job;
 use seaworthy_node::ClientOperation;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::{Action, Call};
 use sim_core::ProcessId;
 
@@ -92,7 +92,7 @@ impl AdminClient<'_, '_> {
         // A proxy may pass the next read to a replica that has not caught up.
         let may_lag = self.server.has_stale_reads && !state(self.driver).layout[node].role.votes;
         if may_lag {
-            self.driver.warn(Caveat::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
+            self.driver.warn(RunWarning::of_server(WarningKind::LimitedClient, None, LAGGING_PROXY));
         }
 
         let offer = &self.server.offer;

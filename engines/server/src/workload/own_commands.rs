@@ -11,7 +11,7 @@ use crate::tallies::{Tallies, last_error, unserved};
 use crate::task::{CallKind, Job};
 use core::ops::ControlFlow::{Break, Continue};
 use seaworthy_node::{ClientOperation, ServerOffer};
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::record::{Action, Call, ReadKind};
 use sim_core::small_map::SmallSet;
 
@@ -37,7 +37,7 @@ impl Queries {
     }
 
     /// Returns a warning if the run has commands but no query, although the client could ask one.
-    pub(crate) fn warning(&self, offer: &ServerOffer, tallies: &Tallies) -> Option<Caveat> {
+    pub(crate) fn warning(&self, offer: &ServerOffer, tallies: &Tallies) -> Option<RunWarning> {
         let omits_queries = offer.offers(ClientOperation::Query) && self.0.is_empty();
         let what = "the run has no query, so nothing has read back its last commands";
         (tallies.has(ClientOperation::Execute) && omits_queries)

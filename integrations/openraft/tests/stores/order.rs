@@ -45,9 +45,9 @@ fn warnings(node: impl Fn() -> TestNode<Types> + Copy) -> Vec<String> {
         cluster.call(Request(key, Some(1))).unwrap();
     }
 
-    let mut caveats = cluster.finish().outcome.caveats;
-    caveats.retain(|caveat| caveat.warning_kind() == Some(WarningKind::AssertionWarning));
-    caveats.iter().map(ToString::to_string).collect()
+    let mut warnings = cluster.finish().outcome.caveats;
+    warnings.retain(|warning| warning.warning_kind() == Some(WarningKind::AssertionWarning));
+    warnings.iter().map(ToString::to_string).collect()
 }
 
 #[test]

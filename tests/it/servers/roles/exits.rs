@@ -77,14 +77,14 @@ fn after_start_gives_a_warning_only_if_it_keeps_failing_after_a_restart() {
     write_steps(&project, r#"{ "kill": "role worker" }"#);
     let slow = "echo >>/attempts; test $(wc -l </attempts) = 12";
 
-    for (after_restart, has_caveat) in [("false", true), ("sleep 9999", true), (slow, false)] {
+    for (after_restart, has_warning) in [("false", true), ("sleep 9999", true), (slow, false)] {
         let script = format!(r#"{{{{ "{after_restart}" if restart else "true" }}}}"#);
         let worker = worker("exec sleep 9999");
         let operator = format!("operator.after_start = [['sh', '-c', '{script}']]");
         project.write("seaworthy.toml", &format!("{ROLES}{worker}{operator}"));
 
         let output = project.ends("run story.json --seed 1", 0, &[]);
-        assert_eq!(output.contains(&(on_node(4) + "command 1 of `after_start`")), has_caveat, "{output}");
+        assert_eq!(output.contains(&(on_node(4) + "command 1 of `after_start`")), has_warning, "{output}");
         assert_eq!(output, project.ends("run story.json --seed 1", 0, &[]));
     }
 }

@@ -224,7 +224,7 @@ fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_re
 
     // The client sends the tasks for the second replica and the worker to the first replica. Those that this
     // address of sed selects go to the master, which does not listen.
-    for (refused, has_caveat) in [("/k0/", true), ("0,/k0/", false)] {
+    for (refused, has_warning) in [("/k0/", true), ("0,/k0/", false)] {
         let route = |ip| format!("/{ip}/{{ {refused}s/{ip}/10.0.0.3/; s/{ip}/10.0.0.1/; }}");
         let routes = ["10.0.0.2", "10.0.0.4"].map(route).join(";");
         let script = format!(r#"sed -u "{routes}" | $0 client | sed -u s/unconnected/no_effect/"#);
@@ -232,8 +232,8 @@ fn a_node_that_refuses_one_key_gives_a_warning_only_if_it_does_so_in_the_last_re
         project.write("seaworthy.toml", &table.replace("['./store', 'client']", &client));
 
         let output = project.ends(RUN, 0, &[]);
-        assert_eq!(output.contains("node 3 has refused the last reads"), has_caveat, "{output}");
-        assert_eq!(output.contains("the client has no `State`"), has_caveat, "{output}");
+        assert_eq!(output.contains("node 3 has refused the last reads"), has_warning, "{output}");
+        assert_eq!(output.contains("the client has no `State`"), has_warning, "{output}");
     }
 }
 

@@ -60,7 +60,7 @@ impl Judge {
     /// Describes the answers of a server that are suspicious, but that no sound check can fail.
     #[must_use]
     pub fn suspicious_answers(&self) -> Vec<String> {
-        self.outside.as_deref().map(Outside::caveats).unwrap_or_default()
+        self.outside.as_deref().map(Outside::warnings).unwrap_or_default()
     }
 
     /// Checks what clients have seen so far.

@@ -142,11 +142,11 @@ impl Outside {
     }
 
     /// Describes the answers that are suspicious, but that a correct server can give too.
-    pub(in crate::oracles) fn caveats(&self) -> Vec<String> {
-        let mut caveats = self.store.caveats();
-        caveats.extend(self.leases.caveats());
-        caveats.extend([&self.keys, &self.log].into_iter().filter_map(|state| state.replays.caveat()));
-        caveats
+    pub(in crate::oracles) fn warnings(&self) -> Vec<String> {
+        let mut warnings = self.store.warnings();
+        warnings.extend(self.leases.warnings());
+        warnings.extend([&self.keys, &self.log].into_iter().filter_map(|state| state.replays.warning()));
+        warnings
     }
 }
 

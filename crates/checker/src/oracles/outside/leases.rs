@@ -218,20 +218,20 @@ impl Leases {
     }
 
     /// Describes the answers that are suspicious, but that a correct server can give too.
-    pub(super) fn caveats(&self) -> Vec<String> {
-        let mut caveats = Vec::new();
+    pub(super) fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
         if self.is_wrongly_denied {
-            caveats
+            warnings
                 .push("the client's `Renew` reported that a lease had ended while it had to be alive".into());
         }
         if let Some(lifetime) = self.overdue {
-            caveats.push(format!(
+            warnings.push(format!(
                 "a lease of {} lasted more than {LIFETIMES_MAX} times as long without a renewal; that is \
                  wrong unless the leader has changed meanwhile",
                 duration(lifetime)
             ));
         }
-        caveats
+        warnings
     }
 
     /// Notes an event of a watch, and returns whether it ends the latest lease of its key. A watch may lag,

@@ -17,7 +17,7 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::recordings::Recordings;
 use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report;
-use seaworthy_outcome::{Activity, CaveatKind, Outcome, Verdict};
+use seaworthy_outcome::{Activity, Outcome, RunWarningKind, Verdict};
 use serde_json::json;
 use std::io;
 
@@ -248,7 +248,7 @@ fn print_row(sweep: &Sweep<'_>, output: &mut Output) -> io::Result<()> {
         return Ok(());
     }
     print_result(&sweep::row(sweep), !sweep.has_passed(), output)?;
-    for line in sweep.caveat_lines().iter().filter(|line| line.kind == CaveatKind::IdleStep) {
+    for line in sweep.warning_lines().iter().filter(|line| line.kind == RunWarningKind::IdleStep) {
         output.line(&format!("  {}", report::clipped(&line.to_string())))?;
     }
     sweep.always_idle.as_ref().map_or(Ok(()), |idle| output.line(&format!("  {}", idle.advice())))

@@ -32,8 +32,7 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         .iter()
         .map(|(property, runs)| (property.map_or(NOTHING, Property::name), *runs))
         .collect();
-    let others =
-        conclusion.warnings.iter().filter(|warning| !warning.is_serious()).filter_map(Warning::caveat);
+    let others = conclusion.warnings.iter().filter(|warning| !warning.is_serious()).filter_map(Warning::line);
     let minor: IndexMap<&str, u64> = others.map(|line| (line.sentence.as_str(), line.runs)).collect();
 
     let mut sums = json!({
@@ -48,9 +47,9 @@ pub(super) fn json(sweep: &Sweep<'_>, conclusion: &Conclusion, seeds: &Range<u64
         "accepted_runs": sweep.known.runs,
         "broken": broken,
         "caveats": minor,
-        "caveat_counts": sweep.caveats,
+        "caveat_counts": sweep.warnings,
         "warnings": warnings::sentences(&conclusion.warnings).serious,
-        "idle_steps": sweep.caveats.idle_steps(),
+        "idle_steps": sweep.warnings.idle_steps(),
         "digest": format!("{:016x}", sweep.digest.value()),
     });
     if let Some(idle) = &sweep.always_idle {
@@ -93,7 +92,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
         (true, 1, Expect::Pass) => format!("PASS {name}"),
         (true, 1, Expect::Violation(property)) => format!("PASS {name}  demands {property}"),
         (true, _, expect) => {
-            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.caveats))
+            format!("PASS {name}  {}, {}", counted(runs, "seed"), all_as(expect, &sweep.warnings))
         }
         (false, ..) if sweep.always_idle.is_some() => format!("{word} {name}  {}", counts.join("; ")),
         (false, 1, _) if sweep.failed() == 0 => format!("{word} {name}"),
@@ -105,7 +104,7 @@ fn summary(sweep: &Sweep<'_>) -> String {
 
 /// Returns the result in one line.
 pub(super) fn row(sweep: &Sweep<'_>) -> String {
-    warnings::row(summary(sweep), &sweep.caveats)
+    warnings::row(summary(sweep), &sweep.warnings)
 }
 
 /// Returns the verdict of a run that has not passed, with the lines that explain and debug it.
@@ -160,7 +159,7 @@ pub(super) fn print(
 
     let next = match sweep.examples().next() {
         Some(outcome) => next_command(subject, outcome),
-        None => look_at_warning(&sweep.caveats, &subject.replay),
+        None => look_at_warning(&sweep.warnings, &subject.replay),
     };
     next.map_or(Ok(()), |command| output.next(&command))
 }

@@ -28,7 +28,7 @@ use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::Replay;
 use seaworthy_failure::undecided::why_undecided;
 use seaworthy_fuzz::{Strategy, Tally};
-use seaworthy_outcome::{CaveatKind, Caveats, some_names};
+use seaworthy_outcome::{RunWarningKind, WarningSum, some_names};
 use seaworthy_record::record::Recognition;
 use seaworthy_scenario::Scenario;
 use std::path::Path;
@@ -69,7 +69,7 @@ pub(crate) struct CampaignConclusion<'a> {
     /// The statistics of the runs that passed.
     pub(crate) tally: Tally,
     /// The warnings of those runs, and the idle steps of the accepted ones.
-    pub(crate) caveats: Caveats,
+    pub(crate) warnings: WarningSum,
     pub(crate) known: AcceptedRuns<'a>,
     /// Says that checks have given up in too many runs, if they have.
     pub(crate) why_undecided: Option<String>,
@@ -112,12 +112,12 @@ impl<'a> CampaignConclusion<'a> {
 
         let tally = results.tally();
         let known = AcceptedRuns::of(accepted, results);
-        let mut caveats = tally.caveats.clone();
-        caveats.merge(&known.idle_steps);
+        let mut warnings = tally.warnings.clone();
+        warnings.merge(&known.idle_steps);
         let compared = baseline.map(|baseline| Compared::new(results, baseline, args));
 
         let why_undecided =
-            why_undecided(tally.caveats.runs(CaveatKind::Undecided), results.runs_and_trials());
+            why_undecided(tally.warnings.runs(RunWarningKind::Undecided), results.runs_and_trials());
         let vacuous = why_vacuous(results, &known, compared.as_ref());
         let extent = loose_ends::limit(extent, results, examination.replay);
         let extent = extent.unless_inconclusive(why_undecided.as_deref(), vacuous);
@@ -137,7 +137,7 @@ impl<'a> CampaignConclusion<'a> {
             results,
             recognition: recognition(results.campaign(), &tally),
             tally,
-            caveats,
+            warnings,
             known,
             why_undecided,
             is_undecided: matches!(extent, Extent::Undecided(_)),
@@ -172,7 +172,7 @@ impl<'a> CampaignConclusion<'a> {
             _ => tally.activity.warning().map(Warning::FewAnswers),
         });
         warnings.extend(
-            self.caveats.lines(self.written, tally.runs + known.runs).into_iter().map(Warning::OfRuns),
+            self.warnings.lines(self.written, tally.runs + known.runs).into_iter().map(Warning::OfRuns),
         );
         warnings.extend(lost.map(Warning::LostProcess));
 
@@ -214,7 +214,8 @@ impl<'a> CampaignConclusion<'a> {
     pub(crate) fn needs_attention(&self) -> bool {
         // `--beyond-model` damages disks on purpose, so a node that stays down is no news.
         let is_expected = |warning: &Warning| {
-            self.written.is_none() && warning.caveat().is_some_and(|it| it.kind == CaveatKind::NodeStayedDown)
+            self.written.is_none()
+                && warning.line().is_some_and(|it| it.kind == RunWarningKind::NodeStayedDown)
         };
         let has_news = self.conclusion.warnings.iter().any(|it| it.is_urgent() && !is_expected(it));
         has_news || !self.conclusion.has_passed()

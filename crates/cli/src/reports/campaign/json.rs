@@ -10,7 +10,7 @@ use seaworthy_campaign::results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 
@@ -71,7 +71,7 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "moments": results.reach(),
         "failed": reach::count(&failures),
         "without_verdict": reach::count(&no_verdict),
-        "undecided": tally.caveats.runs(CaveatKind::Undecided),
+        "undecided": tally.warnings.runs(RunWarningKind::Undecided),
         "is_undecided": concluded.is_undecided,
         "accepted_runs": known.runs,
         "accepted": known.json(),
@@ -90,8 +90,8 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
 /// Returns the sums, with two parts of their warnings under keys of their own.
 fn tally_json(tally: &Tally) -> Value {
     let mut sums = json!(Tally { recognition: None, ..tally.clone() });
-    sums["excused"] = json!(tally.caveats.runs(CaveatKind::LivenessSkipped));
-    let idle_steps = tally.caveats.idle_steps();
+    sums["excused"] = json!(tally.warnings.runs(RunWarningKind::LivenessSkipped));
+    let idle_steps = tally.warnings.idle_steps();
     if !idle_steps.is_empty() {
         sums["idle_steps"] = json!(idle_steps);
     }

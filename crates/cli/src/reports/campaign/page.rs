@@ -124,8 +124,8 @@ fn add_code(page: &mut Document, profile: &Profile<'_>) {
     let count = counted(unreached.values().map(Vec::len).sum::<usize>(), "function");
     page.heading("Code that never ran");
     page.paragraph(&Content::Text(format!("No run reached {count}; {}.", profile.summary())));
-    if let Some(caveat) = profile.caveat() {
-        page.paragraph(&Content::Text(format!("Note that {caveat}.")));
+    if let Some(warning) = profile.warning() {
+        page.paragraph(&Content::Text(format!("Note that {warning}.")));
     }
 
     let row = |(file, functions): (&str, Vec<&str>)| (file.to_string(), Content::Text(functions.join(", ")));

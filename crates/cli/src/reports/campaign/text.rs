@@ -11,7 +11,7 @@ use crate::reports::warnings;
 use crate::terminal::output::{Output, print_result};
 use seaworthy_failure::report;
 use seaworthy_failure::words::counted;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_record::text::escaped;
 use seaworthy_scenario::Expect;
 use std::io;
@@ -42,9 +42,9 @@ pub(in crate::reports) fn warning_lines(campaign: &CampaignConclusion<'_>, is_ve
         return warnings::lines(all);
     }
 
-    let is_usual = |warning: &Warning| warning.caveat().is_some_and(|line| line.kind.is_usual_if_drawn());
+    let is_usual = |warning: &Warning| warning.line().is_some_and(|line| line.kind.is_usual_if_drawn());
     let mut lines = warnings::lines(all.iter().filter(|warning| !is_usual(warning)));
-    lines.extend(campaign.caveats.usual_if_drawn());
+    lines.extend(campaign.warnings.usual_if_drawn());
     lines
 }
 
@@ -59,7 +59,7 @@ fn print_failures(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io:
     }
 
     let notes = if output.quiet {
-        let is_unusual = |warning: &Warning| warning.caveat().is_some_and(|it| !it.kind.is_usual_if_drawn());
+        let is_unusual = |warning: &Warning| warning.line().is_some_and(|it| !it.kind.is_usual_if_drawn());
         warnings::lines(campaign.conclusion.warnings.iter().filter(|it| it.is_urgent() || is_unusual(it)))
     } else {
         [report::recognition(campaign.recognition.as_ref()), warning_lines(campaign, output.verbose)].concat()
@@ -78,7 +78,7 @@ fn print_failures(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io:
 /// Prints the warnings, and then the steps that fail the scenario or the run of a further seed.
 fn print_idle(campaign: &CampaignConclusion<'_>, idle: &IdleFailure, output: &mut Output) -> io::Result<()> {
     // The failure has the lines of the steps.
-    let is_of_step = |warning: &Warning| warning.caveat().is_some_and(|it| it.kind == CaveatKind::IdleStep);
+    let is_of_step = |warning: &Warning| warning.line().is_some_and(|it| it.kind == RunWarningKind::IdleStep);
     let others = campaign.conclusion.warnings.iter().filter(|warning| !is_of_step(warning));
     for note in warnings::lines(others.filter(|warning| warning.is_urgent() || !output.quiet)) {
         output.line(&note)?;
@@ -117,7 +117,7 @@ fn print_pass(campaign: &CampaignConclusion<'_>, output: &mut Output) -> io::Res
         output.line(&format!("  {note}"))?;
     }
 
-    let next = look_at_warning(&campaign.caveats, replay);
+    let next = look_at_warning(&campaign.warnings, replay);
     let next = next.unwrap_or_else(|| format!("{} --time 10min", replay.command("fuzz", None)));
     let can_run = campaign.written.is_some() == replay.scenario.is_some();
     if can_run && campaign.conclusion.has_passed() { output.next(&next) } else { Ok(()) }
@@ -135,7 +135,7 @@ fn verdict_line(campaign: &CampaignConclusion<'_>) -> String {
 
     let expect = campaign.written.map_or(Expect::Pass, |scenario| scenario.expect);
     let what = match campaign.known.runs {
-        0 => format!("{} events, {}", campaign.tally.events, all_as(expect, &campaign.caveats)),
+        0 => format!("{} events, {}", campaign.tally.events, all_as(expect, &campaign.warnings)),
         runs => format!("{runs} with an accepted failure, none with a new one"),
     };
     format!("{}{link} {}, {what}", verdict.word(), escaped(&runs))

@@ -179,7 +179,7 @@ impl Report {
         time: Duration,
     ) -> &mut TestSuite {
         self.shown.extend(warnings.iter().map(ToString::to_string));
-        let lines = Vec::from_iter(warnings.iter().filter_map(Warning::caveat));
+        let lines = Vec::from_iter(warnings.iter().filter_map(Warning::line));
         let suite = self.add(name, file, properties.tests(&lines), time);
         annotate(suite, &sentences(warnings));
         suite

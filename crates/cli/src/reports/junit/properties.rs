@@ -9,7 +9,9 @@ use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report::{Replay, log_lines};
 use seaworthy_failure::words::counted;
 use seaworthy_fuzz::Tally;
-use seaworthy_outcome::{AlwaysIdle, CaveatFacts, CaveatKind, CaveatLine, Caveats, Outcome, Verdict};
+use seaworthy_outcome::{
+    AlwaysIdle, Outcome, RunWarningKind, Verdict, WarningFacts, WarningLine, WarningSum,
+};
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{End, Expect, Scenario, Step};
 use std::collections::BTreeMap;
@@ -41,13 +43,13 @@ pub(crate) struct Properties<'a> {
     /// The number of runs that were as expected.
     passes: u64,
     /// The warnings of the runs that passed.
-    caveats: Caveats,
+    warnings: WarningSum,
     evidence: BTreeMap<Property, Evidence>,
 }
 
 impl<'a> Properties<'a> {
     pub(crate) fn new(scenario: Option<&'a Scenario>) -> Self {
-        Self { scenario, passes: 0, caveats: Caveats::default(), evidence: BTreeMap::new() }
+        Self { scenario, passes: 0, warnings: WarningSum::default(), evidence: BTreeMap::new() }
     }
 
     /// Returns the tests of a scenario that was not run.
@@ -66,9 +68,9 @@ impl<'a> Properties<'a> {
                     .add(outcome, self.scenario.is_some_and(|scenario| matches!(scenario.end, End::Live(_))));
                 self.add_passes(&tally);
                 self.keep_reasons_for_waivers(outcome);
-                for caveat in outcome.caveats.iter().filter(|it| it.kind() == CaveatKind::Undecided) {
-                    let failure = FailureText::new(format!("Undecided: {caveat}")).with("replay", line());
-                    self.add_inconclusive(Property::Linearizability, caveat.to_string(), failure);
+                for warning in outcome.caveats.iter().filter(|it| it.kind() == RunWarningKind::Undecided) {
+                    let failure = FailureText::new(format!("Undecided: {warning}")).with("replay", line());
+                    self.add_inconclusive(Property::Linearizability, warning.to_string(), failure);
                 }
             }
             Verdict::Withheld => {
@@ -87,8 +89,8 @@ impl<'a> Properties<'a> {
                 self.add_failure(property, failure.with("replay", line()));
             }
             Verdict::Failed => {
-                let caveats = Caveats::of(outcome);
-                let warnings = Vec::from_iter(caveats.suspicions().map(|(it, _)| format!("warning: {it}")));
+                let sum = WarningSum::of(outcome);
+                let warnings = Vec::from_iter(sum.suspicions().map(|(it, _)| format!("warning: {it}")));
                 for violation in &outcome.violations {
                     let failure = FailureText::of(violation).with_lines(warnings.clone());
                     self.add_failure(violation.property, failure.with("replay", line()));
@@ -98,9 +100,9 @@ impl<'a> Properties<'a> {
     }
 
     fn keep_reasons_for_waivers(&mut self, outcome: &Outcome) {
-        for caveat in &outcome.caveats {
-            let CaveatFacts::Waiver { because, .. } = &caveat.facts else { continue };
-            for property in &caveat.properties {
+        for warning in &outcome.caveats {
+            let WarningFacts::Waiver { because, .. } = &warning.facts else { continue };
+            for property in &warning.properties {
                 self.evidence.entry(*property).or_default().why_waived.get_or_insert_with(|| because.clone());
             }
         }
@@ -108,7 +110,7 @@ impl<'a> Properties<'a> {
 
     /// Adds runs that were as expected.
     pub(crate) fn add_passes(&mut self, tally: &Tally) {
-        self.caveats.merge(&tally.caveats);
+        self.warnings.merge(&tally.warnings);
         self.passes += tally.runs;
         // A step fails if it cannot be executed, so it is an expectation even if it asserts nothing.
         let can_fail = |step: &Step| !matches!(step, Step::Sleep(_));
@@ -163,11 +165,11 @@ impl<'a> Properties<'a> {
     }
 
     /// Returns a test for every property.
-    pub(super) fn tests(mut self, caveats: &[&CaveatLine]) -> Vec<TestCase> {
-        Property::ALL.iter().map(|property| self.test(*property, caveats)).collect()
+    pub(super) fn tests(mut self, warnings: &[&WarningLine]) -> Vec<TestCase> {
+        Property::ALL.iter().map(|property| self.test(*property, warnings)).collect()
     }
 
-    fn test(&mut self, property: Property, caveats: &[&CaveatLine]) -> TestCase {
+    fn test(&mut self, property: Property, warnings: &[&WarningLine]) -> TestCase {
         let Evidence { checks, why_waived, why_unchecked, mut failures, inconclusive, accepted, omitted } =
             self.evidence.remove(&property).unwrap_or_default();
         let name = property.name();
@@ -179,8 +181,8 @@ impl<'a> Properties<'a> {
         failures.extend(inconclusive.into_values());
 
         let count = |counts: &BTreeMap<Property, u64>| counts.get(&property).copied().unwrap_or(0);
-        let waived = count(self.caveats.properties(CaveatKind::Waiver));
-        let broken = count(self.caveats.properties(CaveatKind::Breach));
+        let waived = count(self.warnings.properties(RunWarningKind::Waiver));
+        let broken = count(self.warnings.properties(RunWarningKind::Breach));
         let breach = if broken > 0 {
             format!("; broken after that in {}", counted(broken, "run"))
         } else {
@@ -193,13 +195,14 @@ impl<'a> Properties<'a> {
         };
 
         // Waivers and what followed them are counted above.
-        let others = caveats.iter().filter(|line| {
-            !line.kind.is_serious() || matches!(line.kind, CaveatKind::IdleStep | CaveatKind::Undecided)
+        let others = warnings.iter().filter(|line| {
+            !line.kind.is_serious()
+                || matches!(line.kind, RunWarningKind::IdleStep | RunWarningKind::Undecided)
         });
         let others = others.filter(|line| line.properties.contains(&property));
         let with_others = |text: String| others.fold(text, |text, line| format!("{text}\n{line}"));
 
-        let causes: Vec<&str> = self.caveats.causes().keys().map(|cause| cause.phrase()).collect();
+        let causes: Vec<&str> = self.warnings.causes().keys().map(|cause| cause.phrase()).collect();
         let why_waived = why_waived.unwrap_or_else(|| causes.join(", "));
         match self.expected() {
             _ if has_failed => failed(name, &failures),

@@ -1,5 +1,5 @@
 //! Checks the private reports with the warnings that the built-in node never causes.
-//! `tests/it/caveats/forms.rs` checks the other reports and the other kinds.
+//! `tests/it/warnings/forms.rs` checks the other reports and the other kinds.
 
 mod examples;
 mod warnings;
@@ -10,7 +10,7 @@ use crate::conclusion::overview::WarningOverview;
 use core::time::Duration;
 use examples::examples;
 use seaworthy_failure::report::Replay;
-use seaworthy_outcome::{Caveat, Caveats, Outcome};
+use seaworthy_outcome::{Outcome, RunWarning, WarningSum};
 use seaworthy_record::violation::Property;
 use seaworthy_runner::Run;
 use seaworthy_scenario::Scenario;
@@ -22,20 +22,20 @@ fn the_warnings_of_other_nodes_are_in_junit_and_in_file_lists() {
 
     for (facts, words) in examples() {
         let kind = facts.kind();
-        let caveats = vec![Caveat::new(facts, &[Property::DurableVote])];
-        let outcome = Outcome { caveats, ..passed.clone() };
+        let warnings = vec![RunWarning::new(facts, &[Property::DurableVote])];
+        let outcome = Outcome { caveats: warnings, ..passed.clone() };
 
         let mut properties = Properties::new(Some(&scenario));
         properties.add_run(&outcome, &Replay::default());
         let mut report = Report::new(Package::Run);
-        let caveats = Caveats::of(&outcome);
-        let warnings = Vec::from_iter(caveats.lines(None, 1).into_iter().map(Warning::OfRuns));
+        let sum = WarningSum::of(&outcome);
+        let warnings = Vec::from_iter(sum.lines(None, 1).into_iter().map(Warning::OfRuns));
         let suite = report.add_properties("story", None, properties, &warnings, Duration::ZERO);
         let output = suite.system_out.as_ref().map_or("", |text| text.as_str());
         assert!(output.contains(words), "{kind:?} in JUnit: {output}");
 
         let mut overview = WarningOverview::default();
-        overview.add("story", &caveats);
+        overview.add("story", &sum);
         let lines = super::warnings::lines(&overview.warnings("scenario"));
         assert_eq!(lines, [format!("{} (1 scenario: story)", kind.summary())]);
     }

@@ -11,14 +11,14 @@ use crate::reports::{suite, warnings};
 use seaworthy_campaign::results::{Campaign, CampaignResults};
 use seaworthy_campaign::{Accepted, AcceptedRuns};
 use seaworthy_failure::report::Replay;
-use seaworthy_outcome::{CaveatKind, CaveatLine, Caveats, Severity};
+use seaworthy_outcome::{RunWarningKind, Severity, WarningLine, WarningSum};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-fn of_runs(kind: CaveatKind, sentence: &str) -> Warning {
+fn of_runs(kind: RunWarningKind, sentence: &str) -> Warning {
     let sentence = sentence.to_string();
     let share = " (1 of 2 runs)".to_string();
-    Warning::OfRuns(CaveatLine { kind, warning: None, properties: Vec::new(), sentence, runs: 1, share })
+    Warning::OfRuns(WarningLine { kind, warning: None, properties: Vec::new(), sentence, runs: 1, share })
 }
 
 /// Returns a warning of each kind, and words that every format must show for it.
@@ -29,9 +29,9 @@ fn examples() -> Vec<(Warning, &'static str)> {
     let needs_no_bug = |lacks_verdict| Warning::NeedsNoBug { seed: "0x7".into(), lacks_verdict };
 
     vec![
-        (of_runs(CaveatKind::Waiver, "waived"), "waived (1 of 2 runs)"),
-        (of_runs(CaveatKind::Undecided, "gave up"), "gave up (1 of 2 runs)"),
-        (of_runs(CaveatKind::ServerProblem, "no Put"), "no Put (1 of 2 runs)"),
+        (of_runs(RunWarningKind::Waiver, "waived"), "waived (1 of 2 runs)"),
+        (of_runs(RunWarningKind::Undecided, "gave up"), "gave up (1 of 2 runs)"),
+        (of_runs(RunWarningKind::ServerProblem, "no Put"), "no Put (1 of 2 runs)"),
         (of_files(Severity::Serious), "idle (2 files)"),
         (of_files(Severity::Minor), "idle (2 files)"),
         (Warning::NeverChecked("read_safety".into()), "no run had anything to check for read_safety"),
@@ -74,7 +74,7 @@ fn formats(conclusion: &Conclusion) -> Vec<(&'static str, String)> {
         kinds: Vec::new(),
         results: &results,
         tally: results.tally(),
-        caveats: Caveats::default(),
+        warnings: WarningSum::default(),
         known: AcceptedRuns::new(&accepted),
         why_undecided: None,
         is_undecided: false,
@@ -115,7 +115,7 @@ fn every_kind_of_warning_has_an_example() {
 
 #[test]
 fn a_note_is_a_minor_warning_and_a_waiver_a_serious_one() {
-    let all = [of_runs(CaveatKind::Note, "legal"), of_runs(CaveatKind::Waiver, "waived")];
+    let all = [of_runs(RunWarningKind::Note, "legal"), of_runs(RunWarningKind::Waiver, "waived")];
     let document =
         warnings::with_conclusion(serde_json::json!({}), &Conclusion::new(Verdict::Pass, all.into()));
 
@@ -150,7 +150,7 @@ fn every_file_and_annotation_has_the_verdict_and_its_reason() {
 
 #[test]
 fn the_text_of_a_user_cannot_forge_a_line_or_an_element() {
-    let warning = of_runs(CaveatKind::ServerProblem, "a\n::error::<forged>\u{1b}[2J");
+    let warning = of_runs(RunWarningKind::ServerProblem, "a\n::error::<forged>\u{1b}[2J");
     for (format, text) in formats(&Conclusion::new(Verdict::Pass, vec![warning])) {
         let is_markup = format.ends_with("JUnit") || format.ends_with("HTML");
         let is_forged = if is_markup { text.contains("<forged>") } else { text.contains("\n::error::") };

@@ -18,7 +18,7 @@ use markdown::{Markdown, SECTION_MAX, code, lines_of};
 use seaworthy_failure::SIM_VERSION;
 use seaworthy_failure::report::{Conditions, below_verdict, clipped, finding, remarks, title};
 use seaworthy_failure::words::full_seed_of;
-use seaworthy_outcome::{CaveatKind, Verdict};
+use seaworthy_outcome::{RunWarningKind, Verdict};
 use seaworthy_record::record::Record;
 use seaworthy_record::text::time;
 use seaworthy_record::violation::{Hindrance, Property, Violation};
@@ -226,8 +226,9 @@ impl<'a> Report<'a> {
     fn write_finding(&self, out: &mut Markdown) {
         let Recording { scenario, outcome, .. } = self.recording;
         // The reader has no scenario file in which to look up a step.
-        let (idle, others): (Vec<_>, Vec<_>) =
-            below_verdict(scenario, outcome).into_iter().partition(|line| line.kind == CaveatKind::IdleStep);
+        let (idle, others): (Vec<_>, Vec<_>) = below_verdict(scenario, outcome)
+            .into_iter()
+            .partition(|line| line.kind == RunWarningKind::IdleStep);
 
         if let Some(violation) = self.violation {
             out.section("What went wrong", SECTION_MAX);

@@ -5,7 +5,7 @@
 
 use super::Fx;
 use core::any::Any;
-use seaworthy_outcome::{CallLog, Caveat, LoadedFiles, ServerWarning};
+use seaworthy_outcome::{CallLog, LoadedFiles, RunWarning, ServerWarning};
 use seaworthy_scenario::FileSite;
 use sim_core::program::{FileOperation, PlannedStall, Stalls};
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -33,7 +33,7 @@ pub struct Notebook {
     /// Whether the program may encode its commands, so that its calls say nothing about its logs.
     pub has_opaque_entries: bool,
     /// What was excused or left out. The first sentence about each warning stays.
-    pub(crate) warnings: BTreeMap<ServerWarning, Caveat>,
+    pub(crate) warnings: BTreeMap<ServerWarning, RunWarning>,
     /// The system calls that have failed as on a Linux that lacks them.
     pub refused_calls: BTreeSet<String>,
     /// The files and directories whose unsynced changes a limit has made durable.
@@ -122,11 +122,11 @@ impl Notebook {
         (&mut *self.extensions[index] as &mut dyn Any).downcast_mut().expect("the extension has this type")
     }
 
-    /// Adds a warning from [`Caveat::of_server`].
-    pub fn warn(&mut self, caveat: Caveat) {
-        let warning = caveat.warning.clone().expect("each warning about a program has a type");
-        if self.warnings.keys().filter(|other| other.kind == warning.kind).count() < WARNINGS_MAX {
-            self.warnings.entry(warning).or_insert(caveat);
+    /// Adds a warning from [`RunWarning::of_server`].
+    pub fn warn(&mut self, warning: RunWarning) {
+        let key = warning.server.clone().expect("each warning about a program has a type");
+        if self.warnings.keys().filter(|other| other.kind == key.kind).count() < WARNINGS_MAX {
+            self.warnings.entry(key).or_insert(warning);
         }
     }
 

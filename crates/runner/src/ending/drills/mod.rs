@@ -22,7 +22,7 @@ use crate::driver::step_path::StepPath;
 use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use healthy::HealthyCluster;
-use seaworthy_outcome::{Caveat, CaveatFacts};
+use seaworthy_outcome::{RunWarning, WarningFacts};
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Connectivity, Drill};
 use sim_core::record::MarkKind;
@@ -57,7 +57,7 @@ pub(crate) struct Drills {
     /// The number of drills that have passed or were skipped.
     finished: usize,
     /// The drills that were not run, each with its reason.
-    pub(crate) skipped: Vec<Caveat>,
+    pub(crate) skipped: Vec<RunWarning>,
 }
 
 impl Drills {
@@ -111,9 +111,9 @@ impl Drills {
         driver.annotate(MarkKind::Action, format_args!("service check `{drill}` is skipped: {why}"));
         self.finished += 1;
 
-        let caveat = Caveat::new(CaveatFacts::SkippedDrill { drill, why: why.to_string() }, &[]);
-        if !self.skipped.contains(&caveat) {
-            self.skipped.push(caveat);
+        let warning = RunWarning::new(WarningFacts::SkippedDrill { drill, why: why.to_string() }, &[]);
+        if !self.skipped.contains(&warning) {
+            self.skipped.push(warning);
         }
     }
 }

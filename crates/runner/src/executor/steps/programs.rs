@@ -7,7 +7,7 @@ use crate::driver::{Driver, Halt};
 use crate::executor::Executor;
 use crate::kind::running;
 use crate::observers::Cluster;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::text::escaped;
 use seaworthy_scenario::{Administer, AwaitService, RestartWith, Step};
 use sim_core::record::MarkKind;
@@ -77,7 +77,7 @@ impl Driver<'_> {
             if self.sim.is_up(process) {
                 self.annotate(MarkKind::Action, format!("node {process} still runs {grace} after {request}"));
                 let what = format!("node {process} did not exit after {request}, and was killed");
-                self.warn(Caveat::of_server(WarningKind::SlowShutdown, process, what));
+                self.warn(RunWarning::of_server(WarningKind::SlowShutdown, process, what));
                 self.inject(&Fault::Kill { process })?;
             }
         }

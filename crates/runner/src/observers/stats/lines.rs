@@ -125,7 +125,7 @@ impl PrintedLines {
     }
 
     /// Returns a warning if a step reads the lines, and a node is among the processes whose logs were `cut`.
-    pub(crate) fn caveat(&self, scenario: &Scenario, cut: &SmallSet<ProcessId>) -> Option<&'static str> {
+    pub(crate) fn warning(&self, scenario: &Scenario, cut: &SmallSet<ProcessId>) -> Option<&'static str> {
         let reads_lines = |step: &Step| step.predicate().is_some_and(seaworthy_scenario::adapt::reads_lines);
         let may_miss = cut.iter().any(|process| process.0 < self.nodes) && scenario.has_step(&reads_lines);
         may_miss.then_some("`printed` may have missed a text: a node has printed too much at once")
@@ -155,11 +155,11 @@ mod tests {
 
         let mut cut = SmallSet::default();
         cut.insert(ProcessId(2));
-        assert_eq!(lines.caveat(&reads, &cut), None);
+        assert_eq!(lines.warning(&reads, &cut), None);
 
         cut.insert(ProcessId(1));
-        assert!(lines.caveat(&reads, &cut).is_some());
-        assert_eq!(lines.caveat(&Scenario::new("empty", 2), &cut), None);
+        assert!(lines.warning(&reads, &cut).is_some());
+        assert_eq!(lines.warning(&Scenario::new("empty", 2), &cut), None);
     }
 
     #[test]

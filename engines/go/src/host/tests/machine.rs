@@ -62,8 +62,8 @@ fn a_run_goes_on_until_a_watched_call_returns_or_reaches_its_limit() {
 fn a_pass_names_a_watched_call_that_could_not_reach_its_limit() {
     let paused = watch(Script::raft(), 1, 5).step(r#"{ "pause": 0 }"#);
     for script in [paused, watch(Script::raft(), 1, 3_600)] {
-        let caveats = program_warnings(&script.passes().outcome);
-        assert_eq!(caveats, ["Apply had not returned on node 0 when the run ended"]);
+        let warnings = program_warnings(&script.passes().outcome);
+        assert_eq!(warnings, ["Apply had not returned on node 0 when the run ended"]);
     }
 }
 

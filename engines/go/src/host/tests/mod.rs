@@ -18,7 +18,7 @@ mod verdicts;
 use crate::host::description::{Description, DescriptionError};
 use crate::host::value::Value;
 use script::{APPEND, NO_REPLY, Script, Signature, VOTE, late, record};
-use seaworthy_outcome::{CaveatKind, Outcome};
+use seaworthy_outcome::{Outcome, RunWarningKind};
 use seaworthy_record::record::{Directive, Note, Recognition, StepRefusal, StepResult};
 use seaworthy_record::violation::Property::{self, *};
 use seaworthy_record::violation::RuleId;
@@ -26,8 +26,12 @@ use sim_core::{DeathKind, ProcessId};
 
 /// Returns the sentences about what the programs of a run did not do or show.
 fn program_warnings(outcome: &Outcome) -> Vec<String> {
-    let kinds =
-        [CaveatKind::MissedStall, CaveatKind::OpaqueEntries, CaveatKind::ServerProblem, CaveatKind::OpenCall];
+    let kinds = [
+        RunWarningKind::MissedStall,
+        RunWarningKind::OpaqueEntries,
+        RunWarningKind::ServerProblem,
+        RunWarningKind::OpenCall,
+    ];
     kinds.into_iter().flat_map(|kind| outcome.sentences(kind)).collect()
 }
 

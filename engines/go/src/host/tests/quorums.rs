@@ -4,7 +4,7 @@ use super::fake_server::Deed::*;
 use super::fake_server::{Asked, Fake};
 use super::servers::{STORE, failure, only_the_leader, passes, when};
 use seaworthy_node::FaultTolerance;
-use seaworthy_outcome::{CaveatKind, Outcome, WarningKind};
+use seaworthy_outcome::{Outcome, RunWarningKind, WarningKind};
 use seaworthy_record::violation::{Facts, RuleId};
 use sim_core::ProcessId;
 
@@ -15,7 +15,7 @@ const ONE_DOWN: &str = r#""steps": [{ "sleep": "2s" }, { "kill": 0 }],
     "end": { "live": { "core": "quorum", "within": "30s" } }"#;
 
 fn warnings(outcome: &Outcome) -> Vec<(WarningKind, Option<ProcessId>)> {
-    outcome.caveats.iter().filter_map(|it| it.warning.as_ref()).map(|it| (it.kind, it.node)).collect()
+    outcome.caveats.iter().filter_map(|it| it.server.as_ref()).map(|it| (it.kind, it.node)).collect()
 }
 
 fn quorum_checks(outcome: &Outcome) -> u64 {
@@ -63,7 +63,7 @@ fn a_server_without_fault_tolerance_is_healed_at_once() {
     let fake = Fake { fault_tolerance: FaultTolerance::Voters(0), ..Fake::new(KEYS, |_| Serve) };
     let outcome = passes(&fake, ONE_DOWN);
     assert_eq!(quorum_checks(&outcome), 0);
-    assert_eq!(outcome.sentences(CaveatKind::HealedInstead).len(), 1);
+    assert_eq!(outcome.sentences(RunWarningKind::HealedInstead).len(), 1);
 }
 
 #[test]

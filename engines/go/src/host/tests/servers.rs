@@ -163,8 +163,8 @@ fn only_a_stale_read_may_miss_an_entry() {
 
 #[test]
 fn replicas_that_nothing_reads_get_a_warning() {
-    let caveats = program_warnings(&passes(&Fake::new("Put Get", only_the_leader), WORK));
-    assert!(caveats.concat().contains("no `State`"), "{caveats:?}");
+    let warnings = program_warnings(&passes(&Fake::new("Put Get", only_the_leader), WORK));
+    assert!(warnings.concat().contains("no `State`"), "{warnings:?}");
 }
 
 #[test]

@@ -14,7 +14,7 @@ const FAILOVER: &str = r#""steps": [{ "call": { "op": { "put": { "key": "x", "va
     { "isolate": 0 }, { "sleep": "2s" }]"#;
 
 fn warnings(outcome: &Outcome) -> Vec<(WarningKind, Option<ProcessId>)> {
-    outcome.caveats.iter().filter_map(|it| it.warning.as_ref()).map(|it| (it.kind, it.node)).collect()
+    outcome.caveats.iter().filter_map(|it| it.server.as_ref()).map(|it| (it.kind, it.node)).collect()
 }
 
 fn ending(outcome: &Outcome) -> Span {

@@ -30,7 +30,7 @@ use crate::verdict::{Exemption, Incident, Ruling, Status, rule};
 use choice::{LeftOut, NodeFacts, Survey};
 use round::{Round, Service};
 use seaworthy_node::FaultTolerance;
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::violation::{Facts, Property, Violation, node_list};
 use seaworthy_runner::internals::{Driver, Halt, Liveness, all_nodes};
 use sim_core::record::MarkKind;
@@ -263,7 +263,7 @@ fn note_partial_outage(admin: &mut AdminClient<'_, '_>, node: ProcessId, down: &
     if let Ruling::Warn(kind) = rule(Incident::PartialOutage, state(driver).phase, &status) {
         let what = format!("node {node} did not serve in a bare quorum, although another node did");
         let detail = format!(", without {}{}", node_list(down), last_error(&error));
-        driver.warn(Caveat::of_server(kind, node, what).with_detail(&detail));
+        driver.warn(RunWarning::of_server(kind, node, what).with_detail(&detail));
     }
 
     // A hook may wait for the missing voters, and the node may need a system call that the simulator lacks.

@@ -14,7 +14,7 @@ use crate::server::ConnectedServer;
 use crate::state::Standing;
 use crate::tallies::last_error;
 use crate::verdict::Incident;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::violation::{Facts, node_list};
 use seaworthy_runner::internals::{Driver, Halt};
 use sim_core::record::MarkKind;
@@ -111,8 +111,8 @@ pub(in crate::cluster) fn ask_if_healthy(
                 }
 
                 let what = format!("node {node} gives only errors, although no fault is active");
-                let caveat = Caveat::of_server(WarningKind::RefusingNode, node, what);
-                admin.driver.warn(caveat.with_detail(&last_error(&unserved.error)));
+                let warning = RunWarning::of_server(WarningKind::RefusingNode, node, what);
+                admin.driver.warn(warning.with_detail(&last_error(&unserved.error)));
             }
             NodeService::Silent(error) => {
                 let unserved = Unserved::last(&admin, error);

@@ -12,7 +12,7 @@ use crate::state::Past;
 use crate::task::Reply;
 use crate::workload::{BrokenPromise, Probe};
 use seaworthy_node::ClientOperation;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::Directive;
 use seaworthy_record::text::escaped;
 use seaworthy_record::violation::{Facts, Goal, node_list};
@@ -55,8 +55,8 @@ impl AdminClient<'_, '_> {
             return Ok(Some(BrokenPromise { node: None, facts, error: String::new() }));
         }
 
-        let caveat = Caveat::of_server(WarningKind::SeveralLeaders, leaders[0], what);
-        self.driver.warn(caveat.with_detail(" at the end of the run"));
+        let warning = RunWarning::of_server(WarningKind::SeveralLeaders, leaders[0], what);
+        self.driver.warn(warning.with_detail(" at the end of the run"));
         found
     }
 

@@ -10,7 +10,7 @@ use crate::admin_client::{AdminClient, Attempt, Outage, PAUSE_MAX, PAUSE_MIN, WA
 use crate::task::{Job, Served};
 use crate::workload::Probe;
 use seaworthy_node::ClientOperation;
-use seaworthy_outcome::{Caveat, WarningKind};
+use seaworthy_outcome::{RunWarning, WarningKind};
 use seaworthy_record::record::Directive;
 use sim_core::record::MarkKind;
 use sim_core::{Fault, ProcessId};
@@ -24,9 +24,9 @@ const IDLE_ROUNDS_MAX: u32 = 300;
 const NEVER_EMPTY: &str = "the queue does not become empty, because the same messages keep coming again";
 
 /// Returns the warning about missing messages that are not known to be lost.
-fn not_lost(why: &str) -> Caveat {
+fn not_lost(why: &str) -> RunWarning {
     let what = format!("confirmed messages are missing, but do not count as lost: {why}");
-    Caveat::of_server(WarningKind::MissingMessages, None, what)
+    RunWarning::of_server(WarningKind::MissingMessages, None, what)
 }
 
 /// The confirmed messages that have not come. The order compares `count` first.

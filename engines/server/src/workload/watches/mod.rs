@@ -13,7 +13,7 @@ use super::{BrokenPromise, PROBE_PREFIX};
 use crate::admin_client::{AdminClient, Outage, PAUSE_MAX, PAUSE_MIN, longer};
 use crate::tallies::{last_error, unserved};
 use crate::task::Job;
-use seaworthy_outcome::Caveat;
+use seaworthy_outcome::RunWarning;
 use seaworthy_record::record::{Bytes, StreamEntry};
 use seaworthy_record::violation::Facts;
 use sim_core::small_map::{SmallMap, SmallSet};
@@ -86,7 +86,7 @@ impl Watchers {
     }
 
     /// Returns a warning if the run has watches, but none has reported an event.
-    pub(crate) fn warning(&self) -> Option<Caveat> {
+    pub(crate) fn warning(&self) -> Option<RunWarning> {
         let first = self.by_client.values().next()?;
         let has_event = self.by_client.values().any(|watcher| watcher.has_event);
         (!has_event).then(|| unserved("the client's `Watch` reported no event", &last_error(&first.error)))

@@ -25,22 +25,22 @@ impl Store {
     }
 
     /// Describes such keys that a range has shown, or a watch with a client's value.
-    pub(in crate::oracles::outside) fn caveats(&self) -> Vec<String> {
+    pub(in crate::oracles::outside) fn warnings(&self) -> Vec<String> {
         let values = self.written_values();
         let ranged = self.foreign_in_ranges().next();
         let watched = self.foreign_in_watches().find(|(pair, _)| holds_any(pair, &values));
 
-        let mut caveats = Vec::new();
+        let mut warnings = Vec::new();
         for (source, shown) in [("a range", ranged), ("a watch", watched)] {
             if let Some(((key, _), _)) = shown {
-                caveats.push(format!(
+                warnings.push(format!(
                     "{source} has shown keys that no client wrote, such as {}; that is wrong unless they are \
                      the server's own",
                     key.quoted()
                 ));
             }
         }
-        caveats
+        warnings
     }
 
     fn written_values(&self) -> BTreeSet<&Bytes> {

@@ -50,9 +50,9 @@ pub(in crate::oracles::outside) struct Replays {
 
 impl Replays {
     /// Says so if none has delivered anything. That proves no bug, because each has only a short time.
-    pub(in crate::oracles::outside) fn caveat(&self) -> Option<String> {
-        let caveat = "the client's `WatchFrom` reported no event, although it was asked for earlier writes";
-        (self.has_missed && !self.has_event).then(|| caveat.to_string())
+    pub(in crate::oracles::outside) fn warning(&self) -> Option<String> {
+        let warning = "the client's `WatchFrom` reported no event, although it was asked for earlier writes";
+        (self.has_missed && !self.has_event).then(|| warning.to_string())
     }
 }
 

@@ -1,18 +1,18 @@
 //! The warnings of one or many runs, in the forms that reports need. The runner writes their sentences.
 
-use seaworthy_outcome::{CaveatLine, Outcome, Severity, Verdict, WarningKind};
+use seaworthy_outcome::{Outcome, Severity, Verdict, WarningKind, WarningLine};
 use seaworthy_scenario::Scenario;
 use serde_json::{Value, json};
 
 /// Returns the lines that go below the verdict of a run. A failure has only those that may explain it.
 ///
 /// Those about the node are left to [`recognition`](super::text::recognition), which a report has once.
-pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<CaveatLine> {
+pub fn below_verdict(scenario: &Scenario, outcome: &Outcome) -> Vec<WarningLine> {
     let shows_all = outcome.verdict.as_expected() || outcome.verdict == Verdict::Undecided;
-    let may_explain = |line: &CaveatLine| {
+    let may_explain = |line: &WarningLine| {
         line.kind.explains_failure() || line.warning.is_some_and(WarningKind::is_suspicious)
     };
-    let mut lines = outcome.caveat_lines(Some(scenario));
+    let mut lines = outcome.warning_lines(Some(scenario));
     lines.retain(|line| !line.kind.is_about_node() && (shows_all || may_explain(line)));
     lines
 }
@@ -28,7 +28,7 @@ pub struct Sentences {
 
 impl Sentences {
     /// Sorts the lines about one or many runs.
-    pub fn of(lines: &[CaveatLine]) -> Self {
+    pub fn of(lines: &[WarningLine]) -> Self {
         let mut sentences = Self::default();
         for line in lines {
             sentences.add(line.severity(), line.to_string());

@@ -1,7 +1,7 @@
 //! The sentence about each warning. It may contain text of a user or a node, so a report must escape it.
 
 use super::WarningKind;
-use super::kind::{Caveat, CaveatFacts, CaveatKind};
+use super::kind::{RunWarning, RunWarningKind, WarningFacts};
 use crate::idle::IdleStep;
 use core::fmt;
 use seaworthy_record::record::{Cause, Recognition};
@@ -20,9 +20,9 @@ const REFUSED: &str = "unsupported system calls";
 
 /// A line of a report about warnings of one kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CaveatLine {
+pub struct WarningLine {
     /// The kind.
-    pub kind: CaveatKind,
+    pub kind: RunWarningKind,
     /// The more specific kind, if the warning is about a server.
     pub warning: Option<WarningKind>,
     /// The properties that the line concerns.
@@ -36,28 +36,29 @@ pub struct CaveatLine {
     pub share: String,
 }
 
-impl CaveatLine {
-    pub(crate) fn new(kind: CaveatKind, properties: &[Property], sentence: String) -> Self {
+impl WarningLine {
+    pub(crate) fn new(kind: RunWarningKind, properties: &[Property], sentence: String) -> Self {
         Self { kind, warning: None, properties: properties.to_vec(), sentence, runs: 1, share: String::new() }
     }
 
     /// Returns the line of a warning, which begins with the file and the line of an idle step.
-    pub(crate) fn of(caveat: &Caveat, scenario: Option<&Scenario>) -> Self {
-        let sentence = match caveat.idle_step().and_then(|idle| scenario?.location_of(&idle.step)) {
-            Some(location) => format!("{location}: {caveat}"),
-            None => caveat.to_string(),
+    pub(crate) fn of(warning: &RunWarning, scenario: Option<&Scenario>) -> Self {
+        let sentence = match warning.idle_step().and_then(|idle| scenario?.location_of(&idle.step)) {
+            Some(location) => format!("{location}: {warning}"),
+            None => warning.to_string(),
         };
-        Self { warning: caveat.warning_kind(), ..Self::new(caveat.kind(), &caveat.properties, sentence) }
+        Self { warning: warning.warning_kind(), ..Self::new(warning.kind(), &warning.properties, sentence) }
     }
 
     /// Returns one line about all unsupported system calls among these warnings, if there are any.
-    pub(crate) fn of_refusals<'a>(caveats: impl Iterator<Item = &'a Caveat>) -> Option<Self> {
-        let calls = caveats.filter_map(|caveat| match &caveat.facts {
-            CaveatFacts::RefusedCall { call } => Some(call.as_str()),
+    pub(crate) fn of_refusals<'a>(warnings: impl Iterator<Item = &'a RunWarning>) -> Option<Self> {
+        let calls = warnings.filter_map(|warning| match &warning.facts {
+            WarningFacts::RefusedCall { call } => Some(call.as_str()),
             _ => None,
         });
         let calls = Vec::from_iter(calls).join(", ");
-        (!calls.is_empty()).then(|| Self::new(CaveatKind::RefusedCall, &[], format!("{REFUSED}: {calls}")))
+        (!calls.is_empty())
+            .then(|| Self::new(RunWarningKind::RefusedCall, &[], format!("{REFUSED}: {calls}")))
     }
 
     pub(crate) fn in_runs(self, runs: u64, example: &str, total: u64) -> Self {
@@ -66,78 +67,78 @@ impl CaveatLine {
     }
 }
 
-impl fmt::Display for CaveatLine {
+impl fmt::Display for WarningLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.sentence, self.share)
     }
 }
 
-impl fmt::Display for Caveat {
+impl fmt::Display for RunWarning {
     /// Writes the warning as a sentence.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let summary = self.kind().summary();
         let step = self.step.as_deref().unwrap_or("a step");
 
         match &self.facts {
-            CaveatFacts::LostWrite { index } | CaveatFacts::LostEntry { index } => {
+            WarningFacts::LostWrite { index } | WarningFacts::LostEntry { index } => {
                 write!(f, "{summary} {}", gone_from(*index))
             }
-            CaveatFacts::Waiver { because, .. } => {
+            WarningFacts::Waiver { because, .. } => {
                 write!(f, "waived, because {because}: {}", some_names(self.properties.iter().copied()))
             }
-            CaveatFacts::ChecksRestarted { because, .. } => write!(f, "{summary}, because {because}"),
-            CaveatFacts::Breach { violation } => {
+            WarningFacts::ChecksRestarted { because, .. } => write!(f, "{summary}, because {because}"),
+            WarningFacts::Breach { violation } => {
                 write!(f, "{} was broken after its waiver: {}", violation.property, violation.headline())
             }
-            CaveatFacts::NodeStayedDown { node, error } => {
+            WarningFacts::NodeStayedDown { node, error } => {
                 write!(f, "node {node} never started again: {error}")
             }
-            CaveatFacts::IdleStep { verb, reason } => {
+            WarningFacts::IdleStep { verb, reason } => {
                 let idle = IdleStep { step: String::new(), verb: verb.clone(), reason: reason.clone() };
                 let is_cut_off = self.properties.contains(&Property::Convergence);
                 let rest = if is_cut_off { ", which also skips the liveness check" } else { "" };
                 write!(f, "{step} {idle}{rest}")
             }
-            CaveatFacts::LivenessSkipped { why } => write!(f, "{summary}: {why}"),
-            CaveatFacts::Note { violation } => {
+            WarningFacts::LivenessSkipped { why } => write!(f, "{summary}: {why}"),
+            WarningFacts::Note { violation } => {
                 let rule = violation.rule_id().map_or_else(|| violation.property.name(), RuleId::name);
                 write!(f, "note {rule} (legal): {}", violation.what_without_step())
             }
 
-            CaveatFacts::NoCalls => write!(f, "linearizability was not checked: {summary}"),
-            CaveatFacts::NoCallServed => f.write_str(summary),
-            CaveatFacts::NoCallChecked => {
+            WarningFacts::NoCalls => write!(f, "linearizability was not checked: {summary}"),
+            WarningFacts::NoCallServed => f.write_str(summary),
+            WarningFacts::NoCallChecked => {
                 f.write_str("linearizability was not checked: no call counts for it")
             }
-            CaveatFacts::LocalReads => write!(f, "{summary}: they may be stale"),
-            CaveatFacts::Stopped => {
+            WarningFacts::LocalReads => write!(f, "{summary}: they may be stale"),
+            WarningFacts::Stopped => {
                 write!(f, "the `stop` at {step} ended the run: no later step or liveness check ran")
             }
-            CaveatFacts::SkippedRequest { what } => write!(f, "at the end, {what}"),
-            CaveatFacts::SkippedDrill { drill, why } => write!(f, "the drill `{drill}` was skipped: {why}"),
-            CaveatFacts::HealedInstead { what }
-            | CaveatFacts::Undecided { what }
-            | CaveatFacts::ServerProblem { what }
-            | CaveatFacts::UnusedOption { what } => f.write_str(what),
+            WarningFacts::SkippedRequest { what } => write!(f, "at the end, {what}"),
+            WarningFacts::SkippedDrill { drill, why } => write!(f, "the drill `{drill}` was skipped: {why}"),
+            WarningFacts::HealedInstead { what }
+            | WarningFacts::Undecided { what }
+            | WarningFacts::ServerProblem { what }
+            | WarningFacts::UnusedOption { what } => f.write_str(what),
 
-            CaveatFacts::MissedStall { node, point } => {
+            WarningFacts::MissedStall { node, point } => {
                 let space = if point.is_empty() { "" } else { " " };
                 write!(f, "node {node} never reached its stall{space}{point}")
             }
-            CaveatFacts::OpaqueEntries => f.write_str(
+            WarningFacts::OpaqueEntries => f.write_str(
                 "log_matching and leader_completeness were not checked: no entry in a call holds a command \
                  as it was proposed",
             ),
-            CaveatFacts::OpenCall { node, call } => {
+            WarningFacts::OpenCall { node, call } => {
                 write!(f, "{call} had not returned on node {node} when the run ended")
             }
-            CaveatFacts::ExcusedExit { what } => write!(f, "excused: {what}"),
-            CaveatFacts::WrittenBack { path } => {
+            WarningFacts::ExcusedExit { what } => write!(f, "excused: {what}"),
+            WarningFacts::WrittenBack { path } => {
                 write!(f, "a limit made unsynced changes in {path} durable, which can hide a missing sync")
             }
-            CaveatFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
-            CaveatFacts::RulesOff { because } => write!(f, "{}: {because}", self.kind().summary()),
-            CaveatFacts::NotChecked { because } => {
+            WarningFacts::RefusedCall { call } => write!(f, "{REFUSED}: {call}"),
+            WarningFacts::RulesOff { because } => write!(f, "{}: {because}", self.kind().summary()),
+            WarningFacts::NotChecked { because } => {
                 f.write_str(&Recognition::sentence(&self.properties, because))
             }
         }
@@ -175,12 +176,12 @@ pub(crate) fn excuse(causes: &[Cause]) -> &'static str {
 
 /// Replaces the lines of idle steps beyond [`IDLE_LINES_MAX`] by their number. Makes only the others,
 /// because each line parses the file.
-pub(crate) fn first_idle_lines(all: impl ExactSizeIterator<Item = CaveatLine>) -> Vec<CaveatLine> {
+pub(crate) fn first_idle_lines(all: impl ExactSizeIterator<Item = WarningLine>) -> Vec<WarningLine> {
     let count = all.len();
     let mut lines = Vec::from_iter(all.take(IDLE_LINES_MAX));
     if count > IDLE_LINES_MAX {
         let rest = format!("{count} steps in all did nothing; `--format json` lists them");
-        lines.push(CaveatLine::new(CaveatKind::IdleStep, &[], rest));
+        lines.push(WarningLine::new(RunWarningKind::IdleStep, &[], rest));
     }
     lines
 }
@@ -190,7 +191,7 @@ impl IdleStep {
     /// user.
     #[must_use]
     pub fn lines(steps: &[Self], scenario: &Scenario) -> Vec<String> {
-        let lines = steps.iter().map(|step| CaveatLine::of(&step.clone().into(), Some(scenario)));
+        let lines = steps.iter().map(|step| WarningLine::of(&step.clone().into(), Some(scenario)));
         first_idle_lines(lines).iter().map(ToString::to_string).collect()
     }
 }

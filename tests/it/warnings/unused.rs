@@ -2,7 +2,7 @@
 
 use seaworthy::{Run, Scenario};
 use seaworthy_node::Builtin;
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_runner::fit;
 
 /// On each line: a key, the fields in which it has no effect, and perhaps further ones that give it one.
@@ -46,8 +46,10 @@ fn unused(fields: &str) -> Vec<String> {
     let outcome = Run::new(&scenario).run().expect("the run has a verdict");
     assert!(outcome.verdict.as_expected(), "{fields}");
 
-    let caveats = outcome.caveats.iter().filter(|caveat| caveat.kind() == CaveatKind::UnusedOption);
-    caveats.map(|caveat| caveat.to_string().split('`').nth(1).expect("it names a key").to_string()).collect()
+    let warnings = outcome.caveats.iter().filter(|warning| warning.kind() == RunWarningKind::UnusedOption);
+    warnings
+        .map(|warning| warning.to_string().split('`').nth(1).expect("it names a key").to_string())
+        .collect()
 }
 
 #[test]

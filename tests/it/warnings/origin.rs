@@ -23,7 +23,7 @@ fn a_written_scenario_with_the_name_of_a_drawn_or_shrunk_one_is_like_any_other()
         let files =
             [("a.json", file(r#"{ "sleep": "1ms" }"#)), ("b.json", file(r#"{ "assert": "single_leader" }"#))];
         let directory =
-            directory_with("caveats/names", &files.each_ref().map(|(name, text)| (*name, &**text)));
+            directory_with("warnings/names", &files.each_ref().map(|(name, text)| (*name, &**text)));
 
         let report = printed(&directory, "run a.json --seeds 0..2", 1);
         assert!(report.starts_with(&format!("FAIL {name} on builtin")), "{report}");

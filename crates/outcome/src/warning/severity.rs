@@ -1,6 +1,6 @@
 //! How prominently reports show a warning.
 
-use super::{CaveatLine, WarningKind};
+use super::{WarningKind, WarningLine};
 
 /// How much a warning matters, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -13,7 +13,7 @@ pub enum Severity {
     Urgent,
 }
 
-impl CaveatLine {
+impl WarningLine {
     /// Returns the severity of its warnings.
     #[must_use]
     pub fn severity(&self) -> Severity {

@@ -5,7 +5,7 @@
 //! 2. A command that could not test what it was asked to test does not pass: [`Class::Untested`].
 //! 3. Only a limit of the setup, or something that a correct system may also do, is always a warning.
 
-use super::{CaveatKind, CaveatLine, WarningKind};
+use super::{RunWarningKind, WarningKind, WarningLine};
 
 /// Why a kind of warning is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +47,7 @@ impl Class {
     }
 }
 
-impl CaveatKind {
+impl RunWarningKind {
     /// Returns its class. A warning about a server has that of its [`WarningKind`].
     #[must_use]
     pub const fn class(self) -> Class {
@@ -114,7 +114,7 @@ impl WarningKind {
     }
 }
 
-impl CaveatLine {
+impl WarningLine {
     /// Returns the class of its warnings.
     #[must_use]
     pub const fn class(&self) -> Class {
@@ -131,7 +131,7 @@ mod tests {
 
     #[test]
     fn only_what_too_many_runs_have_left_untested_prevents_a_pass() {
-        let undecided = CaveatKind::Undecided.class();
+        let undecided = RunWarningKind::Undecided.class();
         let missing = WarningKind::MissingMessages.class();
         for (class, affected, runs, prevents_pass) in [
             (undecided, 1, 1, true),
@@ -141,7 +141,7 @@ mod tests {
             (missing, 8, 8, true),
             (missing, 75, 100, false),
             (missing, 76, 100, true),
-            (CaveatKind::Waiver.class(), 100, 100, false),
+            (RunWarningKind::Waiver.class(), 100, 100, false),
             (WarningKind::LimitedClient.class(), 100, 100, false),
         ] {
             assert_eq!(class.prevents_pass(affected, runs), prevents_pass, "{class:?}, {affected} of {runs}");

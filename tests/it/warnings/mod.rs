@@ -22,7 +22,7 @@ fn a_step_after_a_stop_gets_one_line() {
         r#"{ "if": { "that": "no_leader", "then": ["stop", { "crash": 0 }] } }, { "crash": 1 }"#,
     ] {
         let file = scenario(&format!(r#""steps": [{steps}]"#)).to_text();
-        let directory = directory_with("caveats/stop", &[("a.json", &file)]);
+        let directory = directory_with("warnings/stop", &[("a.json", &file)]);
         for command in ["run a.json --view none", "run a.json --seeds 0..2", "fuzz a.json --runs 2"] {
             let output = printed(&directory, command, 1);
             let line = if command.starts_with("fuzz") { "never runs" } else { line };
@@ -35,7 +35,7 @@ fn a_step_after_a_stop_gets_one_line() {
 fn a_stop_that_another_step_does_not_follow_keeps_its_own_line() {
     let outcome =
         passes(r#""steps": [{ "if": { "that": "no_leader", "then": ["stop"] } }, "stop", { "crash": 0 }]"#);
-    let lines: Vec<String> = outcome.caveat_lines(None).iter().map(ToString::to_string).collect();
+    let lines: Vec<String> = outcome.warning_lines(None).iter().map(ToString::to_string).collect();
 
     assert!(lines.contains(&"steps[2] `crash` never runs: it follows a `stop`".to_string()), "{lines:?}");
     assert!(lines.iter().any(|line| line.starts_with("the `stop` at steps[0].then[0] ended")), "{lines:?}");
@@ -44,7 +44,7 @@ fn a_stop_that_another_step_does_not_follow_keeps_its_own_line() {
 #[test]
 #[ignore = "slow"]
 fn a_random_campaign_counts_its_usual_warnings_in_one_line() {
-    let directory = directory_with("caveats/random", &[]);
+    let directory = directory_with("warnings/random", &[]);
     let fuzz = "fuzz --seed 1 --runs 30 --results results";
 
     let short = printed(&directory, fuzz, 0);
@@ -65,7 +65,7 @@ fn a_random_campaign_counts_its_usual_warnings_in_one_line() {
 #[test]
 fn the_share_of_a_warning_leaves_out_the_failed_runs() {
     let steps = r#""steps": [LED, { "assert": { "single_leader": { "is": 0 } } }]"#;
-    let directory = directory_with("caveats/share", &[("a.json", &scenario(steps).to_text())]);
+    let directory = directory_with("warnings/share", &[("a.json", &scenario(steps).to_text())]);
 
     let output = printed(&directory, "run a.json --seeds 0..20", 1);
     let (_, share) = output.split_once("no client made a call (").expect("several runs pass");
@@ -81,7 +81,7 @@ fn a_fixed_bug_has_the_warnings_of_its_replay() {
     let outcome = Run::new(&failing).run().unwrap();
     let mut capsule = Capsule::of(&failing, &outcome, Limits::default()).unwrap().unwrap();
     capsule.scenario.steps.pop();
-    let directory = directory_with("caveats/fixed", &[("fixed.json", &capsule.to_json())]);
+    let directory = directory_with("warnings/fixed", &[("fixed.json", &capsule.to_json())]);
 
     let suite = printed(&directory, "regress fixed.json --junit out.xml", 0);
     assert!(suite.contains(" properties are waived") && suite.contains("a call (1 capsule: "), "{suite}");

@@ -4,7 +4,7 @@ use crate::support::{directory_with, passes, play, printed, root, scenario, text
 use seaworthy_campaign::results::{Campaign, CampaignResults, Chunk};
 use seaworthy_failure::report;
 use seaworthy_fuzz::Tally;
-use seaworthy_outcome::{Caveat, CaveatFacts, CaveatKind, Outcome};
+use seaworthy_outcome::{Outcome, RunWarning, RunWarningKind, WarningFacts};
 use seaworthy_record::record::Recognition;
 use seaworthy_record::violation::{Facts, Property, Violation};
 use serde_json::json;
@@ -24,28 +24,30 @@ enum Source {
     /// A scenario with these fields.
     Fields(String),
     /// Only other nodes than the built-in one have it. `crates/cli/src/reports/tests/` has the rest.
-    Constructed(CaveatFacts),
+    Constructed(WarningFacts),
 }
 
 /// Returns a way to get a kind, and words that each of its sentences has.
-fn example(kind: CaveatKind) -> (Source, &'static str) {
+fn example(kind: RunWarningKind) -> (Source, &'static str) {
     let fields = |text: &str| Source::Fields(text.replace("PUT", PUT));
     let wiped = |write: &str| fields(&WIPED.replace("WRITE", write));
     let node = ProcessId(1);
 
     match kind {
-        CaveatKind::LostWrite => (wiped(PUT), "an acknowledged write was lost"),
-        CaveatKind::LostEntry => (wiped(r#"{ "propose": "x" }"#), "a committed entry was lost"),
-        CaveatKind::Waiver => (wiped(PUT), "waived"),
-        CaveatKind::Breach => (wiped(PUT), "broken after that"),
-        CaveatKind::ChecksRestarted => {
+        RunWarningKind::LostWrite => (wiped(PUT), "an acknowledged write was lost"),
+        RunWarningKind::LostEntry => (wiped(r#"{ "propose": "x" }"#), "a committed entry was lost"),
+        RunWarningKind::Waiver => (wiped(PUT), "waived"),
+        RunWarningKind::Breach => (wiped(PUT), "broken after that"),
+        RunWarningKind::ChecksRestarted => {
             let steps = r#""steps": [PUT, { "sleep": "200ms" }, { "backup": "all" }, PUT, { "sleep": "200ms" },
                 { "crash": "all" }, { "restore": "all" }, { "restart": "all" }]"#;
             (fields(steps), "the checks started again, because")
         }
-        CaveatKind::NodeStayedDown => (rotten("[1]"), "never started again"),
-        CaveatKind::LivenessSkipped => (rotten("[0, 1]"), "liveness was not checked: nodes 0 and 1 cannot"),
-        CaveatKind::IdleStep => (
+        RunWarningKind::NodeStayedDown => (rotten("[1]"), "never started again"),
+        RunWarningKind::LivenessSkipped => {
+            (rotten("[0, 1]"), "liveness was not checked: nodes 0 and 1 cannot")
+        }
+        RunWarningKind::IdleStep => (
             // A node accepts some of its requests, so the step does not fail the scenario.
             fields(
                 r#""raft": { "uncommitted_bytes": 100 },
@@ -53,62 +55,67 @@ fn example(kind: CaveatKind) -> (Source, &'static str) {
             ),
             "`propose` was refused by node 0",
         ),
-        CaveatKind::NoCalls => (fields(r#""steps": []"#), "not checked: no client made a call"),
-        CaveatKind::NoCallServed => {
+        RunWarningKind::NoCalls => (fields(r#""steps": []"#), "not checked: no client made a call"),
+        RunWarningKind::NoCallServed => {
             let steps =
                 r#""workload": {}, "down": [0, 1], "steps": [{ "sleep": "99ms" }], "end": { "stop": "x" }"#;
             (fields(steps), "no client call was served")
         }
-        CaveatKind::NoCallChecked => (local_reads(r#"{ "get": 1 }"#), "no call counts for it"),
-        CaveatKind::LocalReads => (local_reads(r#"{ "get": 1, "put": 1 }"#), "local reads were not checked"),
-        CaveatKind::Stopped => (fields(r#""steps": ["stop"]"#), "the `stop` at steps[0] ended the run"),
-        CaveatKind::HealedInstead => {
+        RunWarningKind::NoCallChecked => (local_reads(r#"{ "get": 1 }"#), "no call counts for it"),
+        RunWarningKind::LocalReads => {
+            (local_reads(r#"{ "get": 1, "put": 1 }"#), "local reads were not checked")
+        }
+        RunWarningKind::Stopped => (fields(r#""steps": ["stop"]"#), "the `stop` at steps[0] ended the run"),
+        RunWarningKind::HealedInstead => {
             let end = r#""end": { "live": { "core": { "quorum": { "connectivity": "chain" } } } }"#;
             (fields(&format!(r#""nodes": 5, {end}"#)), "every link was healed at the end instead of a chain")
         }
-        CaveatKind::SkippedRequest => {
+        RunWarningKind::SkippedRequest => {
             (fields(r#""nodes": 2, "end": { "live": { "each_request": true } }"#), "no change was requested")
         }
-        CaveatKind::SkippedDrill => {
+        RunWarningKind::SkippedDrill => {
             (fields(r#""nodes": 2, "end": { "live": { "drills": ["catch_up"] } }"#), "`catch_up` was skipped")
         }
-        CaveatKind::UnusedOption => {
+        RunWarningKind::UnusedOption => {
             (fields(r#""network": { "reorder_by": "5ms" }"#), "has no effect without")
         }
 
-        CaveatKind::Note => {
+        RunWarningKind::Note => {
             let facts = Facts::StepImpossible { reason: "harmless".into() };
             let violation = Box::new(Violation::of(facts, Stamp { number: 1, at: VirtualTime::ZERO }, None));
-            (Source::Constructed(CaveatFacts::Note { violation }), "(legal")
+            (Source::Constructed(WarningFacts::Note { violation }), "(legal")
         }
-        CaveatKind::MissedStall => {
-            let facts = CaveatFacts::MissedStall { node, point: "before Lock".into() };
+        RunWarningKind::MissedStall => {
+            let facts = WarningFacts::MissedStall { node, point: "before Lock".into() };
             (Source::Constructed(facts), "node 1 never reached its stall before Lock")
         }
-        CaveatKind::OpaqueEntries => (Source::Constructed(CaveatFacts::OpaqueEntries), "log_matching and"),
-        CaveatKind::RulesOff => (
-            Source::Constructed(CaveatFacts::RulesOff { because: "it hides".into() }),
+        RunWarningKind::OpaqueEntries => {
+            (Source::Constructed(WarningFacts::OpaqueEntries), "log_matching and")
+        }
+        RunWarningKind::RulesOff => (
+            Source::Constructed(WarningFacts::RulesOff { because: "it hides".into() }),
             "not checked: it hides",
         ),
-        CaveatKind::ServerProblem => {
-            (Source::Constructed(CaveatFacts::ServerProblem { what: "no Put succeeded".into() }), "no Put")
+        RunWarningKind::ServerProblem => {
+            (Source::Constructed(WarningFacts::ServerProblem { what: "no Put succeeded".into() }), "no Put")
         }
-        CaveatKind::OpenCall => {
-            let facts = CaveatFacts::OpenCall { node, call: "Apply".into() };
+        RunWarningKind::OpenCall => {
+            let facts = WarningFacts::OpenCall { node, call: "Apply".into() };
             (Source::Constructed(facts), "Apply had not returned on node 1")
         }
-        CaveatKind::ExcusedExit => {
-            (Source::Constructed(CaveatFacts::ExcusedExit { what: "it panicked".into() }), "excused: it")
+        RunWarningKind::ExcusedExit => {
+            (Source::Constructed(WarningFacts::ExcusedExit { what: "it panicked".into() }), "excused: it")
         }
-        CaveatKind::WrittenBack => {
-            (Source::Constructed(CaveatFacts::WrittenBack { path: "/log".into() }), "changes in /log durable")
-        }
-        CaveatKind::RefusedCall => {
-            let facts = CaveatFacts::RefusedCall { call: "io_uring_setup".into() };
+        RunWarningKind::WrittenBack => (
+            Source::Constructed(WarningFacts::WrittenBack { path: "/log".into() }),
+            "changes in /log durable",
+        ),
+        RunWarningKind::RefusedCall => {
+            let facts = WarningFacts::RefusedCall { call: "io_uring_setup".into() };
             (Source::Constructed(facts), "unsupported system calls: io_uring_setup")
         }
-        CaveatKind::NotChecked => {
-            let facts = CaveatFacts::NotChecked { because: "it hides its votes".into() };
+        RunWarningKind::NotChecked => {
+            let facts = WarningFacts::NotChecked { because: "it hides its votes".into() };
             (Source::Constructed(facts), "not checked, because it hides its votes")
         }
         _ => panic!("{kind:?} needs an example"),
@@ -131,7 +138,7 @@ fn local_reads(mix: &str) -> Source {
 }
 
 /// Returns the name of a kind in JSON, in quotes.
-fn quoted_name(kind: CaveatKind) -> String {
+fn quoted_name(kind: RunWarningKind) -> String {
     json!(kind).to_string()
 }
 
@@ -155,9 +162,9 @@ fn assert_annotated(directory: &Path, words: &str) {
     assert!(output.lines().any(|line| line.starts_with("::") && line.contains(words)), "{output}");
 }
 
-fn assert_in_reports_of_a_file(kind: CaveatKind, fields: &str, words: &str) {
+fn assert_in_reports_of_a_file(kind: RunWarningKind, fields: &str, words: &str) {
     let file = scenario(fields).to_text();
-    let directory = directory_with(&format!("caveats/{kind:?}"), &[("a.json", &file), ("b.json", &file)]);
+    let directory = directory_with(&format!("warnings/{kind:?}"), &[("a.json", &file), ("b.json", &file)]);
 
     for command in [
         "run a.json --view none --junit out.xml --html out.html --trace trace",
@@ -184,17 +191,18 @@ fn assert_in_reports_of_a_file(kind: CaveatKind, fields: &str, words: &str) {
 
     for test in ["a_folder_is_checked", "a_scenario_is_checked"] {
         // The harness captures only the remark that a test has no client.
-        let output = output_of_test(test, &directory.join("a.json"), kind == CaveatKind::NoCalls);
+        let output = output_of_test(test, &directory.join("a.json"), kind == RunWarningKind::NoCalls);
         assert!(output.contains(words), "{test}: no `{words}` in\n{output}");
     }
 }
 
-fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
+fn assert_in_reports_of_an_outcome(facts: WarningFacts, words: &str) {
     let kind = facts.kind();
     let scenario = scenario(r#""steps": []"#);
     let properties = vec![Property::DurableVote];
-    let mut outcome = Outcome { caveats: vec![Caveat::new(facts.clone(), &properties)], ..play(&scenario) };
-    if let CaveatFacts::NotChecked { because } = facts {
+    let mut outcome =
+        Outcome { caveats: vec![RunWarning::new(facts.clone(), &properties)], ..play(&scenario) };
+    if let WarningFacts::NotChecked { because } = facts {
         outcome.recognition = Some(Recognition {
             recognised: Vec::new(),
             unchecked: vec![(properties, because)],
@@ -211,7 +219,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     let json = report::run_json(&scenario, &outcome, "");
     assert!(json["caveats"].to_string().contains(words), "{json}");
     assert_eq!(
-        serde_json::from_value::<Vec<Caveat>>(json["caveat_details"].clone()).expect("they are caveats"),
+        serde_json::from_value::<Vec<RunWarning>>(json["caveat_details"].clone()).expect("they are warnings"),
         outcome.caveats
     );
 
@@ -221,7 +229,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
     let mut results = CampaignResults::new(campaign, Some(1));
     results.add(Chunk { runs: 1, tally, ..Chunk::default() }).expect("the chunk is new");
 
-    let directory = directory_with(&format!("caveats/{kind:?}"), &[("results", &results.text())]);
+    let directory = directory_with(&format!("warnings/{kind:?}"), &[("results", &results.text())]);
     assert_reported(&directory, "merge results --junit out.xml --html out.html", words);
     assert_annotated(&directory, words);
     assert_reported(&directory, "merge results --format json", words);
@@ -232,7 +240,7 @@ fn assert_in_reports_of_an_outcome(facts: CaveatFacts, words: &str) {
 #[ignore = "slow"]
 fn every_kind_is_in_every_form_of_report() {
     // An undecided run is no pass, and has its tests in `servers/undecided.rs`.
-    for kind in CaveatKind::ALL.iter().copied().filter(|kind| *kind != CaveatKind::Undecided) {
+    for kind in RunWarningKind::ALL.iter().copied().filter(|kind| *kind != RunWarningKind::Undecided) {
         match example(kind) {
             (Source::Fields(fields), words) => assert_in_reports_of_a_file(kind, &fields, words),
             (Source::Constructed(facts), words) => {
@@ -250,23 +258,23 @@ fn an_outcome_picks_the_facts_out_of_its_warnings() {
         Source::Constructed(_) => unreachable!("the built-in node has this kind"),
     };
 
-    let lost = outcome(CaveatKind::LostWrite);
+    let lost = outcome(RunWarningKind::LostWrite);
     assert!(lost.lost_entry().is_some_and(|lost| lost.was_acknowledged) && !lost.tolerated().is_empty());
     assert!(lost.is_waived(Property::Durability) && lost.voided()[0].1 == lost.causes()[0].1);
 
-    let restarted = outcome(CaveatKind::ChecksRestarted);
+    let restarted = outcome(RunWarningKind::ChecksRestarted);
     assert_eq!((restarted.causes().len(), restarted.voided().len()), (1, 0));
 
-    let skipped = outcome(CaveatKind::LivenessSkipped);
+    let skipped = outcome(RunWarningKind::LivenessSkipped);
     assert!(skipped.excused().is_some() && skipped.refusals().len() == 2);
 }
 
 #[test]
 fn junit_has_a_warning_at_the_property_that_it_concerns() {
-    let (Source::Fields(fields), words) = example(CaveatKind::LocalReads) else {
+    let (Source::Fields(fields), words) = example(RunWarningKind::LocalReads) else {
         unreachable!("it has a file")
     };
-    let directory = directory_with("caveats/junit", &[("a.json", &scenario(&fields).to_text())]);
+    let directory = directory_with("warnings/junit", &[("a.json", &scenario(&fields).to_text())]);
     printed(&directory, "run a.json --junit out.xml", 0);
 
     let report = fs::read_to_string(directory.join("out.xml")).unwrap();
@@ -283,7 +291,7 @@ fn a_cluster_prints_its_warnings_once() {
 }
 
 /// The variable that gives a file to the tests below.
-const FILE: &str = "CAVEATS_OF_FILE";
+const FILE: &str = "WARNINGS_OF_FILE";
 
 /// Returns the file that [`output_of_test`] has given, or an example.
 fn given_file() -> PathBuf {
@@ -294,7 +302,7 @@ fn given_file() -> PathBuf {
 /// Runs a test of this module in a process of its own, and returns its standard error.
 fn output_of_test(name: &str, file: &Path, shows_captured: bool) -> String {
     let mut command = Command::new(env::current_exe().expect("the tests have a program"));
-    command.args([&format!("caveats::forms::{name}"), "--exact"]).env(FILE, file);
+    command.args([&format!("warnings::forms::{name}"), "--exact"]).env(FILE, file);
     command.args(shows_captured.then_some("--nocapture")).env_remove("RUST_TEST_NOCAPTURE");
 
     let output = command.output().expect("the tests start again");

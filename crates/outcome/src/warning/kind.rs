@@ -1,7 +1,7 @@
 //! A warning, and the table of its kinds.
 #![expect(clippy::disallowed_types, reason = "the code that serde derives for `flatten` names floats")]
 
-use super::warning::{ServerWarning, WarningKind};
+use super::server::{ServerWarning, WarningKind};
 use crate::idle::{IdleReason, IdleStep};
 use seaworthy_record::record::Cause;
 use seaworthy_record::violation::{Property, Violation};
@@ -11,10 +11,10 @@ use sim_core::ProcessId;
 
 /// One thing that a run did not check, or that went wrong in it without failing it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Caveat {
+pub struct RunWarning {
     /// Its kind, with the data for its sentence.
     #[serde(flatten)]
-    pub facts: CaveatFacts,
+    pub facts: WarningFacts,
     /// The properties about which the pass says less.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub properties: Vec<Property>,
@@ -22,27 +22,27 @@ pub struct Caveat {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step: Option<String>,
     /// Its type and node, if it is about a server. Older results lack that.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub warning: Option<ServerWarning>,
+    #[serde(rename = "warning", default, skip_serializing_if = "Option::is_none")]
+    pub server: Option<ServerWarning>,
 }
 
-impl Caveat {
+impl RunWarning {
     /// Creates a warning without a step.
     #[must_use]
-    pub fn new(facts: CaveatFacts, properties: &[Property]) -> Self {
-        Self { facts, properties: properties.to_vec(), step: None, warning: None }
+    pub fn new(facts: WarningFacts, properties: &[Property]) -> Self {
+        Self { facts, properties: properties.to_vec(), step: None, server: None }
     }
 
     /// Returns its kind.
     #[must_use]
-    pub const fn kind(&self) -> CaveatKind {
+    pub const fn kind(&self) -> RunWarningKind {
         self.facts.kind()
     }
 
     /// Returns the step that did nothing, if the warning is about one.
     #[must_use]
     pub fn idle_step(&self) -> Option<IdleStep> {
-        let CaveatFacts::IdleStep { verb, reason } = &self.facts else { return None };
+        let WarningFacts::IdleStep { verb, reason } = &self.facts else { return None };
         Some(IdleStep { step: self.step.clone()?, verb: verb.clone(), reason: reason.clone() })
     }
 
@@ -50,14 +50,14 @@ impl Caveat {
     #[must_use]
     pub fn of_server(kind: WarningKind, node: impl Into<Option<ProcessId>>, what: impl Into<String>) -> Self {
         let what = what.into();
-        let warning = ServerWarning { kind, subject: what.clone(), node: node.into() };
-        Self { warning: Some(warning), ..Self::new(CaveatFacts::ServerProblem { what }, &[]) }
+        let server = ServerWarning { kind, subject: what.clone(), node: node.into() };
+        Self { server: Some(server), ..Self::new(WarningFacts::ServerProblem { what }, &[]) }
     }
 
     /// Adds to the sentence of such a warning, and keeps its subject.
     #[must_use]
     pub fn with_detail(mut self, detail: &str) -> Self {
-        if let CaveatFacts::ServerProblem { what } = &mut self.facts {
+        if let WarningFacts::ServerProblem { what } = &mut self.facts {
             what.push_str(detail);
         }
         self
@@ -66,8 +66,8 @@ impl Caveat {
     /// Replaces the subject of such a warning.
     #[must_use]
     pub fn with_subject(mut self, subject: String) -> Self {
-        if let Some(warning) = &mut self.warning {
-            warning.subject = subject;
+        if let Some(server) = &mut self.server {
+            server.subject = subject;
         }
         self
     }
@@ -75,36 +75,36 @@ impl Caveat {
     /// Returns its [`WarningKind`], if it is about a server.
     #[must_use]
     pub fn warning_kind(&self) -> Option<WarningKind> {
-        self.warning.as_ref().map(|warning| warning.kind)
+        self.server.as_ref().map(|server| server.kind)
     }
 }
 
-impl From<IdleStep> for Caveat {
+impl From<IdleStep> for RunWarning {
     fn from(IdleStep { step, verb, reason }: IdleStep) -> Self {
-        Self { step: Some(step), ..Self::new(CaveatFacts::IdleStep { verb, reason }, &[]) }
+        Self { step: Some(step), ..Self::new(WarningFacts::IdleStep { verb, reason }, &[]) }
     }
 }
 
 /// Defines the kinds and their facts. A row has the name, the summary and the fields.
 macro_rules! kinds {
     ($($kind:ident $summary:literal $({ $($(#[$doc:meta])+ $field:ident: $type:ty,)+ })?,)+) => {
-        /// A kind of [`Caveat`]. Reports list them in this order.
+        /// A kind of [`RunWarning`]. Reports list them in this order.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
         #[non_exhaustive]
-        pub enum CaveatKind {
+        pub enum RunWarningKind {
             $(#[doc = concat!("Says: ", $summary, ".")] $kind,)+
         }
 
-        /// The kind of a [`Caveat`], with the data for its sentence. Texts may come from a user or a node.
+        /// The kind of a [`RunWarning`], with the data for its sentence. Texts may be of a user or a node.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "kind", rename_all = "snake_case")]
         #[non_exhaustive]
-        pub enum CaveatFacts {
+        pub enum WarningFacts {
             $(#[doc = concat!("Says: ", $summary, ".")] $kind $({ $($(#[$doc])+ $field: $type,)+ })?,)+
         }
 
-        impl CaveatKind {
+        impl RunWarningKind {
             /// All kinds.
             pub const ALL: &[Self] = &[$(Self::$kind,)+];
 
@@ -117,12 +117,12 @@ macro_rules! kinds {
             }
         }
 
-        impl CaveatFacts {
+        impl WarningFacts {
             /// Returns the kind.
             #[must_use]
-            pub const fn kind(&self) -> CaveatKind {
+            pub const fn kind(&self) -> RunWarningKind {
                 match self {
-                    $(Self::$kind { .. } => CaveatKind::$kind,)+
+                    $(Self::$kind { .. } => RunWarningKind::$kind,)+
                 }
             }
         }
@@ -240,7 +240,7 @@ kinds! {
     },
 }
 
-impl CaveatKind {
+impl RunWarningKind {
     /// Returns whether something went wrong, so that even a quiet report has it.
     #[must_use]
     pub const fn is_urgent(self) -> bool {
