@@ -3,7 +3,7 @@
 
 use crate::support::{directory_with, play, printed, scenario};
 use seaworthy::Run;
-use seaworthy_outcome::IdleSteps;
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 
 /// Returns the idle steps of a passing run, in which node 0 leads before these steps. Two runs must agree.
 #[track_caller]
@@ -12,8 +12,8 @@ fn idle_with(fields: &str, steps: &str) -> Vec<String> {
         scenario(&format!(r#"{fields} "steps": [{{ "elect": 0 }}, {{ "sleep": "100ms" }}, {steps}]"#));
     let outcome = play(&scenario);
     assert_eq!(outcome.violation(), None, "{steps}");
-    assert_eq!(outcome.idle_steps, play(&scenario).idle_steps);
-    outcome.idle_steps.iter().map(ToString::to_string).collect()
+    assert_eq!(outcome.idle_steps(), play(&scenario).idle_steps());
+    outcome.idle_steps().iter().map(ToString::to_string).collect()
 }
 
 #[track_caller]
@@ -256,7 +256,7 @@ fn a_late_refusal_counts_unless_another_node_takes_that_round() {
 fn each_request_to_a_paused_node_gets_its_own_answer() {
     let lines = |fields: &str, steps: &str| {
         let steps = format!(r#"[{{ "elect": 0 }}, {WRITE}, {steps}, {{ "sleep": "100ms" }}]"#);
-        let idle = play(&scenario(&format!(r#"{BRIEF_PAUSES} {fields} "steps": {steps}"#))).idle_steps;
+        let idle = play(&scenario(&format!(r#"{BRIEF_PAUSES} {fields} "steps": {steps}"#))).idle_steps();
         Vec::from_iter(idle.iter().map(|it| format!("{} {it}", it.step)))
     };
     let requests = [
@@ -379,8 +379,8 @@ fn stop_says_what_it_leaves_out() {
     assert_eq!(idle(r#"{ "repeat": { "times": 2, "steps": ["stop"] } }, { "crash": 1 }"#).len(), 1);
 
     let scenario = scenario(r#""steps": [{ "stop": "enough" }]"#);
-    let caveat = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
-    assert!(play(&scenario).caveats(&scenario).contains(&caveat));
+    let warning = "the `stop` at steps[0] ended the run: no later step or liveness check ran".to_string();
+    assert!(play(&scenario).sentences(RunWarningKind::Stopped).contains(&warning));
 }
 
 #[test]
@@ -388,16 +388,17 @@ fn the_sums_of_runs_do_not_depend_on_their_order() {
     let scenario =
         scenario(r#""steps": [{ "elect": 0 }, { "propose": { "to": "random", "command": "x" } }]"#);
     let outcomes: Vec<_> = (0..12).map(|seed| Run::new(&scenario).seed(seed).run().unwrap()).collect();
-    let mut forward = IdleSteps::default();
-    let mut backward = IdleSteps::default();
+    let mut forward = WarningSum::default();
+    let mut backward = WarningSum::default();
     for (first, last) in outcomes.iter().zip(outcomes.iter().rev()) {
         forward.add(first);
         backward.add(last);
     }
 
-    let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps.is_empty()).count();
+    let refused = outcomes.iter().filter(|outcome| !outcome.idle_steps().is_empty()).count();
     assert!((2..12).contains(&refused));
-    assert!(forward.lines(&scenario, 12)[0].contains(&format!("({refused} of 12 runs")));
+    assert!(forward.lines(Some(&scenario), 12)[0].share.contains(&format!("({refused} of 12 runs")));
+    assert_eq!(forward.kinds().next(), Some(RunWarningKind::IdleStep));
     assert_eq!(forward, backward);
 }
 

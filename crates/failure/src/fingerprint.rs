@@ -15,11 +15,9 @@ use sim_core::{Checkpoints, Digest, VirtualTime};
 
 /// The number of seeds that are tried in place of that of a replay line, if its digest has changed. More
 /// seeds would find a rarer failure again, but slow down the check of a fix.
-#[doc(hidden)]
 pub const FURTHER_SEEDS: u64 = 20;
 
 /// Returns those seeds for a line with this one.
-#[doc(hidden)]
 #[must_use]
 pub const fn further_seeds(seed: u64) -> Range<u64> {
     let from = if seed < u64::MAX - FURTHER_SEEDS { seed + 1 } else { 0 };

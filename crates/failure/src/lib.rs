@@ -26,31 +26,19 @@
 
 pub mod capsule;
 mod cost;
-#[doc(hidden)]
 pub mod determinism;
-#[doc(hidden)]
 pub mod file_kind;
-#[doc(hidden)]
 pub mod fingerprint;
-#[doc(hidden)]
 pub mod impact;
-#[doc(hidden)]
 pub mod point_of_no_return;
-#[doc(hidden)]
 pub mod recordings;
 #[cfg(feature = "cli")]
-#[doc(hidden)]
 pub mod replay;
-#[doc(hidden)]
 pub mod report;
-#[doc(hidden)]
 pub mod save;
 pub mod shrink;
-#[doc(hidden)]
 pub mod stored;
-#[doc(hidden)]
 pub mod undecided;
-#[doc(hidden)]
 pub mod words;
 
 /// The version of what a seed means. It rises whenever the digest of any run changes, so that seeds and

@@ -73,7 +73,6 @@ mod swarm;
 mod tally;
 mod timeline;
 mod timing;
-#[doc(hidden)]
 pub mod trials;
 mod walk;
 
@@ -84,13 +83,11 @@ pub use fault_kinds::{FaultKind, within_model};
 pub use plan::step_of;
 pub use portfolio::{draw, draw_by, draw_for};
 pub use scope::{OptionsChange, Scope, ScopeError};
-#[doc(hidden)]
 pub use servers::{prepend_calls, prepend_stranded_calls, replace_workload};
 pub use splice::splice;
 pub use spread::spread;
 pub use strategy::Strategy;
 pub use tally::Tally;
-#[doc(hidden)]
 pub use timeline::Timeline;
 
 use seaworthy_node::Declaration;

@@ -59,7 +59,6 @@ mod wire;
 mod workload;
 
 pub use client::Client;
-#[doc(hidden)]
 pub use client::{LastSeen, choose};
 pub use command::{Command, Key, Operation, SessionId};
 pub use draws::{Decision, Draws, Purpose};
@@ -67,7 +66,6 @@ pub use effect::{Applied, Effect};
 #[cfg(feature = "mutations")]
 pub use machine::MachineBug;
 pub use machine::{Application, Config, ConfigError, Machine, SESSIONS_MAX_DEFAULT, SESSIONS_MAX_LIMIT};
-#[doc(hidden)]
 pub use model::{Mismatch, Model};
 pub use response::Response;
 pub use script::{Finished, Outcome, ScriptOptions};

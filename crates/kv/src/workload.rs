@@ -197,7 +197,6 @@ pub struct ServerWork {
 
 impl ServerWork {
     /// Returns the weight of each kind of call, with its key in a scenario.
-    #[doc(hidden)]
     #[inline]
     pub const fn weights_mut(&mut self) -> [(&'static str, &mut u32); 5] {
         [

@@ -84,16 +84,13 @@ mod guest;
 mod host;
 mod implementation;
 mod node;
-#[doc(hidden)]
 pub mod operations;
 mod postconditions;
 mod registry;
 mod roles;
 mod server;
 mod tampering;
-#[doc(hidden)]
 pub mod transcript;
-#[doc(hidden)]
 pub mod watchdog;
 
 pub use declaration::{BUILTIN, Convention, Declaration, Feature, Program, Recognition, Setting};
@@ -101,14 +98,11 @@ pub use event::{Event, Start, Ticks};
 pub use host::{Action, Actions, Host};
 pub use implementation::{FileStore, Implementation, STORED_COPIES, STORED_LIST_MAX};
 pub use node::Node;
-#[doc(hidden)]
 pub use operations::ClientOperation;
 pub use postconditions::{Deadlines, ensure};
 pub use registry::{find, register, registered};
-#[doc(hidden)]
 pub use roles::NodeRole;
 pub use server::FaultTolerance;
-#[doc(hidden)]
 pub use server::{IdleChoice, ServerOffer};
 pub use tampering::Tampering;
 
@@ -121,10 +115,7 @@ pub use seaworthy_record::raft::Difference;
 pub use seaworthy_record::record::MessageFacts;
 
 // For the runner.
-#[doc(hidden)]
-pub use {
-    abilities::{Abilities, Storage},
-    builtin::{Builtin, BuiltinSettings},
-    guest::{Guest, GuestSettings},
-    implementation::Envelope,
-};
+pub use abilities::{Abilities, Storage};
+pub use builtin::{Builtin, BuiltinSettings};
+pub use guest::{Guest, GuestSettings};
+pub use implementation::Envelope;

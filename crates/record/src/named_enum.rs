@@ -2,7 +2,6 @@
 
 /// Defines an enum with one row per variant: documentation, name in Rust, name in files, and a phrase for
 /// messages.
-#[doc(hidden)]
 #[macro_export]
 macro_rules! named_enum {
     (

@@ -25,7 +25,7 @@
 //! | [`Run`] | configures and starts a run |
 //! | [`Outcome`] | what the run returns: verdict, violations, statistics, digest |
 //! | [`Verdict`] | whether the run met the scenario's expectation |
-//! | [`Caveat`], [`Caveats`] | what a pass does not show, and its sum over runs |
+//! | [`RunWarning`], [`WarningSum`] | what a pass does not show, and its sum over runs |
 //! | [`Limits`] | bounds the number of events |
 //! | [`RunStats`] | counts elections, faults that took effect and client operations |
 //! | [`adapt`], [`skip_reason`] | fit a scenario to another Raft implementation |
@@ -60,13 +60,11 @@
 
 pub mod adapter;
 mod branch;
-#[doc(hidden)]
 pub mod build;
 mod driver;
 mod ending;
 mod executor;
 mod fit;
-#[doc(hidden)]
 pub mod internals;
 mod kind;
 mod limits;
@@ -84,24 +82,19 @@ pub use limits::Limits;
 pub use run::Run;
 pub use unavailable::Unavailable;
 
-// For the other crates of the workspace.
-#[doc(hidden)]
-pub use {
-    branch::Bookmark,
-    driver::inspector::{Inspection, Inspector},
-    driver::predicates::Evaluator,
-    driver::user_code::{Invariant, ServiceCheck, UserCode},
-    fit::step_skip_reason,
-    observers::caller::DynObserver,
-    observers::idle::IdleTracker,
-    observers::requests::RequestTracker,
-    observers::stats::{CallMeter, StatsCollector},
-    observers::{Cluster, Observers},
-    watcher::{Position, Watcher, Watching},
-};
+pub use branch::Bookmark;
+pub use driver::inspector::{Inspection, Inspector};
+pub use driver::predicates::Evaluator;
+pub use driver::user_code::{Invariant, ServiceCheck, UserCode};
+pub use fit::step_skip_reason;
+pub use observers::caller::DynObserver;
+pub use observers::idle::IdleTracker;
+pub use observers::requests::RequestTracker;
+pub use observers::stats::{CallMeter, StatsCollector};
+pub use observers::{Cluster, Observers};
+pub use watcher::{Position, Watcher, Watching};
 
 /// Whether this crate was compiled with optimisation. Without it, runs are many times slower.
-#[doc(hidden)]
 pub const IS_OPTIMISED: bool = option_env!("SEAWORTHY_UNOPTIMISED").is_none();
 
 /// Compiles the program in the README.

@@ -79,7 +79,6 @@ pub use answer::Answer;
 pub use bounds::{Count, IndexRef, TermRef};
 pub use clocks::{ClockOptions, Periodic, SetClock};
 pub use document::{EVENTS_MAX, Expect, InvalidScenario, Origin, Past, Scenario, Unsaved};
-#[doc(hidden)]
 pub use document::{NullField, Source, UnusedKeys, Validator};
 pub use drill::Drill;
 pub use end::{Connectivity, Core, End, Live, Quorum};
@@ -97,7 +96,6 @@ pub use read::{
 pub use resolved::resolved;
 pub use schema::{ALSO_KEYWORD, documented_schema, schema};
 pub use steps::STEP_GROUPS;
-#[doc(hidden)]
 pub use steps::checker::Finding;
 pub use steps::checker::SPAN_MAX;
 pub use steps::predicate::{
@@ -106,15 +104,12 @@ pub use steps::predicate::{
     Messages, NotCommitted, Of, Predicate, PredicateError, Printed, Reads, RoleIs, SingleLeader, TermIs,
     ValueIs, VoteIs, Which, WithoutService,
 };
-#[doc(hidden)]
 pub use steps::predicate::{BoundNodes, PredicateWords};
 pub use steps::round::InRounds;
 
 pub use seed::Seed;
-#[doc(hidden)]
 pub use shortest::shortest;
 pub use signed::{Drift, Jump};
-#[doc(hidden)]
 pub use steps::STEPS_MAX;
 pub use steps::{
     Administer, Always, Assert, AwaitClients, AwaitService, Bind, Branch, Call, CallAnswer, CallOutcome,
@@ -130,10 +125,7 @@ pub use steps::{
 pub use storage::{DiskOptions, Journal, Keep, StorageOptions};
 pub use target::{Client, NODES_MAX, Target};
 pub use test_code::TestCode;
-#[doc(hidden)]
 pub use test_code::{AttachedTest, Attachments, SimplerCalls};
-#[doc(hidden)]
 pub use texts::Texts;
-#[doc(hidden)]
 pub use unused::{RaftKey, changed_fields};
 pub use write::{FIELD_ORDER, one_line};

@@ -59,7 +59,6 @@ impl NetworkOptions {
 }
 
 /// Describes the latency and the loss of a link, and any other faults that it has.
-#[doc(hidden)]
 #[must_use]
 pub fn link_in_words(quality: &LinkQuality) -> String {
     let LinkQuality { latency, loss, duplicate, reorder, reorder_by, corrupt, fifo, bandwidth } = *quality;

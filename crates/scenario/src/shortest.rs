@@ -9,7 +9,6 @@ use jsonc_parser::common::Ranged;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
 /// Returns the text of a valid scenario, step or predicate in its shortest form.
-#[doc(hidden)]
 #[must_use]
 pub fn shortest(text: &str) -> String {
     let mut text = text.to_owned();

@@ -123,11 +123,9 @@ pub use layout::{Identity, Layout, Roster};
 pub use machine::{Machine, MachineHost, stalls};
 pub use node::{NodeProcessKind, ProcessEnd, ServerNode, note_dropped_lines, take_event};
 pub use process::{ClientProgram, NodeProgram, Program, client_process, node_process};
-#[doc(hidden)]
 pub use seaworthy_linux::coverage;
 pub use seaworthy_outcome::WarningKind;
 pub use seaworthy_record::record::DeclaredEvents;
-#[doc(hidden)]
 pub use seaworthy_record::{events::Header, raft::EventKind};
 pub use server::{CommandLauncher, EventLines, Launch, LaunchError, Launcher, Operator, Placement, Server};
 pub use task::{Argument, ClientOutput, Job, Reply, Served, Task, operation_of_call, operation_of_request};

@@ -5,10 +5,10 @@ mod bugs;
 mod by_the_book;
 mod replacements;
 
-use crate::support::{directory_with, fails, printed, scenario};
+use crate::support::{directory_with, fails, printed, scenario, serious_warnings};
 use seaworthy::{Outcome, Run, Verdict};
 use seaworthy_checker::oracles::Judge;
-use seaworthy_outcome::Warnings;
+use seaworthy_outcome::{RunWarningKind, WarningSum};
 use seaworthy_record::record::{Cause, Directive, Record};
 use seaworthy_record::violation::Property;
 use sim_core::{Observer, Stamp};
@@ -56,7 +56,7 @@ fn judged(records: &[(Stamp, Record)]) -> Judge {
 fn checked_in_full(fields: &str, seed: u64) -> Outcome {
     let outcome = Run::new(&scenario(fields)).seed(seed).run().expect("this build has the bug");
     assert_eq!(outcome.verdict, Verdict::Passed, "{outcome}: {fields}");
-    assert_eq!((&outcome.waived[..], &outcome.excused), (&[][..], &None), "seed {seed}: {fields}");
+    assert_eq!((&outcome.waived()[..], &outcome.excused()), (&[][..], &None), "seed {seed}: {fields}");
     outcome
 }
 
@@ -65,7 +65,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
     for recovery in [RESTORE_ALL, FORCE_BACKUP] {
         let fields = format!(r#"{PRODUCTION}, "steps": [{}, {recovery}, {}]"#, outdated_backup(), get("old"));
         let outcome = checked_in_full(&fields, 1);
-        let lines = Warnings::of_run(&outcome);
+        let lines = serious_warnings(&outcome);
         assert!(lines[0].starts_with("warning: an acknowledged write was lost"), "{lines:?}");
         assert!(lines[1].starts_with("the checks started again, because"), "{lines:?}");
         assert_eq!(outcome.run_stats.operations_judged, 3);
@@ -73,7 +73,7 @@ fn a_recovery_from_an_old_backup_waives_nothing_and_warns_of_the_lost_write() {
         let (again, records) = recorded(&fields, 1);
         assert_eq!(again.digest, outcome.digest);
         let judge = judged(&records);
-        assert_eq!((judge.verdict(), judge.lost_entry()), (vec![], outcome.lost_entry));
+        assert_eq!((judge.verdict(), judge.lost_entry()), (vec![], outcome.lost_entry()));
 
         let anyway = fails(&format!(r#""check_anyway": ["linearizability"], {fields}"#), "");
         assert_eq!(anyway.violations[0].property, Property::Linearizability);
@@ -90,7 +90,7 @@ fn a_restore_warns_of_entries_on_a_single_backup_only_if_they_are_replaced() {
             {{ "release_writes": [1, 2] }}, {SYNCED}, {{ "snapshot": "all" }}, {{ "compact": "all" }}, {{ "sleep": "50ms" }},
             {{ "crash": "all" }}, {{ "restore": "all" }}, {{ "restart": {first} }}, {{ "sleep": "2s" }}]"#
         );
-        assert_eq!(checked_in_full(&fields, 1).lost_entry.is_some(), is_lost);
+        assert_eq!(checked_in_full(&fields, 1).lost_entry().is_some(), is_lost);
     }
 }
 
@@ -124,7 +124,7 @@ fn a_recovery_ends_the_waivers_for_disks_and_keeps_those_for_leases() {
         let waived = Vec::from_iter(Property::ALL.iter().copied().filter(|it| judge.is_waived(*it)));
         assert_eq!(waived, [Property::ReadSafety, Property::Linearizability]);
 
-        let text = Warnings::of_run(&outcome).join("\n");
+        let text = serious_warnings(&outcome).join("\n");
         assert!(text.contains("wiped (until the cluster was recovered)") && text.contains("clock"), "{text}");
     }
 }
@@ -172,7 +172,7 @@ fn a_disk_that_lost_nothing_waives_nothing() {
             {{ "wipe": 1 }}, {{ "restore": 1 }}, {{ "restart": 1 }}]"#,
             put("v")
         );
-        assert_eq!(checked_in_full(&fields, 1).lost_entry, None);
+        assert_eq!(checked_in_full(&fields, 1).lost_entry(), None);
         if cfg!(feature = "mutations") {
             let failed = fails(&format!(r#""mutation": "recovery_drops_last_entry", {fields}"#), "");
             assert_eq!(failed.violations[0].property, Property::Durability);
@@ -184,9 +184,10 @@ fn a_disk_that_lost_nothing_waives_nothing() {
 fn many_runs_blame_no_clock_for_other_options() {
     let restart = r#"{ "restart_with": { "nodes": 0, "raft": { "lease_reads": true } } }"#;
     let (outcome, _) = recorded(&format!(r#"{PRODUCTION}, "steps": [{}, {restart}]"#, put("v")), 1);
-    let line =
-        "waived in 1 run, because of other options for leases: linearizability, read_safety (seed 0x1)";
-    assert_eq!(Warnings::of(&outcome).lines(), [line]);
+    let sum = WarningSum::of(&outcome);
+    assert_eq!(Vec::from_iter(sum.causes().keys().map(|cause| cause.phrase())), ["other options for leases"]);
+    let waived = sum.properties(RunWarningKind::Waiver);
+    assert_eq!(*waived, [(Property::ReadSafety, 1), (Property::Linearizability, 1)].into());
 }
 
 #[test]

@@ -126,7 +126,6 @@ impl CampaignResults {
     }
 
     /// Returns the same with a header that marks it as the output of a merge.
-    #[doc(hidden)]
     #[must_use]
     pub fn merged_text(&self) -> String {
         let lines = self.chunks().count() as u64 + u64::from(self.open_ends().is_some());
@@ -230,7 +229,6 @@ impl Reader {
     }
 
     /// Returns whether a merge has written all these lines, so that other files have held their runs too.
-    #[doc(hidden)]
     #[must_use]
     pub const fn is_merged(&self) -> bool {
         self.merged_lines.is_some() && self.restart.is_none()

@@ -40,7 +40,6 @@ pub use certificate::{Inconsistency, Positions, certify};
 pub use explain::Explanation;
 pub use initial::{OtherInitial, other_initial};
 pub use order::{Order, OrderEnd, orders};
-#[doc(hidden)]
 pub use service::{ServiceCall, ServiceVerdict, Specification, check_service};
 
 use part::{Null, Part};
@@ -57,7 +56,6 @@ pub const BUDGET_DEFAULT: u64 = 5_000_000;
 const STEPS_PER_OPERATION: u64 = 500;
 
 /// The largest default budget: a few seconds and some hundred megabytes. A longer search may take gigabytes.
-#[doc(hidden)]
 pub const BUDGET_MAX: u64 = 100_000_000;
 
 /// Returns the default budget for checking a history, which grows with its length.

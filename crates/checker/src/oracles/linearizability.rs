@@ -148,7 +148,6 @@ impl Linearizability {
     }
 
     /// Returns the commands and queries to a server, unless a recovery has undone some.
-    #[doc(hidden)]
     #[must_use]
     pub fn service_calls(&self) -> Option<Vec<ServiceCall>> {
         (!self.service.has_recovery).then(|| self.service.all().cloned().collect())

@@ -69,10 +69,10 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
                 format!("nothing to explain: {}", report::verdict_lines(&scenario, &outcome).join("\n"));
             return Err(Failure { exit: Exit::Undecided, ..Failure::file(path, why) });
         }
-        (None, _) if !outcome.tolerated.is_empty() => {
+        (None, _) if !outcome.tolerated().is_empty() => {
             let strict = Replay { check_anyway: true, ..subject.replay.clone() }
                 .command("explain", Some(subject.seed));
-            let broken = some_names(outcome.tolerated.iter().map(|found| found.property));
+            let broken = some_names(outcome.tolerated().iter().map(|found| found.property));
             return Err(Failure::file(
                 path,
                 format!("the run passes, and breaks only what is waived: {broken}\ntry: {strict}"),
@@ -80,8 +80,8 @@ pub(crate) fn explain(args: &Explain, context: &Context, output: &mut Output) ->
         }
         (None, _) => {
             let mut lines = vec![format!("nothing to explain: {}", no_violation(path, subject.seed))];
-            let caveats = outcome.caveat_lines(Some(&scenario));
-            lines.extend(caveats.iter().map(|line| report::clipped(&line.to_string())));
+            let warnings = outcome.warning_lines(Some(&scenario));
+            lines.extend(warnings.iter().map(|line| report::clipped(&line.to_string())));
             return Err(Failure::file(path, lines.join("\n")));
         }
         (Some(violation), _) => violation,

@@ -5,16 +5,16 @@ use crate::input::results::Flaw;
 use core::fmt;
 use seaworthy_campaign::{AcceptedRuns, CANNOT_START};
 use seaworthy_failure::SIM_VERSION;
-use seaworthy_failure::report::{self, clipped};
-use seaworthy_outcome::{CaveatLine, Class, Tolerance, WarningKind};
+use seaworthy_failure::report::clipped;
+use seaworthy_outcome::{Class, Severity, Tolerance, WarningLine};
 
-/// One warning of a command. Its texts are safe to print, except for the sentence of a [`CaveatLine`].
+/// One warning of a command. Its texts are safe to print, except for the sentence of a [`WarningLine`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Warning {
     /// What happened in runs that did not fail, such as a waiver or a check that gave up.
-    OfRuns(CaveatLine),
+    OfRuns(WarningLine),
     /// One kind of warning in a list of scenarios or capsules.
-    OfFiles { line: String, is_urgent: bool, is_serious: bool },
+    OfFiles { line: String, severity: Severity },
     /// The names of the properties that no run has exercised.
     NeverChecked(String),
     /// The clients got too few answers for the checks to see much.
@@ -98,72 +98,54 @@ impl Warning {
 
     /// Returns whether it shows that a search of this many runs has not tested what it should.
     pub(super) fn prevents_pass(&self, runs: u64) -> bool {
-        let affected = self.caveat().map_or_else(|| runs.max(1), |line| line.runs);
+        let affected = self.line().map_or_else(|| runs.max(1), |line| line.runs);
         self.class().prevents_pass(affected, runs)
+    }
+
+    /// Returns how prominently reports show it.
+    pub(crate) fn severity(&self) -> Severity {
+        match self {
+            Self::OfRuns(line) => line.severity(),
+            Self::OfFiles { severity, .. } => *severity,
+            Self::FewAnswers(_)
+            | Self::UntestedOperation(_)
+            | Self::MissedSizes(_)
+            | Self::MostlyAccepted
+            | Self::WeakEntry(_)
+            | Self::Abandoned { .. }
+            | Self::CannotStart
+            | Self::LostProcess(_)
+            | Self::Dropped(_)
+            | Self::Unrepeated(_)
+            | Self::NeedsNoBug { .. } => Severity::Urgent,
+            // The flaw of a file is also printed as soon as the file is read.
+            Self::OfResults(_)
+            | Self::Accepted(_)
+            | Self::UnusedEntry(_)
+            | Self::MissingRuns(_)
+            | Self::OtherVersion(_) => Severity::Serious,
+            Self::NeverChecked(_) | Self::NearestMatch(_) => Severity::Minor,
+        }
     }
 
     /// Returns whether something went wrong, so that even `--quiet` shows a pass.
     pub(crate) fn is_urgent(&self) -> bool {
-        match self {
-            Self::OfRuns(line) => {
-                line.kind.is_urgent() || line.warning.is_some_and(WarningKind::is_suspicious)
-            }
-            Self::OfFiles { is_urgent, .. } => *is_urgent,
-            Self::FewAnswers(_)
-            | Self::UntestedOperation(_)
-            | Self::MissedSizes(_)
-            | Self::MostlyAccepted
-            | Self::WeakEntry(_)
-            | Self::Abandoned { .. }
-            | Self::CannotStart
-            | Self::LostProcess(_)
-            | Self::Dropped(_)
-            | Self::Unrepeated(_)
-            | Self::NeedsNoBug { .. } => true,
-            // The flaw of a file is also printed as soon as the file is read.
-            Self::OfResults(_)
-            | Self::NeverChecked(_)
-            | Self::Accepted(_)
-            | Self::UnusedEntry(_)
-            | Self::MissingRuns(_)
-            | Self::OtherVersion(_)
-            | Self::NearestMatch(_) => false,
-        }
+        self.severity() == Severity::Urgent
     }
 
-    /// Returns whether JSON and JUnit list it under `warnings`. The others are under `caveats`.
+    /// Returns whether it is serious or urgent.
     pub(crate) fn is_serious(&self) -> bool {
-        match self {
-            Self::OfRuns(line) => self.is_urgent() || report::is_warning_of_runs(line.kind),
-            Self::OfFiles { is_serious, .. } => *is_serious,
-            Self::NeverChecked(_) | Self::NearestMatch(_) => false,
-            Self::FewAnswers(_)
-            | Self::UntestedOperation(_)
-            | Self::MissedSizes(_)
-            | Self::Accepted(_)
-            | Self::MostlyAccepted
-            | Self::UnusedEntry(_)
-            | Self::WeakEntry(_)
-            | Self::Abandoned { .. }
-            | Self::MissingRuns(_)
-            | Self::CannotStart
-            | Self::LostProcess(_)
-            | Self::OfResults(_)
-            | Self::Dropped(_)
-            | Self::Unrepeated(_)
-            | Self::NeedsNoBug { .. }
-            | Self::OtherVersion(_) => true,
-        }
+        self.severity() >= Severity::Serious
     }
 
     /// Returns its line, if it is about runs.
-    pub(crate) const fn caveat(&self) -> Option<&CaveatLine> {
+    pub(crate) const fn line(&self) -> Option<&WarningLine> {
         if let Self::OfRuns(line) = self { Some(line) } else { None }
     }
 
     /// Returns it as one line that is safe to print.
     pub(crate) fn printable(&self) -> String {
-        self.caveat().map_or_else(|| self.to_string(), |line| clipped(&line.sentence) + &line.share)
+        self.line().map_or_else(|| self.to_string(), |line| clipped(&line.sentence) + &line.share)
     }
 }
 

@@ -15,7 +15,7 @@ use seaworthy_failure::replay::{RecordedRun, Subject};
 use seaworthy_failure::report::{self, Likelihood, Replay, Sentences, Tool};
 use seaworthy_failure::words::{full_seed_of, shown};
 use seaworthy_fuzz::trials::Trial;
-use seaworthy_outcome::{CaveatKind, Caveats, Outcome, Verdict};
+use seaworthy_outcome::{Outcome, RunWarningKind, Verdict, WarningSum};
 use seaworthy_record::text::escaped;
 use seaworthy_runner::build::abilities;
 use seaworthy_scenario::{Expect, Scenario, resolved};
@@ -74,9 +74,9 @@ pub(crate) fn verdict(
     lines.extend(notes.iter().map(|note| format!("  {note}")));
 
     if output.verbose {
-        let waived: Vec<&str> = outcome.waived.iter().map(|(property, _)| property.name()).collect();
+        let waived: Vec<&str> = outcome.waived().iter().map(|(property, _)| property.name()).collect();
         lines.extend((!waived.is_empty()).then(|| format!("  all waived properties: {}", waived.join(", "))));
-        let tolerated = outcome.tolerated.iter();
+        let tolerated = outcome.tolerated().into_iter();
         lines.extend(
             tolerated.map(|found| format!("  broke {}: {}", found.property, escaped(&found.first_line()))),
         );
@@ -124,7 +124,7 @@ pub(crate) fn next_command(subject: &Subject, outcome: &Outcome) -> Option<Strin
         None
     } else if outcome.violation().is_some() {
         Some(replay.command("explain", seed))
-    } else if !outcome.tolerated.is_empty() && replay.capsule.is_none() {
+    } else if !outcome.tolerated().is_empty() && replay.capsule.is_none() {
         Some(Replay { check_anyway: true, ..replay.clone() }.command("explain", seed))
     } else if replay.scenario.is_some() {
         Some(format!("{} --runs 1000", replay.command("fuzz", None)))
@@ -208,8 +208,8 @@ impl Play<'_> {
             Some(_) => Likelihood::of(scenario, &run.outcome, *limits)?,
             None => Likelihood::default(),
         };
-        let mut sentences = Sentences::of_run(&report::below_verdict(scenario, &run.outcome));
-        sentences.warnings.extend(context.loss_warning());
+        let mut sentences = Sentences::of(&report::below_verdict(scenario, &run.outcome));
+        sentences.serious.extend(context.loss_warning());
         let replay_line = self.subject.replay_line(&run.outcome);
 
         if let Err(error) = run.finish_trace(&likelihood, &sentences, &replay_line) {
@@ -318,7 +318,7 @@ impl Play<'_> {
         let RecordedRun { outcome, kept, .. } = played;
         let is_wrong = !outcome.verdict.as_expected();
         let lost = context.loss_warning();
-        let has_warning = lost.is_some() || Caveats::of(outcome).is_urgent();
+        let has_warning = lost.is_some() || WarningSum::of(outcome).is_urgent();
         if self.format != Format::Text || (output.quiet && !is_wrong && !has_warning) {
             return Ok(());
         }
@@ -339,18 +339,18 @@ impl Play<'_> {
 }
 
 /// Returns the result of runs that all passed.
-pub(crate) fn all_as(expect: Expect, caveats: &Caveats) -> String {
+pub(crate) fn all_as(expect: Expect, warnings: &WarningSum) -> String {
     match expect {
-        Expect::Pass if caveats.runs(CaveatKind::Breach) > 0 => "none failed".to_string(),
+        Expect::Pass if warnings.runs(RunWarningKind::Breach) > 0 => "none failed".to_string(),
         Expect::Pass => "no violation".to_string(),
         Expect::Violation(property) => format!("each with the demanded violation of {property}"),
     }
 }
 
 /// Returns the command that explains a run with the worst warning.
-pub(crate) fn look_at_warning(caveats: &Caveats, replay: &Replay) -> Option<String> {
-    let (kind, _) = caveats.worst()?;
-    let example = caveats.example(kind)?;
+pub(crate) fn look_at_warning(warnings: &WarningSum, replay: &Replay) -> Option<String> {
+    let kind = warnings.worst()?;
+    let example = warnings.example(kind)?;
     let mut strict = Replay { check_anyway: true, ..replay.clone() };
     if let Some(word) = example.trial {
         strict.trial = Some(word.parse().ok()?);

@@ -34,7 +34,6 @@ const WARNING: &str = "warning: the export may hold secrets, such as passwords a
 impl Debugger {
     /// Does the same as [`Self::new`], but also opens a run without a verdict. Such a session supports only
     /// `goto` with a record, and [`Self::export`].
-    #[doc(hidden)]
     pub fn for_export(
         scenario: Scenario,
         seed: u64,

@@ -23,15 +23,11 @@ mod schedule;
 #[cfg(all(test, feature = "mutations"))]
 mod tests;
 
-#[doc(hidden)]
 pub use files::{store_files, stored_files};
-#[doc(hidden)]
 pub use keep::target;
 pub use keep::{KeepError, keep};
-#[doc(hidden)]
 pub use keep::{replace, write};
 pub use nearby::{NEARBY_RUNS, Nearby, NearbySearch};
-#[doc(hidden)]
 pub use other_failure::OtherFailure;
 pub use read::CapsuleError;
 pub use regress::{RegressError, Regression, Standing};
@@ -151,7 +147,6 @@ impl Capsule {
     }
 
     /// Does the same as [`Capsule::of`], but makes the run only if `recordings` lack it.
-    #[doc(hidden)]
     pub fn of_recorded(
         scenario: &Scenario,
         outcome: &Outcome,
@@ -250,7 +245,6 @@ impl Capsule {
     }
 
     /// Shrinks as [`Capsule::shrink_within`] does. Once `stop` holds, it keeps the best result so far.
-    #[doc(hidden)]
     pub fn shrink_until(
         &mut self,
         stop: impl Fn() -> bool + Send + Sync + 'static,
@@ -281,7 +275,6 @@ impl Capsule {
     }
 
     /// Returns about how many runs shrinking takes at most, if they are so slow that it takes minutes.
-    #[doc(hidden)]
     #[must_use]
     pub fn shrinking_runs_max(&self) -> Option<u64> {
         (Basis::of(&self.scenario) == Basis::Scenario).then_some(SERVER_RUNS_MAX)

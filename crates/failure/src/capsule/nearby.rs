@@ -71,7 +71,6 @@ pub struct NearbySearch {
     /// The number of runs that are [undecided](Nearby::Undecided).
     pub undecided: u64,
     /// The other failures that fail the check: all but those that need an injected bug, or are accepted.
-    #[doc(hidden)]
     pub others: Vec<OtherFailure>,
 }
 
@@ -124,7 +123,6 @@ impl fmt::Display for NearbySearch {
 
 impl Capsule {
     /// Returns the usual number of runs in a search near this capsule.
-    #[doc(hidden)]
     pub fn nearby_runs(&self) -> u64 {
         match Basis::of(&self.scenario) {
             Basis::Schedule => NEARBY_RUNS,
@@ -133,13 +131,11 @@ impl Capsule {
     }
 
     /// Makes at most `runs` runs near the capsule, until one has its failure.
-    #[doc(hidden)]
     pub fn search_nearby(&self, runs: u64) -> Result<NearbySearch, Unavailable> {
         self.search_nearby_with_progress(runs, |_| {})
     }
 
     /// Searches as [`Self::search_nearby`] does. `on_progress` gets the count of runs before each one.
-    #[doc(hidden)]
     pub fn search_nearby_with_progress(
         &self,
         runs: u64,
@@ -296,7 +292,6 @@ impl Capsule {
 
     /// Returns the name for the new capsules of this failure. Each replaces the last, so that a suite does
     /// not grow with every edit.
-    #[doc(hidden)]
     pub fn nearby_file_name(&self) -> String {
         let node = self.scenario.implementation.as_deref().and_then(|label| label.split('@').next());
         let parts = [Some(self.signature.as_str()), node, self.scenario.mutation.as_deref()];

@@ -53,7 +53,6 @@ impl Standing {
     }
 
     /// Compares a replay and its search with the expectation that the capsule fails, or that it passes.
-    #[doc(hidden)]
     pub fn of(replayed: &Replayed, search: Option<&NearbySearch>, must_fail: bool) -> Self {
         let is_undecided = replayed.outcome.verdict == Verdict::Undecided
             || search.is_some_and(|search| why_undecided(search.undecided, search.runs).is_some());
@@ -115,7 +114,6 @@ impl Capsule {
     }
 
     /// Does the same, and calls `search` if the failure must be looked for in nearby runs.
-    #[doc(hidden)]
     pub fn regress_with(
         &self,
         recordings: &Recordings,
@@ -169,7 +167,6 @@ impl Capsule {
     /// Returns a scenario that has the failure of a replay when it runs to the letter, and its outcome.
     ///
     /// A replay by nearest match bends its steps, so no other command could repeat that run itself.
-    #[doc(hidden)]
     pub fn failing_run(
         &self,
         replayed: &Replayed,

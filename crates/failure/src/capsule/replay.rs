@@ -134,7 +134,6 @@ impl Capsule {
     }
 
     /// Does the same as [`Capsule::replay`], and leaves its runs in `recordings`.
-    #[doc(hidden)]
     pub fn replay_recorded(&self, recordings: &Recordings) -> Result<Replayed, Unavailable> {
         if self.version_note().is_some() || self.lacks_verdict() {
             return self.replay_by_nearest_match(recordings);

@@ -1,8 +1,8 @@
 //! Runs as JSON.
 
-use super::caveats::Sentences;
 use super::conditions::Conditions;
 use super::logs::log_lines;
+use super::warnings::Sentences;
 use crate::SIM_VERSION;
 use seaworthy_outcome::Outcome;
 use seaworthy_record::record::{MESSAGE_KINDS, Note, ProgramNote, Recognition, Record};
@@ -18,11 +18,15 @@ pub const SCHEMA_VERSION: u32 = 1;
 #[must_use]
 pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
     let traffic = outcome.stats.traffic(None, None);
-    let waived =
-        outcome.waived.iter().map(|(property, because)| json!({ "property": property, "because": because }));
-    let lost_entry =
-        outcome.lost_entry.map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
-    let refusals = outcome.refusals.iter().map(|(node, error)| json!({ "node": node, "error": error }));
+    let waived = outcome
+        .waived()
+        .into_iter()
+        .map(|(property, because)| json!({ "property": property, "because": because }));
+    let lost_entry = outcome
+        .lost_entry()
+        .map(|lost| json!({ "index": lost.index, "acknowledged": lost.was_acknowledged }));
+    let refusals =
+        outcome.refusals().into_iter().map(|(node, error)| json!({ "node": node, "error": error }));
 
     let mut run = json!({
         "name": scenario.name,
@@ -31,14 +35,14 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "verdict": outcome.verdict.word(),
         "expected": scenario.expect,
         "violations": outcome.violations,
-        "notes": outcome.notes,
+        "notes": outcome.notes(),
         "voided": waived.collect::<Vec<_>>(),
-        "broken_after_waiver": outcome.tolerated,
+        "broken_after_waiver": outcome.tolerated(),
         "lost_entry": lost_entry,
         "never_started_again": refusals.collect::<Vec<_>>(),
-        "idle_steps": outcome.idle_steps,
+        "idle_steps": outcome.idle_steps(),
         "ended_ns": outcome.at,
-        "liveness_excused": outcome.excused,
+        "liveness_excused": outcome.excused(),
         "records": outcome.records,
         "digest": format!("{:016x}", outcome.digest),
         "events": outcome.stats.events,
@@ -48,7 +52,7 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
         "replay": replay,
     });
 
-    add_caveats(&mut run, Some(scenario), outcome);
+    add_warnings(&mut run, Some(scenario), outcome);
     if outcome.lacks_verdict() {
         run["signature"] = json!(outcome.violation().map(Violation::signature));
         run["log"] = json!(log_lines(outcome, scenario.nodes));
@@ -66,10 +70,8 @@ pub fn run_json(scenario: &Scenario, outcome: &Outcome, replay: &str) -> Value {
 }
 
 /// Adds all warnings of a run to an object: as sentences in two lists, and as data.
-pub fn add_caveats(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
-    let Sentences { warnings, caveats } = Sentences::of_run(&outcome.caveat_lines(scenario));
-    object["warnings"] = json!(warnings);
-    object["caveats"] = json!(caveats);
+pub fn add_warnings(object: &mut Value, scenario: Option<&Scenario>, outcome: &Outcome) {
+    Sentences::of(&outcome.warning_lines(scenario)).add_to(object);
     object["caveat_details"] = json!(outcome.caveats);
 }
 

@@ -1,9 +1,9 @@
 //! The verdict of a run as text.
 
 use super::about::verdict;
-use super::caveats::below_verdict;
 use super::conditions::{Conditions, changed_settings};
 use super::logs::log_lines;
+use super::warnings::below_verdict;
 use super::{on_node, role_counts, title};
 use crate::words::full_seed_of;
 use seaworthy_outcome::{Outcome, Verdict};
@@ -81,13 +81,12 @@ pub fn location(scenario: &Scenario, violation: &Violation) -> Option<String> {
 
 /// Returns a printable line for each step that did nothing.
 pub fn idle_lines(scenario: &Scenario, outcome: &Outcome) -> Vec<String> {
-    let mut lines = outcome.caveat_lines(Some(scenario));
-    lines.retain(|line| line.kind == seaworthy_outcome::CaveatKind::IdleStep);
+    let mut lines = outcome.warning_lines(Some(scenario));
+    lines.retain(|line| line.kind == seaworthy_outcome::RunWarningKind::IdleStep);
     lines.iter().map(|line| clipped(&line.sentence)).collect()
 }
 
 /// Returns the printable verdict on a scenario whose steps do nothing in every run, with their reasons.
-#[doc(hidden)]
 pub fn always_idle_lines(scenario: &Scenario, idle: &seaworthy_outcome::AlwaysIdle) -> Vec<String> {
     let mut lines = vec![format!("FAIL {}  {}", escaped(&super::search_title(scenario)), idle.headline())];
     lines.extend(idle.details(scenario).iter().map(|line| format!("  {}", clipped(line))));
@@ -95,7 +94,6 @@ pub fn always_idle_lines(scenario: &Scenario, idle: &seaworthy_outcome::AlwaysId
 }
 
 /// Returns the printable lines that follow the explanation of a violation and the conditions of its run.
-#[doc(hidden)]
 pub fn remarks(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {
     let mut lines = Vec::from_iter(location(scenario, violation).map(|at| format!("The step is at {at}.")));
     if Conditions::of(scenario, outcome).is_none() {
@@ -112,8 +110,8 @@ pub fn remarks(scenario: &Scenario, outcome: &Outcome, violation: &Violation) ->
 
 /// Returns a note in one line, with its rule.
 pub fn note(note: &Violation) -> String {
-    use seaworthy_outcome::{Caveat, CaveatFacts};
-    Caveat::new(CaveatFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
+    use seaworthy_outcome::{RunWarning, WarningFacts};
+    RunWarning::new(WarningFacts::Note { violation: note.clone().into() }, &[note.property]).to_string()
 }
 
 fn failure(scenario: &Scenario, outcome: &Outcome, violation: &Violation) -> Vec<String> {

@@ -33,7 +33,6 @@ mod small_clusters;
 
 pub use budget::{EVENTS_MAX, REPLAYS_MAX};
 pub(crate) use lead_up::LeadUp;
-#[doc(hidden)]
 pub use opaque::RUNS_MAX as SERVER_RUNS_MAX;
 pub(crate) use plan::is_set_up;
 pub use recorded::Size;
@@ -115,7 +114,6 @@ pub struct Progress {
 
 impl Progress {
     /// Returns a line about it. `runs_max` is the bound of the shrink, if users need to know it.
-    #[doc(hidden)]
     #[must_use]
     pub fn line(self, runs_max: Option<u64>) -> String {
         let size = self.steps.map(|steps| format!("{} left, ", counted(steps, "step"))).unwrap_or_default();

@@ -103,7 +103,6 @@ impl Scope {
     }
 
     /// Returns whether a scenario that this scope has drawn may begin with calls to a deposed leader.
-    #[doc(hidden)]
     #[must_use]
     pub fn allows_stranded_calls(&self, scenario: &Scenario, server: &ServerOffer) -> bool {
         let kinds = [FaultKind::Partitions, FaultKind::Crashes, FaultKind::Operations];

@@ -2,7 +2,8 @@
 
 use super::*;
 use crate::{LIMITS, draw, run_seed};
-use seaworthy_outcome::RunStats;
+use seaworthy_outcome::{RunStats, RunWarning, WarningFacts};
+use seaworthy_record::record::Cause;
 use seaworthy_runner::Run;
 
 fn tally(runs: core::ops::Range<u64>, mut from: Tally) -> Tally {
@@ -70,8 +71,6 @@ fn rows(run_stats: RunStats, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let mut outcome = Run::new(&draw(1)).seed(1).limits(LIMITS).run().unwrap();
     outcome.run_stats = run_stats;
     outcome.caveats = Vec::new();
-    outcome.excused = None;
-    outcome.waived = Vec::new();
     outcome.stats.unsynced_lost = 0;
     change(&mut outcome);
     let mut tally = Tally::default();
@@ -116,12 +115,14 @@ fn each_count_changes_only_its_own_row() {
 
 #[test]
 fn convergence_counts_only_runs_with_a_liveness_check() {
-    let convergence = |change: fn(&mut Outcome)| {
-        let rows = rows(RunStats::default(), change);
+    let convergence = |facts: Option<WarningFacts>| {
+        let warning = facts.map(|facts| RunWarning::new(facts, &[Property::Convergence]));
+        let rows = rows(RunStats::default(), |outcome| outcome.caveats.extend(warning));
         rows.iter().find_map(|row| row.strip_prefix("convergence ")).map(ToString::to_string)
     };
-    assert_eq!(convergence(|_| ()).as_deref(), Some("1"));
-    assert_eq!(convergence(|outcome| outcome.excused = Some(String::new())).as_deref(), Some("0"));
-    let waived = |outcome: &mut Outcome| outcome.waived.push((Property::Convergence, String::new()));
-    assert_eq!(convergence(waived).as_deref(), Some("0"));
+    assert_eq!(convergence(None).as_deref(), Some("1"));
+    let skipped = WarningFacts::LivenessSkipped { why: String::new() };
+    assert_eq!(convergence(Some(skipped)).as_deref(), Some("0"));
+    let waiver = WarningFacts::Waiver { cause: Cause::WipedDisk, because: String::new() };
+    assert_eq!(convergence(Some(waiver)).as_deref(), Some("0"));
 }

@@ -90,7 +90,6 @@ impl Builtin {
     }
 
     /// Handles [`Event::Message`] without moving the message, and leaves it in an unspecified state.
-    #[doc(hidden)]
     #[inline(always)]
     pub fn receive(&mut self, from: NodeId, message: &mut Message, host: &mut impl Host<Message>) {
         self.raft.step_message(host.now(), from, message, &mut self.outputs);

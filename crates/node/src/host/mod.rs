@@ -38,7 +38,6 @@ pub trait Host<M> {
 
     /// Does the same as [`Host::persist`], for a node that lends its log: the base, and the entries after it.
     /// A host that rewrites the log file then needs no copy of its own.
-    #[doc(hidden)]
     fn persist_from(&mut self, write: &Write, log: ((LogIndex, Term), &[Entry])) -> PersistId {
         let _ = log;
         self.persist(write)
@@ -69,17 +68,14 @@ pub trait Host<M> {
     fn cancel_timer(&mut self, timer: Timer);
 
     /// Starts [`Timer::Batch`] without a record that it is set or fires. For the layer that hides wake-ups.
-    #[doc(hidden)]
     fn set_wake_up(&mut self, delay_ns: u64) {
         self.set_timer(Timer::Batch, TimeoutRange { min_ns: delay_ns, max_ns: delay_ns });
     }
 
     /// Records that this timer has fired.
-    #[doc(hidden)]
     fn record_wake_up(&mut self) {}
 
     /// Leaves the current wake-up out of the events of the run.
-    #[doc(hidden)]
     fn discount_wake_up(&mut self) {}
 
     /// Hands a committed entry to the state machine. Call it for every entry, also empty ones and
@@ -112,17 +108,14 @@ pub trait Host<M> {
 
     /// Takes the number of the scenario's request that the current event brings. From then on only
     /// [`Host::reply_to_step`] tells the scenario its answer. For the layer that adapts conventions.
-    #[doc(hidden)]
     fn take_request(&mut self) -> Option<u64> {
         None
     }
 
     /// Tells the scenario which action answers a request, or that the node has handled it without one.
-    #[doc(hidden)]
     fn reply_to_step(&mut self, _request: u64, _answer: Option<&Action<M>>) {}
 
     /// Tells the scenario that an answer fits both this request and another one.
-    #[doc(hidden)]
     fn mark_step_ambiguous(&mut self, _request: u64) {}
 
     /// Serves a read as soon as the state machine has applied everything up to `index`.

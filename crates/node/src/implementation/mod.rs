@@ -12,15 +12,12 @@ use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
 /// The folder next to capsules that has the copies of their real files.
-#[doc(hidden)]
 pub const STORED_COPIES: &str = "files";
 
 /// The maximum size of a `.files` file in bytes.
-#[doc(hidden)]
 pub const STORED_LIST_MAX: u64 = 64 << 20;
 
 /// Copies the real files that a server's runs have read into a folder, and returns one line that lists them.
-#[doc(hidden)]
 pub type FileStore = Arc<dyn Fn(&Path) -> io::Result<String> + Send + Sync>;
 
 /// A [`Node`] type with its declaration and settings. Clones share them.

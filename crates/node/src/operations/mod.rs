@@ -223,7 +223,6 @@ impl ClientOperation {
     }
 
     /// Returns its row of the table.
-    #[doc(hidden)]
     #[must_use]
     pub const fn row(self) -> &'static Row {
         &table::ROWS[self as usize]

@@ -221,7 +221,6 @@ impl IdleStep {
     }
 
     /// Sorts steps by their paths, and keeps only the first reason of each.
-    #[doc(hidden)]
     pub fn sort_and_dedup(steps: &mut Vec<Self>) {
         steps.sort_by_cached_key(Self::position);
         steps.dedup_by(|later, first| later.step == first.step);

@@ -29,7 +29,6 @@ impl IdleStep {
     }
 
     /// Returns whether `may_do_nothing` hides its warning. It hides no error and no misspelling.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_allowed(&self, scenario: &Scenario) -> bool {
         let is_misspelt = matches!(self.reason, IdleReason::UnknownCommand(_) | IdleReason::UnknownKey(_));

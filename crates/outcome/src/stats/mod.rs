@@ -100,7 +100,6 @@ impl ServiceFigures {
     pub const OUTAGE_MIN: Span = Span::from_millis(100);
 
     /// Adds a gap that has ended.
-    #[doc(hidden)]
     #[inline]
     pub fn add_gap(&mut self, gap: Span) {
         self.longest_gap = self.longest_gap.max(gap);

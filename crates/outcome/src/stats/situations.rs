@@ -45,7 +45,6 @@ pub struct Situations {
 
 impl Situations {
     /// Notes an action in a single run. `cluster` already includes its effect.
-    #[doc(hidden)]
     #[inline]
     pub fn observe(&mut self, cluster: &ClusterState, process: ProcessId, note: &Note) {
         let action = match note {

@@ -203,7 +203,6 @@ impl Cause {
     }
 
     /// Returns whether the cause is a disk that has lost durable data.
-    #[doc(hidden)]
     #[inline]
     #[must_use]
     pub const fn is_of_disks(self) -> bool {

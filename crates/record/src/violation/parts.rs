@@ -331,7 +331,6 @@ impl Mismatch {
     }
 
     /// Compares the entry at `index` with the term and the command of another one.
-    #[doc(hidden)]
     #[inline]
     #[must_use]
     pub fn of_entries(index: u64, own: &LogState, other: Option<(u64, Hash64)>) -> Self {
@@ -340,7 +339,6 @@ impl Mismatch {
 
     /// Does the same, but returns `None` unless both entries exist and differ.
     #[cold]
-    #[doc(hidden)]
     #[must_use]
     pub fn of_known_entries(index: u64, own: &LogState, other: Option<(u64, Hash64)>) -> Option<Self> {
         let (own, other) = own.get(index).map(|cell| (cell.term, cell.command)).zip(other)?;
@@ -349,7 +347,6 @@ impl Mismatch {
 
     /// Contrasts two entries, each given by its term and its command.
     #[cold]
-    #[doc(hidden)]
     #[must_use]
     pub fn of_contents(index: u64, own: (u64, Hash64), other: (u64, Hash64)) -> Self {
         let both = [own, other].map(|(term, command)| EntryFacts { term, command, text: None });
@@ -370,7 +367,6 @@ impl Mismatch {
     }
 
     /// Adds the text of two entries that differ. `text_of` gets an index and the hash of a command.
-    #[doc(hidden)]
     pub fn name_entries(&mut self, text_of: &dyn Fn(u64, Hash64) -> Option<String>) {
         let Some((index, entries)) = self.entries_mut() else { return };
         for entry in entries {
@@ -379,7 +375,6 @@ impl Mismatch {
     }
 
     /// Returns the first difference between two snapshots at the same index, or `None` if there is none.
-    #[doc(hidden)]
     #[inline]
     #[must_use]
     pub fn of_snapshots(own: &SnapshotFacts, other: &SnapshotFacts) -> Option<Self> {
@@ -399,7 +394,6 @@ impl Mismatch {
     }
 
     #[cold]
-    #[doc(hidden)]
     #[must_use]
     pub fn of_configurations(own: &Members, other: &Members) -> Self {
         Self::Configurations { own: Box::new(own.clone()), other: Box::new(other.clone()) }

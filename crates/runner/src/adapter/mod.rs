@@ -29,7 +29,6 @@ mod model;
 mod mutations;
 mod node;
 mod notes;
-#[doc(hidden)]
 pub mod program;
 mod recovered;
 mod replicas;
@@ -39,7 +38,6 @@ mod server;
 mod service;
 mod store;
 
-#[doc(hidden)]
 pub use acknowledgements::Acknowledgements;
 pub use client::{ClientConfig, ClientProcess};
 pub(crate) use client::{ClientStatus, scripted_call};
@@ -50,10 +48,8 @@ pub use node::{NodeConfig, NodeProcess, RaftProcess};
 pub use notes::{command_hash, members, node_id};
 pub use recovered::{RecoveredState, recover_state};
 pub(crate) use recovered::{contents, recover_configurations, recover_log};
-#[doc(hidden)]
 pub use replicas::{AppliedAt, ClientCommand, Handle, Occasion, Replicas};
 pub use request::{Reading, Request};
-#[doc(hidden)]
 pub use running::RunningNode;
 pub use service::{ServiceOptions, bytes as snapshot_bytes, facts as snapshot_facts};
 pub(crate) use service::{machine_in, replayed};
@@ -180,14 +176,12 @@ impl AnyProcess {
     }
 
     /// Returns what gdb can read of the node, if that runs on the real processor.
-    #[doc(hidden)]
     #[must_use]
     pub fn traceable(&self) -> Option<&dyn sim_core::program::tracing::Traceable> {
         if let Self::Program(node) = self { node.traceable() } else { None }
     }
 
     /// Returns what it is doing, if this is a client of any kind.
-    #[doc(hidden)]
     #[must_use]
     pub fn client_status(&self) -> Option<ClientStatus> {
         if let Self::Program(program) = self {

@@ -75,7 +75,6 @@ pub enum Request {
     /// Let a program run the operation with this name.
     Administer(Box<str>),
     /// Let the admin client do this task, whose type only `seaworthy-server` knows.
-    #[doc(hidden)]
     Operate(Arc<dyn Any + Send + Sync>),
 }
 

@@ -31,7 +31,6 @@ pub enum Origin {
 
 impl Origin {
     /// The text before the event limit at the end of a trial's name.
-    #[doc(hidden)]
     pub const TRIAL_LIMIT: &str = "+limit:";
 
     /// Returns whether a user has asked for each step and option, and so wants to know if one does nothing.
@@ -47,7 +46,6 @@ impl Origin {
     }
 
     /// Returns the number of events after which a run ends without a verdict, if a search has set one.
-    #[doc(hidden)]
     #[must_use]
     pub fn trial_limit(&self) -> Option<u64> {
         match self {

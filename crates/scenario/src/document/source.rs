@@ -30,7 +30,6 @@ pub(crate) struct Nulls {
 }
 
 /// A field that is `null` in a file, and checks nothing.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NullField {
     /// The path of its step: `steps[3].then[0]`.

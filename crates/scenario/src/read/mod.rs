@@ -285,7 +285,6 @@ pub fn document<T: DeserializeOwned>(text: &str) -> Result<T, String> {
 }
 
 /// What is wrong in a document, and where.
-#[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DocumentError {
     /// The path of the value, if it is known, and the problem, on one line.
@@ -305,7 +304,6 @@ impl fmt::Display for DocumentError {
 impl core::error::Error for DocumentError {}
 
 /// Does the same as [`document`], but returns the error as data.
-#[doc(hidden)]
 pub fn parse_document<T: DeserializeOwned>(text: &str) -> Result<T, DocumentError> {
     let describe = |flaw: &Flaw| {
         let Excerpt { line, column, .. } = Excerpt::new("", text, flaw.range.start, flaw.range.end);
@@ -342,13 +340,11 @@ impl Step {
 
 impl Predicate {
     /// Does the same as [`document`].
-    #[doc(hidden)]
     pub fn from_json(text: &str) -> Result<Self, String> {
         document(text)
     }
 
     /// Returns the JSON that `Serialize` writes, on one line.
-    #[doc(hidden)]
     #[must_use]
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("scenarios hold text, numbers, lists and objects only")

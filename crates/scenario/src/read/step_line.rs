@@ -64,7 +64,6 @@ pub fn line_of_step(text: &str, step: &str) -> Option<usize> {
 }
 
 /// Returns the index in `Scenario::steps` of the step that is at such a path, or contains it.
-#[doc(hidden)]
 #[must_use]
 pub fn index_of_step(step: &str) -> Option<usize> {
     match parse(step)?.0.as_slice() {

@@ -40,7 +40,6 @@ pub use disks::{
     DiskOperation, FailRead, FailWrite, File, FilePlace, FillDisk, LieAboutFsync, LoseFile, MisdirectWrite,
     Rot, SlowDisk,
 };
-#[doc(hidden)]
 pub use flow::STEPS_MAX;
 pub use flow::{Always, Assert, Bind, Branch, If, Pick, Repeat, Stop, Until};
 pub use key::Key;

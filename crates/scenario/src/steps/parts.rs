@@ -28,7 +28,6 @@ impl Step {
 
 impl Predicate {
     /// Returns whether its result on servers depends on who leads.
-    #[doc(hidden)]
     #[must_use]
     pub fn needs_leader(&self) -> bool {
         let mut targets = Vec::new();
@@ -37,7 +36,6 @@ impl Predicate {
     }
 
     /// Returns the only nodes whose leadership decides its result, if it names them.
-    #[doc(hidden)]
     #[must_use]
     pub fn possible_leaders(&self) -> Option<&Target> {
         let among = match self {
@@ -53,7 +51,6 @@ impl Predicate {
     }
 
     /// Replaces each `builtin_only` by the constant that helps the predicate to have the `wanted` result.
-    #[doc(hidden)]
     pub fn leave_out_builtin_only(&mut self, wanted: bool) {
         match self {
             Self::BuiltinOnly(_) if wanted => *self = Self::All(Vec::new()),

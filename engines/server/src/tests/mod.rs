@@ -58,14 +58,14 @@ impl Ran {
     /// Returns `passed` or the first violation, and then each kind of warning. `@` names a node.
     fn summary(&self) -> String {
         let mut warnings = Vec::new();
-        for warning in self.outcome.caveats.iter().filter_map(|caveat| caveat.warning.as_ref()) {
+        for warning in self.outcome.caveats.iter().filter_map(|warning| warning.server.as_ref()) {
             warnings.push(at_node(warning.kind.name(), warning.node));
         }
         warnings.sort();
         warnings.dedup();
 
         let mut words = vec![self.outcome.violations.first().map_or_else(|| "passed".into(), rule_of)];
-        words.extend(self.outcome.excused.is_some().then(|| "excused".into()));
+        words.extend(self.outcome.excused().is_some().then(|| "excused".into()));
         words.extend(warnings);
         words.join(", ")
     }

@@ -10,7 +10,7 @@ use seaworthy_campaign::results::FailedRun;
 use seaworthy_failure::fingerprint::Fingerprint;
 use seaworthy_failure::report;
 use seaworthy_fuzz::{CANARY, Tally};
-use seaworthy_outcome::CaveatKind;
+use seaworthy_outcome::RunWarningKind;
 use seaworthy_scenario::Seed;
 use serde_json::{Value, json};
 
@@ -71,7 +71,7 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "moments": results.reach(),
         "failed": reach::count(&failures),
         "without_verdict": reach::count(&no_verdict),
-        "undecided": tally.caveats.runs(CaveatKind::Undecided),
+        "undecided": tally.warnings.runs(RunWarningKind::Undecided),
         "is_undecided": concluded.is_undecided,
         "accepted_runs": known.runs,
         "accepted": known.json(),
@@ -81,8 +81,19 @@ fn about(concluded: &CampaignConclusion<'_>) -> Value {
         "holes": results.holes().iter().map(|(first, last)| json!([first, last])).collect::<Vec<_>>(),
         "canary": measured.canary.map(|run| json!({ "bug": CANARY, "found_in_run": run })),
         "baseline": concluded.compared.as_ref().map(Compared::json),
-        "tally": Tally { recognition: None, ..tally.clone() },
+        "tally": tally_json(tally),
         "situations": tally.estimate(),
         "coverage": null,
     })
+}
+
+/// Returns the sums, with two parts of their warnings under keys of their own.
+fn tally_json(tally: &Tally) -> Value {
+    let mut sums = json!(Tally { recognition: None, ..tally.clone() });
+    sums["excused"] = json!(tally.warnings.runs(RunWarningKind::LivenessSkipped));
+    let idle_steps = tally.warnings.idle_steps();
+    if !idle_steps.is_empty() {
+        sums["idle_steps"] = json!(idle_steps);
+    }
+    sums
 }

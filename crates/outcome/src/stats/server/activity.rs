@@ -109,7 +109,6 @@ impl Activity {
     }
 
     /// Returns the same runs, counted as calm. A trial has too few faults to test an operation.
-    #[doc(hidden)]
     #[must_use]
     pub fn into_calm(mut self) -> Self {
         for counts in self.calls.values_mut().chain(self.administration.values_mut()) {
@@ -219,7 +218,6 @@ impl Activity {
 
     /// Returns a warning that names the cluster sizes which a search has not tested. They are those that the
     /// server declares, unless the search has `chosen` its own.
-    #[doc(hidden)]
     #[must_use]
     pub fn warning_about_sizes(&self, chosen: Option<&[u16]>) -> Option<String> {
         let mut missed = match chosen {
@@ -235,7 +233,6 @@ impl Activity {
 
     /// Returns a warning if an operation has failed throughout many runs, so that it is untested.
     /// A few runs may all have given their calls too little time.
-    #[doc(hidden)]
     #[must_use]
     pub fn warning_about_untested(&self) -> Option<String> {
         self.warning_about_operations(UNTESTED_RUNS_MIN)

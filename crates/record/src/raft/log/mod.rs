@@ -87,7 +87,6 @@ impl LogState {
 
     /// Returns the same as a slice, if the entries are at the end of the log. Most callers ask for those.
     #[inline]
-    #[doc(hidden)]
     pub fn late_run(&self, first: u64, count: u64) -> Option<&[LogCell]> {
         self.cells.late_run(first, count)
     }
@@ -100,13 +99,11 @@ impl LogState {
 
     /// Returns the last index whose entry can be shared with other logs.
     #[inline]
-    #[doc(hidden)]
     pub const fn full(&self) -> u64 {
         self.cells.full()
     }
 
     /// Shares the entries that `other` has too. Returns whether it shares the last full chunk now.
-    #[doc(hidden)]
     #[inline]
     pub fn share(&mut self, other: &Self) -> bool {
         self.cells.share(&other.cells)
@@ -150,7 +147,6 @@ impl LogState {
     }
 
     /// Makes the log end at `index` with this hash, without any entries.
-    #[doc(hidden)]
     #[inline]
     pub fn end_at(&mut self, index: u64, prefix: Hash64) {
         self.cells = Cells::after(index);
@@ -174,7 +170,6 @@ impl LogState {
 
     /// Appends entries whose hashes continue a log with the hash `before`.
     #[inline]
-    #[doc(hidden)]
     pub fn extend(&mut self, before: Option<Hash64>, cells: impl Iterator<Item = LogCell>) {
         if before == Some(self.last_prefix()) {
             for cell in cells {

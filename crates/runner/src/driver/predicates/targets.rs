@@ -24,7 +24,6 @@ impl Evaluator<'_> {
     }
 
     /// Returns the nodes of such a target, unless it has an error.
-    #[doc(hidden)]
     #[must_use]
     pub fn known_nodes(&self, target: &Target) -> Option<Vec<ProcessId>> {
         self.nodes_of(target).ok()

@@ -2,7 +2,6 @@
 
 mod check;
 
-#[doc(hidden)]
 pub use check::STEPS_MAX;
 
 use crate::defaults::{WITHIN_DEFAULT, is_one, is_within_default, one, within_default};

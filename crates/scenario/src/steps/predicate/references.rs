@@ -12,7 +12,6 @@ use crate::name::Name;
 use crate::target::Target;
 use core::slice;
 
-#[doc(hidden)]
 impl Predicate {
     /// Calls `visit` with this predicate and each one inside it.
     pub fn for_each(&self, visit: &mut impl FnMut(&Self)) {
