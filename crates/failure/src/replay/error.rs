@@ -13,9 +13,23 @@ pub enum ReplayError {
     /// Two runs in this process differ.
     NotDeterministic(Nondeterminism),
     /// The run lacks the digest of its replay line.
-    OtherDigest { found: u64, expected: u64, divergence: Divergence, cause: Option<Box<Nondeterminism>> },
-    /// A run of the built-in node differs from the one in the results of a campaign. `run` counts from 0.
-    OtherRun { run: u64, divergence: Divergence },
+    OtherDigest {
+        /// The digest of the run.
+        found: u64,
+        /// The digest in the replay line.
+        expected: u64,
+        /// Where the runs begin to differ.
+        divergence: Divergence,
+        /// How two runs in this process differ, if they do.
+        cause: Option<Box<Nondeterminism>>,
+    },
+    /// A run of the built-in node differs from the one in the results of a campaign.
+    OtherRun {
+        /// The number of the run, from 0.
+        run: u64,
+        /// Where the runs begin to differ.
+        divergence: Divergence,
+    },
 }
 
 impl fmt::Display for ReplayError {

@@ -38,7 +38,9 @@ impl Outcome {
                     let idle = Vec::from_iter(of_kind(kind).skip(is_reported.into()));
                     lines.extend(first_idle_lines(idle.into_iter().map(line)));
                 }
-                RunWarningKind::UnsupportedCall => lines.extend(WarningLine::of_unsupported_calls(of_kind(kind))),
+                RunWarningKind::UnsupportedCall => {
+                    lines.extend(WarningLine::of_unsupported_calls(of_kind(kind)))
+                }
                 _ => lines.extend(of_kind(kind).map(line)),
             }
         }

@@ -108,7 +108,8 @@ pub fn of_clients(scenario: &Scenario, run_stats: &RunStats, judge: &Judge) -> V
         facts.push(WarningFacts::NoCallServed);
     } else {
         // A queue has its own rules.
-        let is_queue = run_stats.server.as_ref().is_some_and(|run| run.activity.calls.contains_key("Enqueue"));
+        let is_queue =
+            run_stats.server.as_ref().is_some_and(|run| run.activity.calls.contains_key("Enqueue"));
         if run_stats.operations_judged == 0 && !was_waived && !is_queue {
             facts.push(WarningFacts::NoCallChecked);
         }

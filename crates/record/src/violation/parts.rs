@@ -393,6 +393,7 @@ impl Mismatch {
         }
     }
 
+    /// Describes two configurations that differ.
     #[cold]
     #[must_use]
     pub fn of_configurations(own: &Members, other: &Members) -> Self {
