@@ -111,10 +111,10 @@ pub(super) fn draw(seed: u64, nodes: Option<u16>, node: &Declaration, server: &S
 
     let of_steps = of_start.map(|stream| core::mem::replace(&mut drawing.stream, stream));
     drawing.environment();
-    let work = drawing.server_work();
     if let Some(stream) = of_steps {
         drawing.stream = stream;
     }
+    let work = drawing.server_work();
     drawing.workload(work);
 
     let steps = drawing.steps(start_seed);

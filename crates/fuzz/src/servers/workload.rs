@@ -2,11 +2,12 @@
 
 use super::Drawing;
 use crate::shares::Percent;
+use crate::stream_for;
 use seaworthy_kv::{Mix, ServerWork, Workload};
 use seaworthy_node::ClientOperation;
 use seaworthy_node::operations::Share;
 use seaworthy_scenario::{ClientSet, Step};
-use sim_core::Span;
+use sim_core::{RandomStream, Span};
 
 /// In one of this many usual runs, the clients work in bursts. Pauses expose the bugs that a next write would
 /// hide, but leave fewer calls to check.
@@ -101,39 +102,42 @@ impl Drawing<'_> {
         self.timeline.at(end, Step::StartClients(ClientSet::default()));
     }
 
-    /// Draws each further kind of work that the client offers. At least one start of each block gets it. Each
-    /// kind takes calls from the others, and so a run has few kinds.
-    pub(super) fn server_work(&mut self) -> ServerWork {
-        let Self { server, dealer, stream, .. } = self;
-        let mut draw = |name: &str, is_offered: bool, share: Share, amounts: &[u32]| {
-            let amount = *stream.pick(amounts);
-            let has_second = match share {
-                Share::Quarter => false,
-                Share::Third => stream.one_in(3),
-                Share::Half => true,
-            };
-            if is_offered {
-                dealer.deal_to_start(name, [amount, amount * u32::from(has_second), 0, 0])
-            } else {
-                0
-            }
-        };
-
+    /// Draws each further kind of work that the client offers. Each kind takes calls from the others, and so
+    /// a run has few kinds.
+    pub(super) fn server_work(&self) -> ServerWork {
         let mut work = ServerWork::default();
-        let keys = work.weights_mut().map(|(key, _)| key);
-        for key in keys.into_iter().chain(["watches"]) {
-            for operation in ClientOperation::ALL {
-                let Some(asking) = operation.row().work.filter(|it| it.key == key) else { continue };
-                *work.amount_mut(key) = draw(key, server.offers(operation), asking.share, asking.in_search);
-            }
+        for asking in self.server.operations.iter().filter_map(|operation| operation.row().work) {
+            *work.amount_mut(asking.key) = self.amount(asking.key, asking.share, asking.in_search);
         }
-        work.retries = draw("retries", server.deduplicates, Share::Half, &[1, 3]);
-        let value_size = draw("value_size", server.value_max > 0, Share::Quarter, &[5_000, 70_000, 300_000]);
-        work.value_size = value_size.min(server.value_max);
+        if self.server.deduplicates {
+            work.retries = self.amount("retries", Share::Half, &[1, 3]);
+        }
+        let value_size = self.amount("value_size", Share::Quarter, &[5_000, 70_000, 300_000]);
+        work.value_size = value_size.min(self.server.value_max);
 
-        if work.watches > 1 && self.stream.coin() {
-            work.watch_pause = self.one_share_of_timeout(&[2, 10, 50].map(Percent));
+        let mut stream = self.stream_of_work("watch_pause");
+        if work.watches > 1 && stream.coin() {
+            let share = *stream.pick(&[2, 10, 50].map(Percent));
+            work.watch_pause = self.of_timeout(share);
         }
         work
+    }
+
+    /// Draws the value of a key of `workload.server`. At least one start of each block gets one above 0.
+    fn amount(&self, key: &str, share: Share, amounts: &[u32]) -> u32 {
+        let mut stream = self.stream_of_work(key);
+        let amount = *stream.pick(amounts);
+        let has_second = match share {
+            Share::Quarter => false,
+            Share::Third => stream.one_in(3),
+            Share::Half => true,
+        };
+        self.dealer.deal_to_start(key, [amount, amount * u32::from(has_second), 0, 0])
+    }
+
+    /// Returns the random stream for one key of `workload.server`. The runs of a start share it.
+    fn stream_of_work(&self, key: &str) -> RandomStream {
+        let start_seed = self.dealer.abilities.start_seed(self.dealer.seed);
+        stream_for(start_seed, &format!("amount of {key}"))
     }
 }

@@ -5,8 +5,8 @@
 //! A power loss on one node, a kill and a disk error hit the exact file operation. A stall or a full disk
 //! begins just before it, and may hit an earlier operation of the same instant or step.
 //!
-//! A stored trial names the steps of its earlier faults by their indexes. So add steps only at the end, or
-//! raise `SIM_VERSION`.
+//! Each decision has its own random stream. The name of a trial contains indexes of steps, so it gives the
+//! same run only with the same `SIM_VERSION`, as a seed does.
 
 use super::discovery::OPERATION_LENGTH;
 use super::overlaps::{self, Held, Work};
@@ -189,7 +189,9 @@ impl Injection {
             {
                 CrashPoint::Before
             }
-            Some(SiteAction::Write) if self.action != Action::Kill && script.stream.coin() => {
+            Some(SiteAction::Write)
+                if self.action != Action::Kill && script.stream_of("torn write").coin() =>
+            {
                 CrashPoint::Torn
             }
             _ if self.round % 2 == 1 => CrashPoint::Before,
@@ -306,12 +308,16 @@ impl Injection {
         }
 
         let node = self.place.node;
-        let restarts = script.stream.one_in(LAST_RESTART_ONE_IN);
+        let restarts = script.stream_of("last restart").one_in(LAST_RESTART_ONE_IN);
         // A repetition is long. It follows each kill, which leaves the most files behind.
         let was_killed = self.action == Action::Kill;
-        let repeated = if was_killed || script.stream.coin() { interrupted } else { None };
+        let repeated = if was_killed || script.stream_of("repetition").coin() { interrupted } else { None };
         // The first one does not mix kills and power losses, so that neither hides the bugs of the other.
-        let kills = if repeated.is_some() && self.round == 0 { was_killed } else { script.stream.coin() };
+        let kills = if repeated.is_some() && self.round == 0 {
+            was_killed
+        } else {
+            script.stream_of("last kill").coin()
+        };
         if restarts {
             script.last_restart(node, kills);
         }
@@ -328,12 +334,13 @@ fn repeat(script: &mut Script<'_>, operation: &Name, node: u16) {
     script.add(Step::Heal);
     script.restart_crashed();
     script.await_election();
-    let length = Percent::draw(&mut script.stream, Percent(100)..=Percent(250));
+    let length =
+        Percent::draw(&mut script.stream_of("work before the repetition"), Percent(100)..=Percent(250));
     script.work(length);
 
     let mut names = plain_operations(script.server);
     names.retain(|name| *name != operation.as_str() && script.victims.of_operation(name).contains(&node));
-    script.stream.shuffle(&mut names);
+    script.stream_of("order of operations").shuffle(&mut names);
     names.push(operation.as_str());
 
     for name in names {

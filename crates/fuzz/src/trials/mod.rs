@@ -41,7 +41,7 @@ pub use reach::Reach;
 pub use survey::ObservedRun;
 
 use crate::servers::ending;
-use crate::{stream_for, within_model};
+use crate::within_model;
 use actions::Action;
 use core::fmt;
 use discovery::{Discovery, Phase};
@@ -143,7 +143,7 @@ impl Trial {
 
         let callers = script.scenario.callers();
         for injection in &self.injections {
-            script.stream = stream_for(script.scenario.seed.0, &injection.to_string());
+            script.injection = injection.to_string();
             injection.write(&mut script)?;
         }
         // Without the client of a chain, the run would differ from that of its parent from the start.

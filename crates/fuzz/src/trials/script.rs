@@ -26,7 +26,10 @@ pub(super) struct Script<'a> {
     pub(super) scenario: Scenario,
     pub(super) server: &'a ServerOffer,
     pub(super) victims: Victims,
+    /// The random numbers of a discovery run.
     pub(super) stream: RandomStream,
+    /// The name of the injection whose steps are being written.
+    pub(super) injection: String,
     /// The calls that a test has drawn in place of a workload, by client, in the order of their processes.
     /// They have no keys. None is made twice, because a command may hold an identifier.
     calls: Vec<(Name, Vec<Call>)>,
@@ -44,7 +47,13 @@ impl<'a> Script<'a> {
         let callers = if scenario.workload.is_none() { scenario.callers() } else { Vec::new() };
         let calls = callers.into_iter().map(with_calls).collect();
         let victims = Victims::of(&scenario, server);
-        Self { stream: stream_for(scenario.seed.0, "tour"), scenario, server, victims, calls }
+        let stream = stream_for(scenario.seed.0, "tour");
+        Self { scenario, server, victims, stream, injection: String::new(), calls }
+    }
+
+    /// Returns the random stream for one decision of the current injection. No other decision changes it.
+    pub(super) fn stream_of(&self, decision: &str) -> RandomStream {
+        stream_for(self.scenario.seed.0, &format!("{decision} of {}", self.injection))
     }
 
     pub(super) const fn span(&self, share: Percent) -> Span {
@@ -188,4 +197,25 @@ fn calls_of<'a>(client: &Name, scenario: &'a Scenario) -> impl Iterator<Item = &
         Step::Call(call) if call.client == *client => Some(call),
         _ => None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::servers::tests::offering_everything;
+    use crate::{Strategy, draw_for};
+
+    #[test]
+    fn a_draw_depends_on_its_injection_and_its_decision_but_not_on_earlier_draws() {
+        let node = offering_everything();
+        let mut script = Script::new(draw_for(Strategy::Portfolio, 1, &node), node.server().unwrap());
+        let first = script.stream_of("restart").bits();
+
+        assert_ne!(script.stream.bits(), first);
+        assert_ne!(script.stream_of("repetition").bits(), first);
+        assert_eq!(script.stream_of("restart").bits(), first);
+
+        script.injection = "kill,0,0,0,0".into();
+        assert_ne!(script.stream_of("restart").bits(), first);
+    }
 }

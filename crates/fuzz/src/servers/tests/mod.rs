@@ -4,6 +4,7 @@ mod chains;
 mod endings;
 mod sizes;
 mod victims;
+mod work;
 
 use super::{is_chain, replace_workload};
 use crate::walk::for_each_step;

@@ -41,7 +41,7 @@ pub(in crate::trials) fn hold_at(
         Held::Disk => (Step::HoldWrites(one(place.node)), Step::ReleaseWrites(one(place.node))),
         Held::Link => {
             let peers = Target::all_but(node.clone());
-            let (from, to) = if script.stream.coin() { (node, peers) } else { (peers, node) };
+            let (from, to) = if script.stream_of("direction").coin() { (node, peers) } else { (peers, node) };
             let links = HeldDirection::OneWay { from, to };
             (Step::Hold(Hold { links: links.clone(), capture: true }), Step::Release(HeldLinks { links }))
         }
@@ -68,15 +68,15 @@ pub(in crate::trials) fn write(
 
     script.add(release);
     // The node may answer from its old state before it hears of the others. But writes can repair a damage.
-    if !is_first && script.stream.coin() {
+    if !is_first && script.stream_of("work after the release").coin() {
         script.work(Percent(20));
     }
     script.wait(Percent(50));
     script.add(Step::Heal);
     script.restart_crashed();
 
-    if is_first || script.stream.coin() {
-        let kills = is_first || script.stream.coin();
+    if is_first || script.stream_of("last restart").coin() {
+        let kills = is_first || script.stream_of("last kill").coin();
         script.wait(Percent(50));
         script.last_restart(node, kills);
     }
@@ -143,7 +143,7 @@ impl Meanwhile<'_, '_> {
 
         // With this head start, the held node is the first candidate. It then changes its role most often.
         let (shortest_timeout, longest_timeout) = self.script.scenario.raft.election_timeout;
-        if self.is_first || self.script.stream.coin() {
+        if self.is_first || self.script.stream_of("head start").coin() {
             self.script.add(Step::Cut(Cut { ends: Ends::Between(old(), held), in_flight: InFlight::Drop }));
             let spread = Span::from_nanos(longest_timeout.nanos().saturating_sub(shortest_timeout.nanos()));
             self.script.sleep(spread.max(self.script.span(Percent(10))));
@@ -152,14 +152,14 @@ impl Meanwhile<'_, '_> {
 
         // The election may need the held node. A long wait would then make that node a candidate at its
         // release, before it could go on with its work.
-        if !self.is_first && self.script.stream.one_in(3) {
+        if !self.is_first && self.script.stream_of("long election").one_in(3) {
             await_leader_without(old(), self.script);
         } else if self.script.server.names_leader() {
             self.script.add(try_leader(Target::all_but(old()), None, longest_timeout));
         } else {
             self.script.sleep(longest_timeout);
         }
-        if self.script.stream.coin() {
+        if self.script.stream_of("work after the election").coin() {
             self.script.work(Percent(20));
         }
         Ok(())
@@ -170,7 +170,7 @@ impl Meanwhile<'_, '_> {
         let node = self.rather_held(&voters);
         catch_up(self.script, node, absence);
         // A watch that breaks in each catch-up would end the trial before the release could show anything.
-        if self.is_first || self.script.stream.coin() {
+        if self.is_first || self.script.stream_of("reset of clients").coin() {
             let ends = Ends::Between(Target::node(node), Target::Clients);
             self.script.add(Step::ResetConnections(Links { ends }));
         }
@@ -180,7 +180,7 @@ impl Meanwhile<'_, '_> {
     /// Restarts a peer. A restart of the held node would only end the hold.
     fn restart(&mut self) -> Result<(), TrialError> {
         let peer = self.peer(self.script.victims.all.clone())?;
-        if self.script.stream.coin() {
+        if self.script.stream_of("kill of the peer").coin() {
             self.script.kill(peer);
         } else {
             self.script.crash(peer);
@@ -230,18 +230,19 @@ impl Meanwhile<'_, '_> {
     }
 
     /// Draws one of these nodes, and prefers the held one: two pieces share most on one node.
-    fn rather_held(&mut self, nodes: &[u16]) -> u16 {
-        let takes_held = nodes.contains(&self.node) && (self.is_first || self.script.stream.coin());
-        if takes_held { self.node } else { one_of(nodes, &mut self.script.stream) }
+    fn rather_held(&self, nodes: &[u16]) -> u16 {
+        let takes_held =
+            nodes.contains(&self.node) && (self.is_first || self.script.stream_of("held node").coin());
+        if takes_held { self.node } else { one_of(nodes, &mut self.script.stream_of("any node")) }
     }
 
     /// Draws one of these nodes that is not held.
-    fn peer(&mut self, mut nodes: Vec<u16>) -> Result<u16, TrialError> {
+    fn peer(&self, mut nodes: Vec<u16>) -> Result<u16, TrialError> {
         nodes.retain(|node| *node != self.node);
         if nodes.is_empty() {
             Err(TrialError::DoesNotFit)
         } else {
-            Ok(one_of(&nodes, &mut self.script.stream))
+            Ok(one_of(&nodes, &mut self.script.stream_of("peer")))
         }
     }
 }
