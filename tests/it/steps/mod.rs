@@ -6,6 +6,7 @@ mod accidents;
 mod clients;
 mod configuration;
 mod disks;
+mod draws;
 mod expectations;
 mod host;
 mod links;

@@ -73,10 +73,10 @@ use user_code::Invariants;
 /// The Raft timers, which steps can hold and fire.
 const TIMERS: [TimerId; 2] = [ELECTION, HEARTBEAT];
 
-/// Returns the hash of the JSON of a step, by which its draws are counted.
-pub fn hash_of(json: &str) -> u64 {
+/// Returns the hash of a text.
+pub fn hash_of(text: &str) -> u64 {
     let mut digest = Digest::new();
-    digest.text(json);
+    digest.text(text);
     digest.value()
 }
 
@@ -147,7 +147,7 @@ pub struct Driver<'s> {
     pub damages: Damages,
     /// What operators have changed.
     pub operated: Operated,
-    /// How often each step has drawn, by the hash of its text.
+    /// How often each key has been drawn for, by its hash.
     pub(crate) drawn: SmallMap<u64, u64>,
     /// The path of the current step in the scenario.
     pub path: StepPath,
@@ -265,19 +265,18 @@ impl<'s> Driver<'s> {
         Evaluator { sim: &self.sim, kinds: &self.kinds, memory: &self.memory }
     }
 
-    /// Returns the random draws of a step. They depend on the seed, on the text of the step and on how often
-    /// it was reached, so that they stay the same when another step is removed from the scenario.
-    pub(crate) fn draws(&mut self, step: &Step) -> RandomStream {
-        self.draws_of_json(&step.to_json())
+    /// Returns the random draws with which a step decides about a `subject`, such as a target or a range.
+    ///
+    /// Their key is the verb and the subject, so the step's other fields do not count. Pass values, not a
+    /// struct: the names of its fields would become a part of the key.
+    pub(crate) fn draws(&mut self, step: &Step, subject: &impl serde::Serialize) -> RandomStream {
+        self.draws_for(&BTreeMap::from([(step.verb(), subject)]))
     }
 
-    /// Returns the random draws of a part of a step, or of a name such as `"drill"`, as [`Self::draws`] does.
-    pub fn draws_for(&mut self, part: &impl serde::Serialize) -> RandomStream {
-        self.draws_of_json(&serde_json::to_string(part).expect("a step can be written as JSON"))
-    }
-
-    fn draws_of_json(&mut self, json: &str) -> RandomStream {
-        let which = hash_of(json);
+    /// Returns the random draws for a key, such as `"drill"`. They depend on the seed, the key and the number
+    /// of earlier draws for it, so they stay the same when a step with another key is removed.
+    pub fn draws_for(&mut self, key: &impl serde::Serialize) -> RandomStream {
+        let which = hash_of(&serde_json::to_string(key).expect("a key can be written as JSON"));
         let times = self.drawn.get_or_default(which);
         *times += 1;
         RandomStream::new(self.seed ^ times.rotate_left(32), "steps", which)

@@ -139,9 +139,9 @@ impl<'s> Executor<'s> {
         }
     }
 
-    /// Returns the nodes that the target of a step means now. The draws belong to the step.
+    /// Returns the nodes that the target of a step means now.
     pub(crate) fn nodes(&mut self, step: &Step, target: &Target) -> Result<Vec<ProcessId>, Halt> {
-        let mut draws = if target.is_random() { Some(self.driver.draws(step)) } else { None };
+        let mut draws = if target.is_random() { Some(self.driver.draws(step, target)) } else { None };
         let resolved = self.driver.evaluator().resolve(target, draws.as_mut());
         let nodes = resolved.map_err(|why| self.driver.impossible(format!("`{target}`: {why}")))?;
 

@@ -4,9 +4,9 @@
 //! or written by an older version, may ask for messages that no node sends. It can be executed approximately,
 //! and the log then says what happened instead.
 
+use crate::driver::Halt;
 use crate::driver::log::{How, Manner, Nearest};
 use crate::driver::step_results::PartialResult;
-use crate::driver::{Halt, hash_of};
 use crate::executor::Executor;
 use seaworthy_record::violation::Property;
 use seaworthy_scenario::{Crash, Family, MessageKind, Nodes, Step, Target};
@@ -91,11 +91,8 @@ impl Executor<'_> {
     /// draws of the step.
     fn concrete(&mut self, step: &Step) -> Result<Step, Halt> {
         let mut concrete = step.clone();
-        // Only the draws of this step are counted below.
         let is_random = concrete.targets_mut().into_iter().any(|target| target.is_random());
-        let drawn = is_random
-            .then(|| hash_of(&step.to_json()))
-            .map(|which| (which, self.driver.drawn.get(&which).copied()));
+        let drawn = is_random.then(|| self.driver.drawn.clone());
 
         let result = self.driver.result;
         let mut resolve = || {
@@ -112,8 +109,8 @@ impl Executor<'_> {
         };
         let resolved = resolve();
         self.driver.result = result;
-        if let Some((which, times)) = drawn {
-            self.driver.drawn.insert(which, times.unwrap_or_default());
+        if let Some(drawn) = drawn {
+            self.driver.drawn = drawn;
         }
 
         // Drops empty groups.

@@ -115,7 +115,7 @@ impl Origin {
         let outcome = Run::unchecked(&scenario).run()?;
         let mut finding = Finding { start, events, violation, scenario, outcome };
         if !finding.is_reproduced() {
-            // Only now, because the draws of a step depend on its text.
+            // Only now, so that a finding keeps the expected results that still hold.
             drop_expectations(&mut finding.scenario.steps);
             finding.outcome = Run::unchecked(&finding.scenario).run()?;
         }

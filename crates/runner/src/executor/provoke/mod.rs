@@ -99,7 +99,7 @@ pub(crate) fn execute(executor: &mut Executor<'_>, provoke: &Provoke) -> Result<
 
 impl<'r, 's> Chain<'r, 's> {
     fn new(executor: &'r mut Executor<'s>, provoke: &'r Provoke) -> Self {
-        // Not keyed by the text of the step, so that `stop_after` leaves the chain as it is.
+        // Keyed by the verb alone, so that `stop_after` leaves the chain as it is.
         let mut draws = executor.driver.draws_for(&"provoke");
 
         let scenario = &executor.driver.scenario;

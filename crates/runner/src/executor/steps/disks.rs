@@ -164,7 +164,7 @@ impl Executor<'_> {
         for process in self.annotate_step(step, &rot.nodes, "")? {
             let file = self.file_of(process, rot.file)?;
             let offset = offset(rot.at);
-            self.driver.draws_for(rot).shuffle(&mut order);
+            self.driver.draws(step, &(&rot.nodes, rot.file)).shuffle(&mut order);
             let count = usize::try_from(rot.bits).unwrap_or(usize::MAX).min(order.len());
             let bits = order[..count].iter().fold(0, |all, bit| all | bit);
             let fault = Fault::FlipBits { process, file: Some(file), offset, bits: Some(bits) };

@@ -45,7 +45,7 @@ impl Executor<'_> {
         match sleep {
             Sleep::For(span) => self.driver.advance(span),
             Sleep::Between(min, max) => {
-                let span = self.driver.draws(step).span(min, max);
+                let span = self.driver.draws(step, &(min, max)).span(min, max);
                 self.driver.advance(span)
             }
         }
@@ -232,7 +232,7 @@ impl Executor<'_> {
             let why = format!("{} nodes match `{}` now, not enough to pick {count}", nodes.len(), pick.from);
             return Err(self.driver.impossible(why));
         }
-        self.driver.draws_for(pick).shuffle(&mut nodes);
+        self.driver.draws(step, &pick.name).shuffle(&mut nodes);
         nodes.truncate(count);
         sort(&mut nodes);
         self.driver
@@ -274,7 +274,10 @@ impl Executor<'_> {
         if weights.iter().all(|weight| *weight == 0) {
             return Ok(());
         }
-        let chosen = self.driver.draws(step).weighted(&weights);
+
+        let verbs = |branch: &Branch| Vec::from_iter(branch.steps.iter().map(Step::verb));
+        let outline = Vec::from_iter(branches.iter().map(verbs));
+        let chosen = self.driver.draws(step, &outline).weighted(&weights);
         self.all(&branches[chosen].steps, format!("choose[{chosen}].steps"))
     }
 }
